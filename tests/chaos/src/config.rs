@@ -1,6 +1,6 @@
 //! The configuration of a round's project, and how it may change between two commands.
 
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 
 use crate::plan::Driver;

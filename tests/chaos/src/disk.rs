@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use rand::Rng;
+use rand::RngExt;
 use rustix::process::Signal;
 
 use crate::aim::Aim;

@@ -1,6 +1,6 @@
 //! Random numbers and orders.
 
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::super::machine::Machine;
 use super::super::stop::{Eval, beyond};

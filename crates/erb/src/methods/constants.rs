@@ -1,6 +1,6 @@
 //! Constants, and the methods of classes and modules.
 
-use rand::Rng as _;
+use rand::RngExt as _;
 
 use super::super::machine::{Blk, Machine};
 use super::super::stop::{Eval, beyond, is_error_class};

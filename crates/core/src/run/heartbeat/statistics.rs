@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use hdrhistogram::Histogram;
+
 use super::super::event::{HeartbeatSummary, Outage, Sample};
 use super::super::ledger::Begun;
 
@@ -139,59 +141,30 @@ impl Statistics {
 
 /// Counts of values, exact below 256 and within 1% above.
 struct Quantiles {
-    counts: Vec<u64>,
-    total: u64,
+    counts: Histogram<u64>,
+    /// Exact, which the maximum of the histogram is not.
     largest: u64,
 }
 
-/// Values of one power of two share so many counts.
-const SHARES: u64 = 128;
-
 impl Default for Quantiles {
     fn default() -> Self {
+        let counts = Histogram::new_with_max(u64::MAX, 2);
         Self {
-            counts: vec![0; Self::index(u64::MAX) + 1],
-            total: 0,
+            counts: counts.expect("a histogram can have two significant digits"),
             largest: 0,
         }
     }
 }
 
 impl Quantiles {
-    fn index(value: u64) -> usize {
-        let shift = u64::from((value | SHARES).ilog2() - SHARES.ilog2());
-        (shift * SHARES + (value >> shift)) as usize
-    }
-
-    /// The largest value that is counted at `index`.
-    fn value(index: usize) -> u64 {
-        let index = index as u64;
-        let shift = (index / SHARES).saturating_sub(1);
-        let start = index - shift * SHARES;
-        // The last one would be one past the end.
-        ((u128::from(start) + 1) << shift)
-            .saturating_sub(1)
-            .try_into()
-            .unwrap_or(u64::MAX)
-    }
-
     fn add(&mut self, value: u64) {
-        self.counts[Self::index(value)] += 1;
-        self.total += 1;
+        self.counts.saturating_record(value);
         self.largest = self.largest.max(value);
     }
 
     /// A value that this share of all does not exceed; 0 of none.
     fn at(&self, share: f64) -> u64 {
-        let wanted = ((self.total as f64) * share).ceil() as u64;
-        let mut seen = 0;
-        for (index, count) in self.counts.iter().enumerate() {
-            seen += count;
-            if seen >= wanted.max(1) {
-                return Self::value(index).min(self.largest);
-            }
-        }
-        0
+        self.counts.value_at_quantile(share).min(self.largest)
     }
 }
 
