@@ -266,6 +266,7 @@ pub fn cluster() -> SampleRun {
         .add(EventKind::TestFinished {
             place: place(web, web2, &[4]),
             case: TestCase {
+                broken: false,
                 name: "answers".into(),
                 status: CaseStatus::Failed,
                 duration: None,

@@ -17,6 +17,7 @@ mod docs;
 mod example;
 mod example_plugins;
 mod facts;
+mod false_green;
 mod faults;
 mod faults_in_force;
 mod faults_over_ssh;

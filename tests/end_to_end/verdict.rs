@@ -13,12 +13,12 @@ multisuites:
   steps:
 ";
 
-fn dummies(steps: &str) -> Project {
+pub fn dummies(steps: &str) -> Project {
     Project::new().file("kitchen.yml", &format!("{DUMMIES}{steps}"))
 }
 
 /// Machines that are the workstation, on which commands really run.
-fn workstation(verifier: &str, steps: &str) -> Project {
+pub fn workstation(verifier: &str, steps: &str) -> Project {
     let file = DUMMIES
         .replace(
             "driver: dummy\ntransport: dummy",

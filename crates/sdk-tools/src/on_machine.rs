@@ -114,7 +114,7 @@ impl<'a> Bench<'a> {
             place => format!("it is not in {place}"),
         };
         let message = format!("find {program} on the instance: {place}");
-        Err(Error::machine(message).hint(install))
+        Err(Error::unsupported(message).hint(install))
     }
 
     /// Runs code that must succeed; `what` is for the error.
@@ -143,10 +143,12 @@ impl<'a> Bench<'a> {
 /// What [`Bench::needs`] or [`Bench::has`] found, as `kitchen doctor` tells it.
 pub fn fault(found: Result<()>) -> Result<Vec<Finding>> {
     match found {
-        Err(error) if error.kind == ErrorKind::Machine => Ok(vec![Finding {
-            message: error.message,
-            advice: error.hints.join("\n"),
-        }]),
+        Err(error) if matches!(error.kind, ErrorKind::Machine | ErrorKind::Unsupported) => {
+            Ok(vec![Finding {
+                message: error.message,
+                advice: error.hints.join("\n"),
+            }])
+        }
         found => found.map(|()| Vec::new()),
     }
 }

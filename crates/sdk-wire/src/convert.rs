@@ -410,6 +410,7 @@ impl From<TestCase> for wire::Case {
             status: case.status,
             duration: case.duration.map(|it| it.as_secs_f64()),
             message: case.message,
+            broken: case.broken,
         }
     }
 }
@@ -421,6 +422,7 @@ impl From<wire::Case> for TestCase {
             status: case.status,
             duration: case.duration.map(seconds),
             message: case.message,
+            broken: case.broken,
         }
     }
 }

@@ -34,6 +34,10 @@ pub struct TestCase {
     pub duration: Option<Duration>,
     /// What the tool said about it.
     pub message: Option<String>,
+    /// Whether it failed because the test or its tool does not work (a file that cannot be loaded,
+    /// a crash), and not because of what it checks. `expect_failure` does not accept such a test.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub broken: bool,
 }
 
 impl TestCase {
@@ -44,6 +48,7 @@ impl TestCase {
             status,
             duration: None,
             message: None,
+            broken: false,
         }
     }
 
@@ -57,6 +62,14 @@ impl TestCase {
         let mut case = Self::new(name, CaseStatus::Failed);
         case.message = Some(message.into());
         case
+    }
+
+    /// A test that failed before it could check anything, and what the tool said.
+    pub fn broken(name: impl Into<String>, message: impl Into<String>) -> Self {
+        Self {
+            broken: true,
+            ..Self::failed(name, message)
+        }
     }
 }
 

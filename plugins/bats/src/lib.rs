@@ -152,7 +152,7 @@ impl Verifier for Bats {
             false => Error::action(format!("{program}: exit code {}", status.0)),
         })?;
         Ok(cases::with_exit(
-            results.into_iter().map(timed).collect(),
+            results.into_iter().map(timed).map(classified).collect(),
             BATS,
             status,
         ))
@@ -179,9 +179,27 @@ fn code(suites: &str, config: &Config, tests: &[String]) -> String {
     )
 }
 
+/// Marks a test as broken where BATS could not load it, prepare it or start a command of it.
+fn classified(mut case: TestCase) -> TestCase {
+    const NAMES: [&str; 3] = ["setup_file failed", "setup_suite", "bats-gather-tests"];
+    const SIGNS: [&str; 5] = [
+        "bats_load_safe:",
+        "from function `setup'",
+        "from function `teardown'",
+        "failed with status 126",
+        "failed with status 127",
+    ];
+    let message = case.message.as_deref().unwrap_or_default();
+    case.broken |= NAMES.iter().any(|name| case.name.starts_with(name))
+        || SIGNS.iter().any(|sign| message.contains(sign));
+    case
+}
+
 /// BATS writes times behind names: `it works in 27ms`.
 fn timed(mut case: TestCase) -> TestCase {
     let time = case.name.rsplit_once(" in ").and_then(|(name, time)| {
+        // Equal names with equal times got a number. It is given anew without the times.
+        let time = time.split_once(" (").map_or(time, |(time, _)| time);
         let milliseconds = time.strip_suffix("ms")?.parse().ok()?;
         Some((name.to_owned(), Duration::from_millis(milliseconds)))
     });

@@ -86,6 +86,7 @@ async fn run(bench: &Bench<'_>, name: String, code: &str) -> Result<TestCase> {
             TestCase::failed(name, code + &last.unwrap_or_default())
         }
     };
+    case.broken = !status.answers();
     case.duration = Some(started.elapsed());
     Ok(case)
 }

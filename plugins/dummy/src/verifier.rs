@@ -69,6 +69,7 @@ impl From<Case> for TestCase {
             },
             duration: None,
             message: case.message,
+            broken: false,
         }
     }
 }

@@ -55,6 +55,7 @@ fn case(outcome: Outcome) -> TestCase {
         status,
         duration: Some(Duration::from_nanos(outcome.duration)),
         message,
+        broken: false,
     }
 }
 

@@ -35,6 +35,8 @@ struct Outcome {
     run_time: Option<f64>,
     message: Option<String>,
     skip_message: Option<String>,
+    /// Class of the error that the code of the control raised.
+    exception: Option<String>,
 }
 
 /// The cases of a report: one a result of a control, named after both; a profile that could not be
@@ -54,6 +56,7 @@ pub(crate) fn cases(text: &str) -> Result<Vec<TestCase>> {
                 status: status_of(status),
                 duration: None,
                 message: profile.status_message,
+                broken: status_of(status) == CaseStatus::Failed,
             });
         }
         for control in profile.controls {
@@ -95,6 +98,8 @@ fn case(control: &str, outcome: Outcome) -> TestCase {
     TestCase {
         name,
         status,
+        broken: status == CaseStatus::Failed
+            && (outcome.status == "error" || outcome.exception.is_some()),
         duration: outcome.run_time.and_then(cases::seconds),
         message: match status {
             CaseStatus::Passed => None,
@@ -164,5 +169,14 @@ mod tests {
                 "{text}"
             );
         }
+    }
+
+    #[test]
+    fn a_control_that_raises_an_error_is_broken() {
+        let report = r#"{"profiles": [{"controls": [{"id": "a", "results": [
+            {"status": "failed"}, {"status": "failed", "exception": "NameError"}, {"status": "error"}
+        ]}]}]}"#;
+        let broken: Vec<_> = cases(report).unwrap().iter().map(|it| it.broken).collect();
+        assert_eq!(broken, [false, true, true]);
     }
 }

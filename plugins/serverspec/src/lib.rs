@@ -29,7 +29,8 @@ fn results(config: &Config, status: ExitStatus, report: Result<String>) -> Resul
             let name = command.trim().lines().next().unwrap_or("command");
             Ok(vec![match status.success() {
                 true => TestCase::new(name, CaseStatus::Passed),
-                false => TestCase::failed(name, exit),
+                false if status.answers() => TestCase::failed(name, exit),
+                false => TestCase::broken(name, exit),
             }])
         }
         (Err(error), None) if status.success() => Err(error),

@@ -4,6 +4,16 @@ use banquet_sdk::{CaseStatus, Error, Result, TestCase};
 use banquet_sdk_tools::cases;
 use serde::Deserialize;
 
+/// Errors of Ruby that mean a mistake in the test itself.
+const MISTAKES: [&str; 6] = [
+    "ArgumentError",
+    "LoadError",
+    "NameError",
+    "NoMethodError",
+    "SyntaxError",
+    "TypeError",
+];
+
 #[derive(Deserialize)]
 struct Report {
     examples: Vec<Example>,
@@ -50,7 +60,7 @@ pub(crate) fn cases(text: &str) -> Result<Vec<TestCase>> {
         .filter(|text| text.contains("error occurred") || text.contains("Error:"))
         .collect();
     if !errors.is_empty() {
-        let case = TestCase::failed("outside of examples", errors.join("\n"));
+        let case = TestCase::broken("outside of examples", errors.join("\n"));
         cases.push(case);
     }
     Ok(cases)
@@ -58,7 +68,12 @@ pub(crate) fn cases(text: &str) -> Result<Vec<TestCase>> {
 
 fn case(example: Example) -> TestCase {
     let description = example.full_description.trim();
+    let class = example
+        .exception
+        .as_ref()
+        .and_then(|it| it.class.as_deref());
     TestCase {
+        broken: class.is_some_and(|class| MISTAKES.contains(&class)),
         name: match description.is_empty() {
             true => example.id,
             false => description.to_owned(),

@@ -141,6 +141,7 @@ impl Verifier for Shell {
                     CaseStatus::Failed
                 },
                 duration: Some(started.elapsed()),
+                broken: !passed && (config.tap || !config.junit.0.is_empty()),
                 message: match passed {
                     true => None,
                     false => Some(why(cx, connection, &config, status).await),

@@ -26,6 +26,8 @@ pub(crate) struct Hosts {
     pub ssh_config: String,
     /// Variables for the tools.
     pub variables: BTreeMap<String, String>,
+    /// Suites by the short ids of their containers.
+    containers: BTreeMap<String, String>,
 }
 
 impl Hosts {
@@ -52,7 +54,7 @@ impl Hosts {
                 self.ssh(suite, instance, ssh);
                 format!("ssh://{suite}")
             }
-            Target::Container(container) => self.container(container),
+            Target::Container(container) => self.container(suite, container),
             Target::Local => "local://".into(),
             Target::Other => return,
         };
@@ -90,7 +92,7 @@ impl Hosts {
         }
     }
 
-    fn container(&mut self, container: &ContainerTarget) -> String {
+    fn container(&mut self, suite: &str, container: &ContainerTarget) -> String {
         let variables = &mut self.variables;
         variables.insert("DOCKER_HOST".into(), container.engine.clone());
         if let Some(path) = &container.certificates {
@@ -98,9 +100,19 @@ impl Hosts {
             variables.insert("DOCKER_CERT_PATH".into(), path.display().to_string());
         }
         let id = container.id.get(..12).unwrap_or(&container.id);
+        self.containers.insert(id.into(), suite.into());
         match &container.user {
             Some(user) => format!("docker://{user}@{id}"),
             None => format!("docker://{id}"),
+        }
+    }
+
+    /// The name of a test with the suite in place of a container's id, which changes with each run.
+    pub fn with_suite(&self, test: &str) -> String {
+        let mut words = test.split(|c: char| !c.is_ascii_alphanumeric());
+        match words.find_map(|word| self.containers.get_key_value(word)) {
+            Some((id, suite)) => test.replace(id, suite),
+            None => test.to_owned(),
         }
     }
 
@@ -208,5 +220,24 @@ mod tests {
         assert_eq!(hosts.variables["DOCKER_HOST"], "unix:///run/docker.sock");
         let error = hosts.spec("apart").unwrap_err();
         assert_eq!(error.hints, ["There are here, web, and all."]);
+    }
+
+    #[test]
+    fn a_test_is_called_after_the_suite_and_not_after_its_container() {
+        let mut hosts = Hosts::default();
+        for (suite, id) in [("db", "0123456789abcdef"), ("web", "fedcba9876543210")] {
+            let container = ContainerTarget {
+                id: id.into(),
+                engine: String::new(),
+                certificates: None,
+                user: None,
+            };
+            hosts.container(suite, &container);
+        }
+        assert_eq!(
+            hosts.with_suite("test_a[docker://fedcba987654-80]"),
+            "test_a[docker://web-80]"
+        );
+        assert_eq!(hosts.with_suite("test_a[local]"), "test_a[local]");
     }
 }

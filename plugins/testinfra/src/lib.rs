@@ -24,6 +24,15 @@ const INSTALL: &str = "Install it with the plugin: pip install pytest pytest-tes
 /// What pytest says by its exit code.
 const USAGE: i32 = 4;
 const NO_TESTS: i32 = 5;
+/// Errors of Python that mean a mistake in the test itself.
+const MISTAKES: [&str; 6] = [
+    "AttributeError",
+    "ImportError",
+    "ModuleNotFoundError",
+    "NameError",
+    "SyntaxError",
+    "TypeError",
+];
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Testinfra;
@@ -151,6 +160,8 @@ fn results(
         .map(|path| path.display().to_string().replace('/', ".") + ".")
         .collect();
     for case in &mut cases {
+        let message = case.message.as_deref().unwrap_or_default();
+        case.broken |= MISTAKES.iter().any(|error| message.starts_with(error));
         let short = prefixes
             .iter()
             .find_map(|prefix| case.name.strip_prefix(prefix.as_str()));

@@ -81,7 +81,11 @@ pub(crate) async fn run(
     command.env("PYTHONDONTWRITEBYTECODE", "1");
     command.envs(config.env_vars.iter().map(|(name, value)| (name, &value.0)));
     let status = process::run(command, &Stdin::Empty, &*cx.output).await?;
-    results(status, cases::read(&report), &cx.root, tests)
+    let mut cases = results(status, cases::read(&report), &cx.root, tests)?;
+    for case in &mut cases {
+        case.name = hosts.with_suite(&case.name);
+    }
+    Ok(cases)
 }
 
 /// The machines that are tested where a module does not say.

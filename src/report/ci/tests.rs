@@ -126,6 +126,7 @@ fn says(text: &str) -> SampleRun {
         .add(banquet_core::run::EventKind::TestFinished {
             place: at(),
             case: banquet_sdk::TestCase {
+                broken: false,
                 name: text.into(),
                 status: banquet_sdk::CaseStatus::Failed,
                 duration: None,

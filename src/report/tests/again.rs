@@ -31,6 +31,7 @@ fn hostile() -> SampleRun {
         .add(EventKind::TestFinished {
             place: at(),
             case: banquet_sdk::TestCase {
+                broken: false,
                 name: text.into(),
                 status: banquet_sdk::CaseStatus::Failed,
                 duration: None,
@@ -87,6 +88,7 @@ fn answers(place: Place, status: banquet_sdk::CaseStatus) -> EventKind {
     EventKind::TestFinished {
         place,
         case: banquet_sdk::TestCase {
+            broken: false,
             name: "answers".into(),
             status,
             duration: None,

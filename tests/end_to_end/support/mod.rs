@@ -40,6 +40,7 @@ pub fn needs(need: &str) -> bool {
         }
         "bats" => succeeds("bats", &["--version"]),
         "testinfra" => succeeds("pytest", &["--ssh-identity-file=/", "--version"]),
+        "serverspec" => succeeds("rspec", &["--version"]),
         "python3" => succeeds("python3", &["--version"]),
         "make" => succeeds("make", &["--version"]),
         "docker" => images(&["busybox", "debian-redis"]),

@@ -18,6 +18,16 @@ pub enum StepNode {
     Block(Arc<Block>),
 }
 
+impl StepNode {
+    /// Whether it is a step that is `wanted`, or has one at any depth.
+    pub fn has(&self, wanted: &impl Fn(&Step) -> bool) -> bool {
+        match self {
+            Self::Step(step) => wanted(step),
+            Self::Block(block) => block.shape.children().any(|node| node.has(wanted)),
+        }
+    }
+}
+
 /// Steps that belong together.
 #[derive(Clone, Debug)]
 pub struct Block {

@@ -11,9 +11,10 @@ use super::block::{RunNode, run_block};
 use super::event::{Cause, EventKind, Failure, Outcome, Place};
 use super::job::Job;
 use super::member::Member;
+use super::mistake::Mistake;
 use super::scope::{Enough, Scope, sleep};
 use super::step::perform;
-use crate::matrix::{Action, Repeat, StepNode, StepOptions};
+use crate::matrix::{Action, Repeat, Shape, StepNode, StepOptions};
 use crate::plan::title;
 
 /// A step or block, and how often it was tried.
@@ -103,7 +104,7 @@ impl<'a> Tries<'a> {
             let again = attempt <= self.options.retries && !scope.cancel.is_cancelled();
             match ended {
                 // There is no time for another attempt: what the last whole one found holds.
-                Err(failure) if failure.cause == Cause::Interrupted && scope.is_cut_off() => {
+                Err(failure) if self.job.ended_with_others(&failure) => {
                     return Err(last.unwrap_or(failure));
                 }
                 Err(failure) if again && failure.may_pass() => {
@@ -116,7 +117,13 @@ impl<'a> Tries<'a> {
                     last = Some(failure);
                     self.job.send(retried).await;
                     attempt += 1;
-                    scope.limit(title, sleep(self.options.retry_wait)).await?;
+                    // What is cancelled between two attempts has failed all the same.
+                    let waited = scope.limit(title, sleep(self.options.retry_wait)).await;
+                    if let Err(ended) = waited {
+                        return Err(last
+                            .filter(|_| self.job.ended_with_others(&ended))
+                            .unwrap_or(ended));
+                    }
                 }
                 ended => return ended,
             }
@@ -146,7 +153,8 @@ impl<'a> Tries<'a> {
                 Ok(()) => {}
                 // Ended with what it runs beside, after rounds that were judged.
                 Err(failure)
-                    if round > 1 && failure.cause == Cause::Interrupted && scope.is_cut_off() =>
+                    if self.job.ended_with_others(&failure)
+                        && (!failed.is_empty() || (round > 1 && scope.is_cut_off())) =>
                 {
                     round -= 1;
                     break;
@@ -177,53 +185,78 @@ impl<'a> Tries<'a> {
         summed_up(failed, round, repeat)
     }
 
-    /// One attempt, judged by `expect_failure`.
+    /// One attempt, with `expect_failure` applied to its result.
     async fn attempt(&self, scope: &Scope) -> Result<(), Failure> {
-        let scope = scope.within(self.options.limit.as_ref());
-        let beats = matches!(self.node, StepNode::Step(step) if matches!(step.action, Action::Heartbeat(_)));
-        let ended = match scope.enough.clone() {
-            Some(enough) if !beats => self.until_enough(&enough, &scope).await,
-            _ => self.once(&scope).await,
+        let mut scope = scope.within(self.options.limit.as_ref());
+        if self.options.expect_failure || scope.mistake.is_some() {
+            scope.mistake = Some(Mistake::default());
+        }
+        let mut ended = match scope.enough.clone() {
+            Some(enough) => self.beside(enough, &scope).await,
+            None => self.once(&scope).await,
         };
+        if let Some(line) = scope.mistake.as_ref().and_then(Mistake::line) {
+            let hint = format!("Its code has a mistake: {line}");
+            ended = ended.map_err(|failure| failure.with_verdict(false).hint(hint));
+        }
         if let (Err(failure), Some(member)) = (&ended, member_of(self.job, self.node))
             && failure.cause == Cause::Infrastructure
         {
             // The way may be broken: the next attempt finds a new one.
             member.connection.forget().await;
         }
+        // A verify counts its tests by itself.
         if let StepNode::Step(step) = self.node
-        && step.checks()
-        // A verify tells how many tests it ran.
-        && step.action != Action::Verify
-        && ended.as_ref().map_or_else(|it| it.verdict, |()| true)
+            && step.checks()
+            && step.action != Action::Verify
+            && ended.as_ref().map_or_else(|it| it.verdict, |()| true)
         {
             self.job.tested();
         }
-        if !self.options.expect_failure {
-            return ended;
+        if self.options.expect_failure {
+            self.inverted(ended)
+        } else {
+            ended
         }
-        match ended {
-        // What would have failed may be what was left out.
-        Ok(()) if !left_out(self.node).is_empty() => Ok(()),
-        Ok(()) => Err(Failure::verdict(
-            Cause::Verify,
-            format!("{} was expected to fail, and passed", self.title),
-        )),
-        Err(failure) if failure.verdict => Ok(()),
-        Err(failure) => Err(failure.hint(
-            "`expect_failure` expects that the step itself says no, and this is another failure.",
-        )),
-    }
     }
 
-    /// Once, ended with the steps that it runs beside: then it has passed, but for a step that
-    /// checks something, which is skipped. Tests are ended only where the steps have failed: the first
-    /// half of them would say nothing.
-    async fn until_enough(&self, enough: &Enough, scope: &Scope) -> Result<(), Failure> {
-        let tests = matches!(self.node, StepNode::Step(step) if step.action == Action::Verify);
-        let end = if tests { &enough.failed } else { &enough.over };
+    /// The result of what must fail.
+    fn inverted(&self, ended: Result<(), Failure>) -> Result<(), Failure> {
+        const OTHER: &str =
+            "`expect_failure` expects that the step itself says no, and this is another failure.";
+        match ended {
+            // What would have failed may be what was left out.
+            Ok(()) if !left_out(self.node).is_empty() => Ok(()),
+            Ok(()) => Err(Failure::verdict(
+                Cause::Verify,
+                format!("{} was expected to fail, and passed", self.title),
+            )),
+            Err(failure) if failure.verdict => Ok(()),
+            Err(failure) => Err(failure.hint(OTHER)),
+        }
+    }
+
+    /// Once, ended with the steps that it runs beside: then it has passed, unless it checks
+    /// something, which is skipped. Tests, and what leads to them, are ended only where the steps
+    /// have failed: the first half of them would say nothing.
+    async fn beside(&self, mut enough: Enough, scope: &Scope) -> Result<(), Failure> {
+        let ends_by_itself = match self.node {
+            StepNode::Step(step) => matches!(step.action, Action::Heartbeat(_)),
+            StepNode::Block(block) => matches!(block.shape, Shape::Concurrent(_)),
+        };
+        if ends_by_itself {
+            return self.once(scope).await;
+        }
+        enough.finish |= self
+            .node
+            .has(&|step| matches!(step.action, Action::Verify | Action::Heartbeat(_)));
+        let end = if enough.finish {
+            &enough.failed
+        } else {
+            &enough.over
+        };
         let mut inner = scope.clone();
-        inner.enough = None;
+        inner.enough = enough.finish.then(|| enough.clone());
         inner.cancel = scope.cancel.child_token();
         let mut work = pin!(self.once(&inner));
         tokio::select! {
@@ -232,10 +265,8 @@ impl<'a> Tries<'a> {
             () = end.cancelled() => inner.cancel.cancel(),
         }
         match work.await {
-            // What was ended before it judged has tested nothing.
-            Err(failure) if matches!(self.node, StepNode::Step(step) if step.checks()) => {
-                Err(failure)
-            }
+            // What was ended before it had a result has tested nothing.
+            Err(failure) if self.node.checks() => Err(failure),
             Err(failure) if failure.cause == Cause::Interrupted && !scope.cancel.is_cancelled() => {
                 Ok(())
             }
@@ -262,6 +293,7 @@ fn left_out(node: &StepNode) -> &[String] {
 /// What it comes to that some of `rounds` rounds failed; each with its number.
 fn summed_up(failed: Vec<(u32, Failure)>, rounds: u32, repeat: Repeat) -> Result<(), Failure> {
     let many = failed.len();
+    let verdict = failed.iter().all(|(_, failure)| failure.verdict);
     let Some((first, mut failure)) = failed.into_iter().next() else {
         return Ok(());
     };
@@ -274,5 +306,5 @@ fn summed_up(failed: Vec<(u32, Failure)>, rounds: u32, repeat: Repeat) -> Result
         };
         failure.message = format!("{which}: {}", failure.message);
     }
-    Err(failure)
+    Err(failure.with_verdict(verdict))
 }

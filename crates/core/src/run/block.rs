@@ -6,7 +6,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::event::{Cause, Failure, Outcome};
 use super::scope::{Enough, Scope};
-use crate::matrix::{Action, Block, Shape, StepNode};
+use crate::matrix::{Action, Block, Shape, Step, StepNode};
 use crate::plan::title;
 
 /// Runs a step or a block, with all its attempts.
@@ -85,33 +85,31 @@ async fn during(
             ..scope.clone()
         })
         .collect();
-    let mut faults = Vec::new();
-    let aside: Vec<_> = beside
-        .iter()
-        .zip(aside)
-        .map(|(node, scope)| {
-            let mut inner = scope.clone();
-            inner.enough = Some(enough.clone());
-            let in_force = CancellationToken::new();
-            if matches!(node, StepNode::Step(step) if matches!(step.action, Action::Fault { .. })) {
-                inner.in_force = Some(in_force.clone());
-                faults.push(in_force.clone());
+    let sides: Vec<Side<'_>> = beside.iter().map(Side::new).collect();
+    let aside = sides.iter().zip(aside).map(|(side, scope)| {
+        let inner = Scope {
+            enough: Some(enough.clone()),
+            in_force: Some(side.in_force.clone()),
+            ..scope.clone()
+        };
+        async move {
+            let ended = run.node(side.node, &inner).await;
+            side.in_force.cancel();
+            if matches!(ended, Outcome::Failed(_)) {
+                stop.cancel();
             }
-            async move {
-                let ended = run.node(node, &inner).await;
-                in_force.cancel();
-                if matches!(ended, Outcome::Failed(_)) {
-                    stop.cancel();
-                }
-                ended
-            }
-        })
-        .collect();
+            ended
+        }
+    });
+    let aside: Vec<_> = aside.collect();
     let steps = async {
-        for fault in &faults {
-            fault.cancelled().await;
+        for side in sides.iter().filter(|side| begins_with_fault(side.node)) {
+            side.in_force.cancelled().await;
+            // This block may run beside steps itself.
+            scope.fault_is_set();
         }
         let ended = sequence(run, steps, &scopes, &main).await;
+        let ended = ended.and_then(|()| sides.iter().try_for_each(Side::was_in_time));
         if ended.is_err() {
             enough.failed.cancel();
         }
@@ -122,7 +120,48 @@ async fn during(
     match (first_failure(aside), steps) {
         // The steps were ended because the other side had failed.
         (Err(failure), Err(ended)) if ended.cause == Cause::Interrupted => Err(failure),
+        (Err(aside), Err(steps)) => Err(steps.or_worse(aside)),
         (aside, steps) => steps.and(aside),
+    }
+}
+
+/// A step or block in `during`.
+struct Side<'a> {
+    node: &'a StepNode,
+    /// Cancelled when its first fault is set, or when it has ended.
+    in_force: CancellationToken,
+}
+
+impl<'a> Side<'a> {
+    fn new(node: &'a StepNode) -> Self {
+        Self {
+            node,
+            in_force: CancellationToken::new(),
+        }
+    }
+
+    /// Fails where it has faults and has set none so far.
+    fn was_in_time(&self) -> Result<(), Failure> {
+        if self.in_force.is_cancelled() || !self.node.has(&sets_fault) {
+            return Ok(());
+        }
+        let message = format!("the steps ended before `{}` set a fault", title(self.node));
+        Err(Failure::new(Cause::Verify, message)
+            .hint("Let the steps take longer, or put the fault first: the steps then wait for it."))
+    }
+}
+
+fn sets_fault(step: &Step) -> bool {
+    matches!(step.action, Action::Fault { .. } | Action::Chaos(_))
+}
+
+fn begins_with_fault(node: &StepNode) -> bool {
+    match node {
+        StepNode::Step(step) => sets_fault(step),
+        StepNode::Block(block) => match &block.shape {
+            Shape::Concurrent(steps) => steps.iter().any(begins_with_fault),
+            shape => shape.children().next().is_some_and(begins_with_fault),
+        },
     }
 }
 
@@ -145,19 +184,19 @@ async fn rolling(
         (turn, Some(ended))
     });
     let work: Vec<_> = work.collect();
-    let (mut failed, mut left) = (None, Vec::new());
+    let (mut failed, mut left) = (Vec::new(), Vec::new());
     let mut running = futures::stream::iter(work).buffer_unordered(at_once.max(1));
     while let Some((turn, ended)) = running.next().await {
         match ended {
             None => left.push(title(turn)),
-            Some(Outcome::Failed(mut failure)) if failed.is_none() => {
+            Some(Outcome::Failed(mut failure)) => {
                 failure.message = format!("{}: {}", title(turn), failure.message);
-                failed = Some(failure);
+                failed.push(failure);
             }
             Some(_) => {}
         }
     }
-    match failed {
+    match failed.into_iter().reduce(Failure::or_worse) {
         Some(mut failure) if !left.is_empty() => {
             let left = left.join(", ");
             failure.message = format!("{}; not begun any more: {left}", failure.message);
@@ -170,11 +209,11 @@ async fn rolling(
 }
 
 fn first_failure(ended: Vec<Outcome>) -> Result<(), Failure> {
-    let failed = ended.into_iter().find_map(|outcome| match outcome {
+    let failed = ended.into_iter().filter_map(|outcome| match outcome {
         Outcome::Failed(failure) => Some(failure),
         _ => None,
     });
-    failed.map_or(Ok(()), Err)
+    failed.reduce(Failure::or_worse).map_or(Ok(()), Err)
 }
 
 #[cfg(test)]

@@ -95,7 +95,7 @@ pub(super) async fn run_step(
     for (name, value) in environment {
         process.env(name, text(value)?);
     }
-    let output = Printed::new(&job.run.sink, job.place_of_subject(scope));
+    let output = Printed::new(&job.run.sink, job.place_of_subject(scope), scope);
     process::run(process, &Stdin::Empty, &output)
         .await
         .and_then(|status| {

@@ -41,7 +41,7 @@ pub(super) async fn context(
     cx.take_first_directory();
     cx.secrets = Arc::new(job.run.sink.secrets.clone());
     let place = job.place(instance, scope);
-    cx.output = Arc::new(Printed::new(&job.run.sink, place));
+    cx.output = Arc::new(Printed::new(&job.run.sink, place, scope));
     cx.deadline = scope.deadline;
     cx.cancel = scope.cancel.clone();
     if kind != Kind::Driver {

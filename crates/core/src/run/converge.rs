@@ -31,11 +31,9 @@ pub(super) async fn converge(
         cx.environment.insert("KITCHEN_PEERS_FILE", PEERS_FILE);
     }
     let failure = |error: Error| {
-        let started = !error
-            .exit_code
-            .is_some_and(|it| ExitStatus(it).not_started());
+        let answered = error.exit_code.is_none_or(|it| ExitStatus(it).answers());
         let failure = Failure::plugin(Cause::Converge, error, &cx, Kind::Provisioner);
-        let verdict = started && failure.cause == Cause::Converge;
+        let verdict = answered && failure.cause == Cause::Converge;
         failure.with_verdict(verdict)
     };
     let retry = provisioner.retry(&cx).map_err(failure)?;

@@ -3,7 +3,7 @@
 use banquet_sdk::{Context, Error, ErrorKind, wording};
 
 use super::event::{Cause, Failure};
-use crate::matrix::Kind;
+use crate::matrix::{Kind, Step};
 
 impl Failure {
     pub(super) fn new(cause: Cause, message: impl Into<String>) -> Self {
@@ -46,10 +46,27 @@ impl Failure {
         }
     }
 
-    /// Of a step that asks the driver for something: its no is the step's.
-    pub(super) fn of_driver(self) -> Self {
-        let verdict = self.cause == Cause::Infrastructure;
+    /// Of a step that asks the driver for something. A refusal is the step's answer only where the
+    /// step itself must fail: a block that must fail expects that of its checks.
+    pub(super) fn of_driver(self, step: &Step) -> Self {
+        let verdict = self.cause == Cause::Infrastructure && step.options.expect_failure;
         self.with_verdict(verdict)
+    }
+
+    /// Of two failures the first, unless `expect_failure` or `allow_failure` would hide the other
+    /// behind it.
+    pub(super) fn or_worse(self, other: Self) -> Self {
+        let weight = |it: &Self| {
+            (
+                matches!(it.cause, Cause::Config | Cause::Internal),
+                !it.verdict && it.cause != Cause::Interrupted,
+            )
+        };
+        if weight(&other) > weight(&self) {
+            other
+        } else {
+            self
+        }
     }
 
     pub(super) fn hint(mut self, hint: impl Into<String>) -> Self {

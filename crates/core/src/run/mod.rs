@@ -29,6 +29,7 @@ mod kitchen;
 mod ledger;
 mod member;
 mod members;
+mod mistake;
 mod own;
 mod scope;
 mod seconds;

@@ -8,6 +8,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::event::{Cause, Failure};
+use super::mistake::Mistake;
 use crate::matrix::TimeLimit;
 
 /// The limits of a piece of work, and its step.
@@ -25,6 +26,8 @@ pub(super) struct Scope {
     pub enough: Option<Enough>,
     /// Where it is a fault beside other steps: tells them that it is in force.
     pub in_force: Option<CancellationToken>,
+    /// Where it must fail, or is in a block that must: looks at its output.
+    pub mistake: Option<Mistake>,
 }
 
 /// The end of the steps that something runs beside.
@@ -34,6 +37,8 @@ pub(super) struct Enough {
     pub over: CancellationToken,
     /// They have failed.
     pub failed: CancellationToken,
+    /// Whether the work leads to a test, and so goes on unless they have failed.
+    pub finish: bool,
 }
 
 impl Scope {
@@ -45,6 +50,7 @@ impl Scope {
             cancel: cancel.clone(),
             enough: None,
             in_force: None,
+            mistake: None,
         }
     }
 
@@ -52,6 +58,13 @@ impl Scope {
     pub fn is_cut_off(&self) -> bool {
         let over = |enough: &Enough| enough.over.is_cancelled();
         self.enough.as_ref().is_some_and(over) && !self.cancel.is_cancelled()
+    }
+
+    /// Lets the steps begin that wait for a fault beside them.
+    pub fn fault_is_set(&self) {
+        if let Some(in_force) = &self.in_force {
+            in_force.cancel();
+        }
     }
 
     /// The same, ending after `limit` at the latest.

@@ -8,6 +8,8 @@ use jiff::Timestamp;
 use tokio::sync::mpsc;
 
 use super::event::{Event, EventKind, Failure, Outcome, Place};
+use super::mistake::Mistake;
+use super::scope::Scope;
 
 /// Takes what happened. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -135,14 +137,16 @@ pub(super) struct Printed {
     pub sink: Sink,
     pub place: Place,
     seams: Arc<Seams>,
+    mistake: Option<Mistake>,
 }
 
 impl Printed {
-    pub fn new(sink: &Sink, place: Place) -> Self {
+    pub fn new(sink: &Sink, place: Place, scope: &Scope) -> Self {
         Self {
             sink: sink.clone(),
             place,
             seams: Arc::default(),
+            mistake: scope.mistake.clone(),
         }
     }
 }
@@ -172,6 +176,9 @@ impl Drop for Printed {
 #[async_trait]
 impl Output for Printed {
     async fn line(&self, line: Line) {
+        if let Some(mistake) = &self.mistake {
+            mistake.look_at(&line.text);
+        }
         let line = self.seams.line(&self.sink.secrets, line);
         self.sink
             .send(EventKind::Printed {

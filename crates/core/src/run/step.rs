@@ -57,7 +57,7 @@ pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
                 )
                 .await
             };
-            made.await.map_err(Failure::of_driver)?;
+            made.await.map_err(|it| it.of_driver(step))?;
             late_gossip(job, scope).await
         }
         Action::Destroy => {
@@ -69,17 +69,17 @@ pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
                 scope,
             )
             .await;
-            removed.map_err(Failure::of_driver)?;
+            removed.map_err(|it| it.of_driver(step))?;
             lost(job, member, scope).await?;
             late_gossip(job, scope).await
         }
         Action::Fault { fault, lasts } => {
             let set = fault_step(job, step, *fault, *lasts, scope).await;
-            set.map_err(Failure::of_driver)
+            set.map_err(|it| it.of_driver(step))
         }
         Action::Heal => {
             let healed = heal_step(job, step, scope).await;
-            healed.map_err(Failure::of_driver)
+            healed.map_err(|it| it.of_driver(step))
         }
         Action::Chaos(plan) => chaos(job, step, plan, scope).await,
         Action::Heartbeat(beat) => heartbeat(job, step, beat, scope).await,

@@ -167,13 +167,11 @@ fn check_cases(cases: &[TestCase]) -> Result<(), Failure> {
         2 => " (and 1 other)".into(),
         more => format!(" (and {} others)", more - 1),
     };
-    Err(Failure::verdict(
-        Cause::Verify,
-        format!(
-            "{} of {} tests failed: {}: {reason}{others}",
-            failed.len(),
-            cases.len(),
-            first.name
-        ),
-    ))
+    let (many, all) = (failed.len(), cases.len());
+    let message = format!(
+        "{many} of {all} tests failed: {}: {reason}{others}",
+        first.name
+    );
+    let verdict = failed.iter().all(|case| !case.broken);
+    Err(Failure::new(Cause::Verify, message).with_verdict(verdict))
 }

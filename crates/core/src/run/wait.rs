@@ -8,6 +8,7 @@ use banquet_sdk_tools::process::Collect;
 use super::event::{Cause, Failure};
 use super::expression::Expressions;
 use super::http;
+use super::mistake::is_mistake;
 use super::scope::Scope;
 use crate::matrix::{Condition, Step};
 
@@ -206,7 +207,7 @@ impl Seen {
     pub fn exit(status: ExitStatus, out: &str, err: &str) -> Self {
         Self {
             text: format!("exit code {}: {}", status.0, last_line(out, err)),
-            answered: status.answers(),
+            answered: status.answers() && !err.lines().any(is_mistake),
         }
     }
 }

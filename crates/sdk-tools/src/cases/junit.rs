@@ -33,7 +33,7 @@ fn unnamed(suite: Node<'_, '_>) -> Option<TestCase> {
     (counted > named).then(|| {
         let name = suite.attribute("name").filter(|name| !name.is_empty());
         let message = format!("the report counts {counted} failures and names {named}");
-        TestCase::failed(name.unwrap_or("test").to_owned(), message)
+        TestCase::broken(name.unwrap_or("test").to_owned(), message)
     })
 }
 
@@ -60,6 +60,7 @@ fn case(node: Node<'_, '_>) -> TestCase {
             .ok()
             .and_then(seconds),
         message,
+        broken: node.children().any(|child| is(&child, "error")),
     }
 }
 

@@ -40,7 +40,7 @@ pub fn with_exit(mut cases: Vec<TestCase>, tool: &str, status: ExitStatus) -> Ve
     let reported = cases.iter().any(|case| case.status == CaseStatus::Failed);
     if !status.success() && !reported {
         let message = format!("exit code {}, and no test that failed", status.0);
-        cases.push(TestCase::failed(tool, message));
+        cases.push(TestCase::broken(tool, message));
     }
     distinct(cases)
 }
@@ -109,7 +109,7 @@ mod tests {
         let cases = with_exit(passed(), "bats", ExitStatus(2));
         assert_eq!(
             cases[1],
-            TestCase::failed("bats", "exit code 2, and no test that failed")
+            TestCase::broken("bats", "exit code 2, and no test that failed")
         );
         let failed = vec![TestCase::failed("a", "x")];
         assert_eq!(with_exit(failed.clone(), "bats", ExitStatus(1)), failed);

@@ -49,7 +49,7 @@ impl Reader {
                 "" => "the tool gave up",
                 reason => reason,
             };
-            self.cases.push(TestCase::failed("Bail out!", reason));
+            self.cases.push(TestCase::broken("Bail out!", reason));
         } else if let Some(words) = line.strip_prefix('#') {
             self.said
                 .push(words.strip_prefix(' ').unwrap_or(words).to_owned());
@@ -110,11 +110,11 @@ impl Reader {
                 return Err(Error::action("read the tests: what was printed is no TAP"));
             }
             _ if self.bailed => {}
-            None => self.cases.push(TestCase::failed(
+            None => self.cases.push(TestCase::broken(
                 "plan",
                 "the report has no plan: it ended before its end",
             )),
-            Some(planned) if planned > reported => self.cases.push(TestCase::failed(
+            Some(planned) if planned > reported => self.cases.push(TestCase::broken(
                 "plan",
                 format!("{planned} tests were planned, {reported} are told of"),
             )),

@@ -86,7 +86,7 @@ pub fn needs(program: &str, install: &str) -> Result<PathBuf> {
                 format!(": it is not in the PATH {path}")
             }
         };
-        Error::machine(format!("find {program} on the workstation{place}")).hint(install)
+        Error::unsupported(format!("find {program} on the workstation{place}")).hint(install)
     })
 }
 

@@ -224,4 +224,7 @@ pub struct Case {
     /// What the tool said about it; a failed test must say something.
     #[serde(default)]
     pub message: Option<String>,
+    /// Whether it failed because the test or its tool does not work.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub broken: bool,
 }

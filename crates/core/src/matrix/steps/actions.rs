@@ -529,10 +529,7 @@ impl Step {
 impl StepNode {
     /// Whether the end of it, or of a step in it, says whether something holds.
     pub fn checks(&self) -> bool {
-        match self {
-            Self::Step(step) => step.checks(),
-            Self::Block(block) => block.shape.children().any(Self::checks),
-        }
+        self.has(&Step::checks)
     }
 }
 

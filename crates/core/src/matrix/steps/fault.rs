@@ -104,7 +104,7 @@ pub(super) fn chaos<'a, 'p>(
             "write `every: 10s` and `for: 2m`",
         ));
     }
-    if lasts < every {
+    if lasts <= every {
         return Err(incomplete(
             "`chaos` ends before its first fault",
             "make `for` longer than `every` [default: 10s]",

@@ -27,7 +27,9 @@ pub(in crate::run) async fn fault_step(
         Some(lasts) => for_a_time(job, &step.text, fault, &groups, lasts, scope).await,
         None => {
             let set = set(job, &step.text, fault, &groups, scope);
-            scope.limit(&step.text, set).await.map(drop)
+            scope.limit(&step.text, set).await?;
+            scope.fault_is_set();
+            Ok(())
         }
     }
 }
@@ -44,12 +46,10 @@ pub(super) async fn for_a_time(
     let broken = scope
         .limit(text, set(job, text, fault, groups, scope))
         .await?;
-    if let Some(in_force) = &scope.in_force {
-        in_force.cancel();
-    }
+    scope.fault_is_set();
     let waited = scope.limit(text, sleep(lasts)).await;
     let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
-    waited.and(undo(job, &broken, &last).await)
+    undo(job, &broken, &last).await.and(waited)
 }
 
 /// Sets a fault; gives the numbers of what is broken by it.

@@ -1,0 +1,133 @@
+//! Ways in which a run once passed although it had not tested what its file says.
+
+use crate::support::{Project, needs};
+use crate::verdict::{dummies, workstation};
+
+fn step(text: &str) -> Project {
+    workstation("verifier: dummy", &format!("  - {text}\n"))
+}
+
+#[test]
+fn code_with_a_mistake_is_not_the_failure_that_was_expected() {
+    for (text, code) in [
+        ("step: run, command: 'if true'", 10),
+        ("step: exec a, command: 'nonesuch-tool | grep x'", 10),
+        (
+            "step: verify a, verifier: {name: shell, command: 'if true'}",
+            10,
+        ),
+        (
+            "step: verify a, verifier: {name: shell, tap: true, command: 'echo 1..2; echo ok'}",
+            10,
+        ),
+        (
+            "step: verify a, verifier: {name: shell, junit: no.xml, command: 'false'}",
+            10,
+        ),
+        (
+            "step: converge a, provisioner: {name: shell, command: 'if true'}",
+            11,
+        ),
+        ("steps: [{step: exec a, command: 'if true'}]", 10),
+        (
+            "concurrent: [{step: exec a, command: 'false'}, {step: run, command: nonesuch-tool}]",
+            10,
+        ),
+    ] {
+        let ran = step(&format!("{{{text}, expect_failure: true}}")).kitchen("test");
+        ran.exits(code).complains("this is another failure");
+    }
+}
+
+/// A verify that must fail accepts the test `fails`, and none of `broken`.
+fn only_a_working_test_fails_as_expected(verifier: &str, file: &str, fails: &str, broken: &[&str]) {
+    let verifier = format!("verifier: {{name: {verifier}, sudo: false}}");
+    let project = workstation(&verifier, "  - {step: verify a, expect_failure: true}\n");
+    let path = format!("test/integration/a/{file}");
+    for text in broken {
+        project.write(&path, text);
+        project
+            .kitchen("test")
+            .exits(10)
+            .complains("this is another failure");
+    }
+    project.write(&path, fails);
+    project.kitchen("test").succeeds();
+}
+
+#[test]
+fn a_broken_test_of_bats_is_not_the_failure_that_was_expected() {
+    if needs("bats") {
+        let broken = [
+            "load helpr\n@test a { true; }\n",
+            "@test a { nonesuch-tool; }\n",
+        ];
+        only_a_working_test_fails_as_expected(
+            "bats",
+            "bats/a.bats",
+            "@test a { false; }\n",
+            &broken,
+        );
+    }
+}
+
+#[test]
+fn a_broken_test_of_testinfra_is_not_the_failure_that_was_expected() {
+    if needs("testinfra") {
+        let broken = [
+            "import nonesuch\n",
+            "def test_a(host): assert host.fiel('/')\n",
+        ];
+        let fails = "def test_a(host): assert host.file('/nonesuch').exists\n";
+        only_a_working_test_fails_as_expected("testinfra", "testinfra/test_a.py", fails, &broken);
+    }
+}
+
+#[test]
+fn a_broken_test_of_serverspec_is_not_the_failure_that_was_expected() {
+    if needs("serverspec") {
+        let broken = [
+            "require 'nonesuch'\n",
+            "describe(1) { it { shuold eq 1 } }\n",
+        ];
+        let fails = "describe(1) { it { should eq 2 } }\n";
+        only_a_working_test_fails_as_expected("serverspec", "serverspec/a_spec.rb", fails, &broken);
+    }
+}
+
+#[test]
+fn a_fault_that_cannot_be_set_is_not_the_failure_that_a_block_expects() {
+    let project = dummies("  - {expect_failure: true, steps: [resume a, verify b]}\n");
+    project.kitchen("test").exits(20).complains("is not paused");
+}
+
+#[test]
+fn tests_in_a_block_beside_steps_run_to_their_end() {
+    let verify = "{step: verify a, verifier: {name: shell, command: 'false'}}";
+    let heartbeat = "{heartbeat: {exec: 'false', every: 10ms}}";
+    for test in [verify, heartbeat] {
+        for shape in ["steps", "concurrent"] {
+            let text =
+                format!("{{during: [{{{shape}: [sleep 50ms, {test}]}}], steps: [converge b]}}");
+            step(&text).kitchen("test").exits(10);
+        }
+    }
+}
+
+#[test]
+fn steps_do_not_pass_without_the_fault_beside_them() {
+    let late = dummies("  - {during: [{steps: [sleep 1h, kill a]}], steps: [verify b]}\n");
+    late.kitchen("test").exits(10).complains("set a fault");
+    let chaos =
+        "{chaos: {faults: [pause], members: [a], min_in_service: 0, every: 200ms, for: 1m}}";
+    let project = dummies(&format!("  - {{during: [{chaos}], steps: [verify b]}}\n"));
+    project
+        .kitchen("test")
+        .succeeds()
+        .prints_in_order(&["pause a", "Verifying <b-host>"]);
+    let never = dummies(&format!("  - {}\n", chaos.replace("200ms", "1m")));
+    never
+        .kitchen("test")
+        .exits(3)
+        .complains("ends before its first fault");
+}
