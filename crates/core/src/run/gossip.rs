@@ -100,11 +100,17 @@ async fn learn_host_name(job: &Job<'_>, member: &Member, scope: &Scope) {
         return;
     };
     let name = said.trim();
-    if !name.is_empty() && !name.contains(char::is_whitespace) {
+    if is_host_name(name) {
         state.set("host_name", name);
         // What was not noted is asked again.
         let _ = state.checkpoint();
     }
+}
+
+/// Whether `name` can stand in a hosts file. What a machine calls itself is untrusted.
+fn is_host_name(name: &str) -> bool {
+    let allowed = |c: char| c.is_alphanumeric() || "-_.:".contains(c);
+    (1..=253).contains(&name.len()) && !name.starts_with('-') && name.chars().all(allowed)
 }
 
 async fn inform(
@@ -221,11 +227,10 @@ fn script(peers: &Peers, hosts: bool) -> String {
             .0
             .iter()
             .filter_map(|peer| {
-                Some(format!(
-                    "{} {}\n",
-                    peer.address.as_deref()?,
-                    peer.names().join(" ")
-                ))
+                let address = peer.address.as_deref().filter(|it| is_host_name(it))?;
+                let mut names = peer.names();
+                names.retain(|name| is_host_name(name));
+                Some(format!("{address} {}\n", names.join(" ")))
             })
             .collect();
         script += &format!(
@@ -257,5 +262,22 @@ mod tests {
             "{with}"
         );
         assert!(!script(&peers, false).contains("/etc/hosts"));
+    }
+
+    #[test]
+    fn a_member_cannot_put_commands_into_the_script_of_its_peers() {
+        for evil in ["$(reboot)", "`reboot`", "x\nKITCHEN_END\nreboot"] {
+            let peer = |address: &str| Peer {
+                suite: "db".into(),
+                address: Some(address.into()),
+                hostname: Some(evil.into()),
+                ..Peer::default()
+            };
+            let script = script(&Peers(vec![peer("10.0.0.2"), peer(evil)]), true);
+            assert!(
+                script.ends_with("# BEGIN kitchen\n10.0.0.2 db\n# END kitchen\nKITCHEN_END\n"),
+                "{script}"
+            );
+        }
     }
 }

@@ -204,6 +204,12 @@ pub(super) fn says(name: &str) -> Says {
     }
     match (before, *last) {
         (_, "auth") => Says::UnlessPath,
+        // `BW_SESSION` of Bitwarden; that of a desktop is its name.
+        (_, "session")
+            if name.ends_with("SESSION") && !["desktop", "kde", "xdg"].contains(&words[0]) =>
+        {
+            Says::UnlessPath
+        }
         ([_, ..], "pat" | "pw") => Says::UnlessPath,
         ([.., kind], "key") if KEYS.contains(kind) => Says::Secret,
         ([.., kind], "key") if OPEN_KEYS.contains(kind) => Says::Nothing,

@@ -362,3 +362,14 @@ fn the_password_of_a_user_of_that_name_is_none_in_a_broken_file_either() {
     gather.lines("transport:\n  password: kitchen\n  username: kitchen\n  sudo_password: 8fj2mq\n");
     assert_eq!(gather.into_values(), ["8fj2mq"]);
 }
+
+#[test]
+fn the_variable_of_a_session_is_a_secret_and_the_name_of_a_desktop_is_none() {
+    use super::names::{Says, says};
+    for name in ["SESSION", "BW_SESSION"] {
+        assert_eq!(says(name), Says::UnlessPath, "{name}");
+    }
+    for name in ["DESKTOP_SESSION", "XDG_SESSION_TYPE", "session"] {
+        assert_eq!(says(name), Says::Nothing, "{name}");
+    }
+}
