@@ -2,7 +2,7 @@
 //! when the configuration does not have them any more.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, labelled, needs, processes};
+use crate::support::{Project, ask_docker, labelled, needs, processes};
 
 const REST: &str = "
 provisioner: dummy
@@ -229,4 +229,42 @@ fn what_another_file_of_kitchen_yaml_describes_is_left_alone() {
         !project.has(".kitchen/a-far.yml"),
         "nothing describes it any more"
     );
+}
+
+#[test]
+fn a_renamed_project_removes_its_containers_and_their_network() {
+    if !needs("docker") {
+        return;
+    }
+    let rest = format!("{REST}{PAIR}");
+    let (old, new) = (project(BUSYBOX, &rest), project(BUSYBOX, &rest));
+    old.kitchen("create").succeeds();
+    std::fs::rename(old.path().join(".kitchen"), new.path().join(".kitchen")).unwrap();
+    assert_eq!(labelled(&old).len(), 3);
+    new.kitchen("destroy").succeeds();
+    assert_eq!(labelled(&old), [""; 0]);
+}
+
+#[test]
+fn containers_are_removed_after_the_socket_of_their_engine_has_moved() {
+    if !needs("docker") {
+        return;
+    }
+    let project = Project::new();
+    let socket = project.path().join("socket");
+    let host = ask_docker(&[
+        "context",
+        "inspect",
+        "--format",
+        "{{.Endpoints.docker.Host}}",
+    ]);
+    std::os::unix::fs::symlink(host.trim().trim_start_matches("unix://"), &socket).unwrap();
+    let driver = BUSYBOX.replace('}', &format!(", socket: 'unix://{}'}}", socket.display()));
+    configure(&project, &driver, REST);
+    project.kitchen("create a").succeeds();
+    std::fs::remove_file(socket).unwrap();
+    project.kitchen("destroy a").exits(20);
+    configure(&project, BUSYBOX, REST);
+    project.kitchen("destroy a").succeeds();
+    assert_eq!(labelled(&project), [""; 0]);
 }

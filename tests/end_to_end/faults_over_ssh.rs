@@ -308,3 +308,34 @@ fn a_container_of_this_workstation_is_not_told_to_reboot() {
         .complains("it has the boot id of this workstation")
         .complains("`power: {reboot: COMMAND}`");
 }
+
+#[test]
+fn hosts_go_back_without_the_commands_and_faults_of_a_killed_run() {
+    if !needs("docker-links") {
+        return;
+    }
+    let hosts = Hosts::start(3, ":", &[]);
+    let steps = "  - partition a | b\n  - {step: exec a, command: 'sudo sh -c \"echo $((6 * 7)) begun; sleep 600\"'}\n";
+    let project = project(&hosts, steps);
+    project
+        .start("test")
+        .until("42 begun")
+        .signal("KILL")
+        .wait();
+    let running = |name: &str| {
+        hosts.each(&format!(
+            "cat /proc/[0-9]*/cmdline | tr '\\0' '\\n' | grep -cx {name} || :"
+        ))
+    };
+    assert_eq!(running("sleep"), ["1", "0", "0"]);
+    assert_ne!(hosts.each(OURS), ["0", "0", "0"]);
+    std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
+    project.kitchen("destroy").succeeds();
+    assert_eq!(running("sleep"), ["0", "0", "0"]);
+    assert_eq!(hosts.each(OURS), ["0", "0", "0"]);
+    assert_eq!(
+        running("http.server"),
+        ["0", "1", "0"],
+        "a service is no command"
+    );
+}

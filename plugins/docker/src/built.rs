@@ -9,7 +9,7 @@ use bollard::query_parameters::{
 };
 
 use crate::build;
-use crate::engine::Engine;
+use crate::engine::{Engine, SETTLE};
 use crate::errors::{Cause, cause};
 use crate::labels::{self, IMAGE_RECIPE, Origin};
 
@@ -150,6 +150,25 @@ async fn remove_name(engine: &Engine, name: &str) -> Result<bool> {
         result => result
             .map(|_| true)
             .map_err(engine.doing(&format!("remove the image {name}"))),
+    }
+}
+
+/// Waits until the project's images have been the same for [`SETTLE`]. The engine ends the current
+/// step of a build that was cut off, and that step leaves an image.
+pub async fn settle(engine: &Engine, cx: &Context) -> Result<()> {
+    let ids = async || -> Result<HashSet<String>> {
+        let images = list(engine).await?.into_iter();
+        let own = images.filter(|it| it.origin.project == cx.identity.project);
+        Ok(own.map(|it| it.id).collect())
+    };
+    let mut before = ids().await?;
+    loop {
+        tokio::time::sleep(SETTLE).await;
+        let now = ids().await?;
+        if now.is_subset(&before) {
+            return Ok(());
+        }
+        before = now;
     }
 }
 

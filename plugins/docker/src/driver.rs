@@ -8,32 +8,18 @@ use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, LinkFault, LocalPath, Orphan, Peers, PluginInfo,
     Power, Residue, Result, State, Status, async_trait,
 };
-use banquet_sdk_tools::removal;
 use bollard::models::{ContainerConfig, ContainerInspectResponse};
-use bollard::query_parameters::{
-    CommitContainerOptionsBuilder, CreateContainerOptions, RemoveContainerOptionsBuilder,
-};
+use bollard::query_parameters::{CommitContainerOptionsBuilder, CreateContainerOptions};
 use serde_json::json;
 
 use crate::endpoint::Surroundings;
 use crate::engine::{self, Engine, Engines};
 use crate::errors::{Cause, cause};
-use crate::find::{self, Found, ID, NAME};
+use crate::find::{self, BUILT, ID, IMAGE, NAME, NETWORK};
 use crate::image::Images;
-use crate::labels::Origin;
 use crate::settings::{Settings, Unneeded};
 use crate::transport::{DockerTransport, gone};
-use crate::{boot, build, built, container, dokken, labels, namespace, network, orphans, tls};
-
-/// Keys of the instance's state.
-const NETWORK: &str = "docker_network";
-/// The image that was built for it: `gc` sees by it which are in use.
-const IMAGE: &str = "docker_image";
-/// Where the image comes from that destroy removes with the container, whatever the settings are then.
-const BUILT: &str = "docker_built";
-
-/// Longest wait for a container that another call is removing.
-const REMOVAL: Duration = Duration::from_secs(60);
+use crate::{boot, build, container, dokken, labels, namespace, network, orphans, remove, tls};
 
 /// Makes containers with Docker or Podman. What it keeps are connections and the knowledge of what
 /// this process has pulled or built; all else is in the instance's state and the engine's labels.
@@ -107,11 +93,7 @@ impl Driver for Docker {
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
-        let gone = async {
-            let found = find::to_remove(&engine, cx, state).await?;
-            remove_all(&engine, cx, found).await?;
-            built::remove_of(&engine, cx, &to_remove(cx, &settings, state)).await
-        };
+        let gone = remove::instance(&engine, cx, &settings, state);
         cx.bounded("removing the container", gone).await?;
         for key in [
             ID,
@@ -267,10 +249,25 @@ impl Docker {
 
     async fn engine(&self, cx: &Context, settings: &Settings, state: &State) -> Result<Engine> {
         let certificates = tls::directory(cx, settings, &Surroundings::real())?;
-        let endpoint = engine::endpoint(state, settings.socket.as_deref())?;
-        let endpoint = endpoint.encrypted(certificates);
-        let patience = settings.patience();
-        self.shared.engines.get(cx, endpoint, patience).await
+        let reach = async |state: &State| {
+            let endpoint = engine::endpoint(state, settings.socket.as_deref())?;
+            let endpoint = endpoint.encrypted(certificates.clone());
+            self.shared
+                .engines
+                .get(cx, endpoint, settings.patience())
+                .await
+        };
+        let noted = reach(state).await;
+        // The socket may have moved. An engine that has the container is the same engine.
+        if noted.is_err()
+            && engine::has_other_address(state, settings.socket.as_deref())
+            && let Some(id) = state.str(ID)
+            && let Ok(engine) = reach(&State::in_memory()).await
+            && find::inspect(&engine, id).await?.is_some()
+        {
+            return Ok(engine);
+        }
+        noted
     }
 
     async fn make(&self, cx: &Context, settings: &Settings, state: &mut State) -> Result<()> {
@@ -288,10 +285,11 @@ impl Docker {
         };
         state.set(ID, id.clone());
         state.checkpoint()?;
-        let started = engine.docker.start_container(&id, None).await;
+        let starting = engine.docker.start_container(&id, None);
+        let started = engine.patiently(cx, "start the container", starting).await;
         if let Err(error) = started.map_err(engine.doing("start the container")) {
             // The next attempt may have other settings.
-            if is_new && remove_one(&engine, cx, &id).await.is_ok() {
+            if is_new && remove::remove_one(&engine, cx, &id).await.is_ok() {
                 state.remove(ID);
                 state.checkpoint()?;
                 return Err(error);
@@ -438,66 +436,11 @@ impl Wanted<'_> {
         let mut body = container::body(settings, &cx.identity, image, self.network);
         let own = labels::of_container(&cx.identity, self.name);
         body.labels.get_or_insert_default().extend(own);
-        let made = engine.docker.create_container(Some(options), body).await?;
-        Ok(made.id)
-    }
-}
-
-/// Removes these containers and every other one of the instance, until the engine lists none. What
-/// was found is the first list: the engine is asked again only once something was to be removed.
-async fn remove_all(engine: &Engine, cx: &Context, found: Found) -> Result<()> {
-    let (first, noted) = match found {
-        Found::Labelled(ids) => (ids, Vec::new()),
-        Found::Noted(ids) => (ids.clone(), ids),
-    };
-    let (mut first, noted) = (Some(first), &noted);
-    let list = || {
-        let first = first.take();
-        async move {
-            match first {
-                Some(ids) => Ok(ids),
-                None => find::remaining(engine, cx, noted).await,
-            }
-        }
-    };
-    remove_listed(engine, cx, list).await
-}
-
-/// Removes one container, until the engine does not list it any more.
-pub(crate) async fn remove_one(engine: &Engine, cx: &Context, id: &str) -> Result<()> {
-    remove_listed(engine, cx, || find::listed(engine, id)).await
-}
-
-async fn remove_listed<L>(engine: &Engine, cx: &Context, list: impl FnMut() -> L) -> Result<()>
-where
-    L: Future<Output = Result<Vec<String>>>,
-{
-    removal::remove_listed(
-        cx,
-        "containers",
-        REMOVAL,
-        list,
-        |id| async move { remove(engine, &id).await },
-        |id| async move {
-            let short = &id[..id.len().min(12)];
-            cx.note(format!("removing the container {short}")).await;
-        },
-    )
-    .await
-}
-
-/// Asks for the removal of a container with its own volumes. One that the engine does not know,
-/// or removes already, is no error: its list tells when it is gone.
-async fn remove(engine: &Engine, id: &str) -> Result<()> {
-    let options = RemoveContainerOptionsBuilder::default()
-        .force(true)
-        .v(true)
-        .build();
-    match engine.docker.remove_container(id, Some(options)).await {
-        Err(error) if !matches!(cause(&error), Cause::Absent | Cause::Conflict) => {
-            Err(engine.error("remove the container", error))
-        }
-        _ => Ok(()),
+        let making = engine.docker.create_container(Some(options), body);
+        Ok(engine
+            .patiently(cx, "create the container", making)
+            .await?
+            .id)
     }
 }
 
@@ -521,21 +464,6 @@ async fn switch(engine: &Engine, id: &str, power: Power) -> Result<()> {
         }
     }
     Err(engine.error(&format!("{word} the container"), error))
-}
-
-/// The images that go with the container: those of these settings, where they say so, and one that
-/// others asked for when it was built.
-fn to_remove(cx: &Context, settings: &Settings, state: &State) -> Vec<Origin> {
-    let noted = state.get(BUILT).cloned().map(serde_json::from_value);
-    let noted = noted.and_then(std::result::Result::ok);
-    match (settings.is_built(), settings.remove_images) {
-        (true, false) => Vec::new(),
-        (false, _) => noted.into_iter().collect(),
-        (true, true) => {
-            let wanted = build::origin(cx, settings, &cx.identity.platform);
-            noted.into_iter().chain([wanted]).collect()
-        }
-    }
 }
 
 fn note_addresses(

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use banquet_sdk::{Context, Error, Result, State};
+use banquet_sdk::{Context, Error, Result, State, wording};
 use bollard::{API_DEFAULT_VERSION, Docker};
 use tokio::sync::OnceCell;
 
@@ -34,6 +34,12 @@ pub fn endpoint(state: &State, socket: Option<&str>) -> Result<Endpoint> {
         }),
         None => Endpoint::find(socket, &Surroundings::real()),
     }
+}
+
+/// Whether the section's `socket`, or the environment, names another address than the state.
+pub fn has_other_address(state: &State, socket: Option<&str>) -> bool {
+    let configured = Endpoint::find(socket, &Surroundings::real());
+    configured.is_ok_and(|it| state.str(HOST) != Some(&it.host))
 }
 
 /// An engine that has answered.
@@ -131,6 +137,21 @@ impl Engine {
                 }
                 result => return result,
             }
+        }
+    }
+
+    /// Waits for `call`, and says so each time that `answer_timeout` has passed.
+    pub async fn patiently<T>(&self, cx: &Context, what: &str, call: impl Future<Output = T>) -> T {
+        let mut call = std::pin::pin!(call);
+        let (host, limit) = (&self.endpoint.host, wording::time(self.docker.timeout()));
+        loop {
+            if let Ok(answer) = tokio::time::timeout(self.asked.timeout(), &mut call).await {
+                return answer;
+            }
+            let text = format!(
+                "still waiting for the engine at {host} to {what}, at most {limit} (`read_timeout`)"
+            );
+            cx.note(text).await;
         }
     }
 

@@ -13,6 +13,12 @@ use crate::{container, labels};
 /// State keys: the container, and the name under which it was asked for.
 pub const ID: &str = "container_id";
 pub const NAME: &str = "container_name";
+/// The network of its cluster.
+pub const NETWORK: &str = "docker_network";
+/// The image that was built for it: `gc` sees by it which are in use.
+pub const IMAGE: &str = "docker_image";
+/// Where the image comes from that destroy removes with the container, whatever the settings are then.
+pub const BUILT: &str = "docker_built";
 
 /// Containers of an instance, by what tells that they are its own.
 pub enum Found {
@@ -129,7 +135,7 @@ pub async fn listed(engine: &Engine, id: &str) -> Result<Vec<String>> {
 }
 
 /// The containers that pass the filter, in whatever state they are.
-async fn list(
+pub async fn list(
     engine: &Engine,
     filters: HashMap<String, Vec<String>>,
 ) -> Result<Vec<ContainerSummary>> {

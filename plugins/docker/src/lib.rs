@@ -26,6 +26,7 @@ mod namespace;
 mod network;
 mod options;
 mod orphans;
+mod remove;
 mod settings;
 mod tls;
 mod transport;

@@ -10,7 +10,7 @@ use bollard::query_parameters::{ListContainersOptionsBuilder, ListNetworksOption
 
 use crate::engine::{ASK_AGAIN, Engine};
 use crate::errors::{Cause, cause};
-use crate::labels;
+use crate::{find, labels};
 
 /// Longest wait for the last endpoints to leave a network.
 const LEAVE: Duration = Duration::from_secs(10);
@@ -57,6 +57,25 @@ pub async fn remove(engine: &Engine, cx: &Context, cluster: &str) -> Result<()> 
         appearing(&list).await?;
     }
     remove_listed(engine, cx, list).await
+}
+
+/// Removes the network `name` of a project that has moved, once no container is on it: its labels
+/// have the project's old name.
+pub async fn remove_unused(engine: &Engine, cx: &Context, name: &str) -> Result<()> {
+    let filter = |key: &str| HashMap::from([(key.to_owned(), vec![name.to_owned()])]);
+    if !find::list(engine, filter("network")).await?.is_empty() {
+        return Ok(());
+    }
+    for network in listed(engine, filter("name")).await? {
+        let identity = network.labels.as_ref().and_then(labels::identity);
+        if let Some(id) = &network.id
+            && network.name.as_deref() == Some(name)
+            && identity.is_some_and(|it| it.cluster == cx.identity.cluster)
+        {
+            remove_one(engine, cx, id).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Waits until `list` finds something, at most [`APPEAR`].

@@ -10,7 +10,7 @@ use crate::built::{self, Built};
 use crate::engine::Engine;
 use crate::image::Images;
 use crate::settings::Settings;
-use crate::{build, driver, labels, network};
+use crate::{build, labels, network, remove};
 
 const CONTAINER: &str = "container";
 const NETWORK: &str = "network";
@@ -162,7 +162,7 @@ pub async fn reclaim(engine: &Engine, cx: &Context, orphan: &Orphan) -> Result<(
     };
     let found = now.iter().find(|it| is_same(it, orphan));
     match (what, found.and_then(|found| found.names.last())) {
-        (CONTAINER, Some(id)) => driver::remove_one(engine, cx, id).await,
+        (CONTAINER, Some(id)) => remove::remove_one(engine, cx, id).await,
         (_, Some(id)) => network::remove_one(engine, cx, id).await,
         (_, None) => Ok(()),
     }

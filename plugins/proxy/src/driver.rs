@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use banquet_sdk::{
-    Capabilities, Context, Driver, Error, Exec, Finding, Orphan, PluginInfo, Power, Result, State,
-    Status, async_trait,
+    Capabilities, Context, Driver, Error, Exec, Finding, Links, Orphan, PluginInfo, Power, Result,
+    State, Status, async_trait,
 };
+use banquet_sdk_tools::links;
 
 use crate::lease::{Lease, Leases};
 use crate::power::{self, POWER};
@@ -13,6 +14,9 @@ use crate::settings::{Host, Settings};
 
 /// How often a pool without a free host is asked again.
 const INTERVAL: Duration = Duration::from_millis(500);
+
+/// How long `destroy` tries to clean a host after a crash.
+const RECOVERY: Duration = Duration::from_secs(20);
 
 /// Key of the state that is there until the host was reset after create.
 const RESET: &str = "reset";
@@ -71,11 +75,12 @@ impl Driver for Proxy {
         // The configuration may have another driver by now: the state knows the host.
         let settings: Settings = cx.config()?;
         let leases = Leases(settings.leases(cx)?);
+        let is_lost = state.str("hostname").is_none();
         if settings.host.is_none()
             && let Some(lease) = leases.of(&cx.identity)?
         {
             // After a crash the lease alone knows the host.
-            if state.str("hostname").is_none() {
+            if is_lost {
                 let known = settings.hosts.iter().find(|host| host.id() == lease.host);
                 let host = known.cloned().unwrap_or(Host::Name(lease.host));
                 settings.note(&host, state);
@@ -83,6 +88,9 @@ impl Driver for Proxy {
         }
         if state.str("hostname").is_some() {
             power::restore(cx, &settings, state).await?;
+            if is_lost || cx.after_crash {
+                recover(cx, state, is_lost).await;
+            }
             reset(cx, &settings, state).await?;
         }
         leases.release(&cx.identity)?;
@@ -213,6 +221,28 @@ fn none_free(holders: &[Lease], leases: &Leases, waited: u64) -> Error {
         "The leases are in {}; one whose project is gone may be removed by hand.",
         leases.0.display()
     ))
+}
+
+/// Takes from the host what a killed run left there. The transport ends that run's commands when it
+/// connects. Where the state `is_lost`, the record of network faults may be lost too. A host that
+/// does not answer is given back all the same.
+async fn recover(cx: &Context, state: &mut State, is_lost: bool) {
+    let mut cx = cx.clone();
+    cx.after_crash = true;
+    cx.deadline = Some(tokio::time::Instant::now() + cx.within(RECOVERY));
+    let recovering = async {
+        if is_lost && cx.identity.cluster.is_some() {
+            links::set(&Proxy, &cx, state, &Links::default()).await
+        } else {
+            cx.connect(state).await.map(drop)
+        }
+    };
+    if let Err(error) = cx.bounded("cleaning the host", recovering).await {
+        cx.note(format!(
+            "commands and network faults of a killed run may remain: {error}"
+        ))
+        .await;
+    }
 }
 
 /// Brings the host back to its first state.

@@ -10,14 +10,14 @@ use banquet_sdk::{
 use banquet_sdk_tools::cleanup;
 use russh::Channel;
 use russh::client::Msg;
-use tokio::sync::{Mutex, OwnedSemaphorePermit, oneshot};
+use tokio::sync::{Mutex, OnceCell, OwnedSemaphorePermit, oneshot};
 use tokio::time::Instant;
 
 use crate::exec::{Input, Lines, Sink, run};
 use crate::failure::{Failure, Retry};
 use crate::files::Text;
 use crate::route::plain;
-use crate::script::Script;
+use crate::script::{Label, Script};
 use crate::session::Session;
 use crate::target::Target;
 
@@ -30,10 +30,13 @@ pub(crate) struct Slot {
     open: Mutex<Option<(Target, Arc<Session>)>>,
     /// Held by an upload.
     pub uploads: Mutex<()>,
+    /// Set once the commands of a killed run were ended.
+    recovered: OnceCell<ExitStatus>,
 }
 
 pub(crate) struct SshConnection {
     target: Target,
+    label: Label,
     pub slot: Arc<Slot>,
     pub work_dir: PathBuf,
     /// Hears of links that a download leaves out.
@@ -45,13 +48,31 @@ impl SshConnection {
     pub async fn ready(cx: &Context, target: Target, slot: Arc<Slot>) -> Result<Self> {
         let connection = Self {
             target,
+            label: Label::of(&cx.identity),
             slot,
             work_dir: cx.work_dir(),
             output: cx.output.clone(),
         };
         let what = format!("waiting for ssh to {}", connection.target.last().name());
         cx.bounded(&what, connection.wait(cx)).await?;
+        if cx.after_crash {
+            let killed = connection
+                .slot
+                .recovered
+                .get_or_try_init(|| connection.kill_earlier());
+            cx.bounded("ending the commands of a killed run", killed)
+                .await?;
+        }
         Ok(connection)
+    }
+
+    async fn kill_earlier(&self) -> Result<ExitStatus> {
+        self.run(
+            &self.label.kill_all(),
+            Input::Bytes(&[]),
+            &mut Text::default(),
+        )
+        .await
     }
 
     async fn wait(&self, cx: &Context) -> Result<()> {
@@ -192,20 +213,8 @@ impl SshConnection {
         input: Input<'_>,
         sink: &mut impl Sink,
     ) -> Result<ExitStatus> {
-        self.run_on(false, exec, input, sink).await
-    }
-
-    /// Archives are no text: only commands of others run on a terminal.
-    async fn run_on(
-        &self,
-        on_terminal: bool,
-        exec: &Exec,
-        input: Input<'_>,
-        sink: &mut impl Sink,
-    ) -> Result<ExitStatus> {
         let (session, permit, channel) = self.channel().await?;
-        let mut script = Script::new(exec, &session.login());
-        script.on_terminal = on_terminal;
+        let script = Script::new(exec, &session.login());
         run(&session, channel, Some(permit), script, input, sink).await
     }
 }
@@ -264,8 +273,12 @@ impl Connection for SshConnection {
             Stdin::Bytes(bytes) => Input::Bytes(bytes),
         };
         let mut lines = Lines::new(output);
-        let on_terminal = self.target.request_pty;
-        let status = self.run_on(on_terminal, exec, input, &mut lines).await;
+        let (session, permit, channel) = self.channel().await?;
+        let mut script = Script::new(exec, &session.login());
+        // Archives are no text: only commands of others run on a terminal.
+        script.on_terminal = self.target.request_pty;
+        self.label.attach(&mut script);
+        let status = run(&session, channel, Some(permit), script, input, &mut lines).await;
         // What came before the connection was cut is worth reading, too.
         lines.finish().await;
         status

@@ -4,7 +4,8 @@
 //! ended though sshd takes no signals from root, and a mark on both streams after it, so that a
 //! process left behind, which keeps the streams open, holds nobody up.
 
-use banquet_sdk::Exec;
+use banquet_sdk::{Exec, Identity};
+use sha2::{Digest, Sha256};
 
 /// A shell line for the server, with the mark in its answer.
 pub(crate) struct Script {
@@ -88,6 +89,34 @@ impl Script {
             input,
             on_terminal: false,
         }
+    }
+}
+
+/// Shows in the machine's list of processes which instance a command runs for.
+pub(crate) struct Label(String);
+
+impl Label {
+    pub fn of(identity: &Identity) -> Self {
+        let hash = Sha256::digest(format!("{}/{}", identity.project, identity.instance));
+        let digits: String = hash[..8].iter().map(|byte| format!("{byte:02x}")).collect();
+        Self(format!("kitchen-{digits}"))
+    }
+
+    /// Adds it to the script, as a comment.
+    pub fn attach(&self, script: &mut Script) {
+        script.line.push_str(&format!(r" '\0012#{}'", self.0));
+    }
+
+    /// Ends the commands with this label that still run, on a machine with `/proc`. Only they lead
+    /// a process group: a service that an earlier command started stays.
+    pub fn kill_all(&self) -> Exec {
+        Exec::new(format!(
+            "for file in $(grep -ls '[#]{}' /proc/[0-9]*/cmdline); do\n\
+             id=${{file#/proc/}}; kill=\"kill -9 -${{id%/*}}\"\n\
+             sudo sh -c \"$kill\" || $kill\n\
+             done 2>/dev/null",
+            self.0
+        ))
     }
 }
 

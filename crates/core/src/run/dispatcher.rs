@@ -235,12 +235,7 @@ impl Dispatcher<'_> {
         for warning in &task.warnings {
             self.run.sink.warn(task.subject.name(), warning).await;
         }
-        let locked = tokio::select! {
-            biased;
-            () = self.run.stop.soon.cancelled() => Err(Failure::interrupted()),
-            locked = self.lock(task, task.subject.lock()) => locked,
-        };
-        let lock = match locked {
+        let lock = match self.lock(task, task.subject.lock()).await {
             Ok(lock) => lock,
             Err(failure) => return (Outcome::Failed(failure), Vec::new()),
         };
@@ -270,7 +265,8 @@ impl Dispatcher<'_> {
             return Ok(lock);
         }
         let command = self.run.command.word();
-        let taken = match self.run.options.wait {
+        // Runs wait for locks in the order of their names, or two would wait for each other.
+        let taken = match self.run.options.wait && name >= task.subject.lock() {
             false => Lock::take(&kitchen, name, command, Some(&self.run.id)),
             true => {
                 let notice = async |held: &crate::state::Error| {
@@ -279,7 +275,9 @@ impl Dispatcher<'_> {
                         .warn(task.subject.name(), &format!("waiting: {held}"))
                         .await;
                 };
-                Lock::wait(&kitchen, name, command, Some(&self.run.id), notice).await
+                let waiting = Lock::wait(&kitchen, name, command, Some(&self.run.id), notice);
+                let waited = self.run.stop.soon.run_until_cancelled(waiting).await;
+                waited.ok_or_else(Failure::interrupted)?
             }
         };
         let lock = Arc::new(taken.map_err(Failure::from)?);
