@@ -88,7 +88,7 @@ pub fn render(ruby: &Path, template: &str, file: &Path, environment: &Environmen
         .env_clear()
         .envs(environment.variables.iter().cloned());
     command.current_dir(&environment.directory);
-    let stdin = Stdin::Bytes(template.as_bytes().to_vec());
+    let stdin = Stdin::bytes(template);
     let lines = Lines::default();
     // The caller may be inside of a runtime, which must not be blocked by another: a thread has its own.
     let result = std::thread::scope(|scope| {

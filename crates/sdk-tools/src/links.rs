@@ -173,7 +173,7 @@ pub async fn set(
 
 async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, links: &Links) -> Result<()> {
     let said = Collect::default();
-    let script = Stdin::Bytes(script(links).into_bytes());
+    let script = Stdin::bytes(script(links));
     let status = match driver.network(cx, state).await? {
         Some(prefix) => process::run(process::shell(&prefix, "exec sh -s"), &script, &said).await?,
         None => {

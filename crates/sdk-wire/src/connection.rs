@@ -187,8 +187,8 @@ pub(crate) async fn exec(
 ) -> Result<ExecResult> {
     let stdin = match (params.stdin, params.stdin_base64) {
         (None, None) => Stdin::Empty,
-        (Some(text), _) => Stdin::Bytes(text.into_bytes()),
-        (None, Some(text)) => Stdin::Bytes(
+        (Some(text), _) => Stdin::bytes(text),
+        (None, Some(text)) => Stdin::bytes(
             BASE64
                 .decode(text)
                 .map_err(|error| Error::config("", format!("stdin_base64: {error}")))?,

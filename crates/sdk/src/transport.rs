@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
+use std::sync::Arc;
 
 use tokio::io::{AsyncRead, AsyncWrite};
 
@@ -18,8 +19,15 @@ pub enum Stdin {
     /// The command reads the end of its input at once.
     #[default]
     Empty,
-    /// These bytes, then the end.
-    Bytes(Vec<u8>),
+    /// These bytes, then the end. Clones share them.
+    Bytes(Arc<[u8]>),
+}
+
+impl Stdin {
+    /// Input that consists of a text or of bytes.
+    pub fn bytes(bytes: impl Into<Vec<u8>>) -> Self {
+        Self::Bytes(bytes.into().into())
+    }
 }
 
 /// A command for an instance, run by its shell (`sh -c` where there is one).
@@ -59,7 +67,7 @@ impl Exec {
     /// With this input.
     #[must_use]
     pub fn stdin(mut self, bytes: impl Into<Vec<u8>>) -> Self {
-        self.stdin = Stdin::Bytes(bytes.into());
+        self.stdin = Stdin::bytes(bytes);
         self
     }
 }

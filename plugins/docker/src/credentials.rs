@@ -162,7 +162,7 @@ async fn ask(helper: &str, registry: &str) -> Result<Option<DockerCredentials>> 
     let mut command = Command::new(&program);
     command.arg("get");
     let collected = process::Collect::default();
-    let input = banquet_sdk::Stdin::Bytes(registry.as_bytes().to_vec());
+    let input = banquet_sdk::Stdin::bytes(registry);
     let status = process::run(command, &input, &collected).await.map_err(|error| {
         error.hint(format!(
             "Your Docker configuration names {program} for {registry}: install it, or take it out of config.json."

@@ -151,7 +151,7 @@ impl<'a> Provider<'a> {
             &self.name,
             environment,
         );
-        Stdin::Bytes(request.to_string().into_bytes())
+        Stdin::bytes(request.to_string())
     }
 
     /// One question with one document as its answer.

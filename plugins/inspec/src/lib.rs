@@ -147,7 +147,7 @@ impl Verifier for Inspec {
         ] {
             command.envs(value.map(|value| (name, value)));
         }
-        let stdin = Stdin::Bytes(options.to_string().into_bytes());
+        let stdin = Stdin::bytes(options.to_string());
         let status = process::run(command, &stdin, &*cx.output).await?;
         results(program, status, cases::read(&report))
     }

@@ -214,7 +214,7 @@ async fn local(
     command.envs(variables);
     command.current_dir(directory(cx, config));
     let stdin = match &options.input {
-        Some(input) => Stdin::Bytes(input.clone().into_bytes()),
+        Some(input) => Stdin::bytes(input.clone()),
         None => Stdin::Empty,
     };
     let running = process::run(command, &stdin, output);

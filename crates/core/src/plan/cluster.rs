@@ -199,7 +199,7 @@ impl Planner<'_> {
                         is,
                     });
                 }
-                Some(ended) if ended.inputs != inputs(node, &cluster.members) => {
+                Some(ended) if ended.inputs != inputs(node, cluster) => {
                     return Err(Error::OtherInputs {
                         cluster: cluster.name.clone(),
                         number,

@@ -2,17 +2,16 @@
 //! what they were.
 
 use std::fmt::Write;
-use std::sync::Arc;
 
-use crate::matrix::{Instance, StepNode, each};
+use crate::matrix::{Cluster, StepNode, each};
 
-/// Hash of the step's own settings, and of those of the plugins that it uses on `members`. What the
+/// Hash of the step's own settings, and of those of the plugins that it uses in `cluster`. What the
 /// files of the project hold is no part of it.
-pub fn inputs(node: &StepNode, members: &[Arc<Instance>]) -> String {
+pub fn inputs(node: &StepNode, cluster: &Cluster) -> String {
     let mut text = String::new();
     each(node, &mut |step| {
         let options = &step.options;
-        let judged = (
+        let expected = (
             options.expect_failure,
             options.allow_failure,
             options.idempotent,
@@ -20,13 +19,10 @@ pub fn inputs(node: &StepNode, members: &[Arc<Instance>]) -> String {
         // It cannot fail: a text takes whatever is written.
         let _ = write!(
             text,
-            "{}\n{:?}\n{judged:?}\n{:?}\n",
+            "{}\n{:?}\n{expected:?}\n{:?}\n",
             step.text, step.action, step.overrides.values
         );
-        let used = members
-            .iter()
-            .filter(|it| step.suites().any(|suite| *suite == it.suite));
-        for member in used {
+        for member in step.suites().filter_map(|suite| cluster.member(suite)) {
             for kind in step.action.kind().form().plugins {
                 let plugin = member.plugin(*kind);
                 let _ = writeln!(text, "{} {:?}", plugin.name, plugin.section.values);

@@ -186,7 +186,7 @@ fn resume_goes_on_at_the_step_that_failed() {
     let matrix = Matrix::build(&load(CLUSTER).unwrap(), &dummies()).unwrap();
     let cluster = &matrix.clusters[0];
     let ended = |number: usize, title: &str, passed| Ended {
-        inputs: super::inputs(&cluster.steps[number - 1], &cluster.members),
+        inputs: super::inputs(&cluster.steps[number - 1], cluster),
         number,
         title: title.into(),
         passed,

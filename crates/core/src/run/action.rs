@@ -1,6 +1,7 @@
 //! One action on one instance: hooks around it, its plugin, what the state says afterwards.
 
 use banquet_sdk::State;
+use futures::FutureExt;
 use tokio::time::Instant;
 
 use super::converge::converge;
@@ -90,7 +91,7 @@ async fn hooked(
     let mut state = member.state();
     let ended = scope
         .limit(work.action.kind().word(), async {
-            hooks::run(job, member, work, "pre", scope).await?;
+            hooks::run(job, member, work, "pre", scope).boxed().await?;
             perform(job, member, work, &mut state, scope).await
         })
         .await;
@@ -118,13 +119,13 @@ async fn hooked(
     }
     let ended = match ended {
         Ok(()) => {
-            let hooks = hooks::run(job, member, work, "post", scope);
+            let hooks = hooks::run(job, member, work, "post", scope).boxed();
             scope.limit("the hooks", hooks).await
         }
         failed => failed,
     };
     let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
-    let hooks = hooks::run(job, member, work, "finally", &last);
+    let hooks = hooks::run(job, member, work, "finally", &last).boxed();
     ended.and(last.limit("the hooks", hooks).await)
 }
 
@@ -136,10 +137,10 @@ async fn perform(
     scope: &Scope,
 ) -> Result<(), Failure> {
     match work.action {
-        Action::Create => create(job, member, work, state, scope).await,
-        Action::Converge => converge(job, member, work, state, scope).await,
-        Action::Setup | Action::Verify => run_tests(job, member, work, state, scope).await,
-        Action::Destroy => destroy(job, member, work, state, scope).await,
+        Action::Create => create(job, member, work, state, scope).boxed().await,
+        Action::Converge => converge(job, member, work, state, scope).boxed().await,
+        Action::Setup | Action::Verify => run_tests(job, member, work, state, scope).boxed().await,
+        Action::Destroy => destroy(job, member, work, state, scope).boxed().await,
         _ => Err(Failure::new(
             Cause::Internal,
             format!("{} is no action of an instance", work.action.kind().word()),

@@ -163,11 +163,12 @@ impl<'a> Executor<'a> {
             Outcome::Failed(failure) => Some(secrets.mask(&failure.message).into_owned()),
             _ => None,
         };
+        let cluster = self.job.task.cluster.as_ref();
         Ok(self.job.ledger.step_ended(Ended {
             number,
             title: title(node),
             passed: error.is_none(),
-            inputs: inputs(node, self.job.task.subject.members()),
+            inputs: cluster.map(|it| inputs(node, it)).unwrap_or_default(),
             error,
         })?)
     }
@@ -198,7 +199,8 @@ async fn all(
                     let made = made.filter(|_| *what == Action::Destroy);
                     let instance = made.as_ref().unwrap_or(instance);
                     let work = Work::of(what.clone(), instance, job.task);
-                    action(job, member, &work, scope).await
+                    // Boxed, so that a member that waits for its turn needs little memory.
+                    Box::pin(action(job, member, &work, scope)).await
                 }
                 Err(failure) => Err(failure),
             };

@@ -3,10 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Connection, Discard, Exec, Peers, State};
+use banquet_sdk::{Connection, Discard, Exec, Peers, State, Stdin};
 use banquet_sdk_tools::process::Collect;
 use futures::StreamExt;
-use futures::future::join_all;
 use tokio::time::Instant;
 
 use super::connect::connect;
@@ -58,16 +57,20 @@ pub(super) async fn gossip(
 pub(super) async fn late_gossip(job: &Job<'_>, scope: &Scope) -> Result<(), Failure> {
     let answers = |member: &&Member| job.ledger.silenced(&member.instance.name).is_none();
     let awake = job.members.living().filter(answers);
-    join_all(awake.map(|member| learn_host_name(job, member, scope))).await;
+    let awake: Vec<_> = awake.collect();
+    let at_once = job.run.options.members.max(1);
+    futures::stream::iter(awake)
+        .for_each_concurrent(at_once, |member| learn_host_name(job, member, scope))
+        .await;
     job.look_around();
     let known = job.members.known();
-    let scripts = [false, true].map(|hosts| script(&known.peers, hosts));
+    let scripts = [false, true].map(|hosts| Stdin::bytes(script(&known.peers, hosts)));
     let (awake, silent): (Vec<_>, Vec<_>) = job.members.living().partition(answers);
     let work = awake.iter();
     let work: Vec<_> = work
-        .map(|member| inform(job, member, &known.peers, &scripts, scope))
+        .map(|member| async { Box::pin(inform(job, member, &known.peers, &scripts, scope)).await })
         .collect();
-    let mut running = futures::stream::iter(work).buffer_unordered(job.run.options.members.max(1));
+    let mut running = futures::stream::iter(work).buffer_unordered(at_once);
     let mut ended = Ok(());
     while let Some(as_phase) = running.next().await {
         ended = ended.and(as_phase);
@@ -117,7 +120,7 @@ async fn inform(
     job: &Job<'_>,
     member: &Member,
     peers: &Peers,
-    scripts: &[String; 2],
+    scripts: &[Stdin; 2],
     scope: &Scope,
 ) -> Result<(), Failure> {
     let instance = &member.instance;
@@ -154,8 +157,9 @@ pub(super) async fn remind(job: &Job<'_>, member: &Member, scope: &Scope) -> Res
     let work = Work::of(Action::Create, &member.instance, job.task);
     let cx = context(job, &work, Kind::Driver, &state, scope).await?;
     let connection = connect(job, member, &work, &state, scope).await?;
-    let told = apply(&*connection, &script(&job.members.known().peers, true)).await;
-    told.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+    let script = Stdin::bytes(script(&job.members.known().peers, true));
+    let applied = apply(&*connection, &script).await;
+    applied.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
 }
 
 /// The member's provisioner leaves word for those of the others.
@@ -207,8 +211,11 @@ async fn as_phase(
     ended
 }
 
-async fn apply(connection: &dyn Connection, script: &str) -> banquet_sdk::Result<()> {
-    let exec = Exec::new(AS_ROOT).stdin(script);
+async fn apply(connection: &dyn Connection, script: &Stdin) -> banquet_sdk::Result<()> {
+    let exec = Exec {
+        stdin: script.clone(),
+        ..Exec::new(AS_ROOT)
+    };
     let status = connection.exec(&exec, &Discard).await?;
     status.into_result("tell the member of its peers").map_err(|error| {
         error.hint("Files below /etc are written as root: the transport's user needs `sudo`, without a password or with `sudo_password` of transport ssh.")

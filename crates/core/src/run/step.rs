@@ -13,6 +13,7 @@ use super::fault::{chaos, fault_step, heal_step, lost};
 use super::gossip::{gossip, late_gossip};
 use super::heartbeat::heartbeat;
 use super::job::Job;
+use super::member::Member;
 use super::scope::{Scope, sleep};
 use super::wait::Wanted;
 use super::work::Work;
@@ -20,8 +21,12 @@ use crate::matrix::{Action, Condition, Step};
 
 /// One step, within its limits. An action of an instance limits itself, so that its hooks and
 /// its state have the last word.
+///
+/// Each action is boxed by itself: ten thousand steps at once must not each have the size of the
+/// largest.
 pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
     let limited = |work| scope.limit(&step.text, work);
+    let of_driver = |failure: Failure| failure.of_driver(step);
     match &step.action {
         Action::Sleep(duration) => limited(sleep(*duration).boxed()).await,
         Action::Run {
@@ -44,56 +49,43 @@ pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         Action::Wait {
             condition,
             interval,
-        } => wait(job, step, condition, *interval, scope).await,
-        Action::Create => {
-            let member = job.of_step(step)?;
-            let made = async {
-                gossip(job, std::slice::from_ref(&member.instance), scope).await?;
-                action(
-                    job,
-                    member,
-                    &Work::step(step, &member.instance, job.task),
-                    scope,
-                )
-                .await
-            };
-            made.await.map_err(|it| it.of_driver(step))?;
-            late_gossip(job, scope).await
-        }
-        Action::Destroy => {
-            let member = job.of_step(step)?;
-            let removed = action(
-                job,
-                member,
-                &Work::step(step, &member.instance, job.task),
-                scope,
-            )
-            .await;
-            removed.map_err(|it| it.of_driver(step))?;
-            lost(job, member, scope).await?;
-            late_gossip(job, scope).await
-        }
+        } => wait(job, step, condition, *interval, scope).boxed().await,
+        Action::Create => create(job, step, scope).boxed().await,
+        Action::Destroy => destroy(job, step, scope).boxed().await,
         Action::Fault { fault, lasts } => {
-            let set = fault_step(job, step, *fault, *lasts, scope).await;
-            set.map_err(|it| it.of_driver(step))
+            let set = fault_step(job, step, *fault, *lasts, scope);
+            set.boxed().await.map_err(of_driver)
         }
-        Action::Heal => {
-            let healed = heal_step(job, step, scope).await;
-            healed.map_err(|it| it.of_driver(step))
-        }
-        Action::Chaos(plan) => chaos(job, step, plan, scope).await,
-        Action::Heartbeat(beat) => heartbeat(job, step, beat, scope).await,
+        Action::Heal => heal_step(job, step, scope).boxed().await.map_err(of_driver),
+        Action::Chaos(plan) => chaos(job, step, plan, scope).boxed().await,
+        Action::Heartbeat(beat) => heartbeat(job, step, beat, scope).boxed().await,
         Action::Converge | Action::Setup | Action::Verify => {
-            let member = job.living(step)?;
-            action(
-                job,
-                member,
-                &Work::step(step, &member.instance, job.task),
-                scope,
-            )
-            .await
+            act(job, job.living(step)?, step, scope).boxed().await
         }
     }
+}
+
+async fn act(job: &Job<'_>, member: &Member, step: &Step, scope: &Scope) -> Result<(), Failure> {
+    let work = Work::step(step, &member.instance, job.task);
+    action(job, member, &work, scope).await
+}
+
+async fn create(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
+    let member = job.of_step(step)?;
+    let made = async {
+        gossip(job, std::slice::from_ref(&member.instance), scope).await?;
+        act(job, member, step, scope).await
+    };
+    made.await.map_err(|it| it.of_driver(step))?;
+    late_gossip(job, scope).await
+}
+
+async fn destroy(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
+    let member = job.of_step(step)?;
+    let removed = act(job, member, step, scope).await;
+    removed.map_err(|it| it.of_driver(step))?;
+    lost(job, member, scope).await?;
+    late_gossip(job, scope).await
 }
 
 async fn wait(
