@@ -14,9 +14,7 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::sync::{Notify, mpsc};
 
 use super::line;
-use super::message::{
-    CancelParams, ErrorObject, Notification, OutputParams, PluginRequest, Request,
-};
+use super::message::{CancelParams, ErrorObject, Notification, OutputParams, PluginRequest};
 
 /// Bytes of messages that may wait in either direction.
 const WAITING: usize = 1 << 20;
@@ -369,7 +367,7 @@ pub(crate) fn typed<T: DeserializeOwned>(
     method: &str,
     params: Value,
 ) -> std::result::Result<T, ErrorObject> {
-    let known = super::schema::methods().any(|known| known == method);
+    let known = super::schema::methods().any(|known| known.name == method);
     if !known {
         return Err(ErrorObject::unknown(&format!("method {method}")));
     }
@@ -397,14 +395,6 @@ async fn write(
             return;
         }
         waiting.clear();
-    }
-}
-
-impl Request {
-    /// The name of its method.
-    pub(crate) fn method(&self) -> String {
-        let value = json(self);
-        value["method"].as_str().unwrap_or_default().to_owned()
     }
 }
 

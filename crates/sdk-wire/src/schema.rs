@@ -1,16 +1,12 @@
 //! The JSON Schema of the protocol.
 
-use std::sync::LazyLock;
-
 use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::message::{
-    ConnectionId, ConvergeResult, DialResult, Done, ErrorObject, ExecResult, FindingsResult,
-    Initialized, LacksResult, LoginResult, Nothing, Notification, OrphansResult, PackageResult,
-    PluginRequest, PrefixResult, ReclaimResult, Request, StatusResult, TargetResult, VerifyResult,
+    ConnectionId, Entry, ErrorObject, METHODS, Need, Nothing, Notification, PluginRequest, Request,
 };
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -78,7 +74,8 @@ pub fn schema() -> Schema {
         generator.subschema_for::<ResultMessage>(),
         generator.subschema_for::<ErrorMessage>(),
     ];
-    let results = results(&mut generator);
+    let result = |it: &Entry| (it.name.to_owned(), (it.result)(&mut generator).to_value());
+    let results: Map<_, _> = methods().map(result).collect();
     json_schema!({
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": "Message of a plugin in another process, or to one",
@@ -88,115 +85,21 @@ pub fn schema() -> Schema {
     })
 }
 
-/// The names of all methods of requests, of either side.
-pub(super) fn methods() -> impl Iterator<Item = &'static str> {
-    static METHODS: LazyLock<Vec<String>> = LazyLock::new(|| {
-        let results = results(&mut SchemaSettings::draft2020_12().into_generator());
-        let keys = results.as_object().map(|it| it.keys().cloned().collect());
-        keys.unwrap_or_default()
-    });
-    METHODS.iter().map(String::as_str)
-}
+/// The methods that only plugins call.
+const OF_PLUGINS: [Entry; 2] = [
+    Entry {
+        name: "state/checkpoint",
+        need: Need::Required,
+        result: SchemaGenerator::subschema_for::<Nothing>,
+    },
+    Entry {
+        name: "connection/open",
+        need: Need::Required,
+        result: SchemaGenerator::subschema_for::<ConnectionId>,
+    },
+];
 
-fn results(generator: &mut SchemaGenerator) -> Value {
-    let mut results = Map::new();
-    let mut of = |schema: Schema, methods: &[&str]| {
-        for method in methods {
-            results.insert((*method).into(), schema.clone().to_value());
-        }
-    };
-    of(generator.subschema_for::<Initialized>(), &["initialize"]);
-    of(
-        generator.subschema_for::<Done>(),
-        &[
-            "driver/gossip",
-            "driver/create",
-            "driver/late_gossip",
-            "driver/destroy",
-            "driver/power",
-            "driver/links",
-            "provisioner/introduce",
-            "verifier/setup",
-        ],
-    );
-    of(
-        generator.subschema_for::<Nothing>(),
-        &[
-            "shutdown",
-            "driver/dissolve",
-            "connection/upload",
-            "connection/download",
-            "connection/close",
-            "driver/check",
-            "transport/check",
-            "provisioner/tells_changes",
-            "provisioner/check",
-            "verifier/check",
-            "state/checkpoint",
-        ],
-    );
-    of(
-        generator.subschema_for::<FindingsResult>(),
-        &[
-            "driver/doctor",
-            "transport/doctor",
-            "provisioner/doctor",
-            "verifier/doctor",
-            "verifier/examine",
-        ],
-    );
-    of(
-        generator.subschema_for::<StatusResult>(),
-        &["driver/status"],
-    );
-    of(generator.subschema_for::<LacksResult>(), &["driver/lacks"]);
-    of(
-        generator.subschema_for::<PrefixResult>(),
-        &["driver/network", "driver/local_prefix"],
-    );
-    of(
-        generator.subschema_for::<PackageResult>(),
-        &["driver/package"],
-    );
-    of(
-        generator.subschema_for::<OrphansResult>(),
-        &["driver/orphans"],
-    );
-    of(
-        generator.subschema_for::<ConnectionId>(),
-        &["transport/connect", "connection/open"],
-    );
-    of(
-        generator.subschema_for::<ReclaimResult>(),
-        &["driver/reclaim"],
-    );
-    of(
-        generator.subschema_for::<LoginResult>(),
-        &["transport/login"],
-    );
-    of(
-        generator.subschema_for::<TargetResult>(),
-        &["transport/target"],
-    );
-    of(
-        generator.subschema_for::<ExecResult>(),
-        &["connection/exec"],
-    );
-    of(
-        generator.subschema_for::<DialResult>(),
-        &["connection/dial"],
-    );
-    of(
-        generator.subschema_for::<ConvergeResult>(),
-        &["provisioner/converge"],
-    );
-    of(
-        generator.subschema_for::<banquet_sdk::Tests>(),
-        &["verifier/tests"],
-    );
-    of(
-        generator.subschema_for::<VerifyResult>(),
-        &["verifier/verify"],
-    );
-    Value::Object(results)
+/// The methods of all requests, of either side.
+pub(super) fn methods() -> impl Iterator<Item = &'static Entry> {
+    METHODS.iter().chain(&OF_PLUGINS)
 }

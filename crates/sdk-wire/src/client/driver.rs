@@ -12,7 +12,7 @@ use super::Plugin;
 use super::call::Uses;
 use super::params::{plain, with_peers, with_state};
 use crate::message::{
-    Done, FindingsResult, LacksParams, LacksResult, LinksParams, Nothing, OrphansResult,
+    Done, FindingsResult, LacksParams, LacksResult, LinksParams, Method, Nothing, OrphansResult,
     PackageResult, PowerParams, PrefixResult, ReclaimParams, ReclaimResult, Request, StatusResult,
 };
 
@@ -54,11 +54,11 @@ impl Driver for Remote {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        self.0.check("driver/check", cx, Request::CheckDriver)
+        self.0.check(Method::CheckDriver, cx, Request::CheckDriver)
     }
 
     async fn gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
-        if !self.0.has("driver/gossip") {
+        if !self.0.has(Method::Gossip) {
             return Ok(());
         }
         let request = Request::Gossip(with_peers(cx, peers, state));
@@ -71,7 +71,7 @@ impl Driver for Remote {
     }
 
     async fn late_gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
-        if !self.0.has("driver/late_gossip") {
+        if !self.0.has(Method::LateGossip) {
             return Ok(());
         }
         let request = Request::LateGossip(with_peers(cx, peers, state));
@@ -84,7 +84,7 @@ impl Driver for Remote {
     }
 
     async fn dissolve(&self, cx: &Context) -> Result<()> {
-        if !self.0.has("driver/dissolve") {
+        if !self.0.has(Method::Dissolve) {
             return Ok(());
         }
         let request = Request::Dissolve(plain(cx));
@@ -99,7 +99,7 @@ impl Driver for Remote {
     }
 
     async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        if !self.0.has("driver/power") || !self.capabilities().power.contains(&power) {
+        if !self.0.has(Method::Power) || !self.capabilities().power.contains(&power) {
             return Err(self.cannot(&format!("{power:?}").to_lowercase()));
         }
         let request = Request::Power(PowerParams {
@@ -111,7 +111,7 @@ impl Driver for Remote {
     }
 
     async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
-        if !self.0.has("driver/links") {
+        if !self.0.has(Method::Links) {
             return Ok(false);
         }
         let request = Request::Links(LinksParams {
@@ -123,7 +123,7 @@ impl Driver for Remote {
     }
 
     fn lacks(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
-        if !self.0.has("driver/lacks") {
+        if !self.0.has(Method::Lacks) {
             return None;
         }
         let request = Request::Lacks(LacksParams {
@@ -137,7 +137,7 @@ impl Driver for Remote {
     }
 
     async fn network(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        if !self.0.has("driver/network") {
+        if !self.0.has(Method::Network) {
             return Ok(None);
         }
         let request = Request::Network(with_state(cx, state));
@@ -146,7 +146,7 @@ impl Driver for Remote {
     }
 
     async fn local_prefix(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
-        if !self.0.has("driver/local_prefix") {
+        if !self.0.has(Method::LocalPrefix) {
             return Ok(Vec::new());
         }
         let request = Request::LocalPrefix(with_state(cx, state));
@@ -154,8 +154,8 @@ impl Driver for Remote {
         Ok(prefix.unwrap_or_default())
     }
 
-    async fn package(&self, cx: &Context, state: &mut State) -> Result<PathBuf> {
-        if !self.0.has("driver/package") {
+    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
+        if !self.0.has(Method::Package) {
             return Err(self.cannot("package"));
         }
         let request = Request::Package(with_state(cx, state));
@@ -168,7 +168,7 @@ impl Driver for Remote {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        if !self.0.has("driver/doctor") {
+        if !self.0.has(Method::DriverDoctor) {
             return Ok(Vec::new());
         }
         let request = Request::DriverDoctor(plain(cx));
@@ -177,7 +177,7 @@ impl Driver for Remote {
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
-        if !self.0.has("driver/orphans") {
+        if !self.0.has(Method::Orphans) {
             return Ok(Vec::new());
         }
         let request = Request::Orphans(plain(cx));
@@ -187,7 +187,7 @@ impl Driver for Remote {
     }
 
     async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
-        if !self.0.has("driver/reclaim") {
+        if !self.0.has(Method::Reclaim) {
             return Ok(false);
         }
         let request = Request::Reclaim(ReclaimParams {

@@ -23,7 +23,7 @@ use tokio::sync::Notify;
 
 use super::endpoint::{locked, pipes};
 use super::limit::{TIMEOUT, limit};
-use super::message::{Initialized, Nothing, Plain, PluginKind, Request};
+use super::message::{Initialized, Method, Nothing, Plain, PluginKind, Request};
 use process::Process;
 pub use process::Processes;
 
@@ -119,7 +119,8 @@ impl Plugin {
     }
 
     /// Whether it answers an optional method.
-    fn has(self: &Arc<Self>, method: &str) -> bool {
+    fn has(self: &Arc<Self>, method: Method) -> bool {
+        let method = method.name();
         let hello = self.hello().ok();
         hello.is_some_and(|it| it.capabilities.methods.iter().any(|known| known == method))
     }
@@ -138,7 +139,7 @@ impl Plugin {
     /// what its schema does.
     fn check(
         self: &Arc<Self>,
-        method: &str,
+        method: Method,
         cx: &Context,
         request: fn(Plain) -> Request,
     ) -> Result<()> {

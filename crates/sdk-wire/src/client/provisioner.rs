@@ -10,7 +10,7 @@ use banquet_sdk::{
 use super::Plugin;
 use super::call::Uses;
 use super::params::{plain, with_connection, with_state};
-use crate::message::{ConvergeResult, Done, FindingsResult, Nothing, Request};
+use crate::message::{ConvergeResult, Done, FindingsResult, Method, Nothing, Request};
 
 pub(super) struct Remote(pub Arc<Plugin>);
 
@@ -21,13 +21,13 @@ impl Provisioner for Remote {
     }
 
     fn tells_changes(&self, cx: &Context) -> Result<()> {
-        let method = "provisioner/tells_changes";
+        let method = Method::TellsChanges;
         if !self.0.has(method) {
             let name = &self.0.name;
             return Err(Error::unsupported(format!(
                 "provisioner {name} does not tell what a converge changes"
             ))
-            .hint(format!("Its plugin announces no method {method}.")));
+            .hint(format!("Its plugin announces no method {}.", method.name())));
         }
         let Nothing {} = self.0.question(cx, Request::TellsChanges(plain(cx)))?;
         Ok(())
@@ -35,11 +35,11 @@ impl Provisioner for Remote {
 
     fn check(&self, cx: &Context) -> Result<()> {
         self.0
-            .check("provisioner/check", cx, Request::CheckSettings)
+            .check(Method::CheckSettings, cx, Request::CheckSettings)
     }
 
     async fn introduce(&self, cx: &Context, state: &mut State) -> Result<()> {
-        if !self.0.has("provisioner/introduce") {
+        if !self.0.has(Method::Introduce) {
             return Ok(());
         }
         let request = Request::Introduce(with_state(cx, state));
@@ -67,7 +67,7 @@ impl Provisioner for Remote {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        if !self.0.has("provisioner/doctor") {
+        if !self.0.has(Method::ProvisionerDoctor) {
             return Ok(Vec::new());
         }
         let request = Request::ProvisionerDoctor(plain(cx));

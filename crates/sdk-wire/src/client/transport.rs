@@ -14,7 +14,7 @@ use super::call::{self, Uses};
 use super::params::{plain, with_state};
 use crate::connection;
 use crate::endpoint::locked;
-use crate::message::{ConnectionId, FindingsResult, LoginResult, Request, TargetResult};
+use crate::message::{ConnectionId, FindingsResult, LoginResult, Method, Request, TargetResult};
 
 pub(super) struct Remote(pub Arc<Plugin>);
 
@@ -25,7 +25,8 @@ impl Transport for Remote {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        self.0.check("transport/check", cx, Request::CheckTransport)
+        self.0
+            .check(Method::CheckTransport, cx, Request::CheckTransport)
     }
 
     async fn connect(&self, cx: &Context, state: &State) -> Result<Box<dyn Connection>> {
@@ -57,7 +58,7 @@ impl Transport for Remote {
     }
 
     fn target(&self, cx: &Context, state: &State) -> Result<Target> {
-        if !self.0.has("transport/target") {
+        if !self.0.has(Method::Target) {
             return Ok(Target::Other);
         }
         let request = Request::Target(with_state(cx, state));
@@ -66,7 +67,7 @@ impl Transport for Remote {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        if !self.0.has("transport/doctor") {
+        if !self.0.has(Method::TransportDoctor) {
             return Ok(Vec::new());
         }
         let request = Request::TransportDoctor(plain(cx));

@@ -9,7 +9,7 @@ use banquet_sdk::{
 use super::Plugin;
 use super::call::Uses;
 use super::params::{plain, with_connection};
-use crate::message::{Done, FindingsResult, Request, VerifyResult};
+use crate::message::{Done, FindingsResult, Method, Request, VerifyResult};
 
 pub(super) struct Remote(pub Arc<Plugin>);
 
@@ -20,14 +20,14 @@ impl Verifier for Remote {
     }
 
     fn tests(&self, cx: &Context) -> Result<Tests> {
-        match self.0.has("verifier/tests") {
+        match self.0.has(Method::Tests) {
             true => self.0.question(cx, Request::Tests(plain(cx))),
             false => Ok(Tests::Settings),
         }
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        self.0.check("verifier/check", cx, Request::Check)
+        self.0.check(Method::Check, cx, Request::Check)
     }
 
     async fn setup(
@@ -36,7 +36,7 @@ impl Verifier for Remote {
         connection: &dyn Connection,
         state: &mut State,
     ) -> Result<()> {
-        if !self.0.has("verifier/setup") {
+        if !self.0.has(Method::Setup) {
             return Ok(());
         }
         let request = Request::Setup(with_connection(cx, Some(state)));
@@ -67,7 +67,7 @@ impl Verifier for Remote {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        if !self.0.has("verifier/doctor") {
+        if !self.0.has(Method::VerifierDoctor) {
             return Ok(Vec::new());
         }
         let request = Request::VerifierDoctor(plain(cx));
@@ -76,7 +76,7 @@ impl Verifier for Remote {
     }
 
     async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
-        if !self.0.has("verifier/examine") {
+        if !self.0.has(Method::Examine) {
             return Ok(Vec::new());
         }
         let request = Request::Examine(with_connection(cx, None));

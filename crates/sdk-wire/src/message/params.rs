@@ -228,3 +228,7 @@ pub struct CancelParams {
     /// Id of the request, one of the sender's.
     pub id: u64,
 }
+
+/// No parameters, or an answer without more.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Nothing {}

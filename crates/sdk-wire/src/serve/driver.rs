@@ -20,21 +20,7 @@ pub(super) fn info(driver: &dyn Driver) -> (PluginInfo, Capabilities) {
         names_resolve: can.names_resolve,
         workstation: can.workstation,
         transport: can.transport.map(|it| it.into_owned()),
-        ..capable(&[
-            "driver/check",
-            "driver/gossip",
-            "driver/late_gossip",
-            "driver/dissolve",
-            "driver/power",
-            "driver/links",
-            "driver/lacks",
-            "driver/network",
-            "driver/local_prefix",
-            "driver/package",
-            "driver/doctor",
-            "driver/orphans",
-            "driver/reclaim",
-        ])
+        ..capable("driver")
     };
     (driver.info(), capabilities)
 }

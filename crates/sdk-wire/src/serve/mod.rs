@@ -29,8 +29,8 @@ use crate::endpoint::{Endpoint, Event, Held, json, locked, pipes, typed};
 use crate::limit::{GRACE, limit};
 use crate::line::{self, Incoming};
 use crate::message::{
-    CancelParams, Capabilities, ErrorObject, Examples, Initialize, Initialized, Nothing,
-    Notification, OutputParams, PROTOCOL, PluginKind, Request,
+    CancelParams, Capabilities, ErrorObject, Examples, Initialize, Initialized, METHODS, Need,
+    Nothing, Notification, OutputParams, PROTOCOL, PluginKind, Request,
 };
 use connections::Connections;
 use course::Course;
@@ -333,11 +333,14 @@ fn other(request: &Request) -> Answer {
     )))
 }
 
-/// What every served plugin can: all methods that are named, many at once.
-fn capable(methods: &[&str]) -> Capabilities {
+/// What every served plugin can: all optional methods of its `kind`, many at once.
+fn capable(kind: &str) -> Capabilities {
+    let methods = METHODS
+        .iter()
+        .filter(|it| it.need == Need::Optional && it.name.starts_with(kind));
     Capabilities {
         concurrent: true,
-        methods: methods.iter().map(|it| (*it).to_owned()).collect(),
+        methods: methods.map(|it| it.name.to_owned()).collect(),
         ..Capabilities::default()
     }
 }

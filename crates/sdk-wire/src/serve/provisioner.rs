@@ -9,13 +9,7 @@ use crate::convert;
 use crate::message::{Capabilities, ConvergeResult, Nothing, Request};
 
 pub(super) fn info(provisioner: &dyn Provisioner) -> (PluginInfo, Capabilities) {
-    let methods = [
-        "provisioner/tells_changes",
-        "provisioner/check",
-        "provisioner/introduce",
-        "provisioner/doctor",
-    ];
-    (provisioner.info(), capable(&methods))
+    (provisioner.info(), capable("provisioner"))
 }
 
 pub(super) async fn answer(plugin: &dyn Provisioner, course: Course, request: Request) -> Answer {

@@ -9,8 +9,7 @@ use crate::convert;
 use crate::message::{Capabilities, ConnectionId, LoginResult, Nothing, Request, TargetResult};
 
 pub(super) fn info(transport: &dyn Transport) -> (PluginInfo, Capabilities) {
-    let methods = ["transport/check", "transport/target", "transport/doctor"];
-    (transport.info(), capable(&methods))
+    (transport.info(), capable("transport"))
 }
 
 pub(super) async fn answer(plugin: &dyn Transport, course: Course, request: Request) -> Answer {

@@ -9,14 +9,7 @@ use crate::convert;
 use crate::message::{Capabilities, Nothing, Request, VerifyResult};
 
 pub(super) fn info(verifier: &dyn Verifier) -> (PluginInfo, Capabilities) {
-    let methods = [
-        "verifier/tests",
-        "verifier/check",
-        "verifier/setup",
-        "verifier/examine",
-        "verifier/doctor",
-    ];
-    (verifier.info(), capable(&methods))
+    (verifier.info(), capable("verifier"))
 }
 
 pub(super) async fn answer(plugin: &dyn Verifier, course: Course, request: Request) -> Answer {
