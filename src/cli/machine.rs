@@ -89,7 +89,7 @@ impl<'a> Machine<'a> {
 
     /// What a plugin of this instance is told.
     pub fn context(&self, kind: Kind) -> Context {
-        let section = self.instance.plugin(kind).section.clone();
+        let section = self.instance.plugin(kind).section.shared();
         let mut context = plan::context(self.loaded.session.project(), self.instance, section, "");
         context.secrets = Arc::new(mask::secrets().clone());
         context.deadline = self.limit.map(|limit| Instant::now() + limit);

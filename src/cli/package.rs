@@ -50,7 +50,7 @@ pub fn package(package: &args::Named) -> Result<Exit, CliError> {
         let file = loaded.session.project().state_file(&instance.name);
         file.write(machine.state.values())?;
         let image = saved.map_err(|error| machine.failed(&error))?;
-        writeln!(mask::out(), "       {}", image.display())?;
+        writeln!(mask::out(), "       {image}")?;
     }
     Ok(Exit::Success)
 }

@@ -90,7 +90,7 @@ async fn twice(subject: &ProvisionerSubject<'_>) -> Outcome {
             ),
         )?;
         if tells && converge == "second" {
-            expect_eq("changes", converged.changes, Changes::None)?;
+            expect_eq("changes", converged.changes, Changes::Unchanged)?;
         }
     }
     Ok(())

@@ -383,8 +383,8 @@ impl From<Converged> for wire::ConvergeResult {
         Self {
             changes: match converged.changes {
                 Changes::Unknown => None,
-                Changes::None => Some(Vec::new()),
-                Changes::Some(changes) => Some(changes),
+                Changes::Unchanged => Some(Vec::new()),
+                Changes::Changed(changes) => Some(changes),
             },
             state: None,
         }
@@ -396,8 +396,8 @@ impl From<wire::ConvergeResult> for Converged {
         Self {
             changes: match result.changes {
                 None => Changes::Unknown,
-                Some(changes) if changes.is_empty() => Changes::None,
-                Some(changes) => Changes::Some(changes),
+                Some(changes) if changes.is_empty() => Changes::Unchanged,
+                Some(changes) => Changes::Changed(changes),
             },
         }
     }
@@ -502,9 +502,9 @@ mod tests {
     fn changes_that_are_not_known_are_not_none() {
         for (changes, message) in [
             (Changes::Unknown, serde_json::json!({"changes": null})),
-            (Changes::None, serde_json::json!({"changes": []})),
+            (Changes::Unchanged, serde_json::json!({"changes": []})),
             (
-                Changes::Some(vec!["a".into()]),
+                Changes::Changed(vec!["a".into()]),
                 serde_json::json!({"changes": ["a"]}),
             ),
         ] {

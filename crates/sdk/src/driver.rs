@@ -1,7 +1,6 @@
 //! Makes machines.
 
 use std::borrow::Cow;
-use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -21,8 +20,6 @@ pub struct Capabilities {
     pub workstation: bool,
     /// Transport that reaches this driver's machines where the configuration names none.
     pub transport: Option<Cow<'static, str>>,
-    /// Whole machines can be saved and put back.
-    pub snapshots: bool,
 }
 
 /// What a machine can be told.
@@ -209,8 +206,9 @@ pub trait Driver: Send + Sync {
         Ok(Vec::new())
     }
 
-    /// Saves the machine as an image; the answer names it.
-    async fn package(&self, _cx: &Context, _state: &mut State) -> Result<PathBuf> {
+    /// Saves the machine as an image. Returns what the driver's tool calls it: a tag, an id or the
+    /// path of a file.
+    async fn package(&self, _cx: &Context, _state: &mut State) -> Result<String> {
         Err(Error::unsupported(format!(
             "driver {} cannot package",
             self.info().name

@@ -26,7 +26,7 @@ pub enum ErrorKind {
     Internal,
 }
 
-/// What a failed call left behind, so that a caller can decide what to destroy.
+/// What a failed call left behind, which the kitchen names to the user beside the error.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Residue {
     /// Nothing new exists.

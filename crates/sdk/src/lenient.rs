@@ -80,6 +80,18 @@ impl JsonSchema for Text {
     }
 }
 
+/// A [`List`] of [`Text`], as plain strings.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(from = "List<Text>")]
+#[schemars(inline, description = "")]
+pub struct Texts(pub Vec<String>);
+
+impl From<List<Text>> for Texts {
+    fn from(list: List<Text>) -> Self {
+        Self(list.0.into_iter().map(|text| text.0).collect())
+    }
+}
+
 /// A list; a single value is a list of one, nothing is an empty one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct List<T>(pub Vec<T>);

@@ -9,9 +9,9 @@ pub enum Changes {
     #[default]
     Unknown,
     /// The converge changed nothing on the machine.
-    None,
-    /// These things, each a line for people.
-    Some(Vec<String>),
+    Unchanged,
+    /// The converge changed these things, each described in one line.
+    Changed(Vec<String>),
 }
 
 /// The result of a converge that succeeded.

@@ -74,8 +74,8 @@ pub async fn converge(cx: &Context, config: &Config, mut guest: Guest<'_>) -> Re
 /// The judgement of `idempotency_test`.
 pub async fn unchanged(cx: &Context, config: &Config, changes: Changes) -> Result<()> {
     let message = match changes {
-        Changes::None => return Ok(()),
-        Changes::Some(tasks) => format!("the second run changed: {}", tasks.join("; ")),
+        Changes::Unchanged => return Ok(()),
+        Changes::Changed(tasks) => format!("the second run changed: {}", tasks.join("; ")),
         Changes::Unknown => "the second run did not tell what it changed".into(),
     };
     if config.fail_non_idempotent {
@@ -466,7 +466,7 @@ pub async fn result_of(
         cx.note(format!("{message}. {advice}.")).await;
     }
     let changes = recap.changes();
-    if let Changes::Some(tasks) = &changes {
+    if let Changes::Changed(tasks) = &changes {
         cx.note(format!("changed: {}", tasks.join("; "))).await;
     }
     Ok(changes)

@@ -60,12 +60,14 @@ impl Recap {
     pub fn changes(self) -> Changes {
         match self.count {
             None => Changes::Unknown,
-            Some(0) => Changes::None,
-            Some(count) if self.changed.is_empty() => Changes::Some(vec![format!("{count} tasks")]),
+            Some(0) => Changes::Unchanged,
+            Some(count) if self.changed.is_empty() => {
+                Changes::Changed(vec![format!("{count} tasks")])
+            }
             Some(_) => {
                 let mut changed = self.changed;
                 changed.dedup();
-                Changes::Some(changed)
+                Changes::Changed(changed)
             }
         }
     }
@@ -148,15 +150,18 @@ web                        : ok=1    changed=0    unreachable=0    failed=0    s
     #[test]
     fn changed_tasks_are_named() {
         let names = vec!["web : page".to_string(), "restart [it]".to_string()];
-        assert_eq!(seen(CHANGED).changes(), Changes::Some(names));
+        assert_eq!(seen(CHANGED).changes(), Changes::Changed(names));
     }
 
     #[test]
     fn the_recap_counts() {
         let unchanged = CHANGED.replace("changed=2", "changed=0");
-        assert_eq!(seen(&unchanged).changes(), Changes::None);
+        assert_eq!(seen(&unchanged).changes(), Changes::Unchanged);
         let terse = "PLAY RECAP **\ndb : ok=3 changed=2 unreachable=0 failed=0";
-        assert_eq!(seen(terse).changes(), Changes::Some(vec!["2 tasks".into()]));
+        assert_eq!(
+            seen(terse).changes(),
+            Changes::Changed(vec!["2 tasks".into()])
+        );
         assert_eq!(seen("changed: [db]").changes(), Changes::Unknown);
     }
 

@@ -183,7 +183,7 @@ async fn peers_groups_and_variables_are_known_on_both_sides() {
     let values = json!({
         "playbook": "site.yml", "hosts": "servers", "extra_vars": {"color": "dark 'red\""}
     });
-    let named = Changes::Some(vec!["copy".into()]);
+    let named = Changes::Changed(vec!["copy".into()]);
     for plugin in [Ansible::playbook(), Ansible::push()] {
         let converged = bench.converge(plugin, values.clone()).await.unwrap();
         assert_eq!(converged.changes, named);

@@ -21,7 +21,7 @@ impl Seen {
     pub fn changes(self) -> Changes {
         match self.updated {
             None => Changes::Unknown,
-            Some(0) => Changes::None,
+            Some(0) => Changes::Unchanged,
             Some(updated) => {
                 let mut changed = self.changed;
                 let rest = updated.saturating_sub(changed.len() as u64);
@@ -30,7 +30,7 @@ impl Seen {
                     (true, rest) => changed.push(format!("{rest} resources")),
                     (false, rest) => changed.push(format!("{rest} more resources")),
                 }
-                Changes::Some(changed)
+                Changes::Changed(changed)
             }
         }
     }
@@ -68,12 +68,12 @@ fn count(line: &str) -> Option<u64> {
 /// What several runs changed together.
 pub fn sum(all: Changes, more: Changes) -> Changes {
     match (all, more) {
-        (Changes::None, other) | (other, Changes::None) => other,
-        (Changes::Some(mut all), Changes::Some(more)) => {
+        (Changes::Unchanged, other) | (other, Changes::Unchanged) => other,
+        (Changes::Changed(mut all), Changes::Changed(more)) => {
             all.extend(more);
-            Changes::Some(all)
+            Changes::Changed(all)
         }
-        (Changes::Some(known), _) | (_, Changes::Some(known)) => Changes::Some(known),
+        (Changes::Changed(known), _) | (_, Changes::Changed(known)) => Changes::Changed(known),
         (Changes::Unknown, Changes::Unknown) => Changes::Unknown,
     }
 }
@@ -98,7 +98,7 @@ mod tests {
             "[2026-01-01T00:00:00+00:00] INFO: Infra Phase complete, 0/3 resources updated in 1 seconds",
             "Infra phase complete, 0 resources updated",
         ] {
-            assert_eq!(changes(end), Changes::None, "{end}");
+            assert_eq!(changes(end), Changes::Unchanged, "{end}");
         }
         for other in [
             "",
@@ -130,7 +130,7 @@ Running handlers:
   - Chef::Handler::X
 Running handlers complete
 Infra Phase complete, 3/4 resources updated in 02 seconds";
-        let Changes::Some(changed) = changes(output) else {
+        let Changes::Changed(changed) = changes(output) else {
             panic!("it changed something");
         };
         assert_eq!(
@@ -143,20 +143,23 @@ Infra Phase complete, 3/4 resources updated in 02 seconds";
         );
         assert_eq!(
             changes("Chef Client finished, 2/4 resources updated in 02 seconds"),
-            Changes::Some(vec!["2 resources".into()])
+            Changes::Changed(vec!["2 resources".into()])
         );
     }
 
     #[test]
     fn several_runs_change_what_each_of_them_changes() {
-        let some = |what: &str| Changes::Some(vec![what.into()]);
-        assert_eq!(sum(Changes::None, Changes::None), Changes::None);
-        assert_eq!(sum(some("a"), Changes::None), some("a"));
+        let some = |what: &str| Changes::Changed(vec![what.into()]);
+        assert_eq!(
+            sum(Changes::Unchanged, Changes::Unchanged),
+            Changes::Unchanged
+        );
+        assert_eq!(sum(some("a"), Changes::Unchanged), some("a"));
         assert_eq!(sum(Changes::Unknown, some("a")), some("a"));
-        assert_eq!(sum(Changes::None, Changes::Unknown), Changes::Unknown);
+        assert_eq!(sum(Changes::Unchanged, Changes::Unknown), Changes::Unknown);
         assert_eq!(
             sum(some("a"), some("b")),
-            Changes::Some(vec!["a".into(), "b".into()])
+            Changes::Changed(vec!["a".into(), "b".into()])
         );
     }
 }

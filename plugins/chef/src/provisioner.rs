@@ -151,7 +151,7 @@ impl Run<'_> {
         let commands = flavour.commands(settings, root);
         let node = self.node_file();
         let code = code::converge(&program, &commands, node.as_deref());
-        let (mut all, mut last) = (Changes::None, Changes::None);
+        let (mut all, mut last) = (Changes::Unchanged, Changes::Unchanged);
         for _ in 0..settings.converges()? {
             let watch: Watch<'_, Seen> = Watch::new(&*self.plan.cx.output, Seen::read);
             let status = self.guest.run(&code, &watch).await?;
@@ -202,8 +202,8 @@ fn failed(program: &str, key: &str, status: ExitStatus) -> Error {
 /// An error unless the last converge changed nothing (chef-client-fail-if-update-handler.rb).
 fn idempotent(last: &Changes) -> Result<()> {
     match last {
-        Changes::None => Ok(()),
-        Changes::Some(changes) => Err(Error::action(format!(
+        Changes::Unchanged => Ok(()),
+        Changes::Changed(changes) => Err(Error::action(format!(
             "the last converge was to change nothing (`enforce_idempotency`), and it changed: {}",
             changes.join("; ")
         ))),

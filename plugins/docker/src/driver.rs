@@ -1,6 +1,5 @@
 //! The driver: makes, switches and removes the container of an instance.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -157,7 +156,7 @@ impl Driver for Docker {
         Ok(found.and_then(|found| namespace::prefix(&engine.endpoint, id, &found)))
     }
 
-    async fn package(&self, cx: &Context, state: &mut State) -> Result<PathBuf> {
+    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;
@@ -177,7 +176,7 @@ impl Driver for Docker {
             .commit_container(options, ContainerConfig::default())
             .await
             .map_err(engine.doing("save the container as an image"))?;
-        Ok(PathBuf::from(format!("{repository}:{tag}")))
+        Ok(format!("{repository}:{tag}"))
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::Text;
+use banquet_sdk::lenient::Texts;
 use banquet_sdk::{Context, Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
@@ -11,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::engine::Patience;
 use crate::options::{self, Fields};
-use crate::values::{Command, Many, Pairs, Size, Variables};
+use crate::values::{Command, Pairs, Size, Variables};
 use crate::{flags, labels};
 
 /// Settings of the driver `docker`.
@@ -41,9 +42,9 @@ pub struct Settings {
     /// Whether a build may use what earlier ones made; default: true.
     pub use_cache: Option<bool>,
     /// Commands to run on the image before it is used, each a `RUN` line.
-    pub provision_command: Many,
+    pub provision_command: Texts,
     /// Lines of a Dockerfile to build on the image before it is used.
-    pub intermediate_instructions: Many,
+    pub intermediate_instructions: Texts,
     /// Network of the commands of the build, e.g. `host`.
     pub build_network: Option<String>,
     /// kitchen-docker's options for `docker build`: a text, a list or a map. Each becomes the key that
@@ -63,25 +64,25 @@ pub struct Settings {
     /// Host name; default: the instance's name.
     pub hostname: Option<String>,
     /// More names under which the other members of a cluster reach it.
-    pub hostname_aliases: Many,
+    pub hostname_aliases: Texts,
     /// Network to join; default: a private one for each cluster, the engine's own without a cluster.
     #[serde(alias = "network_mode")]
     pub network: Option<String>,
     /// Ports to publish on the workstation, `[[ADDRESS:]HOST:]CONTAINER[/PROTOCOL]`.
-    pub ports: Many,
+    pub ports: Texts,
     /// kitchen-docker's name for `ports`.
-    pub forward: Many,
+    pub forward: Texts,
     /// Publish all ports that the image exposes.
     pub publish_all: bool,
     /// Name servers of the container.
-    pub dns: Many,
+    pub dns: Texts,
     /// Domains to search for names.
-    pub dns_search: Many,
+    pub dns_search: Texts,
     /// More entries for the hosts file, `NAME:ADDRESS`.
     #[serde(alias = "extra_hosts")]
     pub add_host: Pairs,
     /// Containers to link to, `NAME[:ALIAS]`.
-    pub links: Many,
+    pub links: Texts,
 
     /// Command of the container; empty: that of the image; default: a shell that waits.
     #[serde(alias = "pid_one_command", alias = "command")]
@@ -116,20 +117,20 @@ pub struct Settings {
 
     /// Directories of the workstation or volumes to mount, `SOURCE:TARGET[:OPTIONS]`, or a target
     /// alone for a volume of its own.
-    pub volume: Many,
+    pub volume: Texts,
     /// The same as `volume`.
-    pub volumes: Many,
+    pub volumes: Texts,
     /// The same as `volume`.
-    pub binds: Many,
+    pub binds: Texts,
     /// Containers whose volumes are mounted too.
-    pub volumes_from: Many,
+    pub volumes_from: Texts,
     /// Directories in memory, `PATH[:OPTIONS]`.
     pub tmpfs: Pairs,
     /// Devices of the workstation.
-    pub devices: Many,
+    pub devices: Texts,
     /// Directories, volumes and memory to mount, as `docker run --mount` takes them:
     /// `type=bind,source=/a,target=/b,readonly`.
-    pub mount: Many,
+    pub mount: Texts,
     /// Graphics processors: `all`, a number, or `device=0,1`.
     pub gpus: Option<Text>,
     /// Size of `/dev/shm`.
@@ -147,13 +148,13 @@ pub struct Settings {
     /// Relative share of the processors.
     pub cpu: Option<i64>,
     /// Capabilities to add.
-    pub cap_add: Many,
+    pub cap_add: Texts,
     /// Capabilities to drop.
-    pub cap_drop: Many,
+    pub cap_drop: Texts,
     /// All capabilities and devices of the workstation.
     pub privileged: bool,
     /// Security options, e.g. `seccomp=unconfined`.
-    pub security_opt: Many,
+    pub security_opt: Texts,
     /// User namespace, e.g. `host`.
     #[serde(alias = "user_ns_mode")]
     pub userns_mode: Option<String>,

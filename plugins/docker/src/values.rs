@@ -2,15 +2,12 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use banquet_sdk::lenient::Texts;
 use bollard::models::{PortBinding, PortMap};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
-
-/// One text or a list of them; numbers and booleans are taken as they are written.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Many(pub Vec<String>);
 
 /// A command: a string is split as a shell would, a list is taken as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -44,7 +41,6 @@ macro_rules! schema {
         }
     };
 }
-schema!(Many, {"type": ["string", "number", "array", "null"], "items": {"type": ["string", "number"]}});
 schema!(Command, {"type": ["string", "array", "null"], "items": {"type": "string"}});
 schema!(Variables, {"type": ["object", "array", "string", "null"]});
 schema!(Pairs, {"type": ["object", "array", "string", "null"]});
@@ -61,24 +57,8 @@ fn scalar(value: &Value) -> Option<String> {
 }
 
 fn list(value: &Value) -> Result<Vec<String>, String> {
-    match value {
-        Value::Null => Ok(Vec::new()),
-        Value::Array(values) => values
-            .iter()
-            .map(|value| scalar(value).ok_or_else(|| format!("{value} is not a string")))
-            .collect(),
-        single => scalar(single)
-            .map(|text| vec![text])
-            .ok_or_else(|| format!("{single} is neither a string nor a list of strings")),
-    }
-}
-
-impl<'de> Deserialize<'de> for Many {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        list(&Value::deserialize(from)?)
-            .map(Self)
-            .map_err(D::Error::custom)
-    }
+    let texts = Texts::deserialize(value).map_err(|error| error.to_string())?;
+    Ok(texts.0)
 }
 
 impl<'de> Deserialize<'de> for Command {
@@ -229,14 +209,14 @@ mod tests {
 
     #[test]
     fn one_or_many() {
-        assert_eq!(read(json!("a")), Ok(Many(vec!["a".into()])));
-        assert_eq!(read(json!(80)), Ok(Many(vec!["80".into()])));
+        assert_eq!(read(json!("a")), Ok(Texts(vec!["a".into()])));
+        assert_eq!(read(json!(80)), Ok(Texts(vec!["80".into()])));
         assert_eq!(
             read(json!(["a", 80])),
-            Ok(Many(vec!["a".into(), "80".into()]))
+            Ok(Texts(vec!["a".into(), "80".into()]))
         );
-        assert_eq!(read(json!(null)), Ok(Many::default()));
-        assert!(read::<Many>(json!({"a": 1})).is_err());
+        assert_eq!(read(json!(null)), Ok(Texts::default()));
+        assert!(read::<Texts>(json!({"a": 1})).is_err());
     }
 
     #[test]

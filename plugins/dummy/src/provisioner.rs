@@ -37,10 +37,10 @@ impl Config {
     fn changes(&self) -> Changes {
         let lines: Vec<String> = self.changes.0.iter().map(|text| text.0.clone()).collect();
         match self.changed {
-            Some(false) => Changes::None,
-            Some(true) if lines.is_empty() => Changes::Some(vec!["something".into()]),
+            Some(false) => Changes::Unchanged,
+            Some(true) if lines.is_empty() => Changes::Changed(vec!["something".into()]),
             None if lines.is_empty() => Changes::Unknown,
-            _ => Changes::Some(lines),
+            _ => Changes::Changed(lines),
         }
     }
 }

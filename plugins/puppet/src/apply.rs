@@ -54,7 +54,7 @@ pub async fn converge(cx: &Context, config: &Config, mut guest: Guest<'_>) -> Re
         .run(&command(config, &files, guest.root()), &watch)
         .await?;
     let changes = outcome(config, watch.seen(), status)?;
-    if let Changes::Some(events) = &changes {
+    if let Changes::Changed(events) = &changes {
         cx.note(format!("changes: {}", events.len())).await;
     }
     if config.remove_puppet_repo {
@@ -198,24 +198,24 @@ mod tests {
 
     #[test]
     fn exit_codes_are_judged_as_the_keys_say() {
-        assert_eq!(outcome_of(json!({}), 0), Ok(Changes::None));
-        assert!(matches!(outcome_of(json!({}), 2), Ok(Changes::Some(_))));
+        assert_eq!(outcome_of(json!({}), 0), Ok(Changes::Unchanged));
+        assert!(matches!(outcome_of(json!({}), 2), Ok(Changes::Changed(_))));
         for code in [1, 4, 6, 127] {
             assert_eq!(outcome_of(json!({}), code), Err(code));
         }
         let detailed = json!({"puppet_detailed_exitcodes": true});
-        assert_eq!(outcome_of(detailed.clone(), 0), Ok(Changes::None));
+        assert_eq!(outcome_of(detailed.clone(), 0), Ok(Changes::Unchanged));
         assert_eq!(outcome_of(detailed, 2), Err(2));
         let listed = json!({
             "puppet_detailed_exitcodes": true, "puppet_whitelist_exit_code": [0, 2]
         });
         assert!(matches!(
             outcome_of(listed.clone(), 2),
-            Ok(Changes::Some(_))
+            Ok(Changes::Changed(_))
         ));
         assert_eq!(outcome_of(listed, 6), Err(6));
         let loose = json!({"puppet_detailed_exitcodes": false});
-        assert_eq!(outcome_of(loose.clone(), 4), Ok(Changes::None));
+        assert_eq!(outcome_of(loose.clone(), 4), Ok(Changes::Unchanged));
         assert_eq!(outcome_of(loose, 1), Err(1));
         let own = json!({"puppet_apply_command": "sudo -E puppet apply x"});
         assert_eq!(outcome_of(own.clone(), 0), Ok(Changes::Unknown));

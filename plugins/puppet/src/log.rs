@@ -31,11 +31,11 @@ impl Log {
     /// What was changed by a run that ended with a detailed exit `code`.
     pub fn changes(self, code: i32) -> Changes {
         match code {
-            0 | 4 => Changes::None,
+            0 | 4 => Changes::Unchanged,
             2 | 6 if self.changed.is_empty() => {
-                Changes::Some(vec![format!("resources, by exit code {code} of Puppet")])
+                Changes::Changed(vec![format!("resources, by exit code {code} of Puppet")])
             }
-            2 | 6 => Changes::Some(self.changed),
+            2 | 6 => Changes::Changed(self.changed),
             _ => Changes::Unknown,
         }
     }
@@ -83,13 +83,13 @@ Notice: Applied catalog in 0.19 seconds
     #[test]
     fn changes_are_the_resources_of_the_catalogue() {
         let file = "/Stage[main]/Main/File[/tmp/x]/ensure: defined content as '{sha256}ca97'";
-        let one = Changes::Some(vec![file.into()]);
+        let one = Changes::Changed(vec![file.into()]);
         assert_eq!(seen(RUN).changes(2), one);
         assert_eq!(seen(RUN).changes(6), one);
-        assert_eq!(seen("").changes(0), Changes::None);
+        assert_eq!(seen("").changes(0), Changes::Unchanged);
         assert_eq!(seen("").changes(1), Changes::Unknown);
         assert!(
-            matches!(seen("").changes(2), Changes::Some(_)),
+            matches!(seen("").changes(2), Changes::Changed(_)),
             "its log may go elsewhere"
         );
         let noop = "Notice: /Stage[main]/Main/File[/x]/ensure: current_value 'absent', should be 'file' (noop)";

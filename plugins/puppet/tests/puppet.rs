@@ -72,7 +72,7 @@ async fn modules_hiera_and_facts_of_all_kinds_arrive() {
         "hiera_writer_files": [{"common.yaml": {"color": "blue", "size": "big"}}],
     }));
     let converged = machine.converge(&Puppet, values.clone()).await.unwrap();
-    let Changes::Some(events) = converged.changes else {
+    let Changes::Changed(events) = converged.changes else {
         panic!("{converged:?}")
     };
     assert!(
@@ -82,7 +82,7 @@ async fn modules_hiera_and_facts_of_all_kinds_arrive() {
     let made = machine.prints("cat /srv/made").await;
     assert_eq!(made, "own other blue big 10.0.0.2 round one 5 web\n");
     let again = machine.converge(&Puppet, values).await.unwrap();
-    assert_eq!(again.changes, Changes::None);
+    assert_eq!(again.changes, Changes::Unchanged);
 }
 
 #[tokio::test]

@@ -125,8 +125,8 @@ impl Highstate {
         let changed = self.outcomes.iter().filter(|outcome| outcome.changed());
         let changed: Vec<String> = changed.map(Outcome::title).collect();
         match changed.is_empty() {
-            true => Changes::None,
-            false => Changes::Some(changed),
+            true => Changes::Unchanged,
+            false => Changes::Changed(changed),
         }
     }
 
@@ -233,9 +233,9 @@ mod tests {
         let highstate = answer(states.clone());
         assert!(highstate.failure(0).is_none());
         let one = vec!["file.managed one (/tmp/one)".to_string()];
-        assert_eq!(highstate.changes(), Changes::Some(one));
+        assert_eq!(highstate.changes(), Changes::Changed(one));
         states["file_|-one_|-/tmp/one_|-managed"]["changes"] = json!({});
-        assert_eq!(answer(states).changes(), Changes::None);
+        assert_eq!(answer(states).changes(), Changes::Unchanged);
     }
 
     #[test]

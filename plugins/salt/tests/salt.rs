@@ -70,7 +70,7 @@ async fn pillars_grains_and_settings_of_the_minion_arrive() {
         .extend(more.as_object().unwrap().clone());
     let converged = machine.converge(&Salt, values.clone()).await.unwrap();
     let one = vec!["file.managed made (/srv/made)".to_string()];
-    assert_eq!(converged.changes, Changes::Some(one));
+    assert_eq!(converged.changes, Changes::Changed(one));
     let made = machine.prints("cat /srv/made").await;
     assert_eq!(made, "{red} big 7 10.0.0.2 module dropped extra someone\n");
     values["dry_run"] = json!(true);

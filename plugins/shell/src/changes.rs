@@ -32,8 +32,8 @@ impl<'a> Sieve<'a> {
             .unwrap_or_else(PoisonError::into_inner);
         match (kept.marks, kept.lines.is_empty()) {
             (0, _) => Changes::Unknown,
-            (_, true) => Changes::None,
-            (_, false) => Changes::Some(kept.lines),
+            (_, true) => Changes::Unchanged,
+            (_, false) => Changes::Changed(kept.lines),
         }
     }
 
@@ -93,11 +93,11 @@ mod tests {
 
     #[tokio::test]
     async fn lines_between_marks_are_changes() {
-        let one = |text: &str| Changes::Some(vec![text.into()]);
+        let one = |text: &str| Changes::Changed(vec![text.into()]);
         assert_eq!(sift(&["a", "b"]).await, ("a\nb\n".into(), Changes::Unknown));
         assert_eq!(
             sift(&["a", "MARK", "MARK"]).await,
-            ("a\n".into(), Changes::None)
+            ("a\n".into(), Changes::Unchanged)
         );
         assert_eq!(
             sift(&["aMARK", "x", "MARK", "b"]).await,
@@ -106,7 +106,7 @@ mod tests {
         assert_eq!(sift(&["MARK", "xMARK"]).await, (String::new(), one("x")));
         assert_eq!(
             sift(&["MARK", "", "MARK"]).await,
-            (String::new(), Changes::None)
+            (String::new(), Changes::Unchanged)
         );
     }
 }

@@ -1,7 +1,5 @@
 //! The driver: makes, switches and removes the machine of an instance.
 
-use std::path::PathBuf;
-
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, LinkFault, LocalPath, Orphan, Peers, PluginInfo,
     Power, Result, State, Status, Weaker, async_trait,
@@ -124,7 +122,7 @@ impl Driver for Vagrant {
         }
     }
 
-    async fn package(&self, cx: &Context, state: &mut State) -> Result<PathBuf> {
+    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
         let settings = Settings::of(cx)?;
         let place = created(cx, state)?;
         let file = cx.root.join(format!("{}.box", cx.identity.instance));
@@ -132,7 +130,7 @@ impl Driver for Vagrant {
         let words = ["package", &place.machine, "--output", &path];
         let _held = place.environment.hold(cx, Hold::Shared).await?;
         vagrant(cx, &settings, &place).run(&words).await?;
-        Ok(file)
+        Ok(path)
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

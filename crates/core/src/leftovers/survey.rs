@@ -204,9 +204,9 @@ fn askers(
 }
 
 fn configured(project: &Project, instance: &Instance, registry: &Registry) -> Context {
-    let mut cx = context(project, instance, instance.driver.section.clone(), "");
+    let mut cx = context(project, instance, instance.driver.section.shared(), "");
     let transport = registry.transport(&instance.transport.name).ok();
-    cx.transport = transport.map(|it| (it.clone(), instance.transport.section.clone()));
+    cx.transport = transport.map(|it| (it.clone(), instance.transport.section.shared()));
     cx
 }
 

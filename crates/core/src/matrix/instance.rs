@@ -8,7 +8,7 @@ use super::kind::Kind;
 use super::settings::Settings;
 
 /// A plugin's name and its merged settings for one instance.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct PluginUse {
     /// Name in the configuration; the plugin need not exist.
     pub name: String,
@@ -16,16 +16,6 @@ pub struct PluginUse {
     pub named: bool,
     /// The merged settings, without `name`.
     pub section: Settings,
-}
-
-impl Clone for PluginUse {
-    fn clone(&self) -> Self {
-        Self {
-            name: self.name.clone(),
-            named: self.named,
-            section: self.section.share(),
-        }
-    }
 }
 
 /// One suite on one platform.

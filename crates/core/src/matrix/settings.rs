@@ -78,8 +78,8 @@ struct Merged {
     foreign: HashSet<String>,
 }
 
-/// A section that is made when it is first read. Not `Clone`, so that `.clone()` gives the section;
-/// [`Settings::share`] gives the same settings again.
+/// A section that is made when it is first read. Clones share it.
+#[derive(Clone)]
 pub struct Settings(Arc<Lazy>);
 
 struct Lazy {
@@ -105,9 +105,9 @@ impl Settings {
         })))
     }
 
-    /// The same settings for another owner.
-    pub(super) fn share(&self) -> Self {
-        Self(self.0.clone())
+    /// The section, for a context to keep.
+    pub fn shared(&self) -> Arc<Section> {
+        Arc::clone(self)
     }
 
     /// Keys that were last written beside the name of another plugin. They count, as in Test

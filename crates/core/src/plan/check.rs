@@ -255,7 +255,7 @@ impl Planner<'_> {
         let Ok(verifier) = self.registry.verifier(&used.name) else {
             return;
         };
-        let mut cx = context(self.project, instance, used.section.clone(), "");
+        let mut cx = context(self.project, instance, used.section.shared(), "");
         let looked = match task.found_tests(&instance.name, step) {
             Some(found) => {
                 cx.tests_name.clone_from(&found.name);
@@ -276,7 +276,7 @@ impl Planner<'_> {
         let Ok(provisioner) = self.registry.provisioner(&used.name) else {
             return;
         };
-        let cx = context(self.project, instance, used.section.clone(), "");
+        let cx = context(self.project, instance, used.section.shared(), "");
         if let Err(error) = provisioner.check(&cx) {
             checked(Kind::Provisioner, used, error, found);
         }
@@ -301,7 +301,7 @@ impl Planner<'_> {
         let Ok(provisioner) = self.registry.provisioner(&used.name) else {
             return;
         };
-        let cx = context(self.project, instance, used.section.clone(), "");
+        let cx = context(self.project, instance, used.section.shared(), "");
         if let Err(error) = provisioner.tells_changes(&cx) {
             found.push(Obstacle {
                 message: format!("`idempotent` on {}: {}", instance.name, error.message),

@@ -39,7 +39,7 @@ pub fn context(
             verifier: instance.verifier.name.clone(),
         },
         platform: instance.platform_type.clone(),
-        provisioner: instance.provisioner.section.clone(),
+        provisioner: instance.provisioner.section.shared(),
         environment: BTreeMap::from(environment.map(|(key, value)| (key.into(), value.clone())))
             .into(),
         ..context_of(project, identity, section)

@@ -59,7 +59,7 @@ impl Planner<'_> {
                 ..Obstacle::default()
             });
         }
-        let cx = context(self.project, member, member.driver.section.clone(), "");
+        let cx = context(self.project, member, member.driver.section.shared(), "");
         driver.lacks(&cx, fault).map(obstacle)
     }
 
@@ -75,7 +75,7 @@ impl Planner<'_> {
             Power::Pause => Some(Power::Resume),
             Power::Start | Power::Reboot | Power::Resume => None,
         };
-        let cx = context(self.project, member, member.driver.section.clone(), "");
+        let cx = context(self.project, member, member.driver.section.shared(), "");
         let lacks = |power| match driver.capabilities().power.contains(&power) {
             true => driver.lacks_power(&cx, power).map(obstacle),
             false => Some(cannot(driver, member, power)),

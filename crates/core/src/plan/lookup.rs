@@ -177,7 +177,7 @@ impl Planner<'_> {
     fn looked_up(&self, instance: &Instance, sought: &Sought) -> Option<(String, Lookup)> {
         let used = &instance.verifier;
         let verifier = self.registry.verifier(&used.name).ok()?;
-        let mut cx = context(self.project, instance, used.section.clone(), "");
+        let mut cx = context(self.project, instance, used.section.shared(), "");
         cx.tests_names.clone_from(&sought.names);
         let lookup = look_up(&*verifier, &mut cx).ok()?;
         Some((cx.tests_name, lookup))

@@ -65,7 +65,7 @@ pub(super) async fn context(
     }
     if kind != Kind::Transport {
         let transport = kitchen.registry.transport(&instance.transport.name).ok();
-        cx.transport = transport.map(|it| (it.clone(), instance.transport.section.clone()));
+        cx.transport = transport.map(|it| (it.clone(), instance.transport.section.shared()));
     }
     if kind == Kind::Driver {
         return Ok(cx);
@@ -77,7 +77,7 @@ pub(super) async fn context(
         let own = plan::context(
             &kitchen.project,
             instance,
-            instance.driver.section.clone(),
+            instance.driver.section.shared(),
             &job.run.id,
         );
         cx.local_prefix = match driver.local_prefix(&own, state).await {

@@ -83,8 +83,8 @@ fn advised(error: Error, retry: &Retry, retries: u32) -> Error {
 
 fn unchanged(changes: &Changes) -> Result<(), Failure> {
     match changes {
-        Changes::None => Ok(()),
-        Changes::Some(changes) => Err(Failure::verdict(
+        Changes::Unchanged => Ok(()),
+        Changes::Changed(changes) => Err(Failure::verdict(
             Cause::Converge,
             format!("the converge is not idempotent, it changed: {}", changes.join("; ")),
         )),

@@ -1,6 +1,6 @@
 //! How errors of plugins, of the state and of names become failures.
 
-use banquet_sdk::{Context, Error, ErrorKind, wording};
+use banquet_sdk::{Context, Error, ErrorKind, Residue, wording};
 
 use super::event::{Cause, Failure};
 use crate::matrix::{Kind, Step};
@@ -38,10 +38,18 @@ impl Failure {
             ErrorKind::Cancelled => Cause::Interrupted,
             ErrorKind::Internal => Cause::Internal,
         };
+        let left = match error.residue {
+            Residue::Nothing => None,
+            Residue::Resources(resources) => Some(resources.join(", ")),
+            Residue::Unknown => Some("whatever the plugin had begun".into()),
+        };
+        let left = left
+            .filter(|_| cause != Cause::Interrupted)
+            .map(|left| format!("Until the instance is destroyed, this may remain: {left}."));
         Self {
             cause,
             message: error.message,
-            hints: error.hints,
+            hints: error.hints.into_iter().chain(left).collect(),
             verdict: false,
         }
     }
@@ -118,5 +126,21 @@ impl From<crate::state::Error> for Failure {
 impl From<crate::registry::Unknown> for Failure {
     fn from(unknown: crate::registry::Unknown) -> Self {
         Failure::new(Cause::Config, unknown.to_string()).hint(unknown.hint())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_names_what_the_plugin_left_behind() {
+        let hints =
+            |residue| Failure::of(Cause::Verify, Error::machine("no").residue(residue)).hints;
+        assert_eq!(hints(Residue::Nothing), [""; 0]);
+        assert_eq!(
+            hints(Residue::Resources(vec!["machine i-1".into()])),
+            ["Until the instance is destroyed, this may remain: machine i-1."]
+        );
     }
 }

@@ -15,7 +15,6 @@ use super::event::{Cause, Failure};
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
-use super::wait::quoted;
 use super::work::Work;
 use crate::matrix::{Action, Filter, Instance, Kind};
 
@@ -127,7 +126,7 @@ impl Hook {
         let Some(Text(user)) = &self.user else {
             return command.to_owned();
         };
-        let (user, command) = (quoted(user), quoted(command));
+        let (user, command) = (shell_words::quote(user), shell_words::quote(command));
         // Root needs no `sudo`, which is often missing where there is no one else.
         format!(
             "if [ \"$(id -un)\" = {user} ]; then exec sh -c {command}; fi; \

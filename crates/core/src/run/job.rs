@@ -139,7 +139,7 @@ impl<'a> Job<'a> {
     fn target(&self, member: &Member) -> Option<Target> {
         let (kitchen, used) = (self.run.kitchen, &member.instance.transport);
         let transport = kitchen.registry.transport(&used.name).ok()?;
-        let section = used.section.clone();
+        let section = used.section.shared();
         let cx = plan::context(&kitchen.project, &member.instance, section, &self.run.id);
         transport.target(&cx, &member.state()).ok()
     }

@@ -144,13 +144,19 @@ impl Wanted {
                 Ok((!status.success()).then(|| Seen::exit(status, &out, &err)))
             }
             Self::File(file) => {
-                let (status, ..) =
-                    asked(connection, Exec::new(format!("test -e {}", quoted(file)))).await?;
+                let (status, ..) = asked(
+                    connection,
+                    Exec::new(format!("test -e {}", shell_words::quote(file))),
+                )
+                .await?;
                 Ok((!status.success()).then(|| Seen::no(format!("{file} does not exist"))))
             }
             Self::Log { file, matches } => {
-                let (status, out, err) =
-                    asked(connection, Exec::new(format!("cat {}", quoted(file)))).await?;
+                let (status, out, err) = asked(
+                    connection,
+                    Exec::new(format!("cat {}", shell_words::quote(file))),
+                )
+                .await?;
                 Ok(match status.0 {
                     0 if matches.is_match(&out) => None,
                     0 => Some(Seen::no(format!(
@@ -226,9 +232,4 @@ fn last_line(out: &str, err: &str) -> String {
         .find(|line| !line.is_empty())
         .unwrap_or("no output")
         .into()
-}
-
-/// `text` as one word of a shell.
-pub(super) fn quoted(text: &str) -> String {
-    format!("'{}'", text.replace('\'', r"'\''"))
 }

@@ -1,6 +1,5 @@
 //! A driver in another process.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use banquet_sdk::{
@@ -49,7 +48,6 @@ impl Driver for Remote {
             names_resolve: can.names_resolve,
             workstation: can.workstation,
             transport: can.transport.clone().map(Into::into),
-            snapshots: false,
         }
     }
 
@@ -163,8 +161,8 @@ impl Driver for Remote {
             state: Some(state),
             ..Uses::default()
         };
-        let PackageResult { path, .. } = self.0.call(cx, request, uses).await?;
-        Ok(path)
+        let PackageResult { image, .. } = self.0.call(cx, request, uses).await?;
+        Ok(image)
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

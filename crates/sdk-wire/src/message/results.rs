@@ -67,8 +67,9 @@ pub struct PrefixResult {
 /// Answer of `driver/package`.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PackageResult {
-    /// Names the image.
-    pub path: PathBuf,
+    /// Tag, id or file of the image.
+    #[serde(alias = "path")]
+    pub image: String,
     /// The new state; without it the state stays as it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<Map<String, Value>>,

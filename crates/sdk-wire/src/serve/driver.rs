@@ -63,8 +63,11 @@ pub(super) async fn answer(driver: &dyn Driver, course: Course, request: Request
         Request::Package(it) => {
             let (cx, mut state) = (course.cx(*it.context), course.state(it.state));
             let work = driver.package(&cx, &mut state);
-            let path = course.until_cancelled(work).await;
-            changed(path.map(|path| PackageResult { path, state: None }), &state)
+            let image = course.until_cancelled(work).await;
+            changed(
+                image.map(|image| PackageResult { image, state: None }),
+                &state,
+            )
         }
         request => question(driver, course, request).await,
     }

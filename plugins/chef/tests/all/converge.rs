@@ -50,11 +50,11 @@ async fn the_first_converge_says_what_it_changed() {
     let bench = Bench::new();
     let converged = bench.converge("chef_infra", json!({})).await.unwrap();
     let made = format!("file[{}/made] action create", bench.path(""));
-    assert_eq!(converged.changes, Changes::Some(vec![made]));
+    assert_eq!(converged.changes, Changes::Changed(vec![made]));
     assert!(bench.has("made"));
     assert!(bench.has("kitchen/nodes/web-here.json"));
     let again = bench.converge("chef_solo", json!({})).await.unwrap();
-    assert_eq!(again.changes, Changes::None);
+    assert_eq!(again.changes, Changes::Unchanged);
 }
 
 #[tokio::test]
@@ -123,7 +123,7 @@ async fn an_enforced_idempotency_fails_the_second_converge_that_changes_somethin
     let twice = json!({"multiple_converge": 2, "enforce_idempotency": true});
     let converged = bench.converge("chef_infra", twice.clone()).await.unwrap();
     assert!(
-        matches!(converged.changes, Changes::Some(_)),
+        matches!(converged.changes, Changes::Changed(_)),
         "the first of the two did"
     );
     // Two resources that undo each other.

@@ -415,7 +415,7 @@ async fn a_container_is_saved_as_an_image() {
         .await
         .unwrap();
     machine.destroy().await;
-    let image = image.to_str().unwrap();
+    let image = image.as_str();
     // What somebody makes from it is theirs.
     let engine = support::engine().await;
     let saved = engine.inspect_image(image).await.unwrap();

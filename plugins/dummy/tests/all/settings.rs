@@ -76,14 +76,14 @@ async fn changes_are_told_as_set() {
     let connection = connect(root.path(), json!({})).await;
     for (values, want) in [
         (json!({}), Changes::Unknown),
-        (json!({"changed": false}), Changes::None),
+        (json!({"changed": false}), Changes::Unchanged),
         (
             json!({"changes": "a file"}),
-            Changes::Some(vec!["a file".into()]),
+            Changes::Changed(vec!["a file".into()]),
         ),
         (
             json!({"changes": ["a", "b"], "changed": false}),
-            Changes::None,
+            Changes::Unchanged,
         ),
     ] {
         let cx = cx(root.path(), values);

@@ -155,10 +155,10 @@ async fn changes_are_told_by_the_file() {
     let bench = Bench::new();
     for (command, want) in [
         ("true", Changes::Unknown),
-        (": > $KITCHEN_CHANGES", Changes::None),
+        (": > $KITCHEN_CHANGES", Changes::Unchanged),
         (
             "echo a file >> $KITCHEN_CHANGES; printf more >> $KITCHEN_CHANGES; printf out",
-            Changes::Some(vec!["a file".into(), "more".into()]),
+            Changes::Changed(vec!["a file".into(), "more".into()]),
         ),
         // What an earlier converge declared is forgotten.
         ("true", Changes::Unknown),

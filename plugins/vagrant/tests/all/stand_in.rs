@@ -176,6 +176,7 @@ async fn an_instance_is_an_environment_of_its_own() {
         .package(&machine.cx, &mut machine.state)
         .await
         .unwrap();
+    let package = std::path::Path::new(&package);
     assert!(package.ends_with("web-linux.box") && package.is_file());
     machine.destroy().await;
     assert!(!project.environment("web-linux").exists());

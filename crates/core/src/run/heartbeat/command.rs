@@ -22,7 +22,7 @@ use crate::run::job::Job;
 use crate::run::member::Member;
 use crate::run::scope::Scope;
 use crate::run::seconds::now;
-use crate::run::wait::{Seen, quoted};
+use crate::run::wait::Seen;
 use crate::run::work::Work;
 
 /// Who runs the command.
@@ -171,15 +171,16 @@ pub(super) fn asking(target: &Target, http: Option<&Http>, timeout: Duration) ->
         return format!(
             "if command -v nc >/dev/null; then nc -z -w {whole} {0} {port}; \
              else timeout {seconds} bash -c {1}; fi",
-            quoted(host),
-            quoted(&format!("exec 3<>/dev/tcp/{host}/{port}"))
+            shell_words::quote(host),
+            shell_words::quote(&format!("exec 3<>/dev/tcp/{host}/{port}"))
         );
     };
     let question = &http.question;
-    let url = quoted(&format!("http://{host}:{port}{}", question.path));
+    let url = format!("http://{host}:{port}{}", question.path);
+    let url = shell_words::quote(&url);
     let method = match question.method.as_str() {
         "HEAD" => "--head".into(),
-        method => format!("-X {}", quoted(method)),
+        method => format!("-X {}", shell_words::quote(method)),
     };
     let ask = format!("curl -sS -m {seconds} {method} -w '\\n%{{http_code}}' {url}");
     let status = match http.status {
@@ -189,7 +190,7 @@ pub(super) fn asking(target: &Target, http: Option<&Http>, timeout: Duration) ->
     let body = match &http.body {
         Some(body) => format!(
             " && {{ printf '%s' \"$answer\" | sed '$d' | grep -qE {} || {{ echo another body >&2; exit 1; }}; }}",
-            quoted(body)
+            shell_words::quote(body)
         ),
         None => String::new(),
     };
