@@ -339,3 +339,40 @@ fn hosts_go_back_without_the_commands_and_faults_of_a_killed_run() {
         "a service is no command"
     );
 }
+
+#[test]
+fn a_cluster_works_where_commands_have_a_terminal() {
+    if !needs("docker-links") {
+        return;
+    }
+    let hosts = Hosts::start(3, "echo 'Defaults requiretty' >/etc/sudoers.d/tty", &[]);
+    let ping = "step: exec a, command: 'timeout 2 bash -c \"</dev/tcp/b/22\"'";
+    let steps = format!("  - {{{ping}}}\n  - partition a | b\n  - {{{ping}, expect: 124}}\n");
+    let project = project(&hosts, &steps);
+    let text = project.read("kitchen.yml").replace(LISTEN, "");
+    project.write(
+        "kitchen.yml",
+        &text.replace("name: ssh,", "name: ssh, request_pty: true,"),
+    );
+    project.kitchen("test").succeeds();
+}
+
+#[test]
+fn the_first_command_waits_until_systemd_has_started() {
+    if !needs("docker-links") {
+        return;
+    }
+    // A stand-in for systemctl, which is up when it is asked for the third time.
+    let systemctl = "[ $1 = is-system-running ] || exit; printf x >>/tmp/asked; \
+                     grep -q xxx /tmp/asked && echo running || echo starting";
+    let first = format!(
+        "mkdir -p /run/systemd/system; cd /usr/local/bin; echo '{systemctl}' >systemctl; chmod +x systemctl"
+    );
+    let hosts = Hosts::start(3, &first, &[]);
+    let project = project(&hosts, "");
+    project
+        .kitchen("create")
+        .succeeds()
+        .prints("waiting for systemd");
+    assert_eq!(hosts.each("cat /tmp/asked"), ["xxx"; 3]);
+}

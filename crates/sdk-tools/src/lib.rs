@@ -20,6 +20,7 @@ pub mod removal;
 pub mod scratch;
 mod secrets;
 pub mod settings;
+pub mod systemd;
 pub mod tool;
 pub mod weaker;
 

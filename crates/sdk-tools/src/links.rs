@@ -178,7 +178,8 @@ async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, links: &Lin
         Some(prefix) => process::run(process::shell(&prefix, "exec sh -s"), &script, &said).await?,
         None => {
             let connection = cx.connect(state).await?;
-            let mut exec = Exec::new("exec sh -s");
+            // On a terminal the shell would be interactive.
+            let mut exec = Exec::new("cat | sh -s");
             exec.user = Some("root".into());
             exec.stdin = script;
             connection.exec(&exec, &said).await?

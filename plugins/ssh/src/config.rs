@@ -126,6 +126,9 @@ pub struct Config {
     /// Seconds to go on where the server refuses the user; a fresh machine may still be setting
     /// up its keys. Not in Test Kitchen, which goes on for `max_wait_until_ready`.
     pub max_wait_until_authenticated: Seconds,
+    /// Seconds to wait after the login until systemd has started all units; then the work goes on
+    /// with a note. 0: no wait. Not in Test Kitchen.
+    pub max_wait_until_booted: Seconds,
     /// Host to go through.
     pub ssh_gateway: Option<String>,
     /// Port of the gateway; else that of `~/.ssh/config`, else 22.
@@ -190,6 +193,7 @@ impl Default for Config {
             connection_retry_sleep: seconds(1),
             max_wait_until_ready: seconds(600),
             max_wait_until_authenticated: seconds(60),
+            max_wait_until_booted: seconds(60),
             ssh_gateway: None,
             ssh_gateway_port: None,
             ssh_gateway_username: None,

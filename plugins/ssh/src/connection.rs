@@ -7,7 +7,7 @@ use std::time::Duration;
 use banquet_sdk::{
     Connection, Context, Dialed, Error, Exec, ExitStatus, Output, Result, Stdin, async_trait,
 };
-use banquet_sdk_tools::cleanup;
+use banquet_sdk_tools::{cleanup, systemd};
 use russh::Channel;
 use russh::client::Msg;
 use tokio::sync::{Mutex, OnceCell, OwnedSemaphorePermit, oneshot};
@@ -23,6 +23,17 @@ use crate::target::Target;
 
 /// The server must have been told within this that nobody uses a channel.
 const CLOSE_WITHIN: Duration = Duration::from_secs(10);
+
+/// Shows that commands run, and asks systemd in the same round trip.
+const PROBE: &str =
+    "echo ready; [ -d /run/systemd/system ] && systemctl is-system-running 2>/dev/null; exit 0";
+
+/// How far systemd is; a machine without it is done.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Boot {
+    Going,
+    Done,
+}
 
 /// The one connection to an instance.
 #[derive(Default)]
@@ -54,7 +65,12 @@ impl SshConnection {
             output: cx.output.clone(),
         };
         let what = format!("waiting for ssh to {}", connection.target.last().name());
-        cx.bounded(&what, connection.wait(cx)).await?;
+        let boot = cx.bounded(&what, connection.wait(cx)).await?;
+        let limit = connection.target.booted_within;
+        if boot == Boot::Going && !limit.is_zero() {
+            cx.note("waiting for systemd to start its units").await;
+            systemd::wait(cx, &connection, limit, "max_wait_until_booted").await?;
+        }
         if cx.after_crash {
             let killed = connection
                 .slot
@@ -75,13 +91,13 @@ impl SshConnection {
         .await
     }
 
-    async fn wait(&self, cx: &Context) -> Result<()> {
+    async fn wait(&self, cx: &Context) -> Result<Boot> {
         let mut open = self.slot.open.lock().await;
         if let Some((target, session)) = open.as_ref()
             && *target == self.target
             && session.answers().await
         {
-            return Ok(());
+            return Ok(Boot::Done);
         }
         *open = None;
         let started = Instant::now();
@@ -89,9 +105,9 @@ impl SshConnection {
         let mut text = String::new();
         loop {
             let failure = match self.attempt().await {
-                Ok(session) => {
+                Ok((session, boot)) => {
                     *open = Some((self.target.clone(), session));
-                    return Ok(());
+                    return Ok(boot);
                 }
                 Err(failure) => failure,
             };
@@ -118,13 +134,13 @@ impl SshConnection {
     }
 
     /// Connects, logs in, and sees that commands run.
-    async fn attempt(&self) -> std::result::Result<Arc<Session>, Failure> {
+    async fn attempt(&self) -> std::result::Result<(Arc<Session>, Boot), Failure> {
         let session = Arc::new(Session::open(&self.target).await?);
         let trying = async {
             let Some(channel) = session.command_channel().await? else {
                 return Err(session.lost("open a session"));
             };
-            let script = Script::new(&Exec::new("echo ready"), &session.login());
+            let script = Script::new(&Exec::new(PROBE), &session.login());
             let mut said = Text::default();
             let status = run(
                 &session,
@@ -135,16 +151,22 @@ impl SshConnection {
                 &mut said,
             )
             .await?;
-            if status.success() && said.out == b"ready\n" {
-                return Ok(None);
+            match said
+                .out
+                .strip_prefix(b"ready\n")
+                .filter(|_| status.success())
+            {
+                Some(b"initializing\n" | b"starting\n") => return Ok(Ok(Boot::Going)),
+                Some(_) => return Ok(Ok(Boot::Done)),
+                None => {}
             }
             let said = [said.out, said.err].concat();
             let said = String::from_utf8_lossy(&said).trim().to_owned();
-            Ok(Some(no_shell(&session.name, status, &said)))
+            Ok(Err(no_shell(&session.name, status, &said)))
         };
         match tokio::time::timeout(self.target.timeout, trying).await {
-            Ok(Ok(None)) => Ok(session),
-            Ok(Ok(Some(error))) => Err(Failure::never(error)),
+            Ok(Ok(Ok(boot))) => Ok((session, boot)),
+            Ok(Ok(Err(error))) => Err(Failure::never(error)),
             Ok(Err(error)) => Err(Failure::again(error)),
             Err(_) => Err(Failure::again(Error::timeout(
                 format!("running a command on {}", session.name),

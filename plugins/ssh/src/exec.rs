@@ -142,16 +142,19 @@ async fn feed(
     input: Input<'_>,
     on_terminal: bool,
 ) -> Result<()> {
-    if write.data_bytes(first).await.is_err() {
+    let sent = |bytes: &[u8]| {
+        if on_terminal {
+            typed(bytes)
+        } else {
+            bytes.to_vec()
+        }
+    };
+    if write.data_bytes(sent(first.as_bytes())).await.is_err() {
         return Ok(());
     }
     match input {
         Input::Bytes(bytes) => {
-            if write
-                .data_bytes(Bytes::copy_from_slice(bytes))
-                .await
-                .is_err()
-            {
+            if write.data_bytes(sent(bytes)).await.is_err() {
                 return Ok(());
             }
         }
@@ -169,6 +172,26 @@ async fn feed(
     }
     let _ = write.eof().await;
     Ok(())
+}
+
+/// What to type on a terminal so that `bytes` arrive as they are. A terminal obeys control characters
+/// unless ctrl-V comes first. It cuts long lines, unless ctrl-D hands on what it has of one.
+fn typed(bytes: &[u8]) -> Vec<u8> {
+    /// POSIX promises lines of 255 bytes.
+    const PIECE: usize = 200;
+    let mut typed = Vec::with_capacity(bytes.len());
+    for line in bytes.split_inclusive(|byte| *byte == b'\n') {
+        for (column, &byte) in line.iter().enumerate() {
+            if column > 0 && column % PIECE == 0 {
+                typed.push(0x04);
+            }
+            if byte.is_ascii_control() && byte != b'\n' {
+                typed.push(0x16);
+            }
+            typed.push(byte);
+        }
+    }
+    typed
 }
 
 /// A command that is ended when this is dropped before it ended by itself.

@@ -128,6 +128,7 @@ mod tests {
             authenticated_within: second,
             sudo_password: None,
             request_pty: false,
+            booted_within: second,
         };
         arguments(&target, &config, target.hops.len() - 1).join(" ")
     }

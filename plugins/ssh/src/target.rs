@@ -30,6 +30,8 @@ pub(crate) struct Target {
     pub sudo_password: Option<String>,
     /// Whether commands get a terminal.
     pub request_pty: bool,
+    /// How long systemd may take after the login.
+    pub booted_within: Duration,
 }
 
 /// One host to log in to.
@@ -190,6 +192,7 @@ impl<'a> Resolver<'a> {
             retry_sleep: config.connection_retry_sleep.0,
             ready_within: config.max_wait_until_ready.0,
             authenticated_within: config.max_wait_until_authenticated.0,
+            booted_within: config.max_wait_until_booted.0,
             request_pty: config.request_pty,
             sudo_password: config
                 .sudo_password

@@ -21,7 +21,8 @@ use crate::matrix::{Action, ActionKind, Instance, Kind};
 const ASKED: Duration = Duration::from_secs(10);
 
 /// Runs what it reads as root. A transport that knows the password of sudo gives it an askpass.
-const AS_ROOT: &str = "[ \"$(id -u)\" = 0 ] && exec sh -s; [ -z \"$SUDO_ASKPASS\" ] || exec sudo sh -s; exec sudo -n sh -s";
+/// Behind `cat` the shell is not interactive where the transport gives it a terminal.
+const AS_ROOT: &str = "cat | { [ \"$(id -u)\" = 0 ] && exec sh -s; [ -z \"$SUDO_ASKPASS\" ] || exec sudo sh -s; exec sudo -n sh -s; }";
 
 /// Every one of `members` hears of all members of the cluster, one after another: drivers hand
 /// out addresses by the order.

@@ -346,3 +346,14 @@ async fn a_command_has_a_terminal_where_it_is_asked_for() {
         connection.upload(&[&file], &remote).await.unwrap();
     }
 }
+
+#[tokio::test]
+async fn long_variables_and_control_characters_pass_a_terminal() {
+    let Some(sshd) = Sshd::start() else { return };
+    let connection = sshd.connect(json!({"request_pty": true})).await.unwrap();
+    let value = "a\u{7f}\u{15}\u{4}\r".repeat(2000);
+    let exec = Exec::new("echo ${#LONG}").env([(&"LONG".to_owned(), &value)]);
+    let said = Collect::default();
+    connection.exec(&exec, &said).await.unwrap();
+    assert_eq!(said.into_parts().0, "10000\n");
+}
