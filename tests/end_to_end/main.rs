@@ -29,6 +29,7 @@ mod heartbeat;
 mod hello;
 mod hooks;
 mod html;
+mod idempotent;
 mod identities;
 mod interrupt;
 mod killed;

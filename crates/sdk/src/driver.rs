@@ -20,6 +20,8 @@ pub struct Capabilities {
     pub workstation: bool,
     /// Transport that reaches this driver's machines where the configuration names none.
     pub transport: Option<Cow<'static, str>>,
+    /// The driver answers [`Driver::diff`].
+    pub diff: bool,
 }
 
 /// What a machine can be told.
@@ -204,6 +206,15 @@ pub trait Driver: Send + Sync {
     /// empty where it does anyway.
     async fn local_prefix(&self, _cx: &Context, _state: &State) -> Result<Vec<String>> {
         Ok(Vec::new())
+    }
+
+    /// Absolute paths on the machine that were written or removed since it was made from its image,
+    /// as `docker diff` lists them. A path that ends with `/` stands for all below it (a volume).
+    async fn diff(&self, _cx: &Context, _state: &State) -> Result<Vec<String>> {
+        let name = self.info().name;
+        Err(Error::unsupported(format!(
+            "driver {name} cannot list changed files"
+        )))
     }
 
     /// Saves the machine as an image. Returns what the driver's tool calls it: a tag, an id or the

@@ -63,6 +63,7 @@ impl Driver for Docker {
             power: Power::ALL.into(),
             // The engine forgets the name of a container that is off.
             names_resolve: false,
+            diff: true,
             transport: Some(if self.dokken { "dokken" } else { "docker" }.into()),
             ..Capabilities::default()
         }
@@ -154,6 +155,27 @@ impl Driver for Docker {
         };
         let found = find::inspect(&engine, id).await?;
         Ok(found.and_then(|found| namespace::prefix(&engine.endpoint, id, &found)))
+    }
+
+    async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
+        let engine = self.engine(cx, &self.settings(cx)?, state).await?;
+        let id = state.str(ID).ok_or_else(not_created)?;
+        let changes = engine.docker.container_changes(id).await;
+        let changes = changes.map_err(engine.doing("list the changed files"))?;
+        // The engine does not look into volumes, nor into the files that it mounts itself.
+        let mounts = find::inspect(&engine, id).await?.ok_or_else(gone)?.mounts;
+        let writable = mounts
+            .into_iter()
+            .flatten()
+            .filter(|it| it.rw == Some(true));
+        let volumes = writable.filter_map(|it| Some(it.destination? + "/"));
+        Ok(changes
+            .into_iter()
+            .flatten()
+            .map(|it| it.path)
+            .chain(volumes)
+            .chain(["/etc/hosts".into(), "/etc/resolv.conf".into()])
+            .collect())
     }
 
     async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {

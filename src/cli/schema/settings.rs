@@ -279,8 +279,9 @@ pub struct Step {
     allow_failure: Option<bool>,
     /// The step must fail [default: false].
     expect_failure: Option<bool>,
-    /// A converge step: fails if the converge changes anything [default: false].
-    idempotent: Option<bool>,
+    /// A converge step: fails if the converge changes anything. With `{files: true}` the kitchen
+    /// compares the files of the machine [default: false].
+    idempotent: Option<Idempotent>,
     /// A verify step: directory of the tests below `test_base_path` [default: the first with a
     /// test, of the step's `name`, the multisuite and the suite].
     tests_dir: Option<String>,
@@ -540,3 +541,16 @@ section!(Driver, "driver");
 section!(Transport, "transport");
 section!(Provisioner, "provisioner");
 section!(Verifier, "verifier");
+
+/// Whether a converge must change nothing, and how that is seen.
+#[derive(JsonSchema)]
+#[serde(untagged, deny_unknown_fields)]
+enum Idempotent {
+    Reported(bool),
+    Compared {
+        /// Compares the files of the machine before and after the converge [default: false].
+        files: Option<bool>,
+        /// Files and directories that may change [default: none].
+        except: Option<Vec<String>>,
+    },
+}

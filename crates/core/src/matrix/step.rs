@@ -208,6 +208,8 @@ pub struct StepOptions {
     pub expect_failure: bool,
     /// The converge must change nothing.
     pub idempotent: bool,
+    /// Where the files of the machine show what the converge changed: the paths that may change.
+    pub files_except: Option<Vec<String>>,
     /// The directory of the verify's tests, below `test_base_path`.
     pub tests_dir: Option<String>,
     /// A verify that ran no test is skipped, and has not failed.

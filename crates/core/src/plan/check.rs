@@ -184,8 +184,10 @@ impl Planner<'_> {
         match action.kind().user_code() {
             Some(Kind::Provisioner) => {
                 self.provisioning(instance, found);
-                if at.step.is_some_and(|step| step.options.idempotent) {
-                    self.tells_changes(instance, found);
+                match at.step.map(|step| &step.options) {
+                    Some(it) if it.files_except.is_some() => self.lists_files(instance, found),
+                    Some(it) if it.idempotent => self.tells_changes(instance, found),
+                    _ => {}
                 }
             }
             Some(_) => self.tests(at, instance, found),
@@ -290,6 +292,25 @@ impl Planner<'_> {
                 message,
                 hints: vec![hint],
                 at: step.origin.clone(),
+                of_files: true,
+                ..Obstacle::default()
+            });
+        }
+    }
+
+    fn lists_files(&self, instance: &Instance, found: &mut Vec<Obstacle>) {
+        let name = &instance.driver.name;
+        if self
+            .registry
+            .driver(name)
+            .is_ok_and(|it| !it.capabilities().diff)
+        {
+            found.push(Obstacle {
+                message: format!(
+                    "`idempotent` on {}: driver {name} cannot list changed files",
+                    instance.name
+                ),
+                hints: vec!["With `idempotent: true` the provisioner reports its changes.".into()],
                 of_files: true,
                 ..Obstacle::default()
             });

@@ -15,6 +15,7 @@ pub fn inputs(node: &StepNode, cluster: &Cluster) -> String {
             options.expect_failure,
             options.allow_failure,
             options.idempotent,
+            &options.files_except,
         );
         // It cannot fail: a text takes whatever is written.
         let _ = write!(

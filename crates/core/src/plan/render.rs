@@ -278,6 +278,7 @@ fn options(options: &StepOptions) -> String {
         (options.allow_failure, "may fail"),
         (options.expect_failure, "must fail"),
         (options.idempotent, "must change nothing"),
+        (options.files_except.is_some(), "files are compared"),
         (options.allow_empty, "may find no test"),
     ] {
         if set {

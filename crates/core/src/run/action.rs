@@ -33,6 +33,7 @@ pub(super) async fn action(
             instance: work.instance.clone(),
             tests: work.tests.clone(),
             idempotent: false,
+            files_except: None,
             rolling: work.rolling,
         };
         with_events(job, member, &setup, scope).await?;

@@ -5,14 +5,14 @@ use banquet_sdk::{Changes, Error, ExitStatus, Retry, State, wording};
 use super::connect::connect;
 use super::context::{PEERS_FILE, context};
 use super::event::{Cause, EventKind, Failure};
+use super::files::Files;
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::work::Work;
 use crate::matrix::Kind;
 
-/// Converges, up to `max_retries` times more where an exit code or a lost connection asks for
-/// it; each time once the machine is back.
+/// Converges, and fails where that changes something and must not.
 pub(super) async fn converge(
     job: &Job<'_>,
     member: &Member,
@@ -20,6 +20,27 @@ pub(super) async fn converge(
     state: &mut State,
     scope: &Scope,
 ) -> Result<(), Failure> {
+    let before = Files::of(job, member, work, scope).await?;
+    let reported = provision(job, member, work, state, scope).await?;
+    let after = Files::of(job, member, work, scope).await?;
+    match (before.zip(after), reported) {
+        _ if !work.idempotent => Ok(()),
+        (None, reported) | (_, reported @ Changes::Changed(_)) => unchanged(&reported),
+        (Some((before, after)), _) => unchanged(&after.since(&before)).map_err(|failure| {
+            failure.hint("`idempotent: {files: true, except: [PATH]}` lets a path change.")
+        }),
+    }
+}
+
+/// Converges, up to `max_retries` times more where an exit code or a lost connection asks for
+/// it; each time once the machine is back.
+async fn provision(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    state: &mut State,
+    scope: &Scope,
+) -> Result<Changes, Failure> {
     let instance = &work.instance;
     let provisioner = job
         .run
@@ -60,11 +81,7 @@ pub(super) async fn converge(
         // The next one waits for the machine.
         member.connection.forget().await;
     };
-    if work.idempotent {
-        unchanged(&converged.changes)
-    } else {
-        Ok(())
-    }
+    Ok(converged.changes)
 }
 
 /// The error of the last attempt, with what to do about it.
@@ -92,6 +109,7 @@ fn unchanged(changes: &Changes) -> Result<(), Failure> {
             Cause::Converge,
             "the provisioner did not tell whether the converge changed anything",
         )
-        .hint("Scripts tell by writing a line for each change to the file $KITCHEN_CHANGES; an empty file says that nothing was changed.")),
+        .hint("Scripts tell by writing a line for each change to the file $KITCHEN_CHANGES; an empty file says that nothing was changed.")
+        .hint("Or let the kitchen compare the files: `idempotent: {files: true}`.")),
     }
 }

@@ -20,6 +20,7 @@ mod executor;
 mod expression;
 mod failure;
 mod fault;
+mod files;
 mod gossip;
 mod heartbeat;
 mod hooks;

@@ -12,6 +12,8 @@ pub(super) struct Work {
     /// Where tests are looked for.
     pub tests: Sought,
     pub idempotent: bool,
+    /// Where files are compared: the paths that may change.
+    pub files_except: Option<Vec<String>>,
     /// Whether it is part of a turn of `rolling`.
     pub rolling: bool,
 }
@@ -24,6 +26,7 @@ impl Work {
             instance: instance.clone(),
             tests: Sought::of(task, instance, None),
             idempotent: false,
+            files_except: None,
             rolling: false,
         }
     }
@@ -36,6 +39,7 @@ impl Work {
         }
         work.tests = Sought::of(task, instance, Some(step));
         work.idempotent = step.options.idempotent;
+        work.files_except.clone_from(&step.options.files_except);
         work.rolling = step.rolling;
         work
     }

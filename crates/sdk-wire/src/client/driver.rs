@@ -11,8 +11,9 @@ use super::Plugin;
 use super::call::Uses;
 use super::params::{plain, with_peers, with_state};
 use crate::message::{
-    Done, FindingsResult, LacksParams, LacksResult, LinksParams, Method, Nothing, OrphansResult,
-    PackageResult, PowerParams, PrefixResult, ReclaimParams, ReclaimResult, Request, StatusResult,
+    DiffResult, Done, FindingsResult, LacksParams, LacksResult, LinksParams, Method, Nothing,
+    OrphansResult, PackageResult, PowerParams, PrefixResult, ReclaimParams, ReclaimResult, Request,
+    StatusResult,
 };
 
 pub(super) struct Remote(pub Arc<Plugin>);
@@ -48,6 +49,7 @@ impl Driver for Remote {
             names_resolve: can.names_resolve,
             workstation: can.workstation,
             transport: can.transport.clone().map(Into::into),
+            diff: self.0.has(Method::Diff),
         }
     }
 
@@ -150,6 +152,12 @@ impl Driver for Remote {
         let request = Request::LocalPrefix(with_state(cx, state));
         let PrefixResult { prefix } = self.0.call(cx, request, Uses::default()).await?;
         Ok(prefix.unwrap_or_default())
+    }
+
+    async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
+        let request = Request::Diff(with_state(cx, state));
+        let DiffResult { paths } = self.0.call(cx, request, Uses::default()).await?;
+        Ok(paths)
     }
 
     async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {

@@ -11,9 +11,9 @@ use super::params::{
     PowerParams, UploadParams, WithConnection, WithPeers, WithState,
 };
 use super::results::{
-    ConvergeResult, DialResult, Done, ExecResult, FindingsResult, LacksResult, LoginResult,
-    OrphansResult, PackageResult, PrefixResult, ReclaimParams, ReclaimResult, StatusResult,
-    TargetResult, VerifyResult,
+    ConvergeResult, DialResult, DiffResult, Done, ExecResult, FindingsResult, LacksResult,
+    LoginResult, OrphansResult, PackageResult, PrefixResult, ReclaimParams, ReclaimResult,
+    StatusResult, TargetResult, VerifyResult,
 };
 
 /// Whether a plugin of the method's kind must answer it.
@@ -94,6 +94,8 @@ requests! {
     Optional "driver/network": Network(WithState) -> PrefixResult;
     /// Words before a command of the workstation to reach the members' addresses.
     Optional "driver/local_prefix": LocalPrefix(WithState) -> PrefixResult;
+    /// The paths that were written since the machine was made.
+    Optional "driver/diff": Diff(WithState) -> DiffResult;
     /// Saves the machine as an image.
     Optional "driver/package": Package(WithState) -> PackageResult;
     /// What the plugin needs and the workstation lacks.

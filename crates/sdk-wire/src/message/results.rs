@@ -64,6 +64,13 @@ pub struct PrefixResult {
     pub prefix: Option<Vec<String>>,
 }
 
+/// Answer of `driver/diff`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DiffResult {
+    /// Absolute paths on the machine. One that ends with `/` stands for all below it.
+    pub paths: Vec<String>,
+}
+
 /// Answer of `driver/package`.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PackageResult {

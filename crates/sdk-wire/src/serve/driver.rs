@@ -9,19 +9,22 @@ use super::course::{Course, changed, done, plain};
 use super::{Answer, capable, other};
 use crate::convert;
 use crate::message::{
-    Capabilities, LacksResult, Nothing, OrphansResult, PackageResult, PrefixResult, ReclaimResult,
-    Request, StatusResult,
+    Capabilities, DiffResult, LacksResult, Method, Nothing, OrphansResult, PackageResult,
+    PrefixResult, ReclaimResult, Request, StatusResult,
 };
 
 pub(super) fn info(driver: &dyn Driver) -> (PluginInfo, Capabilities) {
     let can = driver.capabilities();
-    let capabilities = Capabilities {
+    let mut capabilities = Capabilities {
         power: can.power,
         names_resolve: can.names_resolve,
         workstation: can.workstation,
         transport: can.transport.map(|it| it.into_owned()),
         ..capable("driver")
     };
+    capabilities
+        .methods
+        .retain(|it| can.diff || it != Method::Diff.name());
     (driver.info(), capabilities)
 }
 
@@ -109,6 +112,11 @@ async fn question(driver: &dyn Driver, course: Course, request: Request) -> Answ
             let work = driver.local_prefix(&cx, &state);
             let prefix = course.until_cancelled(work).await.map(Some);
             plain(prefix.map(|prefix| PrefixResult { prefix }))
+        }
+        Request::Diff(it) => {
+            let (cx, state) = (course.cx(*it.context), course.state(it.state));
+            let paths = course.until_cancelled(driver.diff(&cx, &state)).await;
+            plain(paths.map(|paths| DiffResult { paths }))
         }
         Request::DriverDoctor(it) => {
             let cx = course.cx(*it.context);

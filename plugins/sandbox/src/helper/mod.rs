@@ -11,7 +11,7 @@ mod confine;
 mod copy;
 mod gate;
 mod inside;
-mod keep;
+pub(crate) mod keep;
 mod mounts;
 mod nat;
 mod netlink;

@@ -14,7 +14,7 @@ use rustix::process::Signal;
 
 use super::client::Helper;
 use super::group::{Group, Keeper, PREFIX, new_id};
-use super::{faults, hosts, image, keys, names, processes};
+use super::{diff, faults, hosts, image, keys, names, processes};
 use crate::labels::{self, Labels, stat_of};
 use crate::wire::{Boot, Request, Target};
 use crate::{Config, HELPER};
@@ -184,6 +184,7 @@ impl Driver for SandboxDriver {
         Capabilities {
             power: Power::ALL.into(),
             names_resolve: true,
+            diff: true,
             transport: Some("sandbox".into()),
             ..Capabilities::default()
         }
@@ -310,6 +311,17 @@ impl Driver for SandboxDriver {
             process.start.to_string(),
             own_users.to_string(),
         ]))
+    }
+
+    async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
+        let (Some(keeper), Some(id)) =
+            (keeper_of(state).filter(Keeper::lives), state.str(keys::ID))
+        else {
+            return Err(Error::machine("there is no sandbox").hint("Create it first."));
+        };
+        let id = id.to_owned();
+        let list = move || diff::paths(keeper.target.process, &id);
+        within(cx.within(diff::LIMIT), "listing the changed files", list).await
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

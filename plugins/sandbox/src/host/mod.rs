@@ -4,6 +4,7 @@
 //! `faults` explains what the kernel forbids, `processes` ends, stops and finds processes.
 
 mod client;
+mod diff;
 mod driver;
 mod faults;
 mod group;

@@ -10,7 +10,7 @@ use super::super::overrides::Keyed;
 use super::super::step::{Action, Step, StepOptions, TimeLimit};
 use super::actions::{Form, Line, words};
 use super::names::is_pattern;
-use super::options::{Incomplete, incomplete, options};
+use super::options::{Incomplete, idempotent, incomplete, options};
 use super::parsed::{Body, Parsed};
 use super::{Reader, fault, heartbeat};
 use crate::config::{Map, Node, Problem, Span, nearest, section};
@@ -51,7 +51,7 @@ impl Reader<'_> {
         fields.take("step");
         let read = options(&mut fields).and_then(|mut options| {
             if form.keys.contains(&"idempotent") {
-                options.idempotent = fields.flag("idempotent");
+                idempotent(&mut fields, &mut options)?;
             }
             if form.keys.contains(&"tests_dir") {
                 options.tests_dir = fields.text("tests_dir");
