@@ -17,6 +17,7 @@ use super::foreseen::placed;
 use super::init::init_where_missing;
 use super::loaded::Loaded;
 use super::places;
+use super::runtime::runtime;
 use super::show::{options, show};
 use super::signals::Signals;
 use crate::report::{self, Format, Level, Style, prepare};
@@ -117,7 +118,7 @@ pub fn carry_out(
     goes: Options,
     shown: Shown,
 ) -> Result<Exit, CliError> {
-    let runtime = super::runtime()?;
+    let runtime = runtime()?;
     let RunHandle { events, stop, run } = session.start(plan, goes);
     let teller = show(shown.report, shown.out, runtime.handle().clone(), events);
     let signals = {

@@ -14,7 +14,6 @@ use clap_complete::CompleteEnv;
 use clap_complete::engine::CompletionCandidate;
 use clap_complete::env::{Bash, EnvCompleter, Fish, Powershell, Zsh};
 
-use super::args::Arguments;
 use super::error::CliError;
 use super::exit::Exit;
 use super::streams;
@@ -40,10 +39,8 @@ pub enum Shell {
 }
 
 /// Answers a shell that asks what a word could be, and ends; does nothing where none asks.
-pub fn answer() {
-    CompleteEnv::with_factory(Arguments::command)
-        .var(VARIABLE)
-        .complete();
+pub fn answer(command: fn() -> clap::Command) {
+    CompleteEnv::with_factory(command).var(VARIABLE).complete();
 }
 
 /// Prints what a shell must know in order to ask.

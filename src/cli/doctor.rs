@@ -19,6 +19,7 @@ use super::heal;
 use super::loaded::{Loaded, members};
 use super::machine::Machine;
 use super::mask;
+use super::runtime::runtime;
 
 #[derive(Args, Clone, Debug)]
 pub struct Doctor {
@@ -44,7 +45,7 @@ pub fn doctor(doctor: &Doctor) -> Result<Exit, CliError> {
         let instances = usize::from(selection.clusters.is_empty());
         selection.instances.truncate(instances);
     }
-    let runtime = super::runtime()?;
+    let runtime = runtime()?;
     let mut out = mask::out();
     writeln!(out, "-----> The doctor is in")?;
     let mut healthy = true;

@@ -16,6 +16,7 @@ use super::heal;
 use super::loaded::Loaded;
 use super::machine::Machine;
 use super::mask;
+use super::runtime::runtime;
 use super::signals::Signals;
 use super::streams;
 use crate::report::safe;
@@ -68,7 +69,7 @@ pub fn exec(exec: &Exec) -> Result<Exit, CliError> {
             cluster: false,
         });
     }
-    let runtime = super::runtime()?;
+    let runtime = runtime()?;
     let mut failed = Vec::new();
     for group in &groups {
         for machine in &group.machines {

@@ -17,6 +17,7 @@ use super::error::CliError;
 use super::foreseen::Foresight;
 use super::loaded::options;
 use super::mask;
+use super::unknown::{hooks, unknown_keys};
 
 /// What was found.
 pub struct Findings {
@@ -121,36 +122,6 @@ impl Findings {
     }
 }
 
-/// Each key that a plugin of these instances does not know, once.
-pub fn unknown_keys(
-    instances: &[Arc<Instance>],
-    registry: &Registry,
-    config: &Config,
-) -> Vec<Problem> {
-    let mut known = HashMap::new();
-    let (mut sections, mut reported) = (HashSet::new(), HashSet::new());
-    let mut found: Vec<Problem> = Vec::new();
-    for (instance, kind) in instances
-        .iter()
-        .flat_map(|it| Kind::ALL.map(|kind| (it, kind)))
-    {
-        let plugin = instance.plugin(kind);
-        if !sections.insert((kind, Arc::as_ptr(&*plugin.section))) {
-            continue;
-        }
-        let keys = known
-            .entry((kind, plugin.name.as_str()))
-            .or_insert_with(|| registry.keys(kind, &plugin.name));
-        let Some(keys) = keys else { continue };
-        let what = format!("{} {}", kind.key(), plugin.name);
-        let (section, foreign) = (&plugin.section, plugin.section.foreign());
-        let sources = &config.sources;
-        let unknown = config::unknown_keys(&what, section, keys, foreign, sources, &mut reported);
-        found.extend(unknown);
-    }
-    found
-}
-
 /// Expressions that name nothing.
 fn expressions(matrix: &Matrix, config: &Config) -> Vec<Problem> {
     let found = misnamed(matrix).into_iter().map(|it| {
@@ -161,65 +132,6 @@ fn expressions(matrix: &Matrix, config: &Config) -> Vec<Problem> {
         }
     });
     found.collect()
-}
-
-/// Hooks that cannot run, keys of `lifecycle` that no action has, and filters of suites and hooks that
-/// name no platform, so that what has them never runs.
-pub fn hooks(config: &Config) -> Vec<Problem> {
-    let known: Vec<String> = ["pre", "post", "finally"]
-        .iter()
-        .flat_map(|timing| {
-            let actions = ACTIONS.iter().filter(|action| action.doing.is_some());
-            actions.map(move |action| format!("{timing}_{}", action.word))
-        })
-        .collect();
-    let items = ["platforms", "suites"].map(|key| config::items(&config.tree, key));
-    let items = items.into_iter().flatten();
-    let top = config.tree.get("lifecycle").map(|entry| &entry.node);
-    let sections = top
-        .into_iter()
-        .chain(items.filter_map(|item| item.get("lifecycle")));
-    let platforms = config::items(&config.tree, "platforms").iter();
-    let platforms: Vec<&str> = platforms
-        .filter_map(|it| it.get("name")?.as_str())
-        .collect();
-    let strange = |node: &Node| -> Vec<Problem> {
-        let strangers = strangers(node, &platforms).into_iter();
-        let problem = |(key, text, span)| {
-            Problem::warning(format!("`{text}` in `{key}` names no platform"))
-                .at(&config.sources, span, "here")
-                .suggest(text, platforms.iter().copied())
-        };
-        strangers.map(problem).collect()
-    };
-    let suites = config::items(&config.tree, "suites").iter();
-    let mut found: Vec<Problem> = suites.flat_map(strange).collect();
-    for (key, entry) in sections.filter_map(Node::as_map).flatten() {
-        if !known.contains(key) {
-            let problem = Problem::warning(format!("unknown key `{key}` of `lifecycle`"));
-            let problem = problem.at(&config.sources, entry.key, "nothing reads this");
-            found.push(problem.suggest(key, known.iter().map(String::as_str)));
-            continue;
-        }
-        let all = entry
-            .node
-            .as_list()
-            .unwrap_or(std::slice::from_ref(&entry.node));
-        for hook in all.iter().filter(|hook| !hook.is_null()) {
-            found.extend(strange(hook));
-            if let Err(reason) = check_hook(&hook.to_json()) {
-                let problem = Problem::error(format!("a hook of {key} cannot run: {reason}")).at(
-                    &config.sources,
-                    hook.span,
-                    "here",
-                );
-                found.push(problem.help(
-                    "A hook is a command, `{local, environment, cwd, user}` or `{remote, skippable}`.",
-                ));
-            }
-        }
-    }
-    found
 }
 
 /// Each plugin that instances use and this build does not have, once. One that nobody named (the

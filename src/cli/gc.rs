@@ -17,6 +17,7 @@ use super::error::{CliError, no_colour, plugin};
 use super::exit::Exit;
 use super::loaded::Loaded;
 use super::mask;
+use super::runtime::runtime;
 use super::streams;
 use super::table::{self, Cell, GREEN, WHITE};
 use crate::report::safe;
@@ -62,7 +63,7 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
         streams::say(format_args!("       {message}"));
     }
     let strays = loaded.session.strays();
-    let (rows, silent) = super::runtime()?.block_on(async {
+    let (rows, silent) = runtime()?.block_on(async {
         let found = survey(
             loaded.session.project(),
             loaded.session.matrix(),

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 use clap::{Args, CommandFactory};
 
-use super::args::Arguments;
 use super::error::CliError;
 use super::exit::Exit;
 use super::reference;
@@ -24,7 +23,7 @@ pub struct Help {
 }
 
 /// Prints help on a topic; without one on the program itself.
-pub fn help(help: &Help) -> Result<Exit, CliError> {
+pub fn help(help: &Help, mut command: clap::Command) -> Result<Exit, CliError> {
     if let Some(directory) = &help.markdown {
         reference::write(&crate::registry::builtin(), directory).map_err(|error| {
             let message = format!("write pages to {}: {error}", directory.display());
@@ -32,7 +31,6 @@ pub fn help(help: &Help) -> Result<Exit, CliError> {
         })?;
         return Ok(Exit::Success);
     }
-    let mut command = Arguments::command();
     command.build();
     let text = match help.topic.as_deref() {
         None => command.render_long_help(),

@@ -10,9 +10,9 @@ use banquet_core::{Environment, Session, SessionOptions};
 use super::args::{Common, Names};
 use super::error::{CliError, print};
 use super::exit::Exit;
-use super::findings::{hooks, unknown_keys};
 use super::foreseen::Foresight;
 use super::mask;
+use super::unknown::{hooks, unknown_keys};
 
 /// So many names of instances are listed.
 const SHOWN: usize = 5;

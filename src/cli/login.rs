@@ -11,6 +11,7 @@ use super::exit::Exit;
 use super::heal;
 use super::loaded::Loaded;
 use super::machine::Machine;
+use super::runtime::runtime;
 
 /// Gives the terminal to the transport's login command.
 pub fn login(login: &args::Named) -> Result<Exit, CliError> {
@@ -28,7 +29,7 @@ pub fn login(login: &args::Named) -> Result<Exit, CliError> {
         .registry()
         .transport(&instance.transport.name)?;
     let context = machine.context(Kind::Transport);
-    let mut command = super::runtime()?
+    let mut command = runtime()?
         .block_on(transport.login(&context, &machine.state))
         .map_err(|error| machine.failed(&error))?;
     hand_over(&mut command.0, &instance.name, loaded.session.registry())

@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Command, CommandFactory};
 
-use super::args::Arguments;
 use super::error::CliError;
 use super::exit::Exit;
 
@@ -31,14 +30,14 @@ States, logs and records of runs.
 ";
 
 /// Writes the pages.
-pub fn man(man: &Man) -> Result<Exit, CliError> {
+pub fn man(man: &Man, command: clap::Command) -> Result<Exit, CliError> {
     let failed = |error: io::Error| {
         let message = format!("write pages to {}: {error}", man.into.display());
         CliError::usage(message, None::<String>)
     };
     std::fs::create_dir_all(&man.into).map_err(failed)?;
     // The table of commands on the screen means nothing to `man`, which has its own.
-    let mut command = Arguments::command().help_template("{about}");
+    let mut command = command.help_template("{about}");
     command.build();
     pages(&command, &man.into).map_err(failed)?;
     Ok(Exit::Success)

@@ -2,6 +2,7 @@
 
 mod act;
 mod args;
+mod command;
 mod complete;
 mod console;
 mod diagnose;
@@ -33,16 +34,18 @@ mod plugin;
 mod reference;
 mod report;
 mod rows;
+mod runtime;
 mod schema;
 mod show;
 mod signals;
 mod sink;
+mod spelling;
 mod status;
 mod streams;
 mod table;
 #[cfg(unix)]
 mod terminal;
-mod thor;
+mod unknown;
 mod validate;
 
 use std::ffi::OsString;
@@ -52,9 +55,9 @@ use std::process::ExitCode;
 
 use banquet_core::plan::Command as Action;
 use banquet_sdk_tools::outside::file::INSTANT;
-use clap::Parser;
+use clap::{CommandFactory, Parser};
 
-use args::{Arguments, Command};
+use command::{Arguments, Command};
 use error::CliError;
 pub use exit::Exit;
 
@@ -62,7 +65,7 @@ use crate::report::ci::Server;
 
 /// Runs the command that the arguments (the program's name first) ask for.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    complete::answer();
+    complete::answer(Arguments::command);
     call(arguments).into()
 }
 
@@ -71,7 +74,7 @@ pub use terminal::session_main;
 
 /// As [`main`]; also for commands that run others.
 fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
-    let arguments = match Arguments::try_parse_from(thor::rewrite(arguments)) {
+    let arguments = match Arguments::try_parse_from(spelling::rewrite(arguments)) {
         Ok(arguments) => arguments,
         Err(error) => {
             let text = error.render();
@@ -104,6 +107,7 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         return help::version();
     }
     if let Some(directory) = &arguments.directory {
+        show::DIRECTORY.get_or_init(|| directory.clone());
         std::env::set_current_dir(directory).map_err(|error| {
             CliError::usage(
                 format!("go to {}: {error}", directory.display()),
@@ -112,8 +116,8 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         })?;
     }
     match arguments.command {
-        None => help::help(&help::Help::default()),
-        Some(Command::Help(help)) => help::help(&help),
+        None => help::help(&help::Help::default(), Arguments::command()),
+        Some(Command::Help(help)) => help::help(&help, Arguments::command()),
         Some(Command::Version) => help::version(),
         Some(Command::List(list)) => list::list(&list),
         Some(Command::Diagnose(diagnose)) => diagnose::diagnose(&diagnose),
@@ -135,47 +139,12 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         Some(Command::Logs(logs)) => logs::logs(&logs),
         Some(Command::Validate(validate)) => validate::validate(&validate),
         Some(Command::Migrate(migrate)) => migrate::migrate(&migrate),
-        Some(Command::Console(console)) => console::console(&console),
+        Some(Command::Console(console)) => console::console(&console, Arguments::command(), call),
         Some(Command::Report(args)) => report::report(&args),
         Some(Command::Runs(args)) => report::list(&args),
         Some(Command::Schema(args)) => schema::schema(&args),
         Some(Command::Completions(args)) => complete::completions(&args),
-        Some(Command::Man(args)) => man::man(&args),
+        Some(Command::Man(args)) => man::man(&args, Arguments::command()),
         Some(Command::Sink) => sink::sink(),
     }
-}
-
-/// A runtime for the few commands that wait.
-/// A runtime whose end waits at most [`INSTANT`] for calls that block: a file system that a hostile
-/// machine serves may never answer them.
-struct Runtime(Option<tokio::runtime::Runtime>);
-
-impl Deref for Runtime {
-    type Target = tokio::runtime::Runtime;
-
-    fn deref(&self) -> &Self::Target {
-        match &self.0 {
-            Some(runtime) => runtime,
-            None => unreachable!("only its end takes it away"),
-        }
-    }
-}
-
-impl Drop for Runtime {
-    fn drop(&mut self) {
-        if let Some(runtime) = self.0.take() {
-            runtime.shutdown_timeout(INSTANT);
-        }
-    }
-}
-
-fn runtime() -> Result<Runtime, CliError> {
-    tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()
-        .map(|runtime| Runtime(Some(runtime)))
-        .map_err(|error| {
-            let message = format!("start the runtime: {error}");
-            CliError::new(Exit::Internal, message, None::<String>)
-        })
 }

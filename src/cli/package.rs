@@ -13,6 +13,7 @@ use super::heal;
 use super::loaded::Loaded;
 use super::machine::Machine;
 use super::mask;
+use super::runtime::runtime;
 
 /// Lets the driver save each instance; prints what it made.
 pub fn package(package: &args::Named) -> Result<Exit, CliError> {
@@ -32,7 +33,7 @@ pub fn package(package: &args::Named) -> Result<Exit, CliError> {
         ));
     }
     heal::first(&loaded, &package.common, &selection)?;
-    let runtime = super::runtime()?;
+    let runtime = runtime()?;
     for instance in &selection.instances {
         writeln!(mask::out(), "-----> Package on {}.", instance.name)?;
         writeln!(mask::out(), "-----> Packaging remote instance")?;

@@ -3,6 +3,7 @@
 
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -56,12 +57,13 @@ pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
     }
 }
 
+/// The value of `-C`. It belongs to the process, as the working directory does.
+pub static DIRECTORY: OnceLock<PathBuf> = OnceLock::new();
+
 /// How the kitchen was called, with the directory that it works in (`kitchen -C web`): commands
 /// that are recommended work where this one was given.
 pub fn program() -> String {
-    let directory = super::args::Arguments::try_parse().ok();
-    let directory = directory.and_then(|arguments| arguments.directory);
-    match directory {
+    match DIRECTORY.get() {
         Some(directory) => format!("kitchen -C {}", quoted(&directory.to_string_lossy())),
         None => "kitchen".into(),
     }

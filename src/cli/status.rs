@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::error::CliError;
 use super::loaded::Loaded;
 use super::machine::Machine;
+use super::runtime::runtime;
 use super::table::{Cell, GREEN, RED, WHITE};
 
 /// What is known of one instance.
@@ -52,7 +53,7 @@ pub fn of(
     let asked = instances
         .iter()
         .map(|instance| ask(loaded, instance, probe, limit));
-    let statuses = super::runtime()?.block_on(futures::future::join_all(asked));
+    let statuses = runtime()?.block_on(futures::future::join_all(asked));
     Ok(statuses.into_iter().map(Some).collect())
 }
 

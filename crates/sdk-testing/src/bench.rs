@@ -10,7 +10,8 @@ use banquet_sdk::{
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::subject::{locked, settings};
+use super::subject::settings;
+use crate::checks::locked;
 
 /// A verifier, a way to a machine, and a project of suite `web`. Panics where a test should.
 pub struct Bench {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use banquet_sdk::{PluginInfo, Result};
 use serde_json::Value;
 
-use super::subject::locked;
+use std::sync::PoisonError;
 
 /// What a check says: nothing, or what was expected and what was seen.
 pub(super) type Outcome<T = ()> = std::result::Result<T, String>;
@@ -160,4 +160,8 @@ pub(super) fn info_is_complete(info: &PluginInfo) -> Outcome {
         )?;
     }
     Ok(())
+}
+
+pub(super) fn locked<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

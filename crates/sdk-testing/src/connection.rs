@@ -12,6 +12,9 @@ use super::checks::{
 };
 use super::files;
 use super::subject::{Subject, unique};
+use crate::checks::locked;
+use crate::command::Lines;
+use crate::command::{answer, code};
 
 /// A command that leaves processes behind must come back within this.
 const PROMPT: Duration = Duration::from_secs(20);
@@ -104,45 +107,6 @@ async fn ports(checks: &mut Checks<'_>, connection: &dyn Connection, subject: &S
     checks
         .check("dial to a listening port", open_port(connection, subject))
         .await;
-}
-
-/// Keeps every line, by stream.
-#[derive(Default)]
-pub(super) struct Lines(Mutex<Vec<Line>>);
-
-#[async_trait]
-impl Output for Lines {
-    async fn line(&self, line: Line) {
-        super::subject::locked(&self.0).push(line);
-    }
-}
-
-impl Lines {
-    fn of(self, stream: Stream) -> String {
-        let lines = self.0.into_inner().unwrap_or_default();
-        let texts: Vec<String> = lines
-            .into_iter()
-            .filter(|line| line.stream == stream)
-            .map(|line| line.text)
-            .collect();
-        texts.join("\n")
-    }
-}
-
-/// Standard output of a command that must succeed.
-pub(super) async fn answer(connection: &dyn Connection, exec: &Exec) -> Outcome<String> {
-    let lines = Lines::default();
-    let status = connection.exec(exec, &lines).await.during(&exec.command)?;
-    expect_eq(&exec.command, status.0, 0)?;
-    Ok(lines.of(Stream::Out))
-}
-
-/// Exit code of a command.
-pub(super) async fn code(connection: &dyn Connection, command: &str) -> Outcome<i32> {
-    let status = connection
-        .exec(&Exec::new(command), &banquet_sdk::Discard)
-        .await;
-    Ok(status.during(command)?.0)
 }
 
 async fn exit_codes(connection: &dyn Connection) -> Outcome {
@@ -248,7 +212,7 @@ struct Count(Mutex<(usize, usize)>);
 #[async_trait]
 impl Output for Count {
     async fn line(&self, line: Line) {
-        let mut counted = super::subject::locked(&self.0);
+        let mut counted = locked(&self.0);
         counted.0 += 1;
         counted.1 += line.text.len() + 1;
     }
@@ -261,7 +225,7 @@ async fn much_output(connection: &dyn Connection) -> Outcome {
     let count = Count::default();
     let status = connection.exec(&Exec::new(command), &count).await;
     expect_eq("the exit code", status.during("exec")?.0, 0)?;
-    let counted = *super::subject::locked(&count.0);
+    let counted = *locked(&count.0);
     expect_eq("lines and bytes", counted, (LINES, LINES * 100))
 }
 

@@ -7,8 +7,8 @@ use banquet_sdk::{Connection, Exec};
 use tempfile::TempDir;
 
 use super::checks::{Checks, During, Outcome, expect, expect_eq};
-use super::connection::{answer, code};
 use super::subject::unique;
+use crate::command::{answer, code};
 
 /// What the tree under test holds: path, content (none: directory), mode.
 const TREE: [(&str, Option<&str>, u32); 6] = [

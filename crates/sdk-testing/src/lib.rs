@@ -7,6 +7,7 @@
 
 mod bench;
 mod checks;
+mod command;
 mod connection;
 mod driver;
 mod files;

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 use std::hash::{BuildHasher, Hasher};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{
     Connection, Context, Driver, Error, Identity, Orphan, Peer, Peers, Result, Section, State,
@@ -13,6 +13,7 @@ use tempfile::TempDir;
 use tokio::sync::Notify;
 
 use super::checks::{During, Exempt, Outcome, expect};
+use crate::checks::locked;
 
 /// A driver with a transport that reaches its machines, and how the suite is to use them.
 pub struct Subject {
@@ -281,10 +282,6 @@ impl Recorder {
         *locked(&self.watch) = Some((number, notify.clone()));
         notify
     }
-}
-
-pub(super) fn locked<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl StateStore for Recorder {

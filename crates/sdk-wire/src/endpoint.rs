@@ -405,6 +405,7 @@ mod tests {
     use futures::FutureExt;
 
     use super::*;
+    use crate::message::Request;
 
     #[tokio::test]
     async fn who_sends_waits_for_room_unless_somebody_is_in_a_hurry() {

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::error::Finding;
 use crate::{
     Context, Error, Identity, LinkFault, Links, Peers, PluginInfo, Result, State, async_trait,
 };
@@ -65,15 +66,6 @@ pub enum Status {
     Stopped,
     /// It is there and frozen.
     Paused,
-}
-
-/// A problem that `kitchen doctor` found.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
-    /// What is wrong.
-    pub message: String,
-    /// What to do.
-    pub advice: String,
 }
 
 /// A resource that bears this program's labels.

@@ -159,6 +159,15 @@ impl From<std::io::Error> for Error {
     }
 }
 
+/// A problem that `kitchen doctor` found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    /// What is wrong.
+    pub message: String,
+    /// What to do.
+    pub advice: String,
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -27,12 +27,14 @@ mod verifier;
 pub mod wording;
 
 pub use async_trait::async_trait;
-pub use context::{Context, Identity, Mask, Platform, Plugins};
-pub use driver::{Capabilities, Driver, Finding, Orphan, Power, Status};
+pub use context::{Context, Mask, Platform, Plugins};
+pub use driver::{Capabilities, Driver, Orphan, Power, Status};
 pub use environment::{Environment, Variables};
+pub use error::Finding;
 pub use error::{Error, ErrorKind, Residue, Result};
 pub use links::{Delay, LinkFault, Links};
 pub use local_path::{LocalPath, Named, When};
+pub use names::Identity;
 pub use output::{Discard, Line, Output, Stream};
 pub use peers::{Peer, Peers};
 pub use provisioner::{Changes, Converged, Provisioner};

@@ -6,7 +6,7 @@ use std::fmt;
 
 use serde::Deserialize;
 
-use crate::Identity;
+use serde::Serialize;
 
 /// Longest name, in bytes: what file systems take, less room for an ending such as `.lock`.
 pub const LONGEST: usize = 240;
@@ -199,6 +199,52 @@ impl TryFrom<Claim> for Identity {
 
     fn try_from(claim: Claim) -> Result<Self, NotAName> {
         claim.identity()
+    }
+}
+
+/// Whose resource something is. Every resource that a driver makes bears all of it, as labels,
+/// tags or arguments, so that it can be found when the state is lost.
+///
+/// Read from a file or a message it is checked as [`Claim::identity`](crate::names::Claim::identity)
+/// does: a name in it never leads out of a directory that it is joined to.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(try_from = "crate::names::Claim")]
+pub struct Identity {
+    /// Stable name of the project: a hash of its directory and workstation.
+    pub project: String,
+    /// Name of the cluster (`web-centos-7`), none for a plain instance.
+    pub cluster: Option<String>,
+    /// Name of the instance (`web1-centos-7`).
+    pub instance: String,
+    /// Name of the suite.
+    pub suite: String,
+    /// Name of the platform.
+    pub platform: String,
+    /// Id of the run that made it, unique in the world.
+    pub run: String,
+}
+
+impl Identity {
+    /// Of an instance of no cluster, for tests to which its names are all the same.
+    pub fn for_tests() -> Self {
+        Self {
+            project: "p".into(),
+            cluster: None,
+            instance: "i".into(),
+            suite: "s".into(),
+            platform: "p".into(),
+            run: "r".into(),
+        }
+    }
+
+    /// Name under which resources that all members share are known: cluster or instance.
+    pub fn group(&self) -> &str {
+        self.cluster.as_deref().unwrap_or(&self.instance)
+    }
+
+    /// Whether it consists of names that this program gives; those of a machine's labels may not.
+    pub fn is_sound(&self) -> bool {
+        crate::names::Claim::from(self.clone()).identity().is_ok()
     }
 }
 

@@ -11,7 +11,6 @@ use serde_json::{Map, Value, json};
 use crate::config_rb::node_name;
 use crate::cookbooks::Source;
 use crate::flavour::{Flavour, Kind};
-use crate::sandbox::policy_name;
 use crate::settings::Settings;
 
 /// State key: the run id under which the member's node was reported.
@@ -200,6 +199,20 @@ fn read(path: &Path) -> Result<Option<Value>> {
 fn write(path: &Path, json: &Value) -> Result<()> {
     let text = serde_json::to_vec_pretty(json).map_err(std::io::Error::from)?;
     Ok(banquet_sdk_tools::private::replace(path, &text)?)
+}
+
+/// The name that a Policyfile's lock gives.
+pub fn policy_name(source: &Source) -> Result<Option<String>> {
+    let Some(lock) = source.lock() else {
+        return Ok(None);
+    };
+    let failed = |error: String| Error::machine(format!("read {}: {error}", lock.display()));
+    let text = std::fs::read_to_string(&lock).map_err(|error| failed(error.to_string()))?;
+    let lock: Value = serde_json::from_str(&text).map_err(|error| failed(error.to_string()))?;
+    match lock.get("name").and_then(Value::as_str) {
+        Some(name) => Ok(Some(name.to_owned())),
+        None => Err(failed("it gives no name".into())),
+    }
 }
 
 #[cfg(test)]

@@ -3,13 +3,14 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk::{Context, Error, Result};
+use banquet_sdk::{Context, Result};
 use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::tool::{Stage, lookup};
 use serde_json::{Map, Value, json};
 
 use crate::cookbooks::{self, Resolver, Source};
 use crate::flavour::{Flavour, Kind};
+use crate::nodes::policy_name;
 use crate::settings::Settings;
 use crate::{config_rb, install, nodes::Node};
 
@@ -199,18 +200,4 @@ fn dna(settings: &Settings, source: &Source) -> Result<Map<String, Value>> {
         None => drop(dna.insert("run_list".into(), json!(settings.run_list()))),
     }
     Ok(dna)
-}
-
-/// The name that a Policyfile's lock gives.
-pub fn policy_name(source: &Source) -> Result<Option<String>> {
-    let Some(lock) = source.lock() else {
-        return Ok(None);
-    };
-    let failed = |error: String| Error::machine(format!("read {}: {error}", lock.display()));
-    let text = std::fs::read_to_string(&lock).map_err(|error| failed(error.to_string()))?;
-    let lock: Value = serde_json::from_str(&text).map_err(|error| failed(error.to_string()))?;
-    match lock.get("name").and_then(Value::as_str) {
-        Some(name) => Ok(Some(name.to_owned())),
-        None => Err(failed("it gives no name".into())),
-    }
 }

@@ -8,10 +8,10 @@ use bollard::query_parameters::{
     ListContainersOptionsBuilder, ListImagesOptionsBuilder, RemoveImageOptionsBuilder,
 };
 
-use crate::build;
 use crate::engine::{Engine, SETTLE};
 use crate::errors::{Cause, cause};
 use crate::labels::{self, IMAGE_RECIPE, Origin};
+use crate::turn;
 
 /// An image that this program built, or was building when it was killed.
 #[derive(Debug)]
@@ -114,8 +114,8 @@ async fn is_unchanged(engine: &Engine, id: &str) -> bool {
 /// Whether `tag` is a name that this program gives to images that it builds for `project`.
 fn is_built_for(tag: &str, project: &str) -> bool {
     tag.rsplit_once(':').is_some_and(|(name, _)| {
-        name == build::repository(project)
-            || name.ends_with(&format!("/{}", build::repository(project)))
+        name == labels::repository(project)
+            || name.ends_with(&format!("/{}", labels::repository(project)))
     })
 }
 
@@ -132,7 +132,7 @@ pub async fn in_use(engine: &Engine) -> Result<HashSet<String>> {
 /// kitchen builds from the same Dockerfile just now.
 pub async fn remove(engine: &Engine, cx: &Context, image: &Built) -> Result<bool> {
     // A build may use its layers.
-    let Some(_turn) = build::keep_away(cx, &image.origin.source) else {
+    let Some(_turn) = turn::keep_away(cx, &image.origin.source) else {
         return Ok(false);
     };
     let mut gone = true;

@@ -12,10 +12,10 @@ use tokio::net::TcpStream;
 
 use crate::container;
 use crate::engine::Engine;
+use crate::errors::gone;
 use crate::exec::{self, Place};
 use crate::files;
 use crate::find;
-use crate::transport::gone;
 
 /// Longest time a container may take to accept a connection.
 const DIAL: Duration = Duration::from_secs(10);

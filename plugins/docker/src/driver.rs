@@ -13,12 +13,15 @@ use serde_json::json;
 
 use crate::endpoint::Surroundings;
 use crate::engine::{self, Engine, Engines};
+use crate::errors::gone;
 use crate::errors::{Cause, cause};
 use crate::find::{self, BUILT, ID, IMAGE, NAME, NETWORK};
 use crate::image::Images;
 use crate::settings::{Settings, Unneeded};
-use crate::transport::{DockerTransport, gone};
-use crate::{boot, build, container, dokken, labels, namespace, network, orphans, remove, tls};
+use crate::transport::DockerTransport;
+use crate::{
+    boot, build, container, dokken, flags, labels, namespace, network, orphans, remove, tls,
+};
 
 /// Makes containers with Docker or Podman. What it keeps are connections and the knowledge of what
 /// this process has pulled or built; all else is in the instance's state and the engine's labels.
@@ -262,10 +265,13 @@ impl Docker {
     }
 
     fn settings(&self, cx: &Context) -> Result<Settings> {
-        match self.dokken {
-            true => dokken::settings(cx),
-            false => Settings::of(cx),
-        }
+        let settings = if self.dokken {
+            dokken::settings(cx)?
+        } else {
+            Settings::of(cx)?
+        };
+        flags::check(&settings)?;
+        Ok(settings)
     }
 
     async fn engine(&self, cx: &Context, settings: &Settings, state: &State) -> Result<Engine> {

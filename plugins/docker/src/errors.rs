@@ -5,6 +5,7 @@ use banquet_sdk::{Error, ErrorKind};
 use bollard::errors::Error as Bollard;
 
 use crate::endpoint::Endpoint;
+use futures::StreamExt;
 
 /// What an engine's error is about, as far as callers must tell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -259,6 +260,11 @@ fn innermost(error: &Bollard) -> String {
     }
     let text = cause.to_string();
     banquet_sdk::wording::without_numbers(&text).into_owned()
+}
+
+/// The error for a container that somebody else removed.
+pub fn gone() -> Error {
+    Error::machine("find the container: it is gone").hint("Run kitchen destroy, then create.")
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use banquet_sdk::names::Claim;
 use banquet_sdk::{Identity, Peer};
+use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
 const PROJECT: &str = "org.banquet.project";
@@ -255,6 +256,13 @@ pub fn default_image(platform: &str) -> String {
         Some(release) => format!("{name}:{release}"),
         None => name.to_owned(),
     }
+}
+
+/// Under this name a project's images are built, with the project as lower case letters and digits.
+pub fn repository(project: &str) -> String {
+    let clean = project.chars().filter(char::is_ascii_alphanumeric);
+    let clean: String = clean.map(|c| c.to_ascii_lowercase()).take(40).collect();
+    format!("banquet-{clean}")
 }
 
 #[cfg(test)]

@@ -30,6 +30,7 @@ mod remove;
 mod settings;
 mod tls;
 mod transport;
+mod turn;
 mod values;
 mod weaker;
 

@@ -4,7 +4,16 @@
 use banquet_sdk::{Error, Result, Section};
 use serde_json::{Map, Value, json};
 
-use crate::settings::ALIASES;
+/// Other names of keys, as kitchen-docker and kitchen-dokken have them.
+pub const ALIASES: [(&str, &str); 7] = [
+    ("network_mode", "network"),
+    ("extra_hosts", "add_host"),
+    ("pid_one_command", "run_command"),
+    ("command", "run_command"),
+    ("memory_limit", "memory"),
+    ("user_ns_mode", "userns_mode"),
+    ("docker_host_url", "socket"),
+];
 
 /// An option, and its short form.
 type Known = (&'static str, Option<char>, To);

@@ -11,9 +11,10 @@ use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
 use crate::engine::Patience;
+use crate::labels;
+use crate::options::ALIASES;
 use crate::options::{self, Fields};
 use crate::values::{Command, Pairs, Size, Variables};
-use crate::{flags, labels};
 
 /// Settings of the driver `docker`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -271,17 +272,6 @@ pub enum Isolation {
     Hyperv,
 }
 
-/// Other names of keys, as kitchen-docker and kitchen-dokken have them.
-pub const ALIASES: [(&str, &str); 7] = [
-    ("network_mode", "network"),
-    ("extra_hosts", "add_host"),
-    ("pid_one_command", "run_command"),
-    ("command", "run_command"),
-    ("memory_limit", "memory"),
-    ("user_ns_mode", "userns_mode"),
-    ("docker_host_url", "socket"),
-];
-
 /// Makes the other names of keys known too.
 fn know_aliases(schema: &mut schemars::Schema) {
     if let Some(Value::Object(properties)) = schema.ensure_object().get_mut("properties") {
@@ -308,7 +298,6 @@ impl Settings {
             fields,
             ..section.parse()?
         };
-        flags::check(&settings)?;
         crate::values::ports(&settings.all_ports())
             .map_err(|message| Error::config("/ports", message))?;
         if let Some(name) = &settings.instance_name {

@@ -19,6 +19,7 @@ use crate::connection::ToContainer;
 use crate::container;
 use crate::endpoint::Endpoint;
 use crate::engine::{self, ASK_AGAIN, Engine, Engines, Patience};
+use crate::errors::gone;
 use crate::exec::Place;
 use crate::find::{self, ID};
 use crate::values::Variables;
@@ -178,11 +179,6 @@ impl DockerTransport {
         let endpoint = engine::endpoint(state, settings.socket())?;
         self.engines.get(cx, endpoint, patience).await
     }
-}
-
-/// The error for a container that somebody else removed.
-pub fn gone() -> Error {
-    Error::machine("find the container: it is gone").hint("Run kitchen destroy, then create.")
 }
 
 fn noted(state: &State) -> Result<String> {

@@ -8,14 +8,12 @@ use crate::client::{Account, ENDPOINT, REGION};
 use crate::images::{self, Chosen};
 use crate::key::{self, KeyPair};
 use crate::launch::{self, Launch, Launched};
+use crate::machine::TOKEN;
 use crate::machine::{self, ID};
 use crate::network::{self, Place};
 use crate::settings::Settings;
 use crate::tags::Owner;
 use crate::{group, request};
-
-/// State key: what the machine is asked for with, noted before the call and struck out after it.
-pub const TOKEN: &str = "ec2_client_token";
 
 /// The value of `aws_ssh_key_id` that means no key pair.
 const NO_KEY: &str = "_disable";

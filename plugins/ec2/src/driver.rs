@@ -10,8 +10,9 @@ use banquet_sdk::{
 use banquet_sdk_tools::weaker;
 
 use crate::client::{Account, Accounts, ENDPOINT, REGION};
-use crate::create::{Creation, TOKEN};
+use crate::create::Creation;
 use crate::errors::{Cause, Refusal};
+use crate::machine::TOKEN;
 use crate::machine::{self, ID};
 use crate::settings::{Settings, Unneeded};
 use crate::tags::Owner;

@@ -7,11 +7,13 @@ use base64::prelude::BASE64_STANDARD as BASE64;
 use tokio::time::{Instant, sleep};
 
 use crate::client::Account;
-use crate::create::TOKEN;
 use crate::errors::{Cause, Refusal};
 use crate::settings::Settings;
 use crate::tags::Owner;
 use crate::values::Interface;
+
+/// State key: what the machine is asked for with, noted before the call and struck out after it.
+pub const TOKEN: &str = "ec2_client_token";
 
 /// State key, as kitchen-ec2's.
 pub const ID: &str = "server_id";

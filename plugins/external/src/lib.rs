@@ -17,12 +17,10 @@ use serde_json::Value;
 
 pub use config::Config;
 use provider::Provider;
+use request::PROVIDERS;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct External;
-
-/// State key: what providers have noted, by their names.
-const PROVIDERS: &str = "providers";
 
 #[async_trait]
 impl Provisioner for External {

@@ -4,9 +4,11 @@ use banquet_sdk::{Context, SshTarget, State, Target};
 use banquet_sdk_tools::Secrets;
 use serde_json::{Map, Value, json};
 
-use crate::PROVIDERS;
 use crate::config::Config;
 use crate::environment::Environment;
+
+/// State key: what providers have noted, by their names.
+pub(crate) const PROVIDERS: &str = "providers";
 
 /// Version of the protocol.
 pub const VERSION: &str = "1.0";

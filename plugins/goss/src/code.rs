@@ -3,7 +3,7 @@
 use banquet_sdk_tools::tool::PACKAGES;
 use shell_words::quote;
 
-use crate::Config;
+use crate::config::Config;
 
 /// Sets `goss` to the program: the one at `goss_download_path`, else one on the PATH; empty where
 /// there is none. The paths of the settings are shell texts with `VERSION`, `DISTRO` and `ARCH`.

@@ -1,96 +1,21 @@
 //! Verifier `goss`: Goss on the instance, each property of a resource a case.
 
 mod code;
+mod config;
 mod report;
 
-use std::collections::BTreeMap;
-use std::path::Path;
-
-use banquet_sdk::lenient::{Seconds, Text};
 use banquet_sdk::{
     Connection, Context, Error, Finding, PluginInfo, Result, State, TestCase, Tests, Verifier,
     async_trait, wording,
 };
 use banquet_sdk_tools::cases;
-use banquet_sdk_tools::lookup::files_in;
-use banquet_sdk_tools::on_machine::{Bench, ROOT, base};
+use banquet_sdk_tools::on_machine::{Bench, ROOT};
 use banquet_sdk_tools::tool::Base;
-use schemars::JsonSchema;
-use serde::Deserialize;
+pub use config::Config;
+use config::GOSS;
 
-const GOSS: &str = "goss";
 const INSTALL: &str = "It is fetched from `goss_link` before the first tests; name another address \
                        or `custom_install_command`, or put the program on the PATH in a converge.";
-
-/// Settings of the verifier, those of kitchen-goss.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct Config {
-    /// Seconds before the tests.
-    pub sleep: Seconds,
-    /// Whether Goss runs as root even where `sudo` is false.
-    pub use_sudo: bool,
-    /// Variables of the tests.
-    pub env_vars: BTreeMap<String, Text>,
-    /// Version that is fetched.
-    pub goss_version: String,
-    /// Without effect: the report is read, and each case shown.
-    pub validate_output: String,
-    /// Command that installs Goss, instead of fetching it.
-    pub custom_install_command: Option<String>,
-    /// Where it is fetched from, with `VERSION`, `DISTRO` and `ARCH` as a shell writes variables.
-    pub goss_link: String,
-    /// Where the program is put on the instance, with the same variables.
-    pub goss_download_path: String,
-    /// File of the suite's tests with variables for the others.
-    pub goss_var_path: Option<String>,
-}
-
-impl Default for Config {
-    fn default() -> Self {
-        Self {
-            sleep: Seconds::default(),
-            use_sudo: false,
-            env_vars: BTreeMap::new(),
-            goss_version: "v0.3.6".into(),
-            validate_output: "documentation".into(),
-            custom_install_command: None,
-            goss_link:
-                "https://github.com/goss-org/goss/releases/download/$VERSION/goss-${DISTRO}-${ARCH}"
-                    .into(),
-            goss_download_path: "/tmp/goss-${VERSION}-${DISTRO}-${ARCH}".into(),
-            goss_var_path: None,
-        }
-    }
-}
-
-impl Config {
-    fn of(cx: &Context) -> Result<(Self, Base)> {
-        let config: Self = cx.config()?;
-        let mut base = base(cx)?;
-        base.sudo |= config.use_sudo;
-        Ok((config, base))
-    }
-
-    /// The tests below `directory`, by their paths there; what holds variables is none.
-    fn tests(&self, directory: &Path) -> Result<Vec<String>> {
-        let vars = self.goss_var_path.as_deref();
-        let found = files_in(directory, |path| {
-            (path.ends_with(".yml") || path.ends_with(".yaml")) && Some(path) != vars
-        })?;
-        if let Some(vars) = vars
-            && !found.is_empty()
-            && !directory.join(vars).is_file()
-        {
-            let message = format!("{}: no such file", directory.join(vars).display());
-            return Err(Error::missing("/goss_var_path", message));
-        }
-        let inner = found
-            .iter()
-            .filter_map(|path| path.strip_prefix(directory).ok());
-        Ok(inner.map(|path| path.display().to_string()).collect())
-    }
-}
 
 /// Runs Goss on the instance.
 #[derive(Clone, Copy, Debug, Default)]

@@ -2,8 +2,8 @@
 
 use shell_words::quote;
 
+use crate::minion::below;
 use crate::settings::{Config, Dependency, Repository};
-use crate::states::below;
 
 /// Where formulas lie that packages and git bring.
 const SHARE: &str = "/usr/share/salt-formulas/env";

@@ -7,7 +7,6 @@ use banquet_sdk_tools::tool::{self, Stage};
 use serde_json::{Map, Value, json};
 
 use crate::settings::Config;
-use crate::states::below;
 
 /// Puts configuration and grains into the stage. `root` is `root_path`.
 pub fn stage(cx: &Context, config: &Config, stage: &Stage, root: &str) -> Result<()> {
@@ -76,6 +75,11 @@ fn grains(cx: &Context, config: &Config) -> Value {
 /// JSON is YAML; on lines of their own no two braces are taken for a template's.
 pub fn yaml(value: &Value) -> String {
     format!("{value:#}\n")
+}
+
+/// A path of the instance as one below `root_path`.
+pub fn below(path: &str) -> String {
+    path.trim_start_matches('/').to_owned()
 }
 
 #[cfg(test)]

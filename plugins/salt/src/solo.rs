@@ -7,8 +7,9 @@ use banquet_sdk_tools::tool::{self, Guest, Stage, Tail, Watch};
 use shell_words::quote;
 
 use crate::highstate::Highstate;
+use crate::minion::below;
 use crate::settings::Config;
-use crate::states::{advice, below};
+use crate::states::advice;
 use crate::{dependencies, install, minion, states};
 
 /// Salt's answer, below `root_path`.

@@ -9,6 +9,7 @@ use banquet_sdk_tools::tool::{self, Stage};
 use serde_json::json;
 use shell_words::quote;
 
+use crate::minion::below;
 use crate::minion::yaml;
 use crate::settings::{Config, Directory, RemoteStates};
 
@@ -22,11 +23,6 @@ const CODE: [&str; 7] = [
     "_runners",
     "_utils",
 ];
-
-/// A path of the instance as one below `root_path`.
-pub fn below(path: &str) -> String {
-    path.trim_start_matches('/').to_owned()
-}
 
 /// Whether what the settings name is there.
 pub fn check(cx: &Context, config: &Config) -> Result<()> {

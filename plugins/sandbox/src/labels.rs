@@ -10,6 +10,7 @@ use rustix::process::{Pid, PidfdFlags, pidfd_open};
 
 use crate::HELPER;
 use crate::wire::Process;
+use std::io::{Read, Write};
 
 /// The labels of a helper.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -201,6 +202,11 @@ impl Process {
             .is_some_and(|labels| labels.id == id)
             .then_some(handle)
     }
+}
+
+/// A name that nothing else has.
+pub fn new_id() -> String {
+    format!("{:016x}", rand::random::<u64>())
 }
 
 #[cfg(test)]

@@ -20,6 +20,7 @@ mod internet;
 mod labels;
 #[cfg(target_os = "linux")]
 mod raw;
+mod store;
 #[cfg(target_os = "linux")]
 mod wire;
 

@@ -10,6 +10,10 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use shell_words::quote;
 
+pub(crate) const INSTALL: &str = "Install it in a converge (Debian, Ubuntu: the package ruby-serverspec; \
+                       elsewhere: gem install serverspec), or name a command that does with \
+                       `custom_install_command`.";
+
 /// Settings of the verifier.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(default)]

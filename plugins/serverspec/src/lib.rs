@@ -7,40 +7,14 @@ mod remote;
 mod report;
 
 use banquet_sdk::{
-    CaseStatus, Connection, Context, Error, ExitStatus, Finding, LocalPath, PluginInfo, Result,
-    State, TestCase, Tests, Verifier, async_trait, wording,
+    Connection, Context, Finding, LocalPath, PluginInfo, Result, State, TestCase, Tests, Verifier,
+    async_trait, wording,
 };
-use banquet_sdk_tools::cases;
 use banquet_sdk_tools::on_machine::{ROOT, base};
 use banquet_sdk_tools::tool::{self, Base};
 
 pub use config::Config;
-
-const INSTALL: &str = "Install it in a converge (Debian, Ubuntu: the package ruby-serverspec; \
-                       elsewhere: gem install serverspec), or name a command that does with \
-                       `custom_install_command`.";
-
-/// What the tests told: the cases of the report; where the user's own command wrote none, one case.
-fn results(config: &Config, status: ExitStatus, report: Result<String>) -> Result<Vec<TestCase>> {
-    let exit = format!("exit code {}", status.0);
-    match (report, config.custom()) {
-        (Ok(text), _) => Ok(cases::with_exit(report::cases(&text)?, "rspec", status)),
-        (Err(_), Some(command)) => {
-            let name = command.trim().lines().next().unwrap_or("command");
-            Ok(vec![match status.success() {
-                true => TestCase::new(name, CaseStatus::Passed),
-                false if status.answers() => TestCase::failed(name, exit),
-                false => TestCase::broken(name, exit),
-            }])
-        }
-        (Err(error), None) if status.success() => Err(error),
-        (Err(_), None) => {
-            let mut error = Error::action(format!("rspec: {exit}"));
-            error.exit_code = Some(status.0);
-            Err(error.hint("It ended before it wrote a report; what it said is above."))
-        }
-    }
-}
+use config::INSTALL;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Serverspec {

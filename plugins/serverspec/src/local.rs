@@ -7,8 +7,9 @@ use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::{cases, process, tool};
 use shell_words::quote;
 
+use crate::config::INSTALL;
 use crate::config::{Config, own, spec_opts};
-use crate::{INSTALL, results};
+use crate::report::results;
 
 /// Runs the commands that install.
 pub(crate) async fn install(cx: &Context, config: &Config) -> Result<()> {

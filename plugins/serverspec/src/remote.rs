@@ -7,8 +7,9 @@ use banquet_sdk_tools::on_machine::Bench;
 use banquet_sdk_tools::tool::Base;
 use shell_words::quote;
 
+use crate::config::INSTALL;
 use crate::config::{Config, spec_opts};
-use crate::{INSTALL, results};
+use crate::report::results;
 
 /// The way to the machine.
 pub(crate) fn bench<'a>(

@@ -1,5 +1,7 @@
 //! RSpec's JSON, read into cases.
 
+use crate::config::Config;
+use banquet_sdk::ExitStatus;
 use banquet_sdk::{CaseStatus, Error, Result, TestCase};
 use banquet_sdk_tools::cases;
 use serde::Deserialize;
@@ -100,6 +102,32 @@ fn words(exception: Exception) -> String {
             format!("{class}: {}", message.trim())
         }
         _ => message.trim().to_owned(),
+    }
+}
+
+/// What the tests told: the cases of the report; where the user's own command wrote none, one case.
+pub(crate) fn results(
+    config: &Config,
+    status: ExitStatus,
+    report: Result<String>,
+) -> Result<Vec<TestCase>> {
+    let exit = format!("exit code {}", status.0);
+    match (report, config.custom()) {
+        (Ok(text), _) => Ok(cases::with_exit(cases(&text)?, "rspec", status)),
+        (Err(_), Some(command)) => {
+            let name = command.trim().lines().next().unwrap_or("command");
+            Ok(vec![match status.success() {
+                true => TestCase::new(name, CaseStatus::Passed),
+                false if status.answers() => TestCase::failed(name, exit),
+                false => TestCase::broken(name, exit),
+            }])
+        }
+        (Err(error), None) if status.success() => Err(error),
+        (Err(_), None) => {
+            let mut error = Error::action(format!("rspec: {exit}"));
+            error.exit_code = Some(status.0);
+            Err(error.hint("It ended before it wrote a report; what it said is above."))
+        }
     }
 }
 

@@ -1,26 +1,28 @@
 //! JUnit reports of the verifier's command.
 
+use std::path::PathBuf;
+
 use banquet_sdk::{Connection, Context, Exec, Result, TestCase};
 use banquet_sdk_tools::cases;
 use banquet_sdk_tools::scratch::Scratch;
 use shell_words::quote;
 
-use crate::verifier::{Config, directory};
-
 /// The reports that `junit` names.
 pub(crate) struct Reports<'a> {
     pub cx: &'a Context,
     pub connection: &'a dyn Connection,
-    pub config: &'a Config,
+    pub paths: &'a [String],
+    /// Where the command runs on the workstation; none where it runs on the machine.
+    pub directory: Option<PathBuf>,
 }
 
 impl Reports<'_> {
     /// Removes what earlier runs left, which tells nothing of this one.
     pub async fn clear(&self) -> Result<()> {
-        let paths = &self.config.junit.0;
-        if !self.config.remote_exec {
+        let paths = self.paths;
+        if let Some(directory) = &self.directory {
             for path in paths {
-                cases::forget(&directory(self.cx, self.config).join(path))?;
+                cases::forget(&directory.join(path))?;
             }
         } else if !paths.is_empty() {
             let words: Vec<_> = paths.iter().map(|path| quote(path)).collect();
@@ -34,7 +36,7 @@ impl Reports<'_> {
     /// The cases of all reports.
     pub async fn read(&self) -> Result<Vec<TestCase>> {
         let mut all = Vec::new();
-        for (index, path) in self.config.junit.0.iter().enumerate() {
+        for (index, path) in self.paths.iter().enumerate() {
             let results = self.one(path).await.map_err(|mut error| {
                 error.key = Some(format!("/junit/{index}"));
                 error.hint("`junit` names a file that the command writes, where it runs.")
@@ -45,8 +47,8 @@ impl Reports<'_> {
     }
 
     async fn one(&self, path: &str) -> Result<Vec<TestCase>> {
-        if !self.config.remote_exec {
-            let path = directory(self.cx, self.config).join(path);
+        if let Some(directory) = &self.directory {
+            let path = directory.join(path);
             return cases::junit(&cases::read(&path)?);
         }
         let arrival = Scratch::of(self.cx)?;

@@ -93,7 +93,8 @@ impl Verifier for Shell {
         let reports = Reports {
             cx,
             connection,
-            config: &config,
+            paths: &config.junit.0,
+            directory: (!config.remote_exec).then(|| directory(cx, &config)),
         };
         reports.clear().await?;
         let started = Instant::now();
@@ -196,7 +197,7 @@ fn variables(cx: &Context, config: &Config, state: &State) -> BTreeMap<String, S
 }
 
 /// Where the command runs on the workstation.
-pub(crate) fn directory(cx: &Context, config: &Config) -> PathBuf {
+fn directory(cx: &Context, config: &Config) -> PathBuf {
     match &config.shellout_opts.cwd {
         Some(cwd) => cx.root.join(cwd),
         None => cx.root.clone(),

@@ -11,7 +11,7 @@ use russh::keys::{self, HashAlg, PrivateKey, PrivateKeyWithHashAlg, PublicKey};
 use russh::{MethodKind, MethodSet};
 
 use crate::failure::Failure;
-use crate::session::Guard;
+use crate::host_key::Guard;
 use crate::target::{Credentials, Hop, shown};
 
 type Agent = AgentClient<Box<dyn AgentStream + Send + Unpin>>;

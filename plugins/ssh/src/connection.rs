@@ -13,9 +13,9 @@ use russh::client::Msg;
 use tokio::sync::{Mutex, OnceCell, OwnedSemaphorePermit, oneshot};
 use tokio::time::Instant;
 
+use crate::exec::Text;
 use crate::exec::{Input, Lines, Sink, run};
 use crate::failure::{Failure, Retry};
-use crate::files::Text;
 use crate::route::plain;
 use crate::script::{Label, Script};
 use crate::session::Session;

@@ -13,6 +13,14 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use crate::script::{Filter, Script, kill};
 use crate::session::Session;
+use banquet_sdk::Error;
+use std::io::Read;
+
+/// What is kept of a tool's complaints, in bytes.
+const COMPLAINTS: usize = 4096;
+
+/// Most that a tool may answer, in bytes: the records of some hundred thousand files.
+const ANSWER: usize = 64 << 20;
 
 /// A dropped command must have said its process id, and be ended, within this.
 const KILL_WITHIN: Duration = Duration::from_secs(10);
@@ -332,5 +340,31 @@ fn number(signal: &Sig) -> i32 {
         Sig::TERM => 15,
         // OpenSSH names no others; 128 says that it was a signal.
         Sig::Custom(_) => 0,
+    }
+}
+
+/// Keeps all of standard output and the beginning of standard error.
+#[derive(Default)]
+pub(crate) struct Text {
+    pub out: Vec<u8>,
+    pub err: Vec<u8>,
+}
+
+impl Sink for Text {
+    async fn take(&mut self, stream: Stream, bytes: &[u8]) -> Result<()> {
+        match stream {
+            Stream::Err => {
+                let room = COMPLAINTS.saturating_sub(self.err.len());
+                self.err.extend_from_slice(&bytes[..room.min(bytes.len())]);
+            }
+            _ if self.out.len() + bytes.len() > ANSWER => {
+                return Err(Error::machine(format!(
+                    "the machine's answer is longer than {} MiB",
+                    ANSWER >> 20
+                )));
+            }
+            _ => self.out.extend_from_slice(bytes),
+        }
+        Ok(())
     }
 }

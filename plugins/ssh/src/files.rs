@@ -10,6 +10,7 @@ use bytes::Bytes;
 use tokio::sync::mpsc;
 
 use crate::connection::SshConnection;
+use crate::exec::Text;
 use crate::exec::{Input, Sink};
 use crate::local::{self, Entry};
 use crate::script::quote;
@@ -21,10 +22,6 @@ const CHUNKS: usize = 16;
 const STAT: &str = "stat -c '%f|%s|%i|%z|%n'";
 /// Bytes of names that fit into a command line, however they are quoted.
 const FEW: usize = 16 * 1024;
-/// What is kept of a tool's complaints, in bytes.
-const COMPLAINTS: usize = 4096;
-/// Most that a tool may answer, in bytes: the records of some hundred thousand files.
-const ANSWER: usize = 64 << 20;
 
 impl SshConnection {
     pub(crate) async fn send(&self, locals: &[&Path], remote: &str) -> Result<()> {
@@ -253,32 +250,6 @@ impl Sink for Fetched {
             // What is still to come may have no end.
             self.refused = true;
             return Err(Error::machine("the archive was refused"));
-        }
-        Ok(())
-    }
-}
-
-/// Keeps all of standard output and the beginning of standard error.
-#[derive(Default)]
-pub(crate) struct Text {
-    pub out: Vec<u8>,
-    pub err: Vec<u8>,
-}
-
-impl Sink for Text {
-    async fn take(&mut self, stream: Stream, bytes: &[u8]) -> Result<()> {
-        match stream {
-            Stream::Err => {
-                let room = COMPLAINTS.saturating_sub(self.err.len());
-                self.err.extend_from_slice(&bytes[..room.min(bytes.len())]);
-            }
-            _ if self.out.len() + bytes.len() > ANSWER => {
-                return Err(Error::machine(format!(
-                    "the machine's answer is longer than {} MiB",
-                    ANSWER >> 20
-                )));
-            }
-            _ => self.out.extend_from_slice(bytes),
         }
         Ok(())
     }

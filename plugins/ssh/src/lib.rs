@@ -9,6 +9,7 @@ mod connection;
 mod exec;
 mod failure;
 mod files;
+mod host_key;
 mod jump;
 mod local;
 mod login;

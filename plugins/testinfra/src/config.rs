@@ -9,7 +9,10 @@ use banquet_sdk_tools::lookup::{hidden_in, named, tests_in};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::TESTINFRA;
+pub(crate) const TESTINFRA: &str = "testinfra";
+
+pub(crate) const INSTALL: &str = "Install it with the plugin: pip install pytest pytest-testinfra, or name \
+                       another by `pytest` (`venv/bin/pytest`).";
 
 /// Settings of the verifier. There is no plugin of Test Kitchen whose names could be taken; those
 /// that other verifiers have mean the same here.

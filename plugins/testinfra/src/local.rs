@@ -8,9 +8,10 @@ use banquet_sdk_tools::{cases, process};
 use serde_json::json;
 use shell_words::quote;
 
+use crate::config::INSTALL;
 use crate::config::{Config, ignored};
 use crate::hosts::Hosts;
-use crate::{INSTALL, results};
+use crate::report::results;
 
 /// The plugin that knows the machines, beside its name.
 const PLUGIN: (&str, &str) = ("banquet_hosts.py", include_str!("banquet_hosts.py"));

@@ -8,7 +8,8 @@ use banquet_sdk_tools::tool::Base;
 use shell_words::quote;
 
 use crate::config::{Config, ignored};
-use crate::{INSTALL, TESTINFRA, results};
+use crate::config::{INSTALL, TESTINFRA};
+use crate::report::results;
 
 /// The way to the machine.
 pub(crate) fn bench<'a>(

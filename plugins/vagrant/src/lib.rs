@@ -24,6 +24,7 @@ mod record;
 mod ruby;
 mod settings;
 mod ssh_config;
+mod subnet;
 mod up;
 mod vagrantfile;
 

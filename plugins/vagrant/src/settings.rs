@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::network::Subnet;
+use crate::subnet::Subnet;
 
 /// Where packages of Chef go on a machine (kitchen-vagrant's `cache_directory`).
 const CACHE: &str = "/tmp/omnibus/cache";

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::{CommandFactory, Parser};
 use regex::Regex;
 
-use super::Arguments;
+use crate::cli::command::Arguments;
 
 /// Every page, every pipeline in it, and every hint in the sources.
 fn texts() -> Vec<(PathBuf, String)> {
@@ -83,7 +83,7 @@ fn every_command_in_the_documentation_is_taken() {
             let alone = below.is_some();
             let hidden = words.first().is_some_and(|word| word.starts_with("__"));
             let arguments = ["kitchen".into()].into_iter().chain(words);
-            let rewritten = crate::cli::thor::rewrite(arguments.map(std::ffi::OsString::from));
+            let rewritten = crate::cli::spelling::rewrite(arguments.map(std::ffi::OsString::from));
             if !alone
                 && !hidden
                 && let Err(error) = Arguments::try_parse_from(rewritten)

@@ -5,7 +5,7 @@ use clap::CommandFactory;
 
 fn parse(line: &str) -> Result<Arguments, clap::Error> {
     let words = line.split(' ').map(Into::into);
-    Arguments::try_parse_from(crate::cli::thor::rewrite(words))
+    Arguments::try_parse_from(crate::cli::spelling::rewrite(words))
 }
 
 fn test(line: &str) -> Test {

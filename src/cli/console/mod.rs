@@ -11,7 +11,7 @@ use banquet_core::plan::title;
 use banquet_core::state::ClusterRecord;
 use clap::{Args, CommandFactory};
 
-use super::args::{Arguments, Common, Names};
+use super::args::{Common, Names};
 use super::error::CliError;
 use super::exit::Exit;
 use super::loaded::Loaded;
@@ -56,11 +56,13 @@ const ACTIONS: [&str; 4] = ["create", "converge", "setup", "verify"];
 
 /// Reads and runs commands until `quit` or the end of the input. From a pipe, the exit code is that
 /// of the last command that failed.
-pub fn console(console: &Console) -> Result<Exit, CliError> {
+pub fn console(console: &Console, commands: clap::Command, run: Run) -> Result<Exit, CliError> {
     let mut prompt = Prompt {
         common: console.common.clone(),
         subject: None,
         skipped: 0,
+        commands,
+        run,
     };
     let mut last = prompt.begin(console.name.as_deref())?;
     let unreadable = |error: io::Error| {
@@ -100,6 +102,9 @@ pub fn console(console: &Console) -> Result<Exit, CliError> {
     })
 }
 
+/// Runs a command line of `kitchen` in this process.
+type Run = fn(Vec<std::ffi::OsString>) -> Exit;
+
 /// What is remembered between commands.
 struct Prompt {
     common: Common,
@@ -107,6 +112,9 @@ struct Prompt {
     subject: Option<String>,
     /// Steps up to this number are left out.
     skipped: usize,
+    /// The commands of `kitchen`, for completion.
+    commands: clap::Command,
+    run: Run,
 }
 
 /// What is worked on, read anew for every command: the files may have changed.
@@ -116,6 +124,10 @@ enum Subject {
 }
 
 impl Prompt {
+    fn call(&self, words: &[&str]) -> Exit {
+        (self.run)(["kitchen"].iter().chain(words).map(Into::into).collect())
+    }
+
     /// Chooses what was asked for, else the only one there is.
     fn begin(&mut self, name: Option<&str>) -> Result<Exit, CliError> {
         if let Some(name) = name {
@@ -131,7 +143,7 @@ impl Prompt {
     /// All that can be typed: commands, and names as they are now.
     fn words(&self) -> Vec<String> {
         let mut words: Vec<String> = COMMANDS.map(Into::into).into();
-        let all = Arguments::command();
+        let all = &self.commands;
         let commands = all.get_subcommands().filter(|it| !it.is_hide_set());
         words.extend(commands.map(|command| command.get_name().to_owned()));
         // A configuration that cannot be read is told of by the command that needs it.
@@ -178,7 +190,7 @@ impl Prompt {
                 if let ["destroy" | "test", ..] = words {
                     self.skipped = 0;
                 }
-                Ok(call(words))
+                Ok(self.call(words))
             }
         }
     }
@@ -264,7 +276,7 @@ impl Prompt {
         let (subject, _) = self.subject()?;
         let number = (done + 1).to_string();
         Ok(match &subject {
-            Subject::Cluster(cluster) => call(&[
+            Subject::Cluster(cluster) => self.call(&[
                 "test",
                 &cluster.name,
                 "--from",
@@ -274,7 +286,7 @@ impl Prompt {
                 "--no-recreate",
                 "--destroy=never",
             ]),
-            Subject::Instance(instance) => call(&[title, &instance.name]),
+            Subject::Instance(instance) => self.call(&[title, &instance.name]),
         })
     }
 
@@ -305,7 +317,7 @@ impl Prompt {
         let (subject, _) = self.subject()?;
         let number = (done + 1).to_string();
         Ok(match &subject {
-            Subject::Cluster(cluster) => call(&[
+            Subject::Cluster(cluster) => self.call(&[
                 "test",
                 &cluster.name,
                 "--from",
@@ -313,7 +325,7 @@ impl Prompt {
                 "--no-recreate",
                 "--destroy=never",
             ]),
-            Subject::Instance(instance) => call(&["verify", &instance.name]),
+            Subject::Instance(instance) => self.call(&["verify", &instance.name]),
         })
     }
 
@@ -380,17 +392,8 @@ impl Prompt {
                 None::<String>,
             ));
         }
-        Ok(call(&["exec", &target, "-c", &command]))
+        Ok(self.call(&["exec", &target, "-c", &command]))
     }
-}
-
-/// Runs a command of `kitchen` in this process.
-fn call(words: &[&str]) -> Exit {
-    super::call(
-        std::iter::once("kitchen")
-            .chain(words.iter().copied())
-            .map(Into::into),
-    )
 }
 
 /// `login` in a process of its own, to come back to the prompt.

@@ -15,9 +15,11 @@ use clap::{Args, ValueEnum, ValueHint};
 use serde_json::Value;
 
 use super::super::mask;
-use super::KINDS;
+use super::known::KINDS;
+use super::known::registry;
 use crate::cli::error::{self, CliError};
 use crate::cli::exit::Exit;
+use crate::cli::runtime::runtime;
 
 #[derive(Args, Clone, Debug)]
 pub struct Check {
@@ -54,7 +56,7 @@ impl From<Which> for Kind {
 
 /// Checks it; a problem where a check did not hold.
 pub fn check(check: &Check) -> Result<Exit, CliError> {
-    let registry = super::registry()?;
+    let registry = registry()?;
     let kind = kind(check, &registry)?;
     let examples = examples(check, kind, &registry)?;
     let root = tempfile::tempdir()?;
@@ -67,7 +69,7 @@ pub fn check(check: &Check) -> Result<Exit, CliError> {
         held: AtomicUsize::new(0),
         failed: AtomicUsize::new(0),
     };
-    let runtime = crate::cli::runtime()?;
+    let runtime = runtime::runtime()?;
     runtime.block_on(bench.check())?;
     let (held, failed) = (bench.held.load(Relaxed), bench.failed.load(Relaxed));
     writeln!(mask::out(), "{held} checks held, {failed} failed")?;

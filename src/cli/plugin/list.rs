@@ -9,7 +9,8 @@ use clap::Args;
 use serde::Serialize;
 
 use super::super::mask;
-use super::KINDS;
+use super::known::KINDS;
+use super::known::registry;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 
@@ -37,7 +38,7 @@ struct Row {
 
 /// Prints all plugins.
 pub fn list(list: &List) -> Result<Exit, CliError> {
-    let registry = super::registry()?;
+    let registry = registry()?;
     let rows: Vec<Row> = KINDS
         .into_iter()
         .flat_map(|kind| rows(&registry, kind))

@@ -1,6 +1,7 @@
 //! `kitchen plugin`: the plugins that there are, whether one does what it must, and new ones.
 
 mod check;
+mod known;
 mod list;
 mod new;
 
@@ -36,19 +37,3 @@ pub fn plugin(plugin: &Plugin) -> Result<Exit, CliError> {
         What::New(new) => new::new(new),
     }
 }
-
-/// The plugins of the project in the working directory.
-fn registry() -> Result<Registry, CliError> {
-    let root = std::env::current_dir().map_err(|error| {
-        let message = format!("find the working directory: {error}");
-        CliError::new(Exit::Config, message, None::<String>)
-    })?;
-    Ok(crate::registry::of_project(&root))
-}
-
-const KINDS: [Kind; 4] = [
-    Kind::Driver,
-    Kind::Transport,
-    Kind::Provisioner,
-    Kind::Verifier,
-];

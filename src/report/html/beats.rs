@@ -7,7 +7,7 @@ use std::fmt::{self, Write};
 use banquet_core::run::{Event, EventKind};
 use banquet_sdk::wording::time;
 
-use super::{Clock, Safe, moment, took};
+use super::markup::{Clock, Safe, moment, took};
 use crate::report::progress::Progress;
 use crate::report::verdict::{self, Heartbeat, Outage, Subject, duration};
 

@@ -3,7 +3,7 @@
 use std::fmt::{self, Write};
 
 use super::log::Log;
-use super::{Class, Clock, Safe, moment, took};
+use super::markup::{Class, Clock, Safe, moment, took};
 use crate::report::outputs::Output;
 use crate::report::progress::Failed;
 use crate::report::replay::Replay;

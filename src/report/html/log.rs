@@ -7,8 +7,8 @@ use std::fmt::{self, Write};
 use banquet_core::run::{Event, EventKind};
 use banquet_sdk::Stream;
 
-use super::Clock;
 use super::escaped::escaped;
+use super::markup::Clock;
 use crate::report::progress::Progress;
 use crate::report::renderer::{Level, Renderer};
 use crate::report::text::safe;

@@ -3,7 +3,7 @@
 use std::fmt::{self, Write};
 
 use super::log::Log;
-use super::{Class, Clock, Safe, moment, took};
+use super::markup::{Class, Clock, Safe, moment, took};
 use crate::report::text::path;
 use crate::report::verdict::{Ended, Part, Subject, Test};
 

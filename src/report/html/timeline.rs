@@ -5,7 +5,7 @@ use std::fmt::{self, Write};
 use banquet_core::matrix::actions::Form;
 
 use super::beats::{self, Plots};
-use super::{Class, Clock, Safe, moment, took};
+use super::markup::{Class, Clock, Safe, moment, took};
 use crate::report::text::path;
 use crate::report::verdict::{Fault, Part, Subject};
 

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use banquet_core::run::Cause;
 
-use super::{Ended, Part, Test};
+use super::part::{Ended, Part, Test};
 
 /// Marks what failed in such blocks as failed as it may, so that all reports agree with the exit
 /// code.

@@ -10,9 +10,8 @@ use jiff::Timestamp;
 
 use super::super::progress::{self, Done, Progress, Running};
 use super::super::text::left_out;
-use super::{
-    Counts, Ended, Fault, Heartbeat, Part, Subject, Test, Verdict, blocks, cases, seconds,
-};
+use super::part::{Ended, Part, Test, seconds};
+use super::{Counts, Fault, Heartbeat, Subject, Verdict, blocks, cases};
 
 impl Verdict {
     /// Of what is known so far.

@@ -8,7 +8,8 @@ use rand::seq::IndexedRandom;
 use rustix::process::Signal;
 
 use crate::aim::{Aim, Call};
-use crate::round::{Game, Trouble};
+use crate::round::Game;
+use crate::trouble::Trouble;
 
 /// Kills in one round. Each costs a part of a command and a `destroy`; the whole `test` in the end, which
 /// costs more, is that of all.
@@ -118,5 +119,41 @@ impl Game<'_> {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
         }
+    }
+}
+
+impl Game<'_> {
+    /// Ends the engine while a command runs, which may be killed as well, and starts it again.
+    pub fn restart_engine(&mut self) -> Result<(), Trouble> {
+        let worker = self.worker;
+        let engine = worker
+            .engine
+            .as_ref()
+            .ok_or_else(|| "no engine of our own".to_owned())?;
+        let mut engine = engine.borrow_mut();
+        let call = self.draw_call()?;
+        let aim = Aim::draw(&mut self.dice, self.plan.driver, &self.config, &call);
+        let signal = match self.dice.random_bool(0.7) {
+            true => Signal::KILL,
+            false => Signal::TERM,
+        };
+        let kill = self.dice.random_bool(0.5);
+        let mut kitchen = self.start(call.arguments)?;
+        let hit = aim.comes(&mut kitchen, &self.place)?;
+        self.hits += u32::from(hit);
+        self.say(&format!(
+            "engine got {signal:?} in {} {aim}: {hit}",
+            kitchen.call
+        ));
+        engine.down(signal)?;
+        if kill {
+            let hit = kitchen.signal(Signal::KILL, false)?;
+            self.say(&format!("then the kitchen was killed: {hit}"));
+        }
+        let ended = kitchen.end(worker.limit)?;
+        engine.up()?;
+        drop(engine);
+        ended.is_over()?;
+        self.note()
     }
 }

@@ -9,7 +9,8 @@ use rand::RngExt;
 use rustix::process::Signal;
 
 use crate::aim::Aim;
-use crate::round::{Game, Trouble};
+use crate::round::Game;
+use crate::trouble::Trouble;
 
 /// A small disk of its own, for as long as this lives.
 pub struct Disk(PathBuf);

@@ -6,13 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use rand::RngExt;
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::aim::Aim;
 use crate::config::IMAGE;
 use crate::look::Docker;
-use crate::round::{Game, Trouble};
 
 /// Longest time that the engine may take to start.
 const START: Duration = Duration::from_secs(60);
@@ -159,41 +156,5 @@ impl Drop for Engine {
         if let Err(error) = ended.and_then(|()| fs::remove_dir_all(&self.directory)) {
             eprintln!("an engine of our own: {error}");
         }
-    }
-}
-
-impl Game<'_> {
-    /// Ends the engine while a command runs, which may be killed as well, and starts it again.
-    pub fn restart_engine(&mut self) -> Result<(), Trouble> {
-        let worker = self.worker;
-        let engine = worker
-            .engine
-            .as_ref()
-            .ok_or_else(|| "no engine of our own".to_owned())?;
-        let mut engine = engine.borrow_mut();
-        let call = self.draw_call()?;
-        let aim = Aim::draw(&mut self.dice, self.plan.driver, &self.config, &call);
-        let signal = match self.dice.random_bool(0.7) {
-            true => Signal::KILL,
-            false => Signal::TERM,
-        };
-        let kill = self.dice.random_bool(0.5);
-        let mut kitchen = self.start(call.arguments)?;
-        let hit = aim.comes(&mut kitchen, &self.place)?;
-        self.hits += u32::from(hit);
-        self.say(&format!(
-            "engine got {signal:?} in {} {aim}: {hit}",
-            kitchen.call
-        ));
-        engine.down(signal)?;
-        if kill {
-            let hit = kitchen.signal(Signal::KILL, false)?;
-            self.say(&format!("then the kitchen was killed: {hit}"));
-        }
-        let ended = kitchen.end(worker.limit)?;
-        engine.up()?;
-        drop(engine);
-        ended.is_over()?;
-        self.note()
     }
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::plan::{Kind, Round};
-use crate::round::Trouble;
+use crate::trouble::Trouble;
 
 /// A round in which something was not as it must be.
 #[derive(Debug)]

@@ -1,6 +1,6 @@
 //! What is not the kitchen's, planted beside what is, under names that are alike: it must stay.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::PathBuf;
@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 
 use crate::config::{self, Config, IMAGE};
 use crate::look::Docker;
+use crate::look::found::Planted;
 use crate::place::Place;
 
 /// A file in the temporary directory, named as if it were the kitchen's.
@@ -15,9 +16,6 @@ pub const NEIGHBOUR: &str = "kitchen-notes";
 
 /// Name of a project that is not there.
 const NOBODY: &str = "feedfacefeedface";
-
-/// What was planted in Docker: ids, and the kind of each.
-pub type Planted = BTreeMap<String, &'static str>;
 
 /// A process that bears the labels of a sandbox of another project with the same names.
 pub struct Stranger(Child);

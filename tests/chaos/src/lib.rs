@@ -22,6 +22,7 @@ mod place;
 mod plan;
 mod play;
 mod round;
+mod trouble;
 mod worker;
 
 pub use figures::{Failure, Figures};

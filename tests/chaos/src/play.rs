@@ -13,7 +13,9 @@ use crate::figures::{Failure, Figures};
 use crate::look::{Docker, Found};
 use crate::place::Place;
 use crate::plan::{Driver, Kind, Plan, Round};
-use crate::round::{self, Outcome, Trouble};
+use crate::round;
+use crate::round::Outcome;
+use crate::trouble::Trouble;
 use crate::worker::Worker;
 
 /// Plays all of it.

@@ -1,6 +1,5 @@
 //! One round: chaos in a project of its own, then what must be true.
 
-use std::fmt;
 use std::io;
 use std::time::{Duration, Instant};
 
@@ -10,49 +9,14 @@ use rand::rngs::StdRng;
 use crate::config::{self, Config};
 use crate::foreign::Bystander;
 use crate::kitchen::{Ended, Kitchen};
-use crate::look::{Found, Noted};
+use crate::look::Noted;
 use crate::place::Place;
 use crate::plan::{Kind, Plan, Round};
+use crate::trouble::Trouble;
 use crate::worker::Worker;
 
 /// How long something that is ending may still be seen.
 const GRACE: Duration = Duration::from_secs(3);
-
-/// What was not as it must be.
-#[derive(Debug)]
-pub enum Trouble {
-    /// Something of the project is still there.
-    Leaked(Vec<Found>),
-    /// Something that the kitchen did not make is gone.
-    Lost(Vec<String>),
-    /// A command did not end, or failed where it must not.
-    Stuck(String),
-}
-
-impl fmt::Display for Trouble {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Leaked(found) => {
-                let lines: Vec<String> = found.iter().map(ToString::to_string).collect();
-                write!(f, "leaked: {}", lines.join("\n    "))
-            }
-            Self::Lost(lost) => write!(f, "lost: {}", lost.join("\n    ")),
-            Self::Stuck(why) => write!(f, "stuck: {why}"),
-        }
-    }
-}
-
-impl From<io::Error> for Trouble {
-    fn from(error: io::Error) -> Self {
-        Self::Stuck(format!("the harness itself: {error}"))
-    }
-}
-
-impl From<String> for Trouble {
-    fn from(why: String) -> Self {
-        Self::Stuck(why)
-    }
-}
 
 /// A round while it is played.
 pub struct Game<'a> {

@@ -12,12 +12,14 @@ use crate::aim::Call;
 use crate::cloud::Cloud;
 use crate::config::{self, Config};
 use crate::engine::Engine;
-use crate::foreign::{self, Planted, Stranger};
+use crate::foreign;
+use crate::foreign::Stranger;
 use crate::kitchen::Kitchen;
+use crate::look::found::Planted;
 use crate::look::{self, Docker, Found, Noted};
 use crate::place::Place;
 use crate::plan::{Driver, Kind, Plan, Round};
-use crate::round::Trouble;
+use crate::trouble::Trouble;
 
 /// Commands that are disturbed; how long each takes is measured before.
 const CALLS: [&str; 4] = ["create", "destroy", "test", "test --destroy=always"];

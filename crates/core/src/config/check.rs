@@ -6,6 +6,7 @@ use banquet_sdk::names::is_harmful;
 use banquet_sdk::{Origin, Section};
 
 use super::legacy::{CHEF_DATA, CHEF_PATHS};
+use super::node::named_map;
 use super::node::{Map, Node};
 use super::problem::{Problem, Problems};
 use super::source::{Sources, Span};
@@ -182,7 +183,7 @@ fn sections(map: &Map, sources: &Sources, problems: &mut Problems) {
         let Some(entry) = map.get(key) else {
             continue;
         };
-        if super::named_map(&entry.node, "name").is_none() {
+        if named_map(&entry.node, "name").is_none() {
             let message = format!(
                 "`{key}` must be a map or a name, and is {}",
                 entry.node.described()

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use banquet_sdk_tools::outside::file;
 
+use super::options::LoadOptions;
 use super::problem::Problem;
 use super::source::{Source, Span};
 
@@ -20,7 +21,7 @@ pub struct Files {
 }
 
 /// Finds the files: those named, else those in their usual places.
-pub fn find(options: &super::LoadOptions) -> Result<Files, Problem> {
+pub fn find(options: &LoadOptions) -> Result<Files, Problem> {
     let project = match &options.project {
         Some(path) => options.root.join(path),
         None => project_file(&options.root)?,

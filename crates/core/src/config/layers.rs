@@ -5,10 +5,12 @@ use std::sync::Arc;
 
 use super::files::{self, Files};
 use super::merge::merged;
+use super::node::named_map;
 use super::node::{Entry, Map, Node, Value};
+use super::options::LoadOptions;
 use super::problem::{Problem, Problems};
 use super::source::{Source, Sources};
-use super::{LoadOptions, erb, yaml};
+use super::{erb, yaml};
 
 /// The files, read and parsed, the weakest first.
 #[derive(Debug, Default)]
@@ -87,7 +89,7 @@ fn normalized(map: &Map) -> Map {
         let node = match (key.as_str(), &entry.node.value) {
             ("driver" | "provisioner" | "busser", Value::Scalar(_)) => {
                 let name = if key == "busser" { "version" } else { "name" };
-                match super::named_map(&entry.node, name) {
+                match named_map(&entry.node, name) {
                     Some(map) => Node::map(map.into_owned(), entry.node.span),
                     None => entry.node.clone(),
                 }

@@ -2,6 +2,7 @@
 //! (data_munger.rb, LegacyConfigNormalizer).
 
 use super::merge::merged;
+use super::node::named_map;
 use super::node::{Entry, Map, Node, Value};
 use super::problem::Problem;
 use super::source::Sources;
@@ -86,9 +87,7 @@ fn section(root: &Map, key: &str) -> Map {
 
 /// The section `entry` as a map, where a plain word is `{key: word}`.
 fn named(entry: &Entry, key: &str) -> Map {
-    super::named_map(&entry.node, key)
-        .unwrap_or_default()
-        .into_owned()
+    named_map(&entry.node, key).unwrap_or_default().into_owned()
 }
 
 fn put(root: &mut Map, key: &str, from: &Entry, map: Map) {

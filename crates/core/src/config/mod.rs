@@ -6,8 +6,10 @@ mod erb;
 mod files;
 mod layers;
 mod legacy;
+mod loaded;
 mod merge;
 pub(crate) mod node;
+mod options;
 mod problem;
 mod report;
 mod scalar;
@@ -31,88 +33,10 @@ pub use report::Report;
 pub use source::{Place, Source, Sources, Span};
 
 pub(crate) use check::{keys_of, named_item};
+pub use loaded::Config;
 pub(crate) use merge::merge_entry;
 pub(crate) use node::{escaped, section};
-
-/// Where the configuration is, and how strictly it is judged.
-#[derive(Clone, Debug, Default)]
-pub struct LoadOptions {
-    /// Absolute path of the project's directory.
-    pub root: PathBuf,
-    /// The project's file, in place of `kitchen.yml` or `.kitchen.yml`.
-    pub project: Option<PathBuf>,
-    /// The working copy's file, in place of `kitchen.local.yml`.
-    pub local: Option<PathBuf>,
-    /// The user's file, in place of `~/.kitchen/config.yml`.
-    pub global: Option<PathBuf>,
-    /// Directory of the tests, in place of `test/integration`.
-    pub test_base_path: Option<PathBuf>,
-    /// `debug`, `info`, `warn`, `error` or `fatal`, in place of `info`.
-    pub log_level: Option<String>,
-    /// Warnings are errors.
-    pub strict: bool,
-    /// What templates see, and where the user's file, passwords and the project's name are looked
-    /// for.
-    pub environment: Arc<Environment>,
-}
-
-impl LoadOptions {
-    /// The project in `root`, with the files that `environment` names (`KITCHEN_YAML`,
-    /// `KITCHEN_LOCAL_YAML`, `KITCHEN_GLOBAL_YAML`, or `_YML`).
-    pub fn new(root: impl Into<PathBuf>, environment: Environment) -> Self {
-        let named = |name: &str| {
-            ["YAML", "YML"]
-                .iter()
-                .find_map(|form| environment.variable(&format!("{name}_{form}")))
-                .filter(|path| !path.is_empty())
-                .map(PathBuf::from)
-        };
-        Self {
-            root: root.into(),
-            project: named("KITCHEN"),
-            local: named("KITCHEN_LOCAL"),
-            global: named("KITCHEN_GLOBAL"),
-            environment: Arc::new(environment),
-            ..Self::default()
-        }
-    }
-}
-
-/// A configuration, merged from its files.
-#[derive(Clone, Debug)]
-pub struct Config {
-    /// Absolute path of the project's directory (`kitchen_root`).
-    pub root: PathBuf,
-    /// Which files were read.
-    pub files: Files,
-    pub sources: Sources,
-    /// What is odd but does not stop anything.
-    pub warnings: Vec<Problem>,
-    /// Absolute path of the directory with the tests.
-    pub test_base_path: PathBuf,
-    /// `debug`, `info`, `warn`, `error` or `fatal`.
-    pub log_level: String,
-    /// Whether warnings are errors.
-    pub strict: bool,
-    /// What is written of runs.
-    pub report: Report,
-    /// Names of keys and variables whose values are never shown.
-    pub declared: Vec<String>,
-    /// The merged tree, old forms moved.
-    pub tree: Map,
-    /// Each file's tree as written, in the order of `sources`.
-    pub raw: Vec<(Arc<Source>, Node)>,
-    /// What it was read in.
-    pub environment: Arc<Environment>,
-}
-
-impl Config {
-    /// The tree of all files before old forms were moved.
-    pub fn merged(&self) -> Map {
-        // What could be loaded can be merged.
-        layers::of_all(&self.raw, &self.sources).unwrap_or_default()
-    }
-}
+pub use options::LoadOptions;
 
 /// Reads, merges and checks a configuration. All problems are told at once.
 pub fn load(options: &LoadOptions) -> Result<Config, Error> {
@@ -206,15 +130,5 @@ fn assembled(
         tree,
         raw: layers.raw,
         environment: options.environment.clone(),
-    }
-}
-
-/// A section as a map: a plain name is `{key: name}`, nothing is empty; none for other values.
-pub(crate) fn named_map<'a>(node: &'a Node, key: &str) -> Option<Cow<'a, Map>> {
-    match &node.value {
-        Value::Map(map) => Some(Cow::Borrowed(map)),
-        _ if node.is_null() => Some(Cow::default()),
-        _ if node.as_str().is_some() => node.clone().under(key).into_map().map(Cow::Owned),
-        _ => None,
     }
 }

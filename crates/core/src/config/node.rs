@@ -5,6 +5,7 @@ use indexmap::IndexMap;
 use serde_json::Value as Json;
 
 use super::source::{Sources, Span};
+use std::borrow::Cow;
 
 /// A value and its place.
 #[derive(Clone, Debug, Default)]
@@ -170,4 +171,14 @@ fn note_origins(node: &Node, pointer: String, sources: &Sources, section: &mut S
 /// `key` as a part of a JSON pointer.
 pub fn escaped(key: &str) -> String {
     key.replace('~', "~0").replace('/', "~1")
+}
+
+/// A section as a map: a plain name is `{key: name}`, nothing is empty; none for other values.
+pub(crate) fn named_map<'a>(node: &'a Node, key: &str) -> Option<Cow<'a, Map>> {
+    match &node.value {
+        Value::Map(map) => Some(Cow::Borrowed(map)),
+        _ if node.is_null() => Some(Cow::default()),
+        _ if node.as_str().is_some() => node.clone().under(key).into_map().map(Cow::Owned),
+        _ => None,
+    }
 }

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Map, Problem, Problems, Sources, named_map, section};
+use super::node::named_map;
+use super::{Map, Problem, Problems, Sources, section};
 
 /// What is written of runs, beside their record in `.kitchen/runs`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

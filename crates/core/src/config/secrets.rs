@@ -3,7 +3,8 @@
 use banquet_sdk_tools::Gather;
 use serde_json::{Map as Json, Value};
 
-use super::{Config, Map, Node, Problem, Problems, Source};
+use super::loaded::Config;
+use super::{Map, Node, Problem, Problems, Source};
 use std::sync::Arc;
 
 use super::source::Sources;

@@ -7,7 +7,10 @@ use std::path::Path;
 use banquet_erb::Environment;
 use serde_json::{Value as Json, json};
 
-use super::{Config, Error, LoadOptions, load, node::Node};
+use super::loaded::Config;
+use super::node::Node;
+use super::options::LoadOptions;
+use super::{Error, load};
 
 fn project(files: &[(&str, &[u8])]) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();

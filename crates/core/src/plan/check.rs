@@ -7,50 +7,15 @@ use banquet_sdk_tools::lookup::look_up;
 use banquet_sdk_tools::settings::missing_of;
 
 use super::cluster::late;
+use super::context;
 use super::living::absent;
 use super::lookup::{Sought, wrong_tests_dir};
 use super::maker::Maker;
-use super::{Command, Item, Planner, Subject, Task, context};
+use super::obstacle::Obstacle;
+use super::planner::Planner;
+use super::request::Command;
+use super::task::{Item, Subject, Task};
 use crate::matrix::{Action, Instance, Kind, PluginUse, Shape, Step, StepNode, each};
-
-/// Why a task cannot run.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Obstacle {
-    /// What is wrong.
-    pub message: String,
-    /// What to do, each a sentence.
-    pub hints: Vec<String>,
-    /// Where it is written.
-    pub at: Option<Origin>,
-    /// Whether the project's files alone tell it, on whatever workstation they are.
-    pub of_files: bool,
-    /// A path of the workstation is missing. It stops nothing where something that runs before may
-    /// make it, nor an instance of no cluster.
-    pub missing: bool,
-}
-
-impl Obstacle {
-    /// What a plugin says of its settings `used`, by its key where it names one.
-    fn of(kind: Kind, used: &PluginUse, error: Error) -> Self {
-        let key = error.key.as_deref().unwrap_or_default();
-        let at = used.section.origin(key).cloned();
-        let place = at.as_ref().map(|at| format!(" ({at})")).unwrap_or_default();
-        let first = key.split('/').nth(1).unwrap_or_default();
-        // A path that is missing says what it is by itself.
-        let setting = match error.missing || error.message.contains(first) {
-            true => String::new(),
-            false => format!("`{}`: ", key.trim_start_matches('/').replace('/', ".")),
-        };
-        let (kind, name) = (kind.key(), &used.name);
-        Self {
-            message: format!("{kind} {name}{place}: {setting}{}", error.message),
-            hints: error.hints,
-            at,
-            of_files: true,
-            missing: error.missing,
-        }
-    }
-}
 
 /// What is looked at.
 struct At<'a> {

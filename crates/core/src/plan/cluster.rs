@@ -4,7 +4,11 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::inputs::inputs;
-use super::{Command, Error, Item, Obstacle, Options, Planner, Subject, Task, fault, title};
+use super::planner::Planner;
+use super::request::{Command, Error, Options};
+use super::task::{Item, Subject, Task};
+use super::title::title;
+use super::{Obstacle, fault};
 use crate::matrix::actions::Effect;
 use crate::matrix::{Action, Block, Cluster, Instance, Part, Step, StepNode, each};
 

@@ -5,7 +5,10 @@ use std::sync::Arc;
 use banquet_sdk::{Origin, Section};
 use serde_json::Value;
 
-use super::{Command, Obstacle, Planner, Subject, Task};
+use super::Obstacle;
+use super::planner::Planner;
+use super::request::Command;
+use super::task::{Subject, Task};
 use crate::config::escaped;
 use crate::expression::{Names, Wrong, exact, read};
 use crate::matrix::{Action, Cluster, Condition, Instance, Kind, Matrix, Probe, Step, each};

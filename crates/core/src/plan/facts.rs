@@ -2,7 +2,8 @@
 
 use std::collections::HashMap;
 
-use super::{Obstacle, Strays, Subject};
+use super::task::Subject;
+use super::{Obstacle, Strays};
 use crate::state::{ClusterRecord, Project};
 
 /// What `.kitchen/` says about the subjects of a plan.

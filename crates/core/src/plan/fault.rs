@@ -5,7 +5,9 @@ use std::sync::Arc;
 use banquet_sdk::wording::time;
 use banquet_sdk::{Driver, Error, LinkFault, Power};
 
-use super::{Obstacle, Planner, Strike, Task, context, schedule};
+use super::planner::Planner;
+use super::task::Task;
+use super::{Obstacle, Strike, context, schedule};
 use crate::matrix::{Action, Cluster, Fault, Heartbeat, Instance, Kind, Probe, Step, each};
 
 /// So many faults of a chaos are listed.

@@ -3,7 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use super::{Command, DestroyPolicy, Error, Item, Options, Planner, Subject, Task};
+use super::planner::Planner;
+use super::request::{Command, DestroyPolicy, Error, Options};
+use super::task::{Item, Subject, Task};
 use crate::matrix::{Action, Instance};
 
 static ORDER: [Action; 5] = [

@@ -7,8 +7,9 @@ use std::sync::Arc;
 use banquet_sdk::{Origin, Section};
 use serde_json::Value;
 
+use super::Obstacle;
 use super::expressions::texts;
-use super::{Obstacle, Task};
+use super::task::Task;
 use crate::config::escaped;
 use crate::expression::{Names, exact, peers};
 use crate::matrix::{Action, Block, Cluster, Shape, Step, StepNode, each};

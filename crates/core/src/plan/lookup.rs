@@ -7,7 +7,10 @@ use std::sync::Arc;
 use banquet_sdk::Tests;
 use banquet_sdk_tools::lookup::{HIDDEN, Lookup, RENAME, is_hidden, look_up, shown};
 
-use super::{Item, Planner, Subject, Task, context};
+use super::context;
+use super::planner::Planner;
+use super::task::{FoundTests, Verified};
+use super::task::{Item, Subject, Task};
 use crate::matrix::{Action, Instance, Step, each};
 
 /// Where the tests of a verify are looked for, and whether there must be any.
@@ -97,19 +100,6 @@ pub(super) fn wrong_tests_dir(
     let at = at.unwrap_or_default();
     Some((format!("`tests_dir` of `{}`{at}: {what}", step.text), hint))
 }
-
-/// What there is to run for one verify, before anything runs.
-#[derive(Clone, Debug)]
-pub struct FoundTests {
-    /// Name of the directory whose tests are run.
-    pub name: String,
-    /// Each directory with what is in it, for people.
-    pub lines: Vec<String>,
-}
-
-/// What is verified: an instance, by a step or by itself. Steps may be written alike: each is told by
-/// its address, which stays as long as its cluster does.
-pub(super) type Verified = (String, Option<usize>);
 
 fn verified(instance: &str, step: Option<&Step>) -> Verified {
     let address = step.map(|step| std::ptr::from_ref(step).addr());

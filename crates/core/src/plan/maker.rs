@@ -10,7 +10,8 @@ use banquet_sdk::{Named, Section};
 use banquet_sdk_tools::settings::{missing, missing_program};
 use serde_json::Value;
 
-use super::{Obstacle, Subject, Task};
+use super::Obstacle;
+use super::task::{Subject, Task};
 use crate::matrix::{Action, Filter, Instance, Kind};
 
 /// Follows the work of a task in order.

@@ -7,7 +7,10 @@ use banquet_sdk::wording::time;
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::Value;
 
-use super::{DestroyPolicy, Item, Plan, Task, title};
+use super::request::DestroyPolicy;
+use super::task::{Item, Plan, Task};
+use super::title::condition;
+use super::title::title;
 use crate::matrix::{Action, Condition, Instance, Kind, Shape, Step, StepNode, StepOptions};
 
 /// Members, phases and steps; what each resolves to; where each configured value was written.
@@ -241,17 +244,6 @@ impl Printer<'_> {
             (_, None) => {}
         }
         self.section(depth, &step.overrides);
-    }
-}
-
-/// What a condition asks for.
-pub(crate) fn condition(condition: &Condition) -> String {
-    match condition {
-        Condition::Port(port) => format!("port {port}"),
-        Condition::Http { url, .. } => format!("http {url}"),
-        Condition::Command(command) => format!("command `{command}`"),
-        Condition::File(file) => format!("file {file}"),
-        Condition::Log { file, matches } => format!("a line of {file} that matches /{matches}/"),
     }
 }
 

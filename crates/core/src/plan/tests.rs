@@ -4,7 +4,11 @@ use std::sync::Arc;
 
 use banquet_erb::Environment;
 
-use super::{Command, Facts, Options, Plan, Planner, Subject, render};
+use super::planner::Planner;
+use super::request::{Command, Options};
+use super::task::Item;
+use super::task::{Plan, Subject};
+use super::{Facts, render};
 use crate::matrix::Matrix;
 use crate::matrix::tests::load;
 use crate::registry::Registry;
@@ -207,7 +211,7 @@ fn resume_goes_on_at_the_step_that_failed() {
         .items
         .iter()
         .filter_map(|item| match item {
-            super::Item::Step { number, .. } => Some(*number),
+            Item::Step { number, .. } => Some(*number),
             _ => None,
         })
         .collect();

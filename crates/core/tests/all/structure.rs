@@ -115,7 +115,8 @@ impl File {
         let module = module.iter().map(|it| it.to_str().unwrap().to_owned());
         let module = module.filter(|it| it != "mod" && it != "lib").collect();
         let all = read(path);
-        let all = all.split("#[cfg(test)]\nmod tests").next().unwrap();
+        let all = all.split("\nmod tests {").next().unwrap();
+        let mut starts = vec!["crate::".to_owned(), "super::".to_owned()];
         let (mut text, mut uses) = (String::new(), Vec::new());
         let mut lines = all.lines();
         while let Some(line) = lines.next() {
@@ -130,13 +131,15 @@ impl File {
                 flatten(tree.trim_end_matches(';'), &mut Vec::new(), &mut |path| {
                     uses.push((line.starts_with("pub"), path));
                 });
-            } else if !words.starts_with("//") && !words.starts_with("mod ") {
+            } else if let Some(child) = words.strip_prefix("mod ") {
+                starts.push(child.replace(';', "::"));
+            } else if !line.trim_start().starts_with("//") {
                 text += line;
                 text.push('\n');
             }
         }
-        for start in ["crate::", "super::"] {
-            for (at, _) in text.match_indices(start) {
+        for start in &starts {
+            for (at, _) in text.match_indices(start.as_str()) {
                 let is_word = |it: char| it.is_alphanumeric() || it == '_' || it == ':';
                 if !text[..at].ends_with(is_word) {
                     let path = text[at..].split(|it| !is_word(it)).next().unwrap();
@@ -263,10 +266,48 @@ fn folders_use_what_their_row_has() {
 
 #[test]
 fn no_files_use_each_other_in_a_circle() {
-    let files = files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
+    let places =
+        ["crates", "plugins", "tests"].map(|it| std::fs::read_dir(root().join(it)).unwrap());
+    let crates = places.into_iter().flatten().map(|it| it.unwrap().path());
+    let sources = crates.chain([root()]).map(|it| it.join("src"));
+    let (mut imports, mut circles) = (0, Vec::new());
+    for source in sources.filter(|it| it.is_dir()) {
+        let files = files(&source);
+        let uses = uses(&files);
+        imports += uses.values().map(BTreeSet::len).sum::<usize>();
+        let source = source.strip_prefix(root()).unwrap().display();
+        for (file, used) in &uses {
+            let back = used.iter().filter(|it| leads_to(&uses, it, file));
+            let back: Vec<String> = back.map(|it| it.join("/")).collect();
+            if !back.is_empty() {
+                circles.push(format!("{source}/{} uses {back:?}", file.join("/")));
+            }
+        }
+    }
+    assert!(imports > 1000, "only {imports} imports are found");
+    // The contract itself is recursive: a context has a transport, whose calls take a context.
+    let contract = [
+        r#"crates/sdk/src/context uses ["transport"]"#,
+        r#"crates/sdk/src/transport uses ["context"]"#,
+    ];
+    assert!(circles == contract, "{}", circles.join("\n"));
+}
+
+/// The modules that each module uses.
+type Uses<'a> = BTreeMap<&'a [String], BTreeSet<&'a [String]>>;
+
+fn leads_to(uses: &Uses<'_>, from: &[String], to: &[String]) -> bool {
+    let (mut seen, mut open) = (BTreeSet::new(), vec![from]);
+    while let Some(module) = open.pop() {
+        open.extend(uses[module].iter().filter(|it| seen.insert(**it)));
+    }
+    seen.contains(to)
+}
+
+fn uses(files: &[File]) -> Uses<'_> {
     let all: BTreeMap<&[String], &File> = files.iter().map(|it| (&it.module[..], it)).collect();
-    let mut uses: BTreeMap<&[String], BTreeSet<&[String]>> = BTreeMap::new();
-    for file in &files {
+    let mut uses = Uses::new();
+    for file in files {
         let own = file.uses.iter().filter(|(is_public, path)| {
             // What is only handed on is not used.
             let is_part = |it: char| it.is_alphanumeric() || it == '_';
@@ -281,21 +322,5 @@ fn no_files_use_each_other_in_a_circle() {
         let used = used.filter(|module| *module != file.module).collect();
         uses.insert(&file.module, used);
     }
-    assert!(
-        uses.values().map(BTreeSet::len).sum::<usize>() > 300,
-        "uses are not found"
-    );
-    // Whoever uses nothing that is left is in no circle.
-    while let Some(free) = uses.iter().find(|(_, used)| used.is_empty()) {
-        let free = *free.0;
-        uses.remove(free);
-        for used in uses.values_mut() {
-            used.remove(free);
-        }
-    }
-    let left = uses.iter().map(|(file, used)| {
-        let used: Vec<String> = used.iter().map(|it| it.join("/")).collect();
-        format!("{} uses {}", file.join("/"), used.join(", "))
-    });
-    assert_eq!(left.collect::<Vec<_>>(), [""; 0]);
+    uses
 }

@@ -1,10 +1,10 @@
 //! The one way to run a process of the workstation.
 
+mod ends;
 #[cfg(unix)]
 mod guard;
 mod start;
 
-use std::ffi::OsString;
 use std::path::Path;
 use std::pin::pin;
 use std::process::{ExitStatus as StdExitStatus, Stdio};
@@ -14,11 +14,12 @@ use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWriteExt, BufReader};
 use tokio::process::Command;
 
-pub use start::{Bond, Ends, Started, spawn, start};
+pub use ends::Ends;
+pub use start::{Bond, Started, spawn, start};
 
 use banquet_sdk::{Context, Error, ExitStatus, Line, Output, Result, Stdin, Stream};
 
-use crate::owner::Owner;
+pub use start::path;
 
 /// Longest piece of a line that is handed on at once, in bytes; a longer line comes in pieces.
 pub const MAX_LINE: usize = 64 * 1024;
@@ -28,21 +29,6 @@ pub const MAX_LINE: usize = 64 * 1024;
 const GRACE: Duration = Duration::from_millis(100);
 /// What is read at most once a command has ended: more than any pipe holds.
 const REST: u64 = 1 << 20;
-
-/// `PATH` of commands of the workstation; none where they simply inherit it.
-pub fn path() -> Option<OsString> {
-    Owner::current()?.path()
-}
-
-/// Gives `command` the [`path`], unless it has a `PATH` of its own.
-pub(crate) fn led(command: &mut Command) {
-    let own = |(name, _): (&std::ffi::OsStr, _)| name == "PATH";
-    if !command.as_std().get_envs().any(own)
-        && let Some(path) = path()
-    {
-        command.env("PATH", path);
-    }
-}
 
 /// A command line for the workstation's shell, behind the words of `prefix`.
 pub fn shell(prefix: &[String], line: &str) -> Command {

@@ -7,11 +7,12 @@ use std::sync::Arc;
 use process_wrap::tokio::{ChildWrapper, CommandWrap, KillOnDrop};
 use tokio::process::{Child, Command};
 
+use super::ends::Ends;
 #[cfg(unix)]
 use super::guard::Guarded;
-use super::led;
 use crate::owner::Owner;
 use crate::scratch::Held;
+use std::ffi::OsString;
 
 /// A process that was started, and what binds it to this one.
 pub struct Started {
@@ -19,15 +20,6 @@ pub struct Started {
     pub child: Box<dyn ChildWrapper>,
     /// Keep it as long as the child.
     pub bond: Bond,
-}
-
-/// What ends with a command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ends {
-    /// Its process group: what it starts in a session of its own is to outlive it.
-    Group,
-    /// Its group and all that descends from it: some tools give each of their workers a session.
-    Family,
 }
 
 /// Binds a process to this one: while this is kept, a `kill -9` of this process ends it, with what
@@ -75,4 +67,19 @@ pub fn spawn(mut command: Command) -> io::Result<(Child, Bond)> {
     #[cfg(unix)]
     command.process_group(0);
     Ok((command.spawn()?, bond))
+}
+
+/// Gives `command` the [`path`], unless it has a `PATH` of its own.
+pub(crate) fn led(command: &mut Command) {
+    let own = |(name, _): (&std::ffi::OsStr, _)| name == "PATH";
+    if !command.as_std().get_envs().any(own)
+        && let Some(path) = path()
+    {
+        command.env("PATH", path);
+    }
+}
+
+/// `PATH` of commands of the workstation; none where they simply inherit it.
+pub fn path() -> Option<OsString> {
+    Owner::current()?.path()
 }

@@ -5,9 +5,11 @@ use std::ops::Range;
 
 use aho_corasick::{AhoCorasick, MatchKind};
 
-use super::MASK;
 use super::sieve::Sieve;
 use crate::escapes::{self, Piece};
+
+/// What is shown in place of a secret.
+pub(super) const MASK: &str = "******";
 
 /// What must stand around a match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

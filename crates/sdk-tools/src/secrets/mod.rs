@@ -19,11 +19,9 @@ use banquet_sdk::Mask;
 use serde_json::Value;
 
 pub use gather::Gather;
+use matcher::MASK;
 use matcher::{Around, Matcher};
 pub use seams::Seams;
-
-/// What is shown in place of a secret.
-const MASK: &str = "******";
 
 /// Values that are replaced wherever the kitchen shows or records text. Clones share what is
 /// learned: a password that a driver notes in a state is masked by all of them.

@@ -13,15 +13,14 @@ use serde_json::Value;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use super::params::GIVEN;
+use super::plugin::{Dropped, Plugin, failed};
 use super::process::Process;
-use super::{Dropped, Plugin, failed};
 use crate::endpoint::{Event, Events, Heir, json, locked, parsed};
 use crate::limit::{GRACE, limit};
 use crate::message::{ConnectionId, ErrorObject, Nothing, PluginRequest, Request, StateParams};
 use crate::{connection, line};
 
-/// Name of the connection that a call comes with.
-pub(super) const GIVEN: &str = "machine";
 /// Requests of a plugin that may be under way in the course of one call.
 const AT_ONCE: usize = 256;
 
@@ -43,7 +42,7 @@ impl Plugin {
         uses: Uses<'_>,
     ) -> Result<T> {
         let method = request.method();
-        let what = format!("{method} of {}", self.title());
+        let what = format!("{method} of {}", self.program.title());
         let answer = cx.bounded(&what, self.converse(cx, request, uses)).await;
         parsed(answer.map_err(|error| failed(error, &method))?)
             .map_err(|error| error.while_doing(what))

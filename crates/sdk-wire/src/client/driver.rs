@@ -7,9 +7,9 @@ use banquet_sdk::{
     Power, Result, State, Status, async_trait,
 };
 
-use super::Plugin;
 use super::call::Uses;
 use super::params::{plain, with_peers, with_state};
+use super::plugin::Plugin;
 use crate::message::{
     DiffResult, Done, FindingsResult, LacksParams, LacksResult, LinksParams, Method, Nothing,
     OrphansResult, PackageResult, PowerParams, PrefixResult, ReclaimParams, ReclaimResult, Request,
@@ -29,7 +29,7 @@ impl Remote {
     }
 
     fn cannot(&self, what: &str) -> Error {
-        Error::unsupported(format!("driver {} cannot {what}", self.0.name))
+        Error::unsupported(format!("driver {} cannot {what}", self.0.program.name))
     }
 }
 

@@ -2,9 +2,12 @@
 
 use banquet_sdk::{Context, Peers, State};
 
-use super::call::GIVEN;
 use crate::convert;
 use crate::message::{Plain, WithConnection, WithPeers, WithState};
+use futures::StreamExt;
+
+/// Name of the connection that a call comes with.
+pub(super) const GIVEN: &str = "machine";
 
 pub(super) fn plain(cx: &Context) -> Plain {
     Plain {

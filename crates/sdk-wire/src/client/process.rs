@@ -1,6 +1,7 @@
 //! A process of a plugin: started, listened to, ended.
 
 use std::collections::{HashMap, VecDeque};
+use std::path::PathBuf;
 use std::pin::pin;
 use std::process::{ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -18,7 +19,6 @@ use tokio::io::{AsyncRead, BufReader};
 use tokio::process::{ChildStderr, ChildStdout, Command};
 use tokio_util::sync::CancellationToken;
 
-use super::Plugin;
 use crate::endpoint::{Endpoint, Event, locked, pipes, typed};
 use crate::limit::{GRACE, TIMEOUT, limit};
 use crate::line::{self, Incoming};
@@ -54,9 +54,28 @@ pub(super) struct Process {
     ending: AtomicBool,
 }
 
+/// The executable of a plugin, and how it is started.
+pub(super) struct Program {
+    pub kind: PluginKind,
+    pub name: String,
+    pub path: PathBuf,
+    /// The working directory of its processes.
+    pub root: PathBuf,
+    /// Where each of its processes is noted.
+    pub processes: Processes,
+}
+
+impl Program {
+    /// How it is called in messages.
+    pub fn title(&self) -> String {
+        let (kind, name) = (self.kind.word(), &self.name);
+        format!("{kind} plugin {name} ({})", self.path.display())
+    }
+}
+
 impl Process {
     /// Starts the plugin and shakes hands.
-    pub async fn start(plugin: &Arc<Plugin>) -> Result<(Arc<Self>, Initialized)> {
+    pub async fn start(plugin: &Program) -> Result<(Arc<Self>, Initialized)> {
         let process = Self::spawn(plugin)?;
         let hello = process.initialize(plugin).await;
         if hello.is_err() {
@@ -65,7 +84,7 @@ impl Process {
         Ok((process, hello?))
     }
 
-    fn spawn(plugin: &Plugin) -> Result<Arc<Self>> {
+    fn spawn(plugin: &Program) -> Result<Arc<Self>> {
         let title = plugin.title();
         let mut command = Command::new(&plugin.path);
         command.current_dir(&plugin.root);
@@ -112,7 +131,7 @@ impl Process {
         Ok(process)
     }
 
-    async fn initialize(self: &Arc<Self>, plugin: &Plugin) -> Result<Initialized> {
+    async fn initialize(self: &Arc<Self>, plugin: &Program) -> Result<Initialized> {
         let request = Request::Initialize(Initialize {
             protocol: PROTOCOL.into(),
             kitchen: env!("CARGO_PKG_VERSION").into(),
@@ -368,7 +387,7 @@ impl Processes {
         let ends: Vec<_> = living.map(Process::end).collect();
         if !ends.is_empty() {
             // It cannot fail: nobody is left to be told.
-            let _ = super::blocking(async move {
+            let _ = blocking(async move {
                 futures::future::join_all(ends).await;
                 Ok(())
             });
@@ -396,7 +415,7 @@ fn ended(status: ExitStatus) -> String {
     format!("ended with exit code {}", exit_status(status).0)
 }
 
-fn cannot_start(plugin: &Plugin, error: &std::io::Error) -> Error {
+fn cannot_start(plugin: &Program, error: &std::io::Error) -> Error {
     use std::io::ErrorKind as Io;
     let path = plugin.path.display();
     let message = format!("start {}: {error}", plugin.title());
@@ -435,4 +454,14 @@ impl Output for Log<'_> {
             self.0.endpoint.deliver(call, Event::Output(line), bytes);
         }
     }
+}
+
+/// Does `work` on the runtime of the pipes; blocks the thread.
+pub(super) fn blocking<T: Send + 'static>(
+    work: impl Future<Output = Result<T>> + Send + 'static,
+) -> Result<T> {
+    let (done, result) = std::sync::mpsc::channel();
+    let work = Owner::kept(work);
+    pipes()?.spawn(async move { drop(done.send(work.await)) });
+    result.recv().unwrap_or_else(|_| Err(Error::cancelled()))
 }

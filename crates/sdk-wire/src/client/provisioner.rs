@@ -7,9 +7,9 @@ use banquet_sdk::{
     async_trait,
 };
 
-use super::Plugin;
 use super::call::Uses;
 use super::params::{plain, with_connection, with_state};
+use super::plugin::Plugin;
 use crate::message::{ConvergeResult, Done, FindingsResult, Method, Nothing, Request};
 
 pub(super) struct Remote(pub Arc<Plugin>);
@@ -23,7 +23,7 @@ impl Provisioner for Remote {
     fn tells_changes(&self, cx: &Context) -> Result<()> {
         let method = Method::TellsChanges;
         if !self.0.has(method) {
-            let name = &self.0.name;
+            let name = &self.0.program.name;
             return Err(Error::unsupported(format!(
                 "provisioner {name} does not tell what a converge changes"
             ))

@@ -9,9 +9,9 @@ use banquet_sdk::{
     async_trait,
 };
 
-use super::Plugin;
 use super::call::{self, Uses};
 use super::params::{plain, with_state};
+use super::plugin::Plugin;
 use crate::connection;
 use crate::endpoint::locked;
 use crate::message::{ConnectionId, FindingsResult, LoginResult, Method, Request, TargetResult};

@@ -6,9 +6,9 @@ use banquet_sdk::{
     Connection, Context, Finding, PluginInfo, Result, State, TestCase, Tests, Verifier, async_trait,
 };
 
-use super::Plugin;
 use super::call::Uses;
 use super::params::{plain, with_connection};
+use super::plugin::Plugin;
 use crate::message::{Done, FindingsResult, Method, Request, VerifyResult};
 
 pub(super) struct Remote(pub Arc<Plugin>);

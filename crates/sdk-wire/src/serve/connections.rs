@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex};
 use banquet_sdk::{Connection, Discard};
 use tokio::task::JoinSet;
 
+use super::course::{Answer, other};
 use super::course::{Course, plain};
-use super::{Answer, other};
 use crate::endpoint::locked;
 use crate::message::{ConnectionId, ErrorObject, ExecOutput, ExecParams, Notification, Request};
 use crate::{connection, line};
@@ -58,7 +58,7 @@ impl Connections {
         if was_open && !open.connection.is_open() {
             let lost = Notification::Lost(ConnectionId { connection: name });
             let lost = line::notification(&lost);
-            course.server.endpoint.send(&lost).await;
+            course.endpoint.send(&lost).await;
         }
         answer
     }
@@ -71,7 +71,7 @@ async fn ask(open: &Open, course: &Course, request: Request) -> Answer {
             // A transport has nobody to show it to, and keeps nothing.
             let output = ExecOutput::Stream;
             let params = ExecParams { output, ..params };
-            let endpoint = &*course.server.endpoint;
+            let endpoint = &*course.endpoint;
             let work = connection::exec(endpoint, course.id, connection, params, &Discard);
             plain(course.until_cancelled(work).await)
         }

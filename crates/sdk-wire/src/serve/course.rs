@@ -11,26 +11,31 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 use tokio_util::sync::CancellationToken;
 
-use super::{Answer, Server};
 use crate::connection::Remote;
 use crate::endpoint::{Endpoint, json};
 use crate::message::{self, ConnectionId, ErrorObject, Nothing, Ours, PluginRequest, StateParams};
+use crate::message::{Capabilities, METHODS, Need, Request};
+use futures::FutureExt;
 
 /// A request under way.
 pub(super) struct Course {
-    pub server: Arc<Server>,
+    pub endpoint: Arc<Endpoint>,
     pub id: u64,
     token: CancellationToken,
 }
 
 impl Course {
-    pub fn new(server: Arc<Server>, id: u64, token: CancellationToken) -> Self {
-        Self { server, id, token }
+    pub fn new(endpoint: Arc<Endpoint>, id: u64, token: CancellationToken) -> Self {
+        Self {
+            endpoint,
+            id,
+            token,
+        }
     }
 
     fn way(&self) -> Way {
         Way {
-            endpoint: self.server.endpoint.clone(),
+            endpoint: self.endpoint.clone(),
             call: self.id,
         }
     }
@@ -155,5 +160,28 @@ impl Transport for Way {
 
     async fn login(&self, _cx: &Context, _state: &State) -> Result<LoginCommand> {
         Err(Error::unsupported("a plugin cannot log in"))
+    }
+}
+
+/// The result of a request, as it is sent.
+pub(super) type Answer = std::result::Result<Value, ErrorObject>;
+
+/// The answer to what no plugin of this kind is asked.
+pub(super) fn other(request: &Request) -> Answer {
+    Err(ErrorObject::unknown(&format!(
+        "method {} in this plugin",
+        request.method()
+    )))
+}
+
+/// What every served plugin can: all optional methods of its `kind`, many at once.
+pub(super) fn capable(kind: &str) -> Capabilities {
+    let methods = METHODS
+        .iter()
+        .filter(|it| it.need == Need::Optional && it.name.starts_with(kind));
+    Capabilities {
+        concurrent: true,
+        methods: methods.map(|it| it.name.to_owned()).collect(),
+        ..Capabilities::default()
     }
 }

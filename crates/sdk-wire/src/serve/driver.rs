@@ -5,8 +5,8 @@ use banquet_sdk::{Driver, Error, PluginInfo};
 use banquet_sdk_tools::links;
 use banquet_sdk_tools::settings::check;
 
+use super::course::{Answer, capable, other};
 use super::course::{Course, changed, done, plain};
-use super::{Answer, capable, other};
 use crate::convert;
 use crate::message::{
     Capabilities, DiffResult, LacksResult, Method, Nothing, OrphansResult, PackageResult,

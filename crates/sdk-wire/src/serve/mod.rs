@@ -29,17 +29,15 @@ use crate::endpoint::{Endpoint, Event, Held, json, locked, pipes, typed};
 use crate::limit::{GRACE, limit};
 use crate::line::{self, Incoming};
 use crate::message::{
-    CancelParams, Capabilities, ErrorObject, Examples, Initialize, Initialized, METHODS, Need,
-    Nothing, Notification, OutputParams, PROTOCOL, PluginKind, Request,
+    CancelParams, Capabilities, ErrorObject, Examples, Initialize, Initialized, Nothing,
+    Notification, OutputParams, PROTOCOL, PluginKind, Request,
 };
 use connections::Connections;
+use course::Answer;
 use course::Course;
 
 /// Calls that may be under way block a thread each while a checkpoint is written.
 const THREADS: usize = 8;
-
-/// The result of a request, as it is sent.
-type Answer = std::result::Result<Value, ErrorObject>;
 
 /// Serves a driver; returns when the kitchen is done with it. `version` is the plugin's own.
 pub fn driver(plugin: impl Driver + 'static, version: &str) -> ExitCode {
@@ -256,7 +254,7 @@ impl Server {
         let token = locked(&self.running).get(&id).cloned().unwrap_or_default();
         let answer = match typed(&method, params) {
             Ok(request) => {
-                let course = Course::new(self.clone(), id, token);
+                let course = Course::new(self.endpoint.clone(), id, token);
                 let work = AssertUnwindSafe(self.perform(course, request)).catch_unwind();
                 // The panic itself is on standard error.
                 work.await.unwrap_or_else(|_| {
@@ -283,7 +281,7 @@ impl Server {
                 }
                 Some(PluginKind::Transport) => {
                     let plugin = plugins.transport.as_deref().ok_or_else(missing)?;
-                    transport::answer(plugin, course, request).await
+                    transport::answer(plugin, &self.connections, course, request).await
                 }
                 Some(PluginKind::Provisioner) => {
                     let plugin = plugins.provisioner.as_deref().ok_or_else(missing)?;
@@ -322,25 +320,5 @@ impl Server {
                 .cloned()
                 .unwrap_or_default(),
         }))
-    }
-}
-
-/// The answer to what no plugin of this kind is asked.
-fn other(request: &Request) -> Answer {
-    Err(ErrorObject::unknown(&format!(
-        "method {} in this plugin",
-        request.method()
-    )))
-}
-
-/// What every served plugin can: all optional methods of its `kind`, many at once.
-fn capable(kind: &str) -> Capabilities {
-    let methods = METHODS
-        .iter()
-        .filter(|it| it.need == Need::Optional && it.name.starts_with(kind));
-    Capabilities {
-        concurrent: true,
-        methods: methods.map(|it| it.name.to_owned()).collect(),
-        ..Capabilities::default()
     }
 }

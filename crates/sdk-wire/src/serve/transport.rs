@@ -3,8 +3,9 @@
 use banquet_sdk::{LoginCommand, PluginInfo, Transport};
 use banquet_sdk_tools::settings::check;
 
+use super::connections::Connections;
+use super::course::{Answer, capable};
 use super::course::{Course, plain};
-use super::{Answer, capable};
 use crate::convert;
 use crate::message::{Capabilities, ConnectionId, LoginResult, Nothing, Request, TargetResult};
 
@@ -12,8 +13,12 @@ pub(super) fn info(transport: &dyn Transport) -> (PluginInfo, Capabilities) {
     (transport.info(), capable("transport"))
 }
 
-pub(super) async fn answer(plugin: &dyn Transport, course: Course, request: Request) -> Answer {
-    let connections = &course.server.connections;
+pub(super) async fn answer(
+    plugin: &dyn Transport,
+    connections: &Connections,
+    course: Course,
+    request: Request,
+) -> Answer {
     match request {
         Request::CheckTransport(it) => {
             let cx = course.cx_of_transport(*it.context);

@@ -5,7 +5,6 @@
 
 mod dockerfile;
 mod ignore;
-mod turn;
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -21,15 +20,15 @@ use serde_json::json;
 use tokio_util::io::ReaderStream;
 
 use crate::archive::{self, Keep};
-use crate::built;
 use crate::credentials;
 use crate::endpoint::Surroundings;
 use crate::engine::Engine;
 use crate::labels::{self, Origin};
 use crate::settings::{BuildContext, Pull, Settings};
+use crate::{built, turn};
 
+use crate::labels::repository;
 use ignore::Ignored;
-pub use turn::keep_away;
 
 /// The Dockerfile's name in the archive: its own may be ignored, outside of the context, or made up.
 const DOCKERFILE: &str = ".banquet.Dockerfile";
@@ -168,13 +167,6 @@ impl Inputs {
         }
         archive.finish()
     }
-}
-
-/// Under this name a project's images are built, with the project as lower case letters and digits.
-pub fn repository(project: &str) -> String {
-    let clean = project.chars().filter(char::is_ascii_alphanumeric);
-    let clean: String = clean.map(|c| c.to_ascii_lowercase()).take(40).collect();
-    format!("banquet-{clean}")
 }
 
 /// Builds the image of `plan` unless the engine has it; gives its name. Whoever else wants one from

@@ -7,11 +7,12 @@ use rustix::process::{WaitOptions, waitpid};
 use rustix::system::sethostname;
 use rustix::thread::{ThreadNameSpaceType, UnshareFlags};
 
+use super::failure::{Doing, Result, answer, refuse};
 use super::keep::{BRIDGE, own_process};
 use super::netlink::{LOOPBACK, Netlink};
 use super::spaces::Spaces;
 use super::sys::{self, Fork};
-use super::{Doing, Result, answer, refuse, rootfs, system};
+use super::{rootfs, system};
 use crate::wire::{Answer, Boot, Target};
 
 /// The instance's link.

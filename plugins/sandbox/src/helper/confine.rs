@@ -9,7 +9,7 @@ use seccompiler::{
     SeccompRule,
 };
 
-use super::{Doing, Failure, Result};
+use super::failure::{Doing, Failure, Result};
 use crate::raw;
 
 /// What root in an instance may do; all else is given up for good.

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use banquet_sdk_tools::outside::archive::Rules;
 use rustix::thread::ThreadNameSpaceType;
 
-use super::keep::LAYERS;
+use super::failure::{Doing, Result, answer};
 use super::sys::{self, Member};
-use super::{Doing, Result, answer};
 use crate::archive;
+use crate::store::LAYERS;
 use crate::wire::{self, Answer, Target};
 
 /// Unpacks the archive that follows on the socket.

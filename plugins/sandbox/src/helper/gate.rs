@@ -16,17 +16,17 @@ use rustix::net::sockopt::set_socket_linger;
 use rustix::process::{WaitOptions, waitpid};
 use rustix::thread::ThreadNameSpaceType;
 
+use super::failure::{Doing, Result, answer, refuse};
+use super::permit::PATIENCE;
 use super::permit::{self, Guard};
 use super::sys::{self, Fork};
-use super::{Doing, Result, answer, keep, nat, refuse};
+use super::{keep, nat};
 use crate::wire::{self, Answer, Target};
 
 /// Most connections and queries at once; more wait.
 const MOST: usize = 1024;
 /// Memory of a thread, of which each connection has two.
 const STACK: usize = 64 * 1024;
-/// How long the world may take to answer.
-pub const PATIENCE: Duration = Duration::from_secs(30);
 /// How long a name server may take to answer.
 const NAME_PATIENCE: Duration = Duration::from_secs(5);
 const NAMES: u16 = 53;

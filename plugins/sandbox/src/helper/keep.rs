@@ -10,20 +10,14 @@ use rustix::mount::{MountFlags, MountPropagationFlags, mount, mount_change};
 use rustix::process::{getegid, geteuid, pivot_root};
 use rustix::thread::UnshareFlags;
 
+use super::failure::{Doing, Failure, Result, answer, refuse};
 use super::netlink::{LOOPBACK, Netlink};
+use super::rootfs;
 use super::sys::{self, Fork};
-use super::{Doing, Failure, Result, answer, refuse, rootfs};
 use crate::labels::parse_stat;
+use crate::store::{ETC, HOST, LAYERS, NOTHING};
 use crate::wire::{Answer, Process, Target};
 
-/// The workstation's root directory, as the keeper and a booting instance see it.
-pub const HOST: &str = "/host";
-/// Where the members' layers are.
-pub const LAYERS: &str = "/layers";
-/// The copy of the workstation's `/etc` that members without privileges share.
-pub const ETC: &str = "/etc";
-/// An empty directory, for overlays that have one directory only.
-pub const NOTHING: &str = "/nothing";
 /// The name of the bridge in the keeper's own network namespace.
 pub const BRIDGE: &str = "banquet0";
 

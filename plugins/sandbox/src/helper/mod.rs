@@ -9,9 +9,10 @@
 mod boot;
 mod confine;
 mod copy;
+mod failure;
 mod gate;
 mod inside;
-pub(crate) mod keep;
+mod keep;
 mod mounts;
 mod nat;
 mod netlink;
@@ -30,7 +31,8 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::process::ExitCode;
 
 use crate::HELPER;
-use crate::wire::{self, Answer, Request};
+use crate::wire::{self, Request};
+use failure::{Result, refuse};
 
 /// Acts as a helper if the arguments (without the program's name) say so. A program that uses the
 /// driver calls it first thing in `main`, before any thread exists, and ends with the code.
@@ -46,47 +48,6 @@ pub fn helper_main(mut arguments: impl Iterator<Item = OsString>) -> Option<Exit
         Some("inside") => shell::net(&arguments, false),
         _ => serve(),
     })
-}
-
-/// Why a request failed: what was being done, and what the system said.
-#[derive(Debug)]
-struct Failure {
-    message: String,
-    errno: Option<i32>,
-}
-
-type Result<T> = std::result::Result<T, Failure>;
-
-impl Failure {
-    fn new(message: impl Into<String>) -> Self {
-        Self {
-            message: message.into(),
-            errno: None,
-        }
-    }
-
-    /// Names the path that it is about.
-    fn at(mut self, path: &str) -> Self {
-        self.message = format!("{path}: {}", self.message);
-        self
-    }
-}
-
-/// Puts what was being done before an error of the system.
-trait Doing<T> {
-    fn doing(self, what: impl std::fmt::Display) -> Result<T>;
-}
-
-impl<T, E: Into<io::Error>> Doing<T> for std::result::Result<T, E> {
-    fn doing(self, what: impl std::fmt::Display) -> Result<T> {
-        self.map_err(|error| {
-            let error: io::Error = error.into();
-            Failure {
-                message: format!("{what}: {error}"),
-                errno: error.raw_os_error(),
-            }
-        })
-    }
 }
 
 /// Reads a request from standard input, does it and answers.
@@ -140,17 +101,4 @@ fn dispatch(socket: &OwnedFd, request: Request) -> Result<()> {
             port,
         } => copy::dial(socket, target, address, port),
     }
-}
-
-fn answer(socket: &OwnedFd, answer: &Answer) -> Result<()> {
-    wire::send(socket, answer, &[]).doing("answer the kitchen")
-}
-
-fn refuse(socket: &OwnedFd, failure: Failure) {
-    let failed = Answer::Failed {
-        message: failure.message,
-        errno: failure.errno,
-    };
-    // Nobody is left to hear it if this fails.
-    let _ = wire::send(socket, &failed, &[]);
 }

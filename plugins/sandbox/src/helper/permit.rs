@@ -8,9 +8,12 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::{CWD, Mode, OFlags, openat};
 
-use super::gate::PATIENCE;
 use super::netlink::Netlink;
 use crate::internet::{Permits, within};
+use std::time::Duration;
+
+/// How long the world may take to answer.
+pub const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Longest list of permits, in bytes.
 const MOST: u64 = 4 << 20;

@@ -10,9 +10,10 @@ use rustix::fs::{CWD, OFlags, XattrFlags, setxattr};
 use rustix::mount::{MountAttrFlags, UnmountFlags, unmount};
 use rustix::process::{fchdir, pivot_root};
 
+use super::failure::{Doing, Failure, Result};
 use super::inside::{self, Root};
-use super::keep::{ETC, HOST, LAYERS, NOTHING};
-use super::{Doing, Failure, Result, mounts, system};
+use super::{mounts, system};
+use crate::store::{ETC, HOST, LAYERS, NOTHING};
 use crate::wire::Boot;
 
 /// Directories of the workstation that every instance has anew and empty.

@@ -12,8 +12,9 @@ use rustix::pipe::{PipeFlags, pipe_with};
 use rustix::process::{Pid, PidfdFlags, Signal, WaitOptions, kill_process, pidfd_open, waitpid};
 use rustix::thread::ThreadNameSpaceType;
 
+use super::failure::{Doing, Result, answer};
+use super::shell;
 use super::sys::{self, Fork, Member};
-use super::{Doing, Result, answer, shell};
 use crate::labels::stat_of;
 use crate::wire::{self, Answer, Run};
 

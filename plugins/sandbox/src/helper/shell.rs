@@ -11,8 +11,9 @@ use rustix::thread::{
     Gid, ThreadNameSpaceType, Uid, set_thread_groups, set_thread_res_gid, set_thread_res_uid,
 };
 
+use super::confine;
+use super::failure::{Doing, Failure, Result};
 use super::sys::{self, Fork, Member};
-use super::{Doing, Failure, Result, confine};
 use crate::wire::{Process, Target};
 
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";

@@ -15,8 +15,8 @@ use rustix::fs::{Mode, OFlags, openat};
 use rustix::process::{Pid, PidfdFlags, pidfd_open};
 use rustix::thread::{ThreadNameSpaceType, UnshareFlags};
 
+use super::failure::{Doing, Failure, Result};
 use super::sys::{self, Fork};
-use super::{Doing, Failure, Result};
 
 /// The child, which waits until it is asked for the copy of the mounts.
 pub struct Spaces {

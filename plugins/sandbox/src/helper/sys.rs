@@ -9,7 +9,7 @@ use rustix::thread::{
     move_into_thread_name_spaces,
 };
 
-use super::{Doing, Failure, Result};
+use super::failure::{Doing, Failure, Result};
 use crate::raw;
 pub use crate::raw::{
     Fork, close_from, fork, hold_term, ignore_keys, original_destination, reap_children,

@@ -7,10 +7,10 @@ use std::path::Path;
 use rustix::fs::{CWD, Mode, OFlags, mkdirat, openat, symlinkat};
 use rustix::mount::MountAttrFlags;
 
+use super::failure::{Doing, Result};
 use super::inside::{self, Root};
-use super::keep::HOST;
 use super::mounts::{self, NO_DEVICES, QUIET};
-use super::{Doing, Result};
+use crate::store::HOST;
 
 /// Parts of `/proc` that change the workstation's kernel. Their files belong to the workstation's
 /// root, who in an instance of root is the same user.

@@ -11,7 +11,7 @@ use tokio::net::UnixStream;
 use tokio::net::unix::ReadHalf;
 use tokio::process::{Child, Command};
 
-use super::faults;
+use super::doctor;
 use crate::labels::Labels;
 use crate::wire::{self, Answer, Request, Target};
 
@@ -97,7 +97,7 @@ pub async fn answer(socket: &mut ReadHalf<'_>) -> Result<(Answer, Vec<OwnedFd>)>
     let mut body = vec![0; wire::frame_length(head)?];
     socket.read_exact(&mut body).await?;
     match serde_json::from_slice(&body).map_err(io::Error::from)? {
-        Answer::Failed { message, errno } => Err(faults::explain(message, errno)),
+        Answer::Failed { message, errno } => Err(doctor::explain(message, errno)),
         answer => Ok((answer, files)),
     }
 }

@@ -7,7 +7,7 @@ use banquet_sdk::{Error, Result};
 use rustix::fs::{Dir, FileType, Mode, OFlags, ResolveFlags, open, openat2};
 use rustix::io::Errno;
 
-use crate::helper::keep::LAYERS;
+use crate::store::LAYERS;
 use crate::wire::Process;
 
 /// The layer is in memory: a listing that takes so long will not end.

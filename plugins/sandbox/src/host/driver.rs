@@ -13,8 +13,9 @@ use banquet_sdk_tools::{links, weaker};
 use rustix::process::Signal;
 
 use super::client::Helper;
-use super::group::{Group, Keeper, PREFIX, new_id};
-use super::{diff, faults, hosts, image, keys, names, processes};
+use super::group::{Group, Keeper, PREFIX};
+use super::{diff, doctor, hosts, image, keys, names, processes};
+use crate::labels::new_id;
 use crate::labels::{self, Labels, stat_of};
 use crate::wire::{Boot, Request, Target};
 use crate::{Config, HELPER};
@@ -325,7 +326,7 @@ impl Driver for SandboxDriver {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        faults::diagnose(self, cx).await
+        doctor::diagnose(self, cx).await
     }
 
     async fn orphans(&self, _cx: &Context) -> Result<Vec<Orphan>> {

@@ -15,6 +15,7 @@ use super::{names, processes};
 use crate::Internet;
 use crate::internet::Permits;
 use crate::labels::Labels;
+use crate::labels::new_id;
 use crate::wire::{Answer, Request, Target};
 
 /// Length of the prefix of every group's network.
@@ -237,11 +238,6 @@ fn is_of_group(cx: &Context, labels: &Labels) -> bool {
         Some(_) => labels.is_of_cluster(&cx.identity),
         None => labels.is_of_instance(&cx.identity),
     }
-}
-
-/// A name that nothing else has.
-pub fn new_id() -> String {
-    format!("{:016x}", rand::random::<u64>())
 }
 
 /// Networks to choose from: private, and seldom used.

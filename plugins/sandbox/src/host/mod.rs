@@ -1,12 +1,12 @@
 //! The kitchen's side: `driver` and `transport` are the plugin, `client` starts helpers and talks
 //! to them, `group` is what the members of a cluster share, `image` unpacks root directories, `hosts` and `names` tell instances the
 //! names of others,
-//! `faults` explains what the kernel forbids, `processes` ends, stops and finds processes.
+//! `doctor` explains what the kernel forbids, `processes` ends, stops and finds processes.
 
 mod client;
 mod diff;
+mod doctor;
 mod driver;
-mod faults;
 mod group;
 mod hosts;
 mod image;

@@ -19,8 +19,8 @@ use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
 
 use super::client::{Call, Helper, answer};
+use super::doctor;
 use super::driver::running;
-use super::faults;
 use crate::labels::Labels;
 use crate::wire::{self, Answer, Request, Run, Target};
 use crate::{HELPER, TransportConfig, archive};
@@ -228,7 +228,7 @@ async fn stream(
     let answer = done.map_err(io::Error::other)?;
     match answer.map_err(|error| Error::machine(archive::explain(&error)))? {
         Some(Answer::Done) => Ok(()),
-        Some(Answer::Failed { message, errno }) => Err(faults::explain(message, errno)),
+        Some(Answer::Failed { message, errno }) => Err(doctor::explain(message, errno)),
         _ => Err(Error::machine("the helper process ended early")),
     }
 }

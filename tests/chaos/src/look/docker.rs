@@ -6,8 +6,8 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::Found;
-use crate::foreign::Planted;
+use super::found::Found;
+use super::found::Planted;
 
 /// The `docker` command, with one engine.
 #[derive(Clone, Debug, Default)]

@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use super::Found;
+use super::found::Found;
 use crate::foreign::NEIGHBOUR;
 use crate::place::Place;
 

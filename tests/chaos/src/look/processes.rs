@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use super::Found;
+use super::found::Found;
 
 /// Processes that have `token` in their arguments, environment or working directory, but for those in
 /// `ours`.

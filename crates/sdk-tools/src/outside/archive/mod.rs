@@ -3,6 +3,7 @@
 //! bounded by what the archive really holds.
 
 mod metered;
+mod rules;
 #[cfg(unix)]
 mod tree;
 #[cfg(not(unix))]
@@ -14,68 +15,16 @@ use std::io::{self, Read};
 use std::path::{Component, Path};
 
 use metered::Metered;
+pub use rules::Rules;
+use rules::{LARGEST, Meta};
 use tree::Tree;
 
 /// Most bytes that the headers of one entry may have: names, and what a format adds.
 const HEADERS: u64 = 1 << 20;
 /// Most bytes behind the end of an archive: tar fills its last record with zeros.
 const BEHIND: u64 = 4 << 20;
-/// Largest sum of the sizes that headers give, in bytes: a header of 512 bytes may claim more than
-/// any disk holds.
-const LARGEST: u64 = 1 << 40;
 /// Most names of links that are told to have been left out.
 const NAMED: usize = 10;
-
-/// What a hard link names: a file, and the directories above it.
-fn parted(target: &[OsString]) -> io::Result<(&OsString, &[OsString])> {
-    let parts = target.split_last();
-    parts.ok_or_else(|| io::Error::other("a hard link to a directory"))
-}
-
-/// The error of a hard link to anything else than a file.
-fn no_file() -> io::Error {
-    io::Error::other("a hard link to what is no file")
-}
-
-/// What an archive may bring.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rules {
-    /// Files keep their whole mode; else it loses set-user, set-group and sticky bits and what
-    /// lets group and others write, and the owner may always enter and change directories.
-    pub modes: bool,
-    /// Links may lead anywhere; else those that leave the directory are left out.
-    pub links: bool,
-    /// Files get the owners that the archive gives.
-    pub owners: bool,
-    /// Links below the directory are followed as if it were the root (Linux alone); else one in the
-    /// way is an error.
-    pub follow: bool,
-}
-
-impl Rules {
-    /// For the workstation: what comes from a machine.
-    pub const HOME: Self = Self {
-        modes: false,
-        links: false,
-        owners: false,
-        follow: false,
-    };
-    /// For the inside of a machine: what comes from the workstation.
-    pub const MACHINE: Self = Self {
-        modes: true,
-        links: true,
-        owners: false,
-        follow: false,
-    };
-    /// For a machine's root directory, in a place that no other user can reach: set-user bits mean
-    /// something inside the machine, and would on the workstation.
-    pub const ROOT: Self = Self {
-        modes: true,
-        links: true,
-        owners: true,
-        follow: true,
-    };
-}
 
 /// Links that were left out since they lead out of the directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -190,30 +139,6 @@ fn place<R: Read>(
 fn linked<R: Read>(entry: &tar::Entry<'_, R>) -> io::Result<std::path::PathBuf> {
     let target = entry.link_name()?.map(std::borrow::Cow::into_owned);
     target.ok_or_else(|| io::Error::other("a link to nothing"))
-}
-
-/// Mode, owner and time of an entry, as far as the rules let them through.
-#[derive(Clone, Copy, Debug)]
-#[cfg_attr(not(unix), allow(dead_code, reason = "there are no modes and owners"))]
-struct Meta {
-    mode: u32,
-    owner: Option<(u32, u32)>,
-    modified: u64,
-}
-
-impl Meta {
-    fn of(header: &tar::Header, rules: Rules) -> io::Result<Self> {
-        let mode = header.mode()?;
-        let small = |id: io::Result<u64>| id.map(|id| u32::try_from(id).unwrap_or(u32::MAX - 1));
-        Ok(Self {
-            mode: mode & if rules.modes { 0o7777 } else { 0o755 },
-            owner: match rules.owners {
-                true => Some((small(header.uid())?, small(header.gid())?)),
-                false => None,
-            },
-            modified: header.mtime()?,
-        })
-    }
 }
 
 /// The parts of a path in an archive; where it begins at the root, it is meant from the directory.

@@ -6,7 +6,7 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use super::{Meta, Rules, no_file, parted};
+use super::rules::{Meta, Rules, no_file, parted};
 
 pub struct Tree(PathBuf);
 

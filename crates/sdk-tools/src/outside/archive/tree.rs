@@ -13,7 +13,7 @@ use rustix::fs::{
 };
 use rustix::io::Errno;
 
-use super::{Meta, Rules, no_file, parted};
+use super::rules::{Meta, Rules, no_file, parted};
 
 /// Bytes that are read at once; a piece of zeros becomes a hole.
 const PIECE: usize = 64 * 1024;

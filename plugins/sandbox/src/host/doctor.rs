@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use banquet_sdk::{Context, Driver, Error, Finding, Result, State};
 
-use super::SandboxDriver;
-use super::group::new_id;
+use crate::labels::new_id;
 
 const OTHERWISE: &str = "Or use `driver: docker`, or run the kitchen as root.";
 
@@ -40,7 +39,7 @@ pub fn explain(message: String, errno: Option<i32>) -> Error {
 }
 
 /// Makes an instance and removes it again: what fails is what is wrong.
-pub async fn diagnose(driver: &SandboxDriver, cx: &Context) -> Result<Vec<Finding>> {
+pub async fn diagnose(driver: &dyn Driver, cx: &Context) -> Result<Vec<Finding>> {
     let mut trial = cx.clone();
     trial.identity.cluster = None;
     trial.identity.instance = format!("doctor-{}", new_id());

@@ -1,0 +1,44 @@
+//! What keeps a task from running.
+
+use banquet_sdk::{Error, Origin};
+
+use crate::matrix::{Kind, PluginUse};
+
+/// Why a task cannot run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Obstacle {
+    /// What is wrong.
+    pub message: String,
+    /// What to do, each a sentence.
+    pub hints: Vec<String>,
+    /// Where it is written.
+    pub at: Option<Origin>,
+    /// Whether the project's files alone tell it, on whatever workstation they are.
+    pub of_files: bool,
+    /// A path of the workstation is missing. It stops nothing where something that runs before may
+    /// make it, nor an instance of no cluster.
+    pub missing: bool,
+}
+
+impl Obstacle {
+    /// What a plugin says of its settings `used`, by its key where it names one.
+    pub(super) fn of(kind: Kind, used: &PluginUse, error: Error) -> Self {
+        let key = error.key.as_deref().unwrap_or_default();
+        let at = used.section.origin(key).cloned();
+        let place = at.as_ref().map(|at| format!(" ({at})")).unwrap_or_default();
+        let first = key.split('/').nth(1).unwrap_or_default();
+        // A path that is missing says what it is by itself.
+        let setting = match error.missing || error.message.contains(first) {
+            true => String::new(),
+            false => format!("`{}`: ", key.trim_start_matches('/').replace('/', ".")),
+        };
+        let (kind, name) = (kind.key(), &used.name);
+        Self {
+            message: format!("{kind} {name}{place}: {setting}{}", error.message),
+            hints: error.hints,
+            at,
+            of_files: true,
+            missing: error.missing,
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! Makes the plan of a command. The files beside it add how clusters and instances are planned.
+
+use super::facts::Facts;
+use super::request::{Command, Error, Options};
+use super::task::{Plan, Subject};
+use crate::matrix::Matrix;
+use crate::registry::Registry;
+use crate::state::Project;
+
+/// What a plan is made from.
+#[derive(Clone, Copy, Debug)]
+pub struct Planner<'a> {
+    pub project: &'a Project,
+    /// Everything that the configuration describes.
+    pub matrix: &'a Matrix,
+    pub registry: &'a Registry,
+    /// How far everything is.
+    pub facts: &'a Facts,
+}
+
+impl Planner<'_> {
+    /// What `command` will do to `subjects`. What keeps a task from running is in its
+    /// [`Task::obstacles`]; the plan can be printed nevertheless.
+    pub fn plan(
+        &self,
+        subjects: &[Subject],
+        command: Command,
+        options: &Options,
+    ) -> Result<Plan, Error> {
+        let mut tasks = Vec::with_capacity(subjects.len());
+        for subject in subjects {
+            let mut task = match subject {
+                Subject::Instance(instance) => self.instance(instance, command, options)?,
+                Subject::Cluster(cluster) => self.cluster(cluster, command, options)?,
+            };
+            if let Some(cluster) = &task.cluster
+                && let Some(record) = self.facts.records.get(&cluster.name)
+                && !task.begins_anew()
+            {
+                task.left.clone_from(&record.broken);
+            }
+            self.look_for_tests(&mut task);
+            self.check(&mut task, command);
+            tasks.push(task);
+        }
+        Ok(Plan { command, tasks })
+    }
+}

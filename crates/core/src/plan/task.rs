@@ -1,0 +1,128 @@
+//! A plan as data: one task for each cluster or instance.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use super::obstacle::Obstacle;
+use super::request::{Command, DestroyPolicy};
+use crate::matrix::{Action, Cluster, Instance, Step, StepNode};
+use crate::state::Broken;
+
+/// What is worked on.
+#[derive(Clone, Debug)]
+pub enum Subject {
+    /// An instance by itself, with no gossip.
+    Instance(Arc<Instance>),
+    Cluster(Arc<Cluster>),
+}
+
+impl Subject {
+    pub fn name(&self) -> &str {
+        match self {
+            Subject::Instance(instance) => &instance.name,
+            Subject::Cluster(cluster) => &cluster.name,
+        }
+    }
+
+    pub fn members(&self) -> &[Arc<Instance>] {
+        match self {
+            Subject::Instance(instance) => std::slice::from_ref(instance),
+            Subject::Cluster(cluster) => &cluster.members,
+        }
+    }
+
+    /// Under this name one process at a time works on it: an instance is held with its cluster.
+    pub fn lock(&self) -> &str {
+        match self {
+            Subject::Instance(instance) => instance.cluster.as_deref().unwrap_or(&instance.name),
+            Subject::Cluster(cluster) => &cluster.name,
+        }
+    }
+}
+
+/// All that a command will do.
+#[derive(Clone, Debug, Default)]
+pub struct Plan {
+    pub command: Command,
+    /// One task a subject, in order. Tasks are independent of each other.
+    pub tasks: Vec<Task>,
+}
+
+/// The work on one subject: its items run one after another.
+#[derive(Clone, Debug)]
+pub struct Task {
+    /// What is worked on.
+    pub subject: Subject,
+    /// The cluster that the subject is or belongs to.
+    pub cluster: Option<Arc<Cluster>>,
+    /// What an earlier run left in force: undone before the items.
+    pub left: Vec<Broken>,
+    /// The work, in order; the first failure ends it.
+    pub items: Vec<Item>,
+    /// What happens after the items, however they ended; none for all commands but `test`.
+    pub cleanup: Option<DestroyPolicy>,
+    /// What there is to run for each verify.
+    pub(crate) tests: HashMap<Verified, FoundTests>,
+    /// What a person should know beforehand (`destroy` steps are not run by `verify`).
+    pub warnings: Vec<String>,
+    /// Why it cannot run.
+    pub obstacles: Vec<Obstacle>,
+    /// Paths that are missing and may be there in time; each is among the warnings as well.
+    pub doubts: Vec<Obstacle>,
+}
+
+impl Task {
+    /// Whether anything in it can judge.
+    pub fn checks(&self) -> bool {
+        self.items.iter().any(|item| match item {
+            Item::All { action, .. } => *action == Action::Verify,
+            Item::Step { node, .. } => node.checks(),
+            Item::Gossip(_) | Item::LateGossip | Item::Heal => false,
+        })
+    }
+
+    /// Whether the work begins with the end of all that could be broken.
+    pub fn begins_anew(&self) -> bool {
+        let all = match &self.cluster {
+            Some(cluster) => cluster.members.len(),
+            None => self.subject.members().len(),
+        };
+        matches!(self.items.first(), Some(Item::All { action: Action::Destroy, members })
+            if members.len() >= all)
+    }
+}
+
+/// A piece of work.
+#[derive(Clone, Debug)]
+pub enum Item {
+    /// Every member hears of every other, before these exist.
+    Gossip(Vec<Arc<Instance>>),
+    /// One action on several members at once.
+    All {
+        action: Action,
+        members: Vec<Arc<Instance>>,
+    },
+    /// Every living member hears the real addresses of all.
+    LateGossip,
+    /// What earlier runs broke is undone, and told.
+    Heal,
+    /// A step or block of the multisuite. `number` counts the top-level steps from 1.
+    Step {
+        /// Its number, as `--from` and `--until` take it.
+        number: usize,
+        node: StepNode,
+    },
+}
+
+/// What there is to run for one verify, before anything runs.
+#[derive(Clone, Debug)]
+pub struct FoundTests {
+    /// Name of the directory whose tests are run.
+    pub name: String,
+    /// Each directory with what is in it, for people.
+    pub lines: Vec<String>,
+}
+
+/// What is verified: an instance, by a step or by itself. Steps may be written alike: each is told by
+/// its address, which stays as long as its cluster does.
+pub(super) type Verified = (String, Option<usize>);

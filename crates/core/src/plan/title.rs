@@ -1,0 +1,114 @@
+//! What steps and blocks are called in plans and reports.
+
+use banquet_sdk::wording::commands;
+
+use crate::matrix::{Action, Condition, Probe, Shape, Step, StepNode};
+use std::fmt::Write;
+
+/// So many steps of a block without a name stand for it.
+pub(super) const SHOWN: usize = 4;
+
+/// So many characters of what a step asks stand for it: for people, and among the cases of reports.
+const TITLE: usize = 40;
+
+const CASE: usize = 200;
+
+/// What a person calls a step: its name, else its text with what it does, as reports and `--resume`
+/// know it again.
+pub fn title(node: &StepNode) -> String {
+    match node {
+        StepNode::Step(step) => match &step.options.name {
+            Some(name) => name.clone(),
+            None => described(step, TITLE),
+        },
+        StepNode::Block(block) => match (&block.options.name, &block.part) {
+            (Some(name), _) => name.clone(),
+            (None, Some(part)) => part.title.clone(),
+            (None, None) => {
+                let (word, steps): (_, Vec<_>) = match &block.shape {
+                    Shape::Concurrent(steps) => ("concurrent".into(), steps.iter().collect()),
+                    Shape::Sequence(steps) => ("steps".into(), steps.iter().collect()),
+                    Shape::During { beside, steps } => {
+                        let beside: Vec<_> = beside.iter().map(title).collect();
+                        let word = format!("during {}", beside.join(", "));
+                        (word, steps.iter().collect())
+                    }
+                    Shape::Rolling { turns, .. } => ("rolling".into(), turns.iter().collect()),
+                };
+                let first: Vec<_> = steps.iter().take(SHOWN).map(|node| title(node)).collect();
+                match steps.len() - first.len() {
+                    0 => format!("{word}: {}", first.join(", ")),
+                    more => format!("{word}: {} and {more} more", first.join(", ")),
+                }
+            }
+        },
+    }
+}
+
+/// What names a step among the cases of reports: its name, else all that it asks, so that steps which
+/// ask something else are called otherwise. Of a block without a name it is the kind, whatever steps
+/// are in it.
+pub fn case(node: &StepNode) -> String {
+    match node {
+        StepNode::Step(step) => match &step.options.name {
+            Some(name) => name.clone(),
+            None => described(step, CASE),
+        },
+        StepNode::Block(block) => match &block.options.name {
+            Some(name) => name.clone(),
+            None => block.shape.kind().word().into(),
+        },
+    }
+}
+
+/// The text of a step with what it asks that the text does not say, up to so many characters.
+pub(super) fn described(step: &Step, most: usize) -> String {
+    let asked = match &step.action {
+        Action::Run { command, .. } | Action::Exec { command, .. } => brief(command, most),
+        Action::Wait {
+            condition: Condition::Command(command),
+            ..
+        } => brief(command, most),
+        Action::Wait { condition, .. } => condition(condition),
+        Action::Verify if most == CASE => step.options.tests_dir.clone().unwrap_or_default(),
+        Action::Heartbeat(beat) if most == CASE => match &beat.probe {
+            Probe::Http { url, .. } => url.clone(),
+            Probe::Tcp(target) => target.clone(),
+            Probe::Exec(command) => brief(command, most),
+        },
+        _ => String::new(),
+    };
+    match asked.is_empty() {
+        true => step.text.clone(),
+        false => format!("{} {asked}", step.text),
+    }
+}
+
+/// The lines of a command as one line, of which so many characters are kept and the word in which
+/// they end: a part of a word may be a part of a secret.
+fn brief(command: &str, most: usize) -> String {
+    let lines: Vec<&str> = commands(command).collect();
+    let line = lines.join("; ");
+    let mut end = 0;
+    for word in line.split_inclusive(' ') {
+        if end >= most || end + word.len() > 2 * most {
+            break;
+        }
+        end += word.len();
+    }
+    match end == line.len() {
+        true => line,
+        false => format!("{}…", line[..end].trim_end_matches([' ', ';'])),
+    }
+}
+
+/// What a condition asks for.
+pub(crate) fn condition(condition: &Condition) -> String {
+    match condition {
+        Condition::Port(port) => format!("port {port}"),
+        Condition::Http { url, .. } => format!("http {url}"),
+        Condition::Command(command) => format!("command `{command}`"),
+        Condition::File(file) => format!("file {file}"),
+        Condition::Log { file, matches } => format!("a line of {file} that matches /{matches}/"),
+    }
+}

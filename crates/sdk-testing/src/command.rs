@@ -1,0 +1,49 @@
+//! Runs a command on the machine under test.
+
+use banquet_sdk::{Connection, Exec, Stream};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+use crate::checks::During;
+use crate::checks::locked;
+use crate::checks::{Outcome, expect_eq};
+use banquet_sdk::{Line, Output, async_trait};
+use std::sync::Mutex;
+
+/// Standard output of a command that must succeed.
+pub(super) async fn answer(connection: &dyn Connection, exec: &Exec) -> Outcome<String> {
+    let lines = Lines::default();
+    let status = connection.exec(exec, &lines).await.during(&exec.command)?;
+    expect_eq(&exec.command, status.0, 0)?;
+    Ok(lines.of(Stream::Out))
+}
+
+/// Exit code of a command.
+pub(super) async fn code(connection: &dyn Connection, command: &str) -> Outcome<i32> {
+    let status = connection
+        .exec(&Exec::new(command), &banquet_sdk::Discard)
+        .await;
+    Ok(status.during(command)?.0)
+}
+
+/// Keeps every line, by stream.
+#[derive(Default)]
+pub(super) struct Lines(Mutex<Vec<Line>>);
+
+#[async_trait]
+impl Output for Lines {
+    async fn line(&self, line: Line) {
+        locked(&self.0).push(line);
+    }
+}
+
+impl Lines {
+    pub(crate) fn of(self, stream: Stream) -> String {
+        let lines = self.0.into_inner().unwrap_or_default();
+        let texts: Vec<String> = lines
+            .into_iter()
+            .filter(|line| line.stream == stream)
+            .map(|line| line.text)
+            .collect();
+        texts.join("\n")
+    }
+}

@@ -1,0 +1,44 @@
+//! The asynchronous runtime of the commands that wait.
+
+use std::io::{IsTerminal, Write};
+use std::ops::Deref;
+
+use banquet_sdk_tools::outside::file::INSTANT;
+use clap::Parser;
+
+use super::error::CliError;
+use super::exit::Exit;
+
+/// A runtime whose end waits at most [`INSTANT`] for calls that block: a file system that a hostile
+/// machine serves may never answer them.
+struct Runtime(Option<tokio::runtime::Runtime>);
+
+impl Deref for Runtime {
+    type Target = tokio::runtime::Runtime;
+
+    fn deref(&self) -> &Self::Target {
+        match &self.0 {
+            Some(runtime) => runtime,
+            None => unreachable!("only its end takes it away"),
+        }
+    }
+}
+
+impl Drop for Runtime {
+    fn drop(&mut self) {
+        if let Some(runtime) = self.0.take() {
+            runtime.shutdown_timeout(INSTANT);
+        }
+    }
+}
+
+pub(super) fn runtime() -> Result<Runtime, CliError> {
+    tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .build()
+        .map(|runtime| Runtime(Some(runtime)))
+        .map_err(|error| {
+            let message = format!("start the runtime: {error}");
+            CliError::new(Exit::Internal, message, None::<String>)
+        })
+}
