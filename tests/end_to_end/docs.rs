@@ -8,12 +8,12 @@ use crate::support::{Project, needs};
 use regex::Regex;
 use serde_json::Value;
 
-fn root() -> &'static Path {
+pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
 /// Every page of the project, relative to it.
-fn pages() -> Vec<PathBuf> {
+pub fn pages() -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut open = vec![PathBuf::new()];
     while let Some(directory) = open.pop() {
@@ -35,19 +35,19 @@ fn pages() -> Vec<PathBuf> {
     found
 }
 
-fn text(page: &Path) -> String {
+pub fn text(page: &Path) -> String {
     std::fs::read_to_string(root().join(page)).expect("a page")
 }
 
 /// A fenced block: its language with what is said about it, its text, and its line.
-struct Block {
-    info: String,
-    text: String,
+pub struct Block {
+    pub info: String,
+    pub text: String,
     line: usize,
 }
 
 /// The blocks of a page, and the page without them.
-fn split(text: &str) -> (Vec<Block>, String) {
+pub fn split(text: &str) -> (Vec<Block>, String) {
     let (mut blocks, mut prose) = (Vec::<Block>::new(), String::new());
     let mut inside = false;
     for (line, number) in text.lines().zip(1..) {

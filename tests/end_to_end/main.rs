@@ -38,6 +38,7 @@ mod left_in_force;
 mod messages;
 mod one_check;
 mod over_ssh;
+mod plugin_pages;
 mod plugins;
 mod pool;
 mod reboot;

@@ -1,0 +1,1 @@
+- shell: echo {{ greeting }} from the role > /tmp/greeting

@@ -1,0 +1,3 @@
+- hosts: webservers
+  gather_facts: false
+  roles: [web]

@@ -1,0 +1,3 @@
+@test "the user exists" {
+    id kitchen
+}

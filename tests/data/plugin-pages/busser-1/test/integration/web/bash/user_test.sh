@@ -1,0 +1,1 @@
+echo "tested as $(id -un)"

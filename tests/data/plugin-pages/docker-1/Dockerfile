@@ -1,0 +1,2 @@
+FROM banquet/busybox:1
+RUN echo the built image > /origin

@@ -1,0 +1,3 @@
+FROM banquet/busybox:1
+ARG VERSION
+RUN echo "$VERSION" > /version

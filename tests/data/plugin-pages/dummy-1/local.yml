@@ -1,0 +1,4 @@
+lifecycle:
+  post_create: [{remote: uptime}]
+platforms: [{name: linux}]
+suites: [{name: web}]

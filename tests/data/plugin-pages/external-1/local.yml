@@ -1,0 +1,4 @@
+driver: exec
+verifier: dummy
+platforms: [{name: linux}]
+suites: [{name: web}]

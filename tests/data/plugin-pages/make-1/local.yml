@@ -1,0 +1,3 @@
+driver: sandbox
+platforms: [{name: linux}]
+suites: [{name: web}]

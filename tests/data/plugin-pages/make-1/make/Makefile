@@ -1,0 +1,7 @@
+PREFIX = /opt
+
+all:
+	false
+
+install:
+	@echo installs into $(PREFIX)

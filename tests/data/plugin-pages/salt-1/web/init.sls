@@ -1,0 +1,3 @@
+/srv/web.conf:
+  file.managed:
+  - contents: listen {{ pillar['port'] }}

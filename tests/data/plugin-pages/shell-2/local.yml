@@ -1,0 +1,3 @@
+driver: dummy
+platforms: [{name: linux}]
+suites: [{name: web}]

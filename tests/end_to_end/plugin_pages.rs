@@ -1,0 +1,112 @@
+//! The examples on the pages of plugins work as they stand.
+//!
+//! The example `shell-2` is the second block of `yaml` in `plugins/shell/README.md`. The directory
+//! `tests/data/plugin-pages/shell-2` has the files that the example names. Its `local.yml` is the
+//! `kitchen.local.yml` (Git ignores that name), which adds a machine and a check.
+#![cfg(target_os = "linux")]
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use crate::docs::{pages, root, split, text};
+use crate::support::{Project, needs};
+
+/// Makes a test of each line `example: [needs] => exit code, output;`, and lists them in `RUN`.
+macro_rules! examples {
+    ($($name:ident: $needs:expr => $code:literal, $output:literal;)*) => {
+        const RUN: &[&str] = &[$(stringify!($name)),*];
+        $(
+            #[test]
+            fn $name() {
+                run(stringify!($name), &$needs, $code, $output);
+            }
+        )*
+    };
+}
+
+examples! {
+    ansible_1: ["ansible", "docker-ssh"] => 0, "hello from the role";
+    bats_1: ["docker-tests"] => 0, "ok: the user exists";
+    busser_1: ["docker-ssh"] => 0, "tested as kitchen";
+    docker_1: ["docker"] => 0, "db runs on the built image";
+    docker_2: ["docker"] => 0, "version 2, 4096 files";
+    docker_3: ["docker-systemd"] => 0, "the target is active";
+    docker_5: ["docker"] => 0, "app in /srv";
+    dummy_1: [] => 11, "up for a day";
+    exec_1: [] => 0, "the workstation is clean";
+    external_1: [] => 0, "installs from the stable channel";
+    make_1: ["sandbox", "make"] => 0, "installs into /usr/local";
+    proxy_1: [] => 0, "the host is reset";
+    proxy_2: [] => 0, "tester@lab1.example.com";
+    puppet_1: ["docker-puppet"] => 0, "hello in red";
+    pyunit_1: ["docker", "python3"] => 0, "ok: test_site.Site.test_the_page";
+    salt_1: ["docker-salt"] => 0, "listen 8080";
+    sandbox_1: ["sandbox", "root"] => 0, "nobody has a default route";
+    serverspec_1: ["docker-tests"] => 0, "1 example, 0 failures";
+    shell_1: ["sandbox"] => 0, "hello with --port 8080";
+    shell_2: ["testinfra"] => 0, "test_the_instance PASSED";
+    ssh_1: ["docker-ssh"] => 0, "ubuntu on port 22";
+    testinfra_1: ["docker", "testinfra"] => 0, "2 passed";
+    vagrant_2: ["vagrant"] => 0, "logged in as vagrant";
+}
+
+/// The examples that do not run, and what each one needs.
+const NOT_RUN: &[(&str, &str)] = &[
+    ("chef-1", "Cinc, from the internet"),
+    ("docker-4", "the image of Chef, from the internet"),
+    ("ec2-1", "an account of AWS"),
+    ("goss-1", "Goss"),
+    ("inspec-1", "InSpec, and a profile from the internet"),
+    ("process-1", "etcd on the workstation"),
+    ("proxy-3", "hosts that ipmitool can switch"),
+    ("sandbox-2", "a workstation with the address 192.168.7.5"),
+    ("vagrant-1", "VirtualBox, and a box from the internet"),
+];
+
+/// The texts of the blocks of a page in one language.
+fn blocks(page: &Path, language: &str) -> Vec<String> {
+    let all = split(&text(page)).0.into_iter();
+    let found = all.filter(|block| block.info == language);
+    found.map(|block| block.text).collect()
+}
+
+fn run(test: &str, needed: &[&str], code: i32, output: &str) {
+    if !needed.iter().copied().all(needs) {
+        return;
+    }
+    let (plugin, number) = test.rsplit_once('_').expect("a plugin and a number");
+    let number: usize = number.parse().expect("a number");
+    let directory = root().join("plugins").join(plugin);
+    let page = directory.join("README.md");
+    let path = std::env::var("PATH").expect("a PATH");
+    let project = Project::copy_of(&format!("tests/data/plugin-pages/{plugin}-{number}"))
+        .file("kitchen.yml", &blocks(&page, "yaml")[number - 1])
+        .env("KITCHEN_LOCAL_YAML", "local.yml")
+        // The example of `external` passes this variable on.
+        .env("LICENSE_KEY", "0123-4567")
+        // A plugin that is an executable is beside its page.
+        .env("PATH", &format!("{}:{path}", directory.display()));
+    // A block of Python can name its file in the first line.
+    for block in blocks(&page, "python") {
+        if let Some(file) = block.lines().next().and_then(|it| it.strip_prefix("# ")) {
+            project.write(file, &block);
+        }
+    }
+    project.kitchen("test").exits(code).prints(output);
+}
+
+#[test]
+fn every_example_runs_or_has_a_reason() {
+    let mut found = BTreeSet::new();
+    for page in pages() {
+        let name = page.to_str().and_then(|it| it.strip_prefix("plugins/"));
+        if let Some(plugin) = name.and_then(|it| it.strip_suffix("/README.md")) {
+            let numbers = 1..=blocks(&page, "yaml").len();
+            found.extend(numbers.map(|number| format!("{plugin}-{number}")));
+        }
+    }
+    let mut listed: BTreeSet<_> = RUN.iter().map(|test| test.replace('_', "-")).collect();
+    listed.extend(NOT_RUN.iter().map(|&(name, _)| name.to_owned()));
+    let wrong: Vec<_> = found.symmetric_difference(&listed).collect();
+    assert!(wrong.is_empty(), "only on a page, or only here: {wrong:?}");
+}
