@@ -89,6 +89,7 @@ fn a_broken_test_of_serverspec_is_not_the_failure_that_was_expected() {
         let broken = [
             "require 'nonesuch'\n",
             "describe(1) { it { shuold eq 1 } }\n",
+            "describe(1) { it { exit 0 } }\n",
         ];
         let fails = "describe(1) { it { should eq 2 } }\n";
         only_a_working_test_fails_as_expected("serverspec", "serverspec/a_spec.rb", fails, &broken);
@@ -130,4 +131,22 @@ fn steps_do_not_pass_without_the_fault_beside_them() {
         .kitchen("test")
         .exits(3)
         .complains("ends before its first fault");
+}
+
+#[test]
+fn a_partition_outlasts_restarts_of_both_sides() {
+    if !needs("docker") {
+        return;
+    }
+    let ping = "step: exec a, command: ping -c1 -W1 b";
+    let text = format!(
+        "driver: {{name: docker, image: 'banquet/busybox:1', pull: never}}\n\
+         platforms: [{{name: host}}]\nsuites: [{{name: a}}, {{name: b}}]\n\
+         multisuites:\n- name: pair\n  steps: [partition a | b, reboot a, reboot b, {{{ping}, expect: 1}}, \
+         kill a b, start a b, {{{ping}, expect: 1}}, heal, {{{ping}, retries: 5}}]\n"
+    );
+    Project::new()
+        .file("kitchen.yml", &text)
+        .kitchen("test")
+        .succeeds();
 }

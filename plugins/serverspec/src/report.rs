@@ -6,16 +6,6 @@ use banquet_sdk::{CaseStatus, Error, Result, TestCase};
 use banquet_sdk_tools::cases;
 use serde::Deserialize;
 
-/// Errors of Ruby that mean a mistake in the test itself.
-const MISTAKES: [&str; 6] = [
-    "ArgumentError",
-    "LoadError",
-    "NameError",
-    "NoMethodError",
-    "SyntaxError",
-    "TypeError",
-];
-
 #[derive(Deserialize)]
 struct Report {
     examples: Vec<Example>,
@@ -42,6 +32,9 @@ enum Status {
     Passed,
     Failed,
     Pending,
+    /// The example called `exit`.
+    #[serde(other)]
+    Unfinished,
 }
 
 #[derive(Deserialize)]
@@ -75,19 +68,24 @@ fn case(example: Example) -> TestCase {
         .as_ref()
         .and_then(|it| it.class.as_deref());
     TestCase {
-        broken: class.is_some_and(|class| MISTAKES.contains(&class)),
+        broken: match example.status {
+            Status::Failed => class.is_some_and(|it| !it.starts_with("RSpec::Expectations::")),
+            Status::Unfinished => true,
+            Status::Passed | Status::Pending => false,
+        },
         name: match description.is_empty() {
             true => example.id,
             false => description.to_owned(),
         },
         status: match example.status {
             Status::Passed => CaseStatus::Passed,
-            Status::Failed => CaseStatus::Failed,
+            Status::Failed | Status::Unfinished => CaseStatus::Failed,
             Status::Pending => CaseStatus::Skipped,
         },
         duration: example.run_time.and_then(cases::seconds),
         message: match example.status {
             Status::Passed => None,
+            Status::Unfinished => Some("RSpec ended during this test".into()),
             Status::Pending => example.pending_message,
             Status::Failed => Some(example.exception.map_or("failed".into(), words)),
         },

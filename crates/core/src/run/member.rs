@@ -1,6 +1,7 @@
 //! One machine of a job: its state, on disk at every checkpoint, and the way to it.
 
 use std::path::Path;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use banquet_sdk::{Peer, State, StateStore};
@@ -21,6 +22,8 @@ pub(super) struct Member {
     pub busy: tokio::sync::Mutex<()>,
     /// Held while its links are set: of two changes at once the later one is the last.
     pub links: tokio::sync::Mutex<()>,
+    /// Whether its links were to change while it could not be reached.
+    pub missed_links: AtomicBool,
     pub connection: SharedConnection,
 }
 
@@ -118,6 +121,7 @@ impl Member {
             }),
             busy: tokio::sync::Mutex::default(),
             links: tokio::sync::Mutex::default(),
+            missed_links: AtomicBool::new(false),
             connection: SharedConnection::default(),
         }
     }

@@ -9,7 +9,7 @@ use super::command::{exec, run_step};
 use super::connect::connect;
 use super::context::on_member;
 use super::event::Failure;
-use super::fault::{chaos, fault_step, heal_step, lost};
+use super::fault::{chaos, fault_step, heal_step, lost, relink_all};
 use super::gossip::{gossip, late_gossip};
 use super::heartbeat::heartbeat;
 use super::job::Job;
@@ -77,6 +77,7 @@ async fn create(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure
         act(job, member, step, scope).await
     };
     made.await.map_err(|it| it.of_driver(step))?;
+    relink_all(job, scope).await?;
     late_gossip(job, scope).await
 }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use banquet_sdk::{Delay, Links};
@@ -68,7 +69,7 @@ pub(super) async fn put_those(
 }
 
 /// The links of every member become what the record says: an address has changed.
-pub(super) async fn relink_all(job: &Job<'_>, scope: &Scope) -> Result<(), Failure> {
+pub(in crate::run) async fn relink_all(job: &Job<'_>, scope: &Scope) -> Result<(), Failure> {
     join_all(job.members.iter().map(|member| relink(job, member, scope)))
         .await
         .into_iter()
@@ -77,7 +78,7 @@ pub(super) async fn relink_all(job: &Job<'_>, scope: &Scope) -> Result<(), Failu
 
 /// The member's links become what the record says, where that is anything.
 pub(super) async fn relink(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
-    match is_cut_off(job, member) {
+    match member.missed_links.swap(false, Ordering::Relaxed) || is_cut_off(job, member) {
         true => put(job, member, scope).await,
         false => Ok(()),
     }
@@ -120,6 +121,7 @@ pub(super) async fn set_links(
         let reached = silenced.what == Damage::Frozen
             && driver.network(&cx, &state).await.map_err(error)?.is_some();
         if !reached {
+            member.missed_links.store(true, Ordering::Relaxed);
             return Ok(());
         }
     }

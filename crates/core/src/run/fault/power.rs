@@ -60,7 +60,6 @@ pub(super) async fn switch(
             let mut broken = job.ledger.silences(&member.instance.name);
             broken.retain(|it| it.what == Damage::Frozen);
             struck(job, &broken, started, scope).await?;
-            relink(job, member, scope).await?;
             Ok(None)
         }
     }
@@ -82,13 +81,13 @@ pub(super) async fn undo_power(
             (_, Status::Absent) => {
                 let message = format!("{name} is gone: nothing is left to mend");
                 job.warn(&message).await;
+                job.ledger.strike_off_instance(name)?;
             }
             (Damage::Off, Status::Stopped | Status::Running) => {
                 on(job, member, Power::Start, scope).await?;
             }
             (_, Status::Paused) => {
                 powered(job, member, Power::Resume, scope).await?;
-                relink(job, member, scope).await?;
             }
             (_, Status::Running | Status::Stopped) => {}
         }
@@ -106,6 +105,12 @@ async fn struck(
 ) -> Result<(), Failure> {
     let ids: Vec<u64> = broken.iter().map(|it| it.id).collect();
     job.ledger.strike_off(&ids)?;
+    // Only a member that is back can be given its network faults again.
+    for name in broken.iter().flat_map(Broken::instances) {
+        if let Some(member) = job.members.named(name) {
+            relink(job, member, scope).await?;
+        }
+    }
     for broken in broken {
         report_healed(job, broken, started, scope).await;
     }
