@@ -268,3 +268,23 @@ fn containers_are_removed_after_the_socket_of_their_engine_has_moved() {
     project.kitchen("destroy a").succeeds();
     assert_eq!(labelled(&project), [""; 0]);
 }
+
+#[test]
+fn a_copy_of_a_project_leaves_the_sandboxes_of_the_original_alone() {
+    if !needs("sandbox") {
+        return;
+    }
+    let (original, copy) = (
+        project("driver: sandbox", &format!("{REST}{PAIR}")),
+        Project::new(),
+    );
+    original.kitchen("create").succeeds();
+    let mut cp = std::process::Command::new("cp");
+    cp.arg("-a").arg(original.path().join(".")).arg(copy.path());
+    assert!(cp.status().unwrap().success());
+    copy.kitchen("test").succeeds();
+    original
+        .kitchen("exec -c hostname")
+        .succeeds()
+        .prints("b-host");
+}
