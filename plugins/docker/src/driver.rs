@@ -20,7 +20,7 @@ use crate::image::Images;
 use crate::settings::{Settings, Unneeded};
 use crate::transport::DockerTransport;
 use crate::{
-    boot, build, container, dokken, flags, labels, namespace, network, orphans, remove, tls,
+    boot, build, container, diff, dokken, flags, labels, namespace, network, orphans, remove, tls,
 };
 
 /// Makes containers with Docker or Podman. What it keeps are connections and the knowledge of what
@@ -163,22 +163,7 @@ impl Driver for Docker {
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
         let engine = self.engine(cx, &self.settings(cx)?, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;
-        let changes = engine.docker.container_changes(id).await;
-        let changes = changes.map_err(engine.doing("list the changed files"))?;
-        // The engine does not look into volumes, nor into the files that it mounts itself.
-        let mounts = find::inspect(&engine, id).await?.ok_or_else(gone)?.mounts;
-        let writable = mounts
-            .into_iter()
-            .flatten()
-            .filter(|it| it.rw == Some(true));
-        let volumes = writable.filter_map(|it| Some(it.destination? + "/"));
-        Ok(changes
-            .into_iter()
-            .flatten()
-            .map(|it| it.path)
-            .chain(volumes)
-            .chain(["/etc/hosts".into(), "/etc/resolv.conf".into()])
-            .collect())
+        diff::paths(&engine, id).await
     }
 
     async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {

@@ -11,6 +11,7 @@ mod built;
 mod connection;
 mod container;
 mod credentials;
+mod diff;
 mod dokken;
 mod driver;
 mod endpoint;

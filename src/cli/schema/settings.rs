@@ -550,7 +550,7 @@ enum Idempotent {
     Compared {
         /// Compares the files of the machine before and after the converge [default: false].
         files: Option<bool>,
-        /// Files and directories that may change [default: none].
+        /// Files and directories that may change, besides logs, caches and temporary files.
         except: Option<Vec<String>>,
     },
 }
