@@ -67,7 +67,7 @@ fn perform(
     refuse(&plan, loaded.session.configuration())?;
     let root = &loaded.session.project().root;
     let concurrency = pace.at_once().min(plan.tasks.len()).max(1);
-    let goes = Options {
+    let mut goes = Options {
         concurrency,
         fail_fast: pace.fail_fast,
         wait: pace.wait,
@@ -84,6 +84,7 @@ fn perform(
     if pace.debug || pace.telling.verbose {
         shown.level = Level::Debug;
     }
+    goes.log_debug = shown.level == Level::Debug;
     match (pace.telling.quiet, pace.telling.format) {
         (true, _) => shown.style = Style::Quiet,
         (_, Some(args::Shown::Json)) => shown.style = Style::Json,

@@ -83,6 +83,7 @@ impl Common {
         };
         match Level::from_str(text, true) {
             Ok(level) => (level, None),
+            Err(_) if super::trace::is_filter(text) => (Level::Info, None),
             Err(_) => (
                 Level::Info,
                 Some(format!(

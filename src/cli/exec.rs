@@ -148,6 +148,7 @@ impl Printed {
         let text = format!("{}{}\n", self.prefix, safe(&text, false));
         match line.stream {
             Stream::Out | Stream::Note => streams::stdout().write_all(text.as_bytes()),
+            Stream::Debug => Ok(()),
             Stream::Err => streams::stderr().write_all(text.as_bytes()),
         }
     }

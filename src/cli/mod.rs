@@ -45,6 +45,7 @@ mod streams;
 mod table;
 #[cfg(unix)]
 mod terminal;
+mod trace;
 mod unknown;
 mod validate;
 
@@ -66,6 +67,7 @@ use crate::report::ci::Server;
 /// Runs the command that the arguments (the program's name first) ask for.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     complete::answer(Arguments::command);
+    trace::start();
     call(arguments).into()
 }
 

@@ -5,6 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use banquet_core::run::{Cause, Event, EventKind, Failure, HeartbeatSummary, Outcome, Place};
+use banquet_sdk::Stream;
 use banquet_sdk::{CaseStatus, TestCase, wording};
 use clap::ValueEnum;
 
@@ -134,6 +135,11 @@ impl Renderer {
                 format!("Healed: {what} (in {}).", wording::time(*took)),
             )],
             EventKind::HeartbeatFinished { place, summary } => heartbeat(place, summary),
+            EventKind::Printed {
+                place,
+                text,
+                stream: Stream::Debug,
+            } => vec![word(Level::Debug, place, text)],
             EventKind::Printed { place, text, .. } => vec![Line {
                 kind: Kind::Output,
                 ..word(Level::Info, place, text)

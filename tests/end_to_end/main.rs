@@ -13,6 +13,7 @@ mod cluster;
 mod compat;
 mod corpus;
 mod crash;
+mod debug;
 mod docs;
 mod example;
 mod example_plugins;

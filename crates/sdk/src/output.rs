@@ -14,6 +14,8 @@ pub enum Stream {
     Err,
     /// A word of the plugin itself about what it is doing ("building the image").
     Note,
+    /// A detail of what the plugin does, shown only with `-l debug`.
+    Debug,
 }
 
 /// One line of output.
@@ -32,6 +34,11 @@ pub struct Line {
 pub trait Output: Send + Sync {
     /// Takes one line.
     async fn line(&self, line: Line);
+
+    /// Whether lines of [`Stream::Debug`] are shown.
+    fn shows_debug(&self) -> bool {
+        false
+    }
 }
 
 /// Throws everything away.
@@ -43,7 +50,18 @@ impl Output for Discard {
     async fn line(&self, _line: Line) {}
 }
 
-impl dyn Output {
+impl dyn Output + '_ {
+    /// Takes a detail for `-l debug`. `text` is called only if it is shown, and may have several lines.
+    pub async fn debug(&self, text: impl FnOnce() -> String + Send) {
+        if !self.shows_debug() {
+            return;
+        }
+        for line in text().lines() {
+            let (stream, text) = (Stream::Debug, line.to_owned());
+            self.line(Line { stream, text }).await;
+        }
+    }
+
     /// Takes a word of the plugin itself.
     pub async fn note(&self, text: impl Into<String> + Send) {
         self.line(Line {

@@ -75,7 +75,7 @@ impl Gathered {
             let level = match stream {
                 Stream::Out => "out",
                 Stream::Err => "err",
-                Stream::Note => "note",
+                Stream::Note | Stream::Debug => "note",
             };
             let who = place.instance.as_ref().unwrap_or(&place.subject);
             return self.add(at, who, level, text);

@@ -186,6 +186,10 @@ impl Progress {
                 items: items.clone(),
                 ..Subject::unstarted(subject, event.at)
             }),
+            EventKind::Printed {
+                stream: banquet_sdk::Stream::Debug,
+                ..
+            } => {}
             EventKind::Printed { place, text, .. } => self.tails.keep(place, text),
             EventKind::SubjectFinished {
                 subject,

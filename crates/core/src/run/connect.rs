@@ -8,8 +8,10 @@ use banquet_sdk::{Connection, State};
 use super::context::context;
 use super::event::{Cause, Failure};
 use super::job::Job;
+use super::logged::Logged;
 use super::member::Member;
 use super::scope::Scope;
+use super::sink::Printed;
 use super::work::Work;
 use crate::matrix::{Action, Kind};
 
@@ -24,10 +26,17 @@ pub(super) async fn connect(
 ) -> Result<Arc<dyn Connection>, Failure> {
     let (asked, usual) = (&work.instance.transport, &member.instance.transport);
     let opening = open(job, work, state, scope);
-    match Arc::ptr_eq(&asked.section, &usual.section) {
-        true => member.connection.get(opening).await,
-        false => opening.await,
+    let connection = if Arc::ptr_eq(&asked.section, &usual.section) {
+        member.connection.get(opening).await?
+    } else {
+        opening.await?
+    };
+    if !job.run.options.log_debug {
+        return Ok(connection);
     }
+    let place = job.place(&work.instance, scope);
+    let log = Box::new(Printed::new(&job.run.sink, place, scope));
+    Ok(Arc::new(Logged { connection, log }))
 }
 
 async fn open(
@@ -42,6 +51,13 @@ async fn open(
     // The connection outlives this step and its limits, which hold for the call alone.
     cx.deadline = None;
     cx.cancel = job.run.stop.now.clone();
+    let (name, host) = (
+        &cx.plugins.transport,
+        state.str("hostname").unwrap_or("the machine"),
+    );
+    cx.output
+        .debug(|| format!("transport {name} connects to {host}"))
+        .await;
     let opened = transport.connect(&cx, state).await;
     let opened = opened
         .map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Transport))?;

@@ -99,6 +99,11 @@ async fn made(
         .create(&cx, state)
         .await
         .map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))?;
+    for (key, value) in state.values() {
+        if let Some(value) = value.as_str() {
+            cx.output.debug(|| format!("state {key}: {value}")).await;
+        }
+    }
     reachable(job, member, work, state, scope).await
 }
 

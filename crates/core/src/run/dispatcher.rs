@@ -76,7 +76,7 @@ async fn run(
             kitchen,
             options,
             stop,
-            sink: Sink::new(events, secrets(plan, kitchen)),
+            sink: Sink::new(events, secrets(plan, kitchen), options.log_debug),
         },
         tasks: &plan.tasks,
         locks: tokio::sync::Mutex::default(),

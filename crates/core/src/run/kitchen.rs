@@ -48,6 +48,8 @@ pub struct Options {
     pub require_tests: bool,
     /// Plugins tell all that they can.
     pub debug: bool,
+    /// `-l debug`: events include each command that plugins run and each file that they copy.
+    pub log_debug: bool,
 }
 
 impl Default for Options {
@@ -59,6 +61,7 @@ impl Default for Options {
             wait: false,
             require_tests: false,
             debug: false,
+            log_debug: false,
         }
     }
 }

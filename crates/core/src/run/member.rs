@@ -57,6 +57,7 @@ impl Store {
         if *self.current() == values {
             return Ok(());
         }
+        tracing::debug!(file = ?self.file.path(), keys = ?Vec::from_iter(values.keys()), "checkpoint");
         match self.file.write(&values) {
             Err(error) if !is_allowed(&error) => return Err(error.into()),
             _ => *self.current() = values,

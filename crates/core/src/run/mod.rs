@@ -28,6 +28,7 @@ mod http;
 mod job;
 mod kitchen;
 mod ledger;
+mod logged;
 mod member;
 mod members;
 mod mistake;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Line, Output, TestCase, async_trait};
+use banquet_sdk::{Line, Output, Stream, TestCase, async_trait};
 use banquet_sdk_tools::{Seams, Secrets};
 use jiff::Timestamp;
 use tokio::sync::mpsc;
@@ -16,11 +16,17 @@ use super::scope::Scope;
 pub(super) struct Sink {
     events: mpsc::Sender<Event>,
     pub secrets: Secrets,
+    /// Whether it takes lines of [`Stream::Debug`].
+    log_debug: bool,
 }
 
 impl Sink {
-    pub fn new(events: mpsc::Sender<Event>, secrets: Secrets) -> Self {
-        Self { events, secrets }
+    pub fn new(events: mpsc::Sender<Event>, secrets: Secrets, log_debug: bool) -> Self {
+        Self {
+            events,
+            secrets,
+            log_debug,
+        }
     }
 
     /// Tells what happened; waits until there is room.
@@ -175,8 +181,16 @@ impl Drop for Printed {
 
 #[async_trait]
 impl Output for Printed {
+    fn shows_debug(&self) -> bool {
+        self.sink.log_debug
+    }
+
     async fn line(&self, line: Line) {
-        if let Some(mistake) = &self.mistake {
+        if line.stream == Stream::Debug {
+            if !self.shows_debug() {
+                return;
+            }
+        } else if let Some(mistake) = &self.mistake {
             mistake.look_at(&line.text);
         }
         let line = self.seams.line(&self.sink.secrets, line);

@@ -58,6 +58,9 @@ pub fn local_command(cx: &Context, line: &str) -> Command {
 /// outlive the command is not waited for.
 pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Result<ExitStatus> {
     let name = name_of(&command);
+    output
+        .debug(|| format!("run on the workstation: {}", words_of(&command)))
+        .await;
     let directory = command.as_std().get_current_dir().map(Path::to_path_buf);
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     command.stdin(match stdin {
@@ -100,6 +103,7 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
         pumped = working.as_mut() => (child.wait().await?, Some(pumped)),
     };
     group.ended();
+    tracing::debug!(program = name, %status, "process ended");
     match pumped {
         Some(pumped) => pumped?,
         None => tokio::select! {
@@ -108,6 +112,14 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
         },
     }
     Ok(exit_status(status))
+}
+
+/// Without quotes, which would keep a secret from being recognised.
+fn words_of(command: &Command) -> String {
+    let words = command.as_std().get_args();
+    words.fold(name_of(command), |line, word| {
+        format!("{line} {}", word.display())
+    })
 }
 
 fn name_of(command: &Command) -> String {

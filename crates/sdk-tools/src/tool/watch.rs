@@ -30,8 +30,12 @@ impl<'a, T: Default> Watch<'a, T> {
 
 #[async_trait]
 impl<T: Send> Output for Watch<'_, T> {
+    fn shows_debug(&self) -> bool {
+        self.output.shows_debug()
+    }
+
     async fn line(&self, line: Line) {
-        if line.stream != Stream::Note {
+        if matches!(line.stream, Stream::Out | Stream::Err) {
             let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
             (self.see)(&mut seen, &plain(&line.text));
         }

@@ -43,6 +43,8 @@ impl Plugin {
     ) -> Result<T> {
         let method = request.method();
         let what = format!("{method} of {}", self.program.title());
+        tracing::debug!(method, plugin = self.program.name, "request");
+        cx.output.debug(|| format!("call {what}")).await;
         let answer = cx.bounded(&what, self.converse(cx, request, uses)).await;
         parsed(answer.map_err(|error| failed(error, &method))?)
             .map_err(|error| error.while_doing(what))
