@@ -18,7 +18,7 @@ use super::args::Common;
 use super::error::{dumb, no_colour};
 use super::streams;
 use crate::report::ci::{self, Server};
-use crate::report::{Options, Report, SETTLE, Style, quoted};
+use crate::report::{Options, Report, SETTLE, Style};
 
 /// How often the live view is drawn.
 const REDRAW: Duration = Duration::from_millis(100);
@@ -64,7 +64,10 @@ pub static DIRECTORY: OnceLock<PathBuf> = OnceLock::new();
 /// that are recommended work where this one was given.
 pub fn program() -> String {
     match DIRECTORY.get() {
-        Some(directory) => format!("kitchen -C {}", quoted(&directory.to_string_lossy())),
+        Some(directory) => format!(
+            "kitchen -C {}",
+            shell_words::quote(&directory.to_string_lossy())
+        ),
         None => "kitchen".into(),
     }
 }

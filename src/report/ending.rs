@@ -154,21 +154,15 @@ fn again(verdict: &Verdict, program: &str) -> Option<String> {
         .filter(|subject| subject.result >= Ended::Unfinished)
         .collect();
     let first = bad.first()?;
-    let names: Vec<String> = bad.iter().map(|subject| quoted(&subject.name)).collect();
+    let names: Vec<_> = bad
+        .iter()
+        .map(|subject| shell_words::quote(&subject.name))
+        .collect();
     Some(format!(
         "Run again: {program} {} {}",
         first.command,
         names.join(" ")
     ))
-}
-
-/// As one word of a shell.
-pub fn quoted(text: &str) -> String {
-    let plain = |c: char| c.is_alphanumeric() || "-_./:=@+,".contains(c);
-    match !text.is_empty() && text.chars().all(plain) {
-        true => text.into(),
-        false => format!("'{}'", text.replace('\'', r"'\''")),
-    }
 }
 
 /// What failed: message, hints, last output, where there is more.

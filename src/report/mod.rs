@@ -37,7 +37,7 @@ use banquet_core::record::{self, Keep, Runs, Writer};
 use banquet_core::run::{Cause, Event, EventKind, Place};
 use blocks::Blocks;
 use ending::More;
-pub use ending::{SHORT, quoted};
+pub use ending::SHORT;
 pub use format::{Format, prepare, put};
 use live::Live;
 use logs::Logs;

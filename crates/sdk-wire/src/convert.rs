@@ -188,56 +188,6 @@ pub(crate) fn members(peers: Vec<wire::Peer>) -> Peers {
     Peers(peers.into_iter().map(peer).collect())
 }
 
-impl From<&Target> for wire::Target {
-    fn from(target: &Target) -> Self {
-        match target {
-            Target::Ssh(it) => Self::Ssh(wire::SshTarget {
-                hostname: it.hostname.clone(),
-                port: it.port,
-                username: it.username.clone(),
-                keys: it.keys.clone(),
-                passphrase: it.passphrase.clone(),
-                password: it.password.clone(),
-                sudo_password: it.sudo_password.clone(),
-                options: it.options.clone(),
-            }),
-            Target::Container(it) => Self::Container(wire::ContainerTarget {
-                id: it.id.clone(),
-                engine: it.engine.clone(),
-                certificates: it.certificates.clone(),
-                user: it.user.clone(),
-            }),
-            Target::Local => Self::Local,
-            Target::Other => Self::Other,
-        }
-    }
-}
-
-impl From<wire::Target> for Target {
-    fn from(target: wire::Target) -> Self {
-        match target {
-            wire::Target::Ssh(it) => Self::Ssh(Box::new(SshTarget {
-                hostname: it.hostname,
-                port: it.port,
-                username: it.username,
-                keys: it.keys,
-                passphrase: it.passphrase,
-                password: it.password,
-                sudo_password: it.sudo_password,
-                options: it.options,
-            })),
-            wire::Target::Container(it) => Self::Container(ContainerTarget {
-                id: it.id,
-                engine: it.engine,
-                certificates: it.certificates,
-                user: it.user,
-            }),
-            wire::Target::Local => Self::Local,
-            wire::Target::Other => Self::Other,
-        }
-    }
-}
-
 impl From<&Links> for wire::Links {
     fn from(links: &Links) -> Self {
         Self {
@@ -271,48 +221,6 @@ fn seconds(seconds: f64) -> Duration {
     Duration::try_from_secs_f64(seconds).unwrap_or_default()
 }
 
-impl From<LinkFault> for wire::LinkFault {
-    fn from(fault: LinkFault) -> Self {
-        match fault {
-            LinkFault::Cut => Self::Cut,
-            LinkFault::Delay => Self::Delay,
-            LinkFault::Drop => Self::Drop,
-        }
-    }
-}
-
-impl From<wire::LinkFault> for LinkFault {
-    fn from(fault: wire::LinkFault) -> Self {
-        match fault {
-            wire::LinkFault::Cut => Self::Cut,
-            wire::LinkFault::Delay => Self::Delay,
-            wire::LinkFault::Drop => Self::Drop,
-        }
-    }
-}
-
-impl From<Status> for wire::Status {
-    fn from(status: Status) -> Self {
-        match status {
-            Status::Absent => Self::Absent,
-            Status::Running => Self::Running,
-            Status::Stopped => Self::Stopped,
-            Status::Paused => Self::Paused,
-        }
-    }
-}
-
-impl From<wire::Status> for Status {
-    fn from(status: wire::Status) -> Self {
-        match status {
-            wire::Status::Absent => Self::Absent,
-            wire::Status::Running => Self::Running,
-            wire::Status::Stopped => Self::Stopped,
-            wire::Status::Paused => Self::Paused,
-        }
-    }
-}
-
 impl From<Error> for wire::Lack {
     fn from(error: Error) -> Self {
         Self {
@@ -332,23 +240,7 @@ impl From<wire::Lack> for Error {
 
 /// Problems as a message has them.
 pub(crate) fn findings(findings: Vec<Finding>) -> wire::FindingsResult {
-    let fault = |it: Finding| wire::Finding {
-        message: it.message,
-        advice: it.advice,
-    };
-    wire::FindingsResult {
-        findings: findings.into_iter().map(fault).collect(),
-    }
-}
-
-impl From<wire::FindingsResult> for Vec<Finding> {
-    fn from(result: wire::FindingsResult) -> Self {
-        let fault = |it: wire::Finding| Finding {
-            message: it.message,
-            advice: it.advice,
-        };
-        result.findings.into_iter().map(fault).collect()
-    }
+    wire::FindingsResult { findings }
 }
 
 impl From<&Orphan> for wire::Orphan {

@@ -3,7 +3,7 @@
 use banquet_sdk::{Error, ErrorKind, Residue};
 use serde_json::{Map, Value};
 
-use super::message::{ErrorData, ErrorKind as Kind, ErrorObject, Residue as Left};
+use super::message::{ErrorData, ErrorObject, Residue as Left};
 
 /// JSON-RPC: no such method.
 const UNKNOWN: i64 = -32601;
@@ -49,20 +49,16 @@ impl ErrorObject {
 
 impl From<Error> for ErrorObject {
     fn from(error: Error) -> Self {
-        let (kind, code) = match error.kind {
-            ErrorKind::Config => (Kind::Config, FAILED),
-            ErrorKind::Machine => (Kind::Machine, FAILED),
-            ErrorKind::Action => (Kind::Action, FAILED),
-            ErrorKind::Timeout => (Kind::Timeout, FAILED),
-            ErrorKind::Cancelled => (Kind::Cancelled, CANCELLED),
-            ErrorKind::Unsupported => (Kind::Unsupported, FAILED),
-            ErrorKind::Internal => (Kind::Internal, INTERNAL),
+        let code = match error.kind {
+            ErrorKind::Cancelled => CANCELLED,
+            ErrorKind::Internal => INTERNAL,
+            _ => FAILED,
         };
         Self {
             code,
             message: error.message,
             data: Some(Box::new(ErrorData {
-                kind: Some(kind),
+                kind: Some(error.kind),
                 advice: error.hints,
                 key: error.key,
                 residue: Left(match error.residue {
@@ -83,13 +79,7 @@ impl From<ErrorObject> for Error {
     fn from(error: ErrorObject) -> Self {
         let data = error.data.map(|data| *data).unwrap_or_default();
         let kind = match data.kind {
-            Some(Kind::Config) => ErrorKind::Config,
-            Some(Kind::Machine) => ErrorKind::Machine,
-            Some(Kind::Action) => ErrorKind::Action,
-            Some(Kind::Timeout) => ErrorKind::Timeout,
-            Some(Kind::Cancelled) => ErrorKind::Cancelled,
-            Some(Kind::Unsupported) => ErrorKind::Unsupported,
-            Some(Kind::Internal) => ErrorKind::Internal,
+            Some(kind) => kind,
             None => match error.code {
                 CANCELLED => ErrorKind::Cancelled,
                 UNKNOWN => ErrorKind::Unsupported,

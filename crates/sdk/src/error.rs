@@ -2,13 +2,17 @@
 
 use std::time::Duration;
 
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
 use crate::wording;
 
 /// Shorthand for the result of every call of a plugin.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// Who can mend it; the kitchen chooses the exit code by it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
 pub enum ErrorKind {
     /// A value in the configuration is wrong or missing.
     Config,
@@ -153,6 +157,15 @@ impl Error {
     }
 }
 
+impl From<Error> for Finding {
+    fn from(error: Error) -> Self {
+        Self {
+            advice: error.hints.join(" "),
+            message: error.message,
+        }
+    }
+}
+
 impl From<std::io::Error> for Error {
     fn from(error: std::io::Error) -> Self {
         Self::machine(error.to_string())
@@ -160,11 +173,12 @@ impl From<std::io::Error> for Error {
 }
 
 /// A problem that `kitchen doctor` found.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Finding {
     /// What is wrong.
     pub message: String,
     /// What to do.
+    #[serde(default)]
     pub advice: String,
 }
 

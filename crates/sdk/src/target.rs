@@ -2,9 +2,13 @@
 
 use std::path::PathBuf;
 
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
 /// Where an instance is, for tools that bring a way of their own (Ansible, InSpec, Testinfra, an
 /// external provider).
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "type", rename_all = "lowercase")]
 pub enum Target {
     /// A secure shell.
     Ssh(Box<SshTarget>),
@@ -18,7 +22,8 @@ pub enum Target {
 }
 
 /// A machine with a secure shell.
-#[derive(Clone, Default, PartialEq)]
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
 pub struct SshTarget {
     /// Name or address, after `~/.ssh/config`.
     pub hostname: String,
@@ -46,7 +51,8 @@ impl std::fmt::Debug for SshTarget {
 }
 
 /// Where a container is, for tools that use an engine themselves.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
 pub struct ContainerTarget {
     /// Id of the container in its engine.
     pub id: String,

@@ -94,14 +94,14 @@ impl Provisioner for Ansible {
     ) -> Result<Converged> {
         let (config, base): (Config, Base) = (cx.config()?, cx.config()?);
         let instance = Guest::new(cx, connection, &base);
-        instance.uploads().await?;
         play::tell_reserved_groups(cx, &config).await;
-        let changes = match self.place(&config) {
-            Place::Instance => guest::converge(cx, &config, instance.clone()).await,
-            Place::Workstation => workstation::converge(cx, &config, &base, self.push).await,
+        let work = async {
+            match self.place(&config) {
+                Place::Instance => guest::converge(cx, &config, instance.clone()).await,
+                Place::Workstation => workstation::converge(cx, &config, &base, self.push).await,
+            }
         };
-        instance.downloads().await;
-        Ok(Converged { changes: changes? })
+        instance.converge(work).await
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

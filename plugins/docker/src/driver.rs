@@ -192,16 +192,16 @@ impl Driver for Docker {
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let settings = match self.settings(cx) {
             Ok(settings) => settings,
-            Err(error) => return Ok(vec![fault(error)]),
+            Err(error) => return Ok(vec![Finding::from(error)]),
         };
         let engine = match self.engine(cx, &settings, &State::in_memory()).await {
             Ok(engine) => engine,
-            Err(error) => return Ok(vec![fault(error)]),
+            Err(error) => return Ok(vec![Finding::from(error)]),
         };
         // A cached client does not tell whether the engine still answers.
         match engine.asked.version().await {
             Ok(_) => Ok(Vec::new()),
-            Err(error) => Ok(vec![fault(
+            Err(error) => Ok(vec![Finding::from(
                 engine.error("ask for the engine's version", error),
             )]),
         }
@@ -218,13 +218,6 @@ impl Driver for Docker {
         let engine = self.engine(cx, &settings, &State::in_memory()).await?;
         orphans::reclaim(&engine, cx, orphan).await?;
         Ok(true)
-    }
-}
-
-fn fault(error: Error) -> Finding {
-    Finding {
-        advice: error.hints.join(" "),
-        message: error.message,
     }
 }
 

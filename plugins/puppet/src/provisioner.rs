@@ -58,10 +58,8 @@ impl Provisioner for Puppet {
     ) -> Result<Converged> {
         let (config, base): (Config, Base) = (cx.config()?, cx.config()?);
         let instance = Guest::new(cx, connection, &base);
-        instance.uploads().await?;
-        let changes = apply::converge(cx, &config, instance.clone()).await;
-        instance.downloads().await;
-        Ok(Converged { changes: changes? })
+        let work = apply::converge(cx, &config, instance.clone());
+        instance.converge(work).await
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

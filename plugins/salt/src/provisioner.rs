@@ -58,10 +58,8 @@ impl Provisioner for Salt {
     ) -> Result<Converged> {
         let (config, base): (Config, Base) = (cx.config()?, cx.config()?);
         let instance = Guest::new(cx, connection, &base);
-        instance.uploads().await?;
-        let changes = solo::converge(cx, &config, &instance).await;
-        instance.downloads().await;
-        Ok(Converged { changes: changes? })
+        let work = solo::converge(cx, &config, &instance);
+        instance.converge(work).await
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

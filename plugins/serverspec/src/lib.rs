@@ -10,7 +10,7 @@ use banquet_sdk::{
     Connection, Context, Finding, LocalPath, PluginInfo, Result, State, TestCase, Tests, Verifier,
     async_trait, wording,
 };
-use banquet_sdk_tools::on_machine::{ROOT, base};
+use banquet_sdk_tools::on_machine::{Bench, ROOT, base};
 use banquet_sdk_tools::tool::{self, Base};
 
 pub use config::Config;
@@ -121,7 +121,7 @@ impl Verifier for Serverspec {
         if !config.remote_exec || config.custom().is_some() {
             return Ok(Vec::new());
         }
-        remote::bench(cx, connection, &base, &config)
+        Bench::new(cx, connection, &base, &config.env_vars)
             .doctor(&config.rspec(), INSTALL)
             .await
     }

@@ -11,16 +11,6 @@ use crate::config::INSTALL;
 use crate::config::{Config, spec_opts};
 use crate::report::results;
 
-/// The way to the machine.
-pub(crate) fn bench<'a>(
-    cx: &'a Context,
-    connection: &'a dyn Connection,
-    base: &'a Base,
-    config: &Config,
-) -> Bench<'a> {
-    Bench::new(cx, connection, base, &config.env_vars)
-}
-
 /// Runs the commands that install.
 pub(crate) async fn install(
     cx: &Context,
@@ -28,7 +18,7 @@ pub(crate) async fn install(
     base: &Base,
     config: &Config,
 ) -> Result<()> {
-    let bench = bench(cx, connection, base, config);
+    let bench = Bench::new(cx, connection, base, &config.env_vars);
     let commands = [
         &config.custom_install_command,
         &config.additional_install_command,
@@ -66,7 +56,7 @@ pub(crate) async fn run(
     config: &Config,
     directory: &Path,
 ) -> Result<Vec<TestCase>> {
-    let mut bench = bench(cx, connection, base, config);
+    let mut bench = Bench::new(cx, connection, base, &config.env_vars);
     let path = bench.report_path("serverspec.json");
     let work = match config.custom() {
         Some(command) => {

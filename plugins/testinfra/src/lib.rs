@@ -11,7 +11,7 @@ use banquet_sdk::{
     Connection, Context, Error, Finding, LocalPath, PluginInfo, Result, State, TestCase, Tests,
     Verifier, async_trait,
 };
-use banquet_sdk_tools::on_machine::{ROOT, base};
+use banquet_sdk_tools::on_machine::{Bench, ROOT, base};
 use banquet_sdk_tools::tool::Base;
 
 pub use config::Config;
@@ -57,7 +57,7 @@ impl Verifier for Testinfra {
         let (config, base) = (cx.config::<Config>()?, base(cx)?);
         match (&config.install_command, config.remote_exec) {
             (Some(command), true) => {
-                remote::bench(cx, connection, &base, &config)
+                Bench::new(cx, connection, &base, &config.env_vars)
                     .install(command)
                     .await
             }
@@ -103,7 +103,7 @@ impl Verifier for Testinfra {
         let (config, base) = (cx.config::<Config>()?, base(cx)?);
         match config.remote_exec {
             true => {
-                let bench = remote::bench(cx, connection, &base, &config);
+                let bench = Bench::new(cx, connection, &base, &config.env_vars);
                 bench.doctor(config.program(), INSTALL).await
             }
             false => Ok(Vec::new()),

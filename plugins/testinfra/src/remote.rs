@@ -11,16 +11,6 @@ use crate::config::{Config, ignored};
 use crate::config::{INSTALL, TESTINFRA};
 use crate::report::results;
 
-/// The way to the machine.
-pub(crate) fn bench<'a>(
-    cx: &'a Context,
-    connection: &'a dyn Connection,
-    base: &'a Base,
-    config: &Config,
-) -> Bench<'a> {
-    Bench::new(cx, connection, base, &config.env_vars)
-}
-
 /// Runs the tests.
 pub(crate) async fn run(
     cx: &Context,
@@ -29,7 +19,7 @@ pub(crate) async fn run(
     config: &Config,
     tests: &[PathBuf],
 ) -> Result<Vec<TestCase>> {
-    let bench = bench(cx, connection, base, config);
+    let bench = Bench::new(cx, connection, base, &config.env_vars);
     bench.needs(config.program(), INSTALL).await?;
     bench.send(TESTINFRA, tests).await?;
     let report = bench.report_path("testinfra.xml");

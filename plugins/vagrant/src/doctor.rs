@@ -14,12 +14,12 @@ const OLDEST: (u32, u32) = (2, 3);
 pub async fn examine(cx: &Context) -> Result<Vec<Finding>> {
     let settings = match Settings::of(cx) {
         Ok(settings) => settings,
-        Err(error) => return Ok(vec![fault(error)]),
+        Err(error) => return Ok(vec![Finding::from(error)]),
     };
     let program = command::program(&settings);
     let version = match command::answer(cx, program, version(program)).await {
         Ok(version) => version,
-        Err(error) => return Ok(vec![fault(error)]),
+        Err(error) => return Ok(vec![Finding::from(error)]),
     };
     let mut faults = Vec::new();
     if numbers(&version).is_some_and(|it| it < OLDEST) {
@@ -30,13 +30,6 @@ pub async fn examine(cx: &Context) -> Result<Vec<Finding>> {
     }
     faults.extend(provider(cx, &settings).await?);
     Ok(faults)
-}
-
-fn fault(error: Error) -> Finding {
-    Finding {
-        advice: error.hints.join(" "),
-        message: error.message,
-    }
 }
 
 async fn version(program: &str) -> Result<String> {
@@ -58,7 +51,7 @@ async fn provider(cx: &Context, settings: &Settings) -> Result<Option<Finding>> 
     let plugin = match provider.as_str() {
         "docker" => {
             let version = command::answer(cx, "docker", docker::version()).await;
-            return Ok(version.err().map(fault));
+            return Ok(version.err().map(Finding::from));
         }
         "virtualbox" => return Ok(virtualbox(cx).await),
         "hyperv" if cfg!(windows) => return Ok(None),

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use banquet_sdk::{Connection, Context, Error, Exec, ExitStatus, Output, Result};
+use banquet_sdk::{
+    Changes, Connection, Context, Converged, Error, Exec, ExitStatus, Output, Result,
+};
 
 use super::{Base, Stage, Sudo, Tail, Watch, download, prefixed, upload, variables};
 use crate::process::Collect;
@@ -153,5 +155,13 @@ impl<'a> Guest<'a> {
                 self.cx.note(format!("download {remote}: {error}")).await;
             }
         }
+    }
+
+    /// Runs the `work` of a provisioner after the uploads. The downloads follow also if it fails.
+    pub async fn converge(&self, work: impl Future<Output = Result<Changes>>) -> Result<Converged> {
+        self.uploads().await?;
+        let changes = work.await;
+        self.downloads().await;
+        Ok(Converged { changes: changes? })
     }
 }

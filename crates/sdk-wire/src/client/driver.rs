@@ -179,7 +179,7 @@ impl Driver for Remote {
         }
         let request = Request::DriverDoctor(plain(cx));
         let findings: FindingsResult = self.0.call(cx, request, Uses::default()).await?;
-        Ok(findings.into())
+        Ok(findings.findings)
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {

@@ -72,6 +72,6 @@ impl Provisioner for Remote {
         }
         let request = Request::ProvisionerDoctor(plain(cx));
         let findings: FindingsResult = self.0.call(cx, request, Uses::default()).await?;
-        Ok(findings.into())
+        Ok(findings.findings)
     }
 }

@@ -72,6 +72,6 @@ impl Transport for Remote {
         }
         let request = Request::TransportDoctor(plain(cx));
         let findings: FindingsResult = self.0.call(cx, request, Uses::default()).await?;
-        Ok(findings.into())
+        Ok(findings.findings)
     }
 }

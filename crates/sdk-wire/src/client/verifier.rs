@@ -72,7 +72,7 @@ impl Verifier for Remote {
         }
         let request = Request::VerifierDoctor(plain(cx));
         let findings: FindingsResult = self.0.call(cx, request, Uses::default()).await?;
-        Ok(findings.into())
+        Ok(findings.findings)
     }
 
     async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
@@ -85,6 +85,6 @@ impl Verifier for Remote {
             connection: Some(connection),
         };
         let findings: FindingsResult = self.0.call(cx, request, uses).await?;
-        Ok(findings.into())
+        Ok(findings.findings)
     }
 }

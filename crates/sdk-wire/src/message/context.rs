@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+pub use banquet_sdk::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -105,54 +106,4 @@ pub struct Peer {
     /// Roles of the suite.
     #[serde(default)]
     pub roles: Vec<String>,
-}
-
-/// Where an instance is, for tools that bring a way of their own.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(tag = "type", rename_all = "lowercase")]
-pub enum Target {
-    /// A secure shell.
-    Ssh(SshTarget),
-    /// A container, by its engine's command line.
-    Container(ContainerTarget),
-    /// The workstation itself.
-    Local,
-    /// Only the transport's own connection leads there.
-    Other,
-}
-
-/// A machine with a secure shell.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct SshTarget {
-    /// Name or address.
-    pub hostname: String,
-    /// Port of the ssh server.
-    pub port: u16,
-    /// User that logs in.
-    pub username: String,
-    /// Private key files.
-    pub keys: Vec<PathBuf>,
-    /// Passphrase of the keys; a secret.
-    pub passphrase: Option<String>,
-    /// Password of the user; a secret.
-    pub password: Option<String>,
-    /// Password for sudo; a secret.
-    pub sudo_password: Option<String>,
-    /// Words for OpenSSH's `ssh`, besides port, user and host.
-    pub options: Vec<String>,
-}
-
-/// Where a container is, for tools that use an engine themselves.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct ContainerTarget {
-    /// Id of the container in its engine.
-    pub id: String,
-    /// Address of the engine, for `DOCKER_HOST`.
-    pub engine: String,
-    /// Directory with the client's certificates.
-    pub certificates: Option<PathBuf>,
-    /// User that runs commands; null: the image's.
-    pub user: Option<String>,
 }

@@ -1,5 +1,6 @@
 //! Why a request failed.
 
+pub use banquet_sdk::ErrorKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -61,24 +62,4 @@ impl Residue {
     fn is_nothing(&self) -> bool {
         self.0.as_ref().is_some_and(Vec::is_empty)
     }
-}
-
-/// Who can mend an error; the exit code of the kitchen follows from it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum ErrorKind {
-    /// A value in the configuration is wrong or missing.
-    Config,
-    /// A machine, an engine, a network or a tool of the infrastructure failed.
-    Machine,
-    /// The user's own code ran and failed.
-    Action,
-    /// A limit passed.
-    Timeout,
-    /// The request was cancelled.
-    Cancelled,
-    /// The plugin cannot do it.
-    Unsupported,
-    /// A fault of the plugin.
-    Internal,
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
+pub use banquet_sdk::LinkFault;
 use banquet_sdk::{Power, Stream};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -102,18 +103,6 @@ pub struct LacksParams {
     pub context: Box<Context>,
     /// The fault that a plan asks for.
     pub fault: LinkFault,
-}
-
-/// A kind of fault of a link.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum LinkFault {
-    /// No packet passes.
-    Cut,
-    /// Packets come late.
-    Delay,
-    /// Packets are lost.
-    Drop,
 }
 
 /// A request of a plugin belongs to one of the kitchen's.

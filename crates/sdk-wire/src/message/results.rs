@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use banquet_sdk::CaseStatus;
+pub use banquet_sdk::Finding;
+pub use banquet_sdk::Status;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -24,20 +26,6 @@ pub struct Done {
 pub struct StatusResult {
     /// Whether the machine exists.
     pub status: Status,
-}
-
-/// Whether a machine exists.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Status {
-    /// There is none.
-    Absent,
-    /// The machine is on and not paused.
-    Running,
-    /// It is there and off.
-    Stopped,
-    /// It is there and frozen.
-    Paused,
 }
 
 /// Answer of `driver/lacks`.
@@ -87,16 +75,6 @@ pub struct PackageResult {
 pub struct FindingsResult {
     /// What is wrong.
     pub findings: Vec<Finding>,
-}
-
-/// A problem that `kitchen doctor` tells.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Finding {
-    /// What is wrong.
-    pub message: String,
-    /// What to do.
-    #[serde(default)]
-    pub advice: String,
 }
 
 /// Answer of `driver/orphans`.
