@@ -14,7 +14,7 @@ pub struct Pair {
     pub ratio: f64,
 }
 
-/// As [`pair`], with the mean times and their ratio: for times that are told in large units.
+/// As [`pair`], with the mean times and their ratio: for times that are reported in large units.
 pub fn sums(
     runs: usize,
     mut ours: impl FnMut() -> Duration,

@@ -37,7 +37,7 @@ pub fn record(table: &mut Table, runs: usize) {
     table.promise(1.03, "", found.ratio);
 }
 
-/// What a run that prints 500 MB leaves in `.kitchen`, by what it printed, and how soon it is told
+/// What a run that prints 500 MB leaves in `.kitchen`, by what it printed, and how soon it is reported
 /// again.
 pub fn much(table: &mut Table) {
     let (lines, line) = (

@@ -56,11 +56,11 @@ fn perform(
         pace,
         common,
     } = act;
-    forget_reports(&pace.telling);
+    forget_reports(&pace.reporting);
     let loaded = Loaded::read(common)?;
     let selection = pace.split.of(loaded.choose_for(command, names)?)?;
     if matches!(command, Command::Test | Command::Verify) && names.are_all() {
-        loaded.tell_left_out();
+        loaded.print_left_out();
     }
     loaded.refuse(command, &selection)?;
     let plan = loaded.session.plan(&selection, command, how)?;
@@ -81,11 +81,11 @@ fn perform(
     let runs = || (loaded.session.records(), keep(settings));
     shown.runs = settings.record.then(runs);
     shown.log_bytes = settings.log_bytes();
-    if pace.debug || pace.telling.verbose {
+    if pace.debug || pace.reporting.verbose {
         shown.level = Level::Debug;
     }
     goes.log_debug = shown.level == Level::Debug;
-    match (pace.telling.quiet, pace.telling.format) {
+    match (pace.reporting.quiet, pace.reporting.format) {
         (true, _) => shown.style = Style::Quiet,
         (_, Some(args::Shown::Json)) => shown.style = Style::Json,
         _ => {}
@@ -99,9 +99,9 @@ fn perform(
 }
 
 /// Removes the reports of an earlier run: where this one is refused, a build server must not read them.
-fn forget_reports(telling: &args::Telling) {
-    for path in [&telling.junit, &telling.html].into_iter().flatten() {
-        // Whether the file can be written is told when it is.
+fn forget_reports(reporting: &args::Reporting) {
+    for path in [&reporting.junit, &reporting.html].into_iter().flatten() {
+        // Whether the file can be written is reported when it is.
         let _ = std::fs::remove_file(path);
     }
 }
@@ -136,16 +136,16 @@ pub fn carry_out(
     Ok(cause.map_or(Exit::Success, Exit::from))
 }
 
-/// The reports that are written afterwards. One that cannot be is told now, not after an hour.
+/// The reports that are written afterwards. One that cannot be written fails now, not after an hour.
 fn files(pace: &Pace, report: &Settings, root: &Path) -> Result<Vec<(Format, PathBuf)>, CliError> {
     let configured = |path: &Option<PathBuf>| path.as_ref().map(|path| root.join(path));
     let junit = pace
-        .telling
+        .reporting
         .junit
         .clone()
         .or_else(|| configured(&report.junit));
     let html = pace
-        .telling
+        .reporting
         .html
         .clone()
         .or_else(|| configured(&report.html));
@@ -184,7 +184,7 @@ async fn obey(signals: std::io::Result<Signals>, stop: &Stop) {
     std::future::pending().await
 }
 
-/// A plan that cannot run is told as a whole, before anything runs.
+/// A plan that cannot run is reported as a whole, before anything runs.
 fn refuse(plan: &Plan, config: &Config) -> Result<(), CliError> {
     let mut problems: Vec<Problem> = Vec::new();
     for obstacle in plan.tasks.iter().flat_map(|task| &task.obstacles) {

@@ -143,15 +143,15 @@ pub struct Pace {
     pub wait: bool,
     #[command(flatten)]
     pub split: Split,
-    /// How it is told.
+    /// How it is reported.
     #[command(flatten)]
-    pub telling: Telling,
+    pub reporting: Reporting,
 }
 
-/// How a run is told, and which reports are written of it.
+/// How a run is reported, and which reports are written of it.
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Reports")]
-pub struct Telling {
+pub struct Reporting {
     /// Say nothing but what failed, and the summary, at the end
     #[arg(long, conflicts_with_all = ["verbose", "format"])]
     pub quiet: bool,
@@ -169,7 +169,7 @@ pub struct Telling {
     pub html: Option<PathBuf>,
 }
 
-/// Forms in which a run is told while it goes on.
+/// Forms in which a run is reported while it goes on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Shown {
     /// Text for people

@@ -35,7 +35,7 @@ Look:
   doctor     Whether everything is there that the plugins need
   logs       What instances said, now or in earlier runs
   runs       Which runs were recorded
-  report     One of them, told again: for people, as HTML, JUnit, JSON or TAP
+  report     One of them, shown again: for people, as HTML, JUnit, JSON or TAP
 
 On a machine:
   login      Open a shell
@@ -179,7 +179,7 @@ pub enum Command {
     /// A prompt over clusters and instances, to go through them step by step
     #[command(after_long_help = examples::CONSOLE)]
     Console(super::console::Console),
-    /// A run that was recorded, told again
+    /// A run that was recorded, shown again
     ///
     /// For people, or as JUnit, JSON, TAP or HTML. Needs no configuration: the record is enough.
     #[command(after_long_help = examples::REPORT)]

@@ -1,5 +1,5 @@
 //! What can be known to fail before anything is made: a `test` of everything is planned without a
-//! look at what there is, and what keeps it from running is told with its place.
+//! look at what there is, and what keeps it from running is reported with its place.
 
 use std::sync::Arc;
 

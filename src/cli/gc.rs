@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
-use banquet_core::leftovers::{Class, Fate, How, Row, Silent, remove, survey};
+use banquet_core::leftovers::{Class, How, Outcome, Row, Silent, remove, survey};
 use banquet_core::matrix::duration;
 use banquet_core::plan::Strays;
 use banquet_core::state::{ClusterRecord, Lock, tidy};
@@ -106,7 +106,7 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
         exit = worse(exit, silence(silent, gc, secrets));
     }
     for row in &rows {
-        if let Fate::Failed(error) = &row.fate {
+        if let Outcome::Failed(error) = &row.outcome {
             let error = plugin(&shown(row), &masked(error, secrets));
             if !gc.json {
                 error.print(gc.common.color);
@@ -184,11 +184,11 @@ fn masked(error: &Error, secrets: &Secrets) -> Error {
 
 /// `complete`: every driver of the configuration has answered.
 fn print(gc: &Gc, rows: &[Row], complete: bool, out: &mut impl Write) -> io::Result<()> {
-    let some = |wanted: fn(&Fate) -> bool| rows.iter().filter(move |row| wanted(&row.fate));
-    for row in some(|fate| matches!(fate, Fate::Removed)) {
+    let some = |wanted: fn(&Outcome) -> bool| rows.iter().filter(move |row| wanted(&row.outcome));
+    for row in some(|outcome| matches!(outcome, Outcome::Removed)) {
         writeln!(out, "       Removed {} of {}", shown(row), whose(row))?;
     }
-    let left: Vec<&Row> = some(|fate| matches!(fate, Fate::Left)).collect();
+    let left: Vec<&Row> = some(|outcome| matches!(outcome, Outcome::Left)).collect();
     if !left.is_empty() {
         let colours = match gc.common.color {
             Some(wanted) => wanted,
@@ -197,13 +197,13 @@ fn print(gc: &Gc, rows: &[Row], complete: bool, out: &mut impl Write) -> io::Res
         table::print(&table_of(&left), colours, out)?;
     }
     for row in rows {
-        if let Fate::Held(by) = &row.fate {
+        if let Outcome::Held(by) = &row.outcome {
             writeln!(out, "       Kept {}: {}", shown(row), safe(by, false))?;
         }
     }
-    let count = |wanted: fn(&Fate) -> bool| some(wanted).count();
-    let removed = count(|fate| matches!(fate, Fate::Removed));
-    let failed = count(|fate| matches!(fate, Fate::Failed(_)));
+    let count = |wanted: fn(&Outcome) -> bool| some(wanted).count();
+    let removed = count(|outcome| matches!(outcome, Outcome::Removed));
+    let failed = count(|outcome| matches!(outcome, Outcome::Failed(_)));
     match (left.len(), removed + failed) {
         (0, 0) if complete => writeln!(out, "       Nothing was left behind.")?,
         (0, 0) => writeln!(
@@ -216,7 +216,7 @@ fn print(gc: &Gc, rows: &[Row], complete: bool, out: &mut impl Write) -> io::Res
             "       Left behind: {left}. `kitchen gc --yes` removes it, as `kitchen destroy` does, without hooks."
         )?,
     }
-    let young = count(|fate| matches!(fate, Fate::Young));
+    let young = count(|outcome| matches!(outcome, Outcome::Young));
     if young > 0 {
         writeln!(
             out,
@@ -224,7 +224,7 @@ fn print(gc: &Gc, rows: &[Row], complete: bool, out: &mut impl Write) -> io::Res
         )?;
     }
     let kept = |wanted: fn(&Class) -> bool| {
-        let kept = some(|fate| matches!(fate, Fate::Kept));
+        let kept = some(|outcome| matches!(outcome, Outcome::Kept));
         kept.filter(|row| row.class.as_ref().is_some_and(wanted))
             .count()
     };
@@ -297,13 +297,13 @@ fn ago(seconds: u64) -> String {
 fn as_json(row: &Row, secrets: &Secrets) -> Value {
     let orphan = &row.thing.orphan;
     let identity = &orphan.identity;
-    let (fate, message) = match &row.fate {
-        Fate::Left => ("left", None),
-        Fate::Removed => ("removed", None),
-        Fate::Failed(error) => ("failed", Some(secrets.mask(&error.message).into_owned())),
-        Fate::Young => ("young", None),
-        Fate::Kept => ("kept", None),
-        Fate::Held(by) => ("held", Some(by.clone())),
+    let (outcome, message) = match &row.outcome {
+        Outcome::Left => ("left", None),
+        Outcome::Removed => ("removed", None),
+        Outcome::Failed(error) => ("failed", Some(secrets.mask(&error.message).into_owned())),
+        Outcome::Young => ("young", None),
+        Outcome::Kept => ("kept", None),
+        Outcome::Held(by) => ("held", Some(by.clone())),
     };
     json!({
         "resource": orphan.resource,
@@ -312,8 +312,8 @@ fn as_json(row: &Row, secrets: &Secrets) -> Value {
         "instance": (!identity.instance.is_empty()).then_some(&identity.instance),
         "run": identity.run,
         "age": orphan.age,
-        "standing": row.class.as_ref().map(Class::word),
-        "fate": fate,
+        "class": row.class.as_ref().map(Class::word),
+        "outcome": outcome,
         "message": message,
     })
 }

@@ -22,7 +22,7 @@ use crate::report::Style;
 use crate::report::ci::Server;
 
 /// Undoes what is broken in the clusters of `selection`, and says so on standard error. What a run
-/// that is going on has broken is only told: it is meant. Fails where something stays broken.
+/// that is going on has broken is only reported: it is meant. Fails where something stays broken.
 pub fn first(loaded: &Loaded, common: &Common, selection: &Selection) -> Result<(), CliError> {
     let kitchen = loaded.session.project().kitchen();
     let mut clusters = Vec::new();
@@ -54,7 +54,7 @@ pub fn first(loaded: &Loaded, common: &Common, selection: &Selection) -> Result<
         .plan(&selection, Command::Heal, &plan::Options::default())?;
     let mut report = options(common, 1, &kitchen);
     report.style = Style::Lines;
-    // What is told beside a command is no part of the job.
+    // What is reported beside a command is no part of the job.
     if report.ci.server != Server::None {
         report.ci.server = Server::Other;
     }

@@ -136,14 +136,14 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
         print(&InstanceRow::HEAD, rows, colours, &mut out)?;
         out.flush()?;
         heal::warn(&loaded, &listed);
-        tell_strays(&loaded);
+        print_strays(&loaded);
     }
     out.flush()?;
     Ok(Exit::Success)
 }
 
 /// Tells on standard error what there is and the configuration does not have.
-fn tell_strays(loaded: &Loaded) {
+fn print_strays(loaded: &Loaded) {
     let strays = loaded.session.strays();
     if !strays.is_empty() {
         let names = strays.descriptions().join(", ");

@@ -20,12 +20,12 @@ const SHOWN: usize = 5;
 /// The project of a command.
 pub struct Loaded {
     pub session: Session,
-    /// As asked for, for what is told later.
+    /// As asked for, for what is reported later.
     colour: Option<bool>,
 }
 
 impl Loaded {
-    /// Reads the project in the working directory; warnings are told on standard error.
+    /// Reads the project in the working directory; warnings are reported on standard error.
     pub fn read(common: &Common) -> Result<Self, CliError> {
         let loaded = Self::quietly(common)?;
         let warnings = loaded
@@ -60,7 +60,7 @@ impl Loaded {
         })
     }
 
-    /// What the names select. Names that two instances share are only told of.
+    /// What the names select. Names that two instances share are only reported.
     pub fn look(&self, names: &Names) -> Result<Selection, CliError> {
         for conflict in &self.session.matrix().conflicts {
             print(conflict, self.colour);
@@ -69,7 +69,7 @@ impl Loaded {
     }
 
     /// What the names select, for a command that acts: names that two instances share stop it,
-    /// and keys that a plugin does not know are told.
+    /// and keys that a plugin does not know are reported.
     pub fn choose(&self, names: &Names) -> Result<Selection, CliError> {
         if !self.session.matrix().conflicts.is_empty() {
             return Err(CliError::from(config::Error {
@@ -95,7 +95,7 @@ impl Loaded {
     }
 
     /// Tells which instances a test of everything leaves out, since they belong to no cluster.
-    pub fn tell_left_out(&self) {
+    pub fn print_left_out(&self) {
         let matrix = self.session.matrix();
         let alone = matrix.instances.iter().filter(|it| it.cluster.is_none());
         let alone: Vec<&str> = alone.map(|it| it.name.as_str()).collect();

@@ -87,7 +87,7 @@ impl<'a> Machine<'a> {
             .is_some_and(|last| last != "destroy")
     }
 
-    /// What a plugin of this instance is told.
+    /// What a plugin of this instance is given.
     pub fn context(&self, kind: Kind) -> Context {
         let section = self.instance.plugin(kind).section.shared();
         let mut context = plan::context(self.loaded.session.project(), self.instance, section, "");

@@ -1,4 +1,4 @@
-//! `kitchen report` and `kitchen runs`: runs that were recorded, told again.
+//! `kitchen report` and `kitchen runs`: runs that were recorded, shown again.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
@@ -90,7 +90,7 @@ fn remark(entry: &Entry, replay: &Replay) {
     let ending = &replay.ending;
     if ending.newer() {
         streams::say(
-            "$$$$$$ A newer version wrote this record: it is told as far as it is understood.",
+            "$$$$$$ A newer version wrote this record: it is shown as far as it is understood.",
         );
     }
     if ending.unknown > 0 {
@@ -101,9 +101,9 @@ fn remark(entry: &Entry, replay: &Replay) {
     }
     match (ending.finished, entry.is_open()) {
         (true, _) => {}
-        (false, true) => streams::say("$$$$$$ This run goes on: it is told up to now."),
+        (false, true) => streams::say("$$$$$$ This run goes on: it is shown up to now."),
         (false, false) => streams::say(
-            "$$$$$$ This record is unfinished: the run was killed, or its disk was full. It is told as far as it goes.",
+            "$$$$$$ This record is unfinished: the run was killed, or its disk was full. It is shown as far as it goes.",
         ),
     }
 }

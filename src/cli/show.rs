@@ -23,7 +23,7 @@ use crate::report::{Options, Report, SETTLE, Style};
 /// How often the live view is drawn.
 const REDRAW: Duration = Duration::from_millis(100);
 
-/// Events that are told before what was written is shown.
+/// Events that are handled before what was written is shown.
 const BATCH: usize = 256;
 
 /// How a run of up to `at_once` subjects is shown; log files go to `logs` in `kitchen`.

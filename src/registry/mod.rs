@@ -78,7 +78,7 @@ pub fn builtin() -> Registry {
     registry.add_provisioner(banquet_salt::Salt);
     #[cfg(feature = "sandbox")]
     {
-        // The sandbox's helpers are this very program; where its path cannot be told, its own
+        // The sandbox's helpers are this very program; where its path cannot be known, its own
         // error says so.
         let program = std::env::current_exe().unwrap_or_default();
         registry.add_driver(banquet_sandbox::SandboxDriver::new(program.clone()));

@@ -26,7 +26,7 @@ pub enum More {
     Nowhere,
 }
 
-/// A run that is over, told again: what it was, the table, the failures, the last words. `program`
+/// A run that is over, shown again: what it was, the table, the failures, the last words. `program`
 /// is how the kitchen was called (`kitchen -C web`).
 pub fn whole(progress: &Progress, verdict: &Verdict, program: &str) -> String {
     let id: String = verdict.run.chars().take(SHORT).collect();

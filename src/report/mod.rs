@@ -301,7 +301,7 @@ impl Report {
         }
         self.flush();
         if !program {
-            self.tell_failures();
+            self.print_failures();
         }
         if !plain {
             let mut words = ending::last_words(&verdict, &self.program).into_iter();
@@ -314,7 +314,7 @@ impl Report {
             self.say(event, &text, Vec::new());
         }
         if !program {
-            self.tell_server();
+            self.report_to_server();
         }
         self.flush();
         self.settle();
@@ -334,7 +334,7 @@ impl Report {
     }
 
     /// What failed, to standard error.
-    fn tell_failures(&mut self) {
+    fn print_failures(&mut self) {
         let named = std::mem::take(&mut self.printer.names);
         let more = match (&self.logs, &self.record) {
             (Some(_), _) => More::Logs,
@@ -349,7 +349,7 @@ impl Report {
     }
 
     /// What failed, for the build server.
-    fn tell_server(&mut self) {
+    fn report_to_server(&mut self) {
         let annotations = ci::annotations(&self.progress, &self.ci);
         let reported = annotations
             .iter()

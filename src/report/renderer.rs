@@ -58,7 +58,7 @@ pub struct Renderer {
     shown: HashMap<(String, Vec<usize>), bool>,
     /// Tests that failed in the verify that goes on at a place, and all of it.
     tests: HashMap<Place, (usize, usize)>,
-    /// The last failure that was told of each subject.
+    /// The last failure that was reported for each subject.
     failed: HashMap<String, String>,
 }
 

@@ -1,4 +1,4 @@
-//! Every mistake is told with its place and what to do, and never with exit code 0.
+//! Every mistake is reported with its place and what to do, and never with exit code 0.
 
 use crate::support::{self, Project, Ran};
 

@@ -145,7 +145,7 @@ fn every_block_of_yaml_is_valid() {
                         let of = |name: &&str| page.starts_with(Path::new("plugins").join(name));
                         let missing = outside.iter().any(of);
                         let project = Project::new().file("kitchen.yml", &text);
-                        let mut faults = project.faults_but_for_files();
+                        let mut faults = project.problems_but_for_files();
                         faults.retain(|fault| !(missing && fault.starts_with("there is no ")));
                         wrong.extend(faults.iter().map(|fault| format!("{place}: {fault}")));
                         checked += 1;

@@ -12,7 +12,7 @@ fn the_example_is_valid_and_warns_of_nothing() {
     let text = std::fs::read_to_string(root.join("kitchen.example.yml")).expect("the example");
     let project = Project::new().file("kitchen.yml", &text);
     // The files that it names are those of somebody's project.
-    assert_eq!(project.faults_but_for_files(), Vec::<String>::new());
+    assert_eq!(project.problems_but_for_files(), Vec::<String>::new());
     project.kitchen("plan").succeeds().is_quiet();
 }
 

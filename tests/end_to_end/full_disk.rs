@@ -1,4 +1,4 @@
-//! A disk that fills while a run goes on: what is lost is told, the verdict is right, and the
+//! A disk that fills while a run goes on: what is lost is reported, the verdict is right, and the
 //! machines are found.
 #![cfg(target_os = "linux")]
 

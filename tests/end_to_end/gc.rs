@@ -243,14 +243,14 @@ fn a_container_that_was_replaced_goes_alone() {
     assert_eq!((first.len(), both.len()), (1, 2));
     let listed = project.kitchen("gc --json").succeeds();
     let json: serde_json::Value = serde_json::from_str(&listed.out).expect("JSON");
-    let mut fates: Vec<_> = json["things"].as_array().expect("things").iter().collect();
-    fates.sort_by_key(|thing| thing["fate"].to_string());
+    let mut outcomes: Vec<_> = json["things"].as_array().expect("things").iter().collect();
+    outcomes.sort_by_key(|thing| thing["outcome"].to_string());
     assert_eq!(
-        (&fates[0]["fate"], &fates[0]["standing"]),
+        (&outcomes[0]["outcome"], &outcomes[0]["class"]),
         (&"kept".into(), &"in_use".into())
     );
     assert_eq!(
-        (&fates[1]["fate"], &fates[1]["standing"]),
+        (&outcomes[1]["outcome"], &outcomes[1]["class"]),
         (&"left".into(), &"replaced".into())
     );
     project

@@ -1,5 +1,5 @@
 //! Requests flow while members die, are cut off and are upgraded: the fixtures that show it, and
-//! what heartbeats and chaos can be told.
+//! what heartbeats and chaos can be known.
 
 use std::path::Path;
 

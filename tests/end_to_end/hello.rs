@@ -1,4 +1,4 @@
-//! The fixtures that people are told to run first, run for real.
+//! The fixtures that people are asked to run first, run for real.
 #![cfg(target_os = "linux")]
 
 use std::path::Path;

@@ -14,7 +14,7 @@ multisuites:
   - kill web1
 ";
 
-/// Dummies, whose journal has what their drivers were told.
+/// Dummies, whose journal has what their drivers were given.
 fn dummies() -> Project {
     let head = "driver: {name: dummy, journal: journal}\ntransport: dummy\nverifier: dummy\n";
     Project::new().file("kitchen.yml", &format!("{head}{STEPS}  - sleep 600s\n"))

@@ -56,7 +56,7 @@ fn verifier_and_provisioner_in_a_step_mean_what_they_mean_in_the_file() {
     project.write("kitchen.yml", &text);
     // Another plugin, which has no command.
     let ran = project.kitchen("test").exits(10);
-    ran.complains("no test was run: shell told of none");
+    ran.complains("no test was run: shell reported none");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Runs are recorded, and told again for people and for build servers.
+//! Runs are recorded, and shown again for people and for build servers.
 
 use crate::support::Project;
 

@@ -280,7 +280,7 @@ fn lengths_of_nothing_mean_what_they_say_or_are_refused() {
     }
 }
 
-/// What names a step is told on one line, without the numbers and the empty ends of libraries.
+/// What names a step is reported on one line, without the numbers and the empty ends of libraries.
 #[test]
 fn names_and_reasons_are_told_in_words() {
     let steps = "  - {step: verify  a, name: \"one\\ntwo\"}\n  - verify   b\n";

@@ -80,7 +80,7 @@ impl Bench {
         values
     }
 
-    /// What the verifier is told.
+    /// What the verifier is given.
     pub fn cx(&self, values: Value) -> Context {
         let identity = Identity {
             project: "project".into(),

@@ -1,7 +1,6 @@
 //! Runs a command on the machine under test.
 
 use banquet_sdk::{Connection, Exec, Stream};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::checks::During;
 use crate::checks::locked;

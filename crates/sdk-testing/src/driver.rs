@@ -181,7 +181,7 @@ async fn create_twice(subject: &Subject) -> Outcome {
     machine.expect_gone("after destroy").await
 }
 
-/// Leaves a file on the machine, so that a machine made anew is told from an adopted one.
+/// Leaves a file on the machine, so that a machine made anew is distinguished from an adopted one.
 async fn leave_mark(machine: &Machine<'_>) -> Outcome {
     mark(machine, "echo here > /tmp/$MARK").await
 }

@@ -73,7 +73,7 @@ pub(super) fn context(root: &std::path::Path, values: &Value) -> Context {
 async fn twice(subject: &ProvisionerSubject<'_>) -> Outcome {
     let cx = context(subject.root, &subject.good);
     let mut state = State::in_memory();
-    let tells = subject.provisioner.tells_changes(&cx).is_ok();
+    let tells = subject.provisioner.reports_changes(&cx).is_ok();
     for converge in ["first", "second"] {
         let converged = subject
             .provisioner
@@ -84,7 +84,7 @@ async fn twice(subject: &ProvisionerSubject<'_>) -> Outcome {
         expect(
             unknown != tells,
             format_args!(
-                "changes to be told where tells_changes is Ok and only there; \
+                "changes to be told where reports_changes is Ok and only there; \
                  it is {tells}, the {converge} converge told {:?}",
                 converged.changes
             ),

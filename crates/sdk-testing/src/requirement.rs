@@ -29,7 +29,7 @@ pub fn requires<E: Display>(need: &str, found: Result<(), E>) -> bool {
         Err(reason) => {
             let thread = std::thread::current();
             let test = thread.name().unwrap_or("a test");
-            // Where standard error is closed nobody can be told.
+            // Where standard error is closed nobody can be known.
             let _ = writeln!(std::io::stderr(), "skipped: {test}: needs {need}: {reason}");
             false
         }

@@ -28,12 +28,12 @@ pub fn script(links: &Links) -> String {
     );
     if !rules.is_empty() {
         script += &format!(
-            "if [ -z \"$set\" ]; then\nhas iptables || tell \"neither nft nor iptables sets rules: $said\"\n{fallback}fi\n"
+            "if [ -z \"$set\" ]; then\nhas iptables || fail \"neither nft nor iptables sets rules: $said\"\n{fallback}fi\n"
         );
     }
     if let Some(delay) = links.delay.filter(|_| !links.peers.is_empty()) {
         script +=
-            "has tc && has ip || tell 'tc and ip (package iproute2) are needed to delay packets'\n";
+            "has tc && has ip || fail 'tc and ip (package iproute2) are needed to delay packets'\n";
         for peer in &links.peers {
             script += &format!(
                 "late {peer} {} {}\n",
@@ -61,7 +61,7 @@ type Rule = (IpAddr, Option<u32>);
 const FUNCTIONS: &str = r#"set -e
 PATH=$PATH:/usr/sbin:/sbin
 set= said=
-tell() { echo "$*" >&2; exit 41; }
+fail() { echo "$*" >&2; exit 41; }
 has() { command -v "$1" >/dev/null 2>&1; }
 unfilter() {
     has $1 && $1 -w -S BANQUET-INPUT >/dev/null 2>&1 || return 0
@@ -75,13 +75,13 @@ late() {
     family=ip protocol=ip
     case $1 in *:*) family=ip6 protocol=ipv6 ;; esac
     dev=$(ip -o route get "$1" | sed -n 's/.* dev \([^ ]*\).*/\1/p')
-    [ -n "$dev" ] || tell "no route to $1"
+    [ -n "$dev" ] || fail "no route to $1"
     if ! tc qdisc show dev "$dev" | grep -q '^qdisc prio ba9:'; then
         said=$(tc qdisc add dev "$dev" root handle ba9: prio bands 4 \
             priomap 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 2>&1 &&
             tc qdisc add dev "$dev" parent ba9:4 handle ba8: netem delay "$2us" "$3us" 2>&1) || {
             tc qdisc del dev "$dev" root 2>/dev/null || :
-            tell "the kernel $(uname -r) has no netem, or $dev has a queue of its own: $said"
+            fail "the kernel $(uname -r) has no netem, or $dev has a queue of its own: $said"
         }
     fi
     tc filter add dev "$dev" parent ba9: protocol $protocol u32 \

@@ -124,7 +124,7 @@ impl<'a> Bench<'a> {
 
     /// [`Bench::needs`] as `kitchen doctor` tells it.
     pub async fn doctor(&self, program: &str, install: &str) -> Result<Vec<Finding>> {
-        fault(self.needs(program, install).await)
+        findings(self.needs(program, install).await)
     }
 
     /// The text of report `remote`, which lies on the machine.
@@ -141,7 +141,7 @@ impl<'a> Bench<'a> {
 }
 
 /// What [`Bench::needs`] or [`Bench::has`] found, as `kitchen doctor` tells it.
-pub fn fault(found: Result<()>) -> Result<Vec<Finding>> {
+pub fn findings(found: Result<()>) -> Result<Vec<Finding>> {
     match found {
         Err(error) if matches!(error.kind, ErrorKind::Machine | ErrorKind::Unsupported) => {
             Ok(vec![Finding {

@@ -47,7 +47,7 @@ pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
 /// old or the new one is there. Makes its directory. There must be one writer at a time. The file is
 /// not synced to the disk.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    /// How often the file beside it is written anew that a sweep took for one left behind.
+    /// How often the file beside it is written anew that a cleanup took for one left behind.
     const ATTEMPTS: usize = 3;
     let beside = beside(path);
     let mut done = Ok(());

@@ -29,7 +29,7 @@ fn missing_at(setting: &LocalPath, section: &Section, root: &Path) -> Vec<Error>
     let directory = match setting.within.as_ref().and_then(|within| at(within)) {
         None => root.to_path_buf(),
         Some(within) => match within.as_str().map(|text| root.join(text)) {
-            // What is wrong with that is told there.
+            // What is wrong with that is reported there.
             Some(directory) if directory.is_dir() => directory,
             _ => return Vec::new(),
         },

@@ -6,7 +6,7 @@ use banquet_sdk::{Finding, Section, Weaker};
 use serde_json::Value;
 
 /// A finding for each setting of `section` that is weaker, with its place. What is not written is
-/// not told: the defaults are in the documentation.
+/// not reported: the defaults are in the documentation.
 pub fn findings(section: &Section, rules: &[Weaker]) -> Vec<Finding> {
     let mut found = Vec::new();
     for rule in rules {

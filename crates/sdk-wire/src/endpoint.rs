@@ -192,7 +192,7 @@ impl Endpoint {
         let text = serde_json::to_string(message).unwrap_or_default();
         let held = self.unwritten.hold(text.len());
         if let Some(lines) = &*locked(&self.lines) {
-            // A pipe that is gone is told of by its reader.
+            // A pipe that is gone is reported by its reader.
             let _ = lines.send((text, held));
         }
     }

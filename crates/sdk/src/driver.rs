@@ -26,7 +26,7 @@ pub struct Capabilities {
     pub diff: bool,
 }
 
-/// What a machine can be told.
+/// What a machine can be known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Power {
@@ -127,7 +127,7 @@ pub trait Driver: Send + Sync {
     /// What it can do.
     fn capabilities(&self) -> Capabilities;
 
-    /// What keeps machines from being made, told before anything runs: settings that are wrong. What
+    /// What keeps machines from being made, checked before anything runs: settings that are wrong. What
     /// the plugin's type and [`PluginInfo::paths`] say has been looked at. Asks no machine.
     fn check(&self, _cx: &Context) -> Result<()> {
         Ok(())
@@ -184,7 +184,7 @@ pub trait Driver: Send + Sync {
         Ok(false)
     }
 
-    /// Why the links of its machines cannot have this fault, as far as that can be told before
+    /// Why the links of its machines cannot have this fault, as far as that is known before
     /// they exist; none where nothing speaks against it.
     fn lacks(&self, _cx: &Context, _fault: LinkFault) -> Option<Error> {
         None

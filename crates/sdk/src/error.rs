@@ -26,7 +26,7 @@ pub enum ErrorKind {
     Cancelled,
     /// The plugin cannot do what was asked.
     Unsupported,
-    /// A fault of the program itself.
+    /// A bug in the kitchen or the plugin.
     Internal,
 }
 
@@ -38,7 +38,7 @@ pub enum Residue {
     Nothing,
     /// These resources may exist; each is in the state or carries this project's labels.
     Resources(Vec<String>),
-    /// It cannot be told.
+    /// It cannot be known.
     Unknown,
 }
 

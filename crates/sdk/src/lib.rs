@@ -1,7 +1,7 @@
 //! The contract between the kitchen and its plugins.
 //!
 //! A plugin is one technology: a [`Driver`] makes machines, a [`Transport`] reaches them, a
-//! [`Provisioner`] converges them, a [`Verifier`] judges them. They keep nothing between calls: what
+//! [`Provisioner`] converges them, a [`Verifier`] tests them. They keep nothing between calls: what
 //! must be remembered goes into the instance's [`State`], which the kitchen puts on disk at every
 //! [`State::checkpoint`].
 

@@ -29,9 +29,9 @@ pub trait Provisioner: Send + Sync {
 
     /// Whether [`Converged::changes`] can ever be other than unknown with these settings; a plan
     /// with `idempotent` is refused where not. The error says why and what to set.
-    fn tells_changes(&self, cx: &Context) -> Result<()>;
+    fn reports_changes(&self, cx: &Context) -> Result<()>;
 
-    /// What keeps a converge from being run, told before anything runs: settings that are wrong, files
+    /// What keeps a converge from being run, checked before anything runs: settings that are wrong, files
     /// that are not there. Asks no machine.
     fn check(&self, _cx: &Context) -> Result<()> {
         Ok(())

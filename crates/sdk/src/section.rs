@@ -127,7 +127,7 @@ pub struct PluginInfo {
     pub paths: Vec<LocalPath>,
 }
 
-/// So many wrong settings of one section are told.
+/// So many wrong settings of one section are reported.
 const MOST_WRONG: usize = 20;
 
 impl PluginInfo {

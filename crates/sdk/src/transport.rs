@@ -113,7 +113,7 @@ pub trait Transport: Send + Sync {
     /// Name and keys.
     fn info(&self) -> PluginInfo;
 
-    /// What keeps machines from being reached, told before anything runs: settings that are wrong.
+    /// What keeps machines from being reached, checked before anything runs: settings that are wrong.
     /// What the plugin's type and [`PluginInfo::paths`] say has been looked at. Asks no machine.
     fn check(&self, _cx: &Context) -> Result<()> {
         Ok(())

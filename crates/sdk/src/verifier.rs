@@ -1,4 +1,4 @@
-//! Judges machines.
+//! Tests machines.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -148,7 +148,7 @@ pub trait Verifier: Send + Sync {
         Ok(Tests::Settings)
     }
 
-    /// What keeps the tests from being run, told before anything runs: settings that are wrong,
+    /// What keeps the tests from being run, checked before anything runs: settings that are wrong,
     /// tests that no tool here runs. Asks no machine; that a plan may not know an address yet is no
     /// error.
     fn check(&self, _cx: &Context) -> Result<()> {

@@ -42,7 +42,7 @@ pub fn time(length: Duration) -> String {
     if millis < 0.005 {
         return "0s".into();
     }
-    // What would be rounded up to the next unit is told in that.
+    // What would be rounded up to the next unit is reported in that.
     if millis < 999.5 {
         return format!("{}ms", digits(millis));
     }

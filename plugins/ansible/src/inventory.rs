@@ -231,11 +231,11 @@ mod tests {
     #[test]
     fn names_that_ansible_keeps_for_itself_are_told() {
         let mut cx = cluster();
-        let told = |cx: &Context, hosts: &str| Vec::from_iter(reserved(cx, &[hosts.into()]));
-        assert!(told(&cx, "all").is_empty(), "it has the same members");
-        assert_eq!(told(&cx, "ungrouped"), ["ungrouped"]);
+        let warned = |cx: &Context, hosts: &str| Vec::from_iter(reserved(cx, &[hosts.into()]));
+        assert!(warned(&cx, "all").is_empty(), "it has the same members");
+        assert_eq!(warned(&cx, "ungrouped"), ["ungrouped"]);
         Arc::make_mut(&mut cx.peers).0[0].suite = "all".into();
-        assert_eq!(told(&cx, "web"), ["all"]);
+        assert_eq!(warned(&cx, "web"), ["all"]);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What `ansible-playbook` is told wherever it runs: the playbook, variables, options.
+//! What `ansible-playbook` is given wherever it runs: the playbook, variables, options.
 
 use std::path::{Path, PathBuf};
 
@@ -63,7 +63,7 @@ pub fn roles(cx: &Context, config: &Config) -> Result<(PathBuf, bool)> {
 }
 
 /// Tells of groups that Ansible does not make as the user means them.
-pub async fn tell_reserved_groups(cx: &Context, config: &Config) {
+pub async fn warn_of_reserved_groups(cx: &Context, config: &Config) {
     for name in inventory::reserved(cx, &groups(config)) {
         cx.note(format!(
             "Ansible has a group `{name}` of its own with other members: use another name"

@@ -44,7 +44,7 @@ const WEAKER: [Weaker; 1] = [Weaker {
 }];
 
 /// Settings that name files and directories of the workstation. Those that are not here are only
-/// told of when they are missing: real files name directories that are not there.
+/// reported when they are missing: real files name directories that are not there.
 const PATHS: [&str; 12] = [
     "/playbook",
     "/roles_path",
@@ -82,7 +82,7 @@ impl Provisioner for Ansible {
     }
 
     /// The recap tells.
-    fn tells_changes(&self, _cx: &Context) -> Result<()> {
+    fn reports_changes(&self, _cx: &Context) -> Result<()> {
         Ok(())
     }
 
@@ -94,7 +94,7 @@ impl Provisioner for Ansible {
     ) -> Result<Converged> {
         let (config, base): (Config, Base) = (cx.config()?, cx.config()?);
         let instance = Guest::new(cx, connection, &base);
-        play::tell_reserved_groups(cx, &config).await;
+        play::warn_of_reserved_groups(cx, &config).await;
         let work = async {
             match self.place(&config) {
                 Place::Instance => guest::converge(cx, &config, instance.clone()).await,
@@ -108,7 +108,7 @@ impl Provisioner for Ansible {
         let config: Config = cx.config()?;
         Ok(match self.place(&config) {
             Place::Instance => Vec::new(),
-            Place::Workstation => workstation::faults(cx, &config),
+            Place::Workstation => workstation::findings(cx, &config),
         })
     }
 }

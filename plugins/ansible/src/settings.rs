@@ -288,7 +288,7 @@ pub struct Config {
     pub attributes: Map<String, Value>,
 }
 
-/// Keys without effect here: nothing is installed for verifiers, platforms are told on the instance,
+/// Keys without effect here: nothing is installed for verifiers, platforms are detected on the instance,
 /// output is always shown, nobody is asked.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
@@ -311,7 +311,7 @@ pub struct WithoutEffect {
     pub python_sles_repo: Option<Value>,
     /// Without effect: librarian-ansible is not run; use `requirements_path`.
     pub ansiblefile_path: Option<Value>,
-    /// Without effect: the platform is told on the instance.
+    /// Without effect: the platform is detected on the instance.
     pub ansible_platform: Option<Value>,
     /// Without effect: output is always shown.
     pub show_command_output: Option<Value>,

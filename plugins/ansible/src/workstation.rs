@@ -69,16 +69,16 @@ pub async fn converge(cx: &Context, config: &Config, base: &Base, push: bool) ->
 }
 
 /// What is missing on the workstation.
-pub fn faults(cx: &Context, config: &Config) -> Vec<Finding> {
-    let mut faults = tool::doctor(&name(cx, config), INSTALL);
+pub fn findings(cx: &Context, config: &Config) -> Vec<Finding> {
+    let mut findings = tool::doctor(&name(cx, config), INSTALL);
     let section = cx.transport.as_ref().map(|(_, section)| &section.values);
     let has = |key: &str| section.is_some_and(|values| values.contains_key(key));
     if has("password") && !has("ssh_key") {
         let advice = "Ansible wants it for the transport's password: install it, or use `ssh_key` \
                       of the transport.";
-        faults.extend(tool::doctor("sshpass", advice));
+        findings.extend(tool::doctor("sshpass", advice));
     }
-    faults
+    findings
 }
 
 /// The program, or the path of it.

@@ -365,7 +365,7 @@ async fn a_playbook_without_a_play_for_the_instance_fails() {
         );
         values["require_plays"] = json!(false);
         bench.converge(plugin, values).await.unwrap();
-        // Without `hosts` it is told.
+        // Without `hosts` it is reported.
         let values = json!({"playbook": "site.yml"});
         bench.converge(plugin, values).await.unwrap();
         let told = "no play was for this instance. Set `hosts`";
@@ -548,12 +548,12 @@ async fn a_missing_program_is_named_with_where_it_was_sought() {
         assert_eq!(error.message, message);
         assert_eq!(error.hints.len(), 1);
     }
-    let faults = Ansible::push()
+    let findings = Ansible::push()
         .doctor(&bench.cx(values.clone()))
         .await
         .unwrap();
     assert!(
-        faults[0]
+        findings[0]
             .message
             .contains("/no/such/place/ansible-playbook")
     );

@@ -116,13 +116,13 @@ async fn a_tool_that_is_missing_is_named_with_the_place_and_the_package() {
         error.hints
     );
     let connection = bench.connection().await;
-    let faults = Bats.examine(&bench.cx(values), &*connection).await.unwrap();
-    assert_eq!(faults[0].message, error.message);
-    let faults = Bats
+    let findings = Bats.examine(&bench.cx(values), &*connection).await.unwrap();
+    assert_eq!(findings[0].message, error.message);
+    let findings = Bats
         .examine(&bench.cx(json!({})), &*connection)
         .await
         .unwrap();
-    assert_eq!(faults, []);
+    assert_eq!(findings, []);
 }
 
 #[tokio::test]

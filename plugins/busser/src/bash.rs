@@ -1,4 +1,4 @@
-//! Scripts in a directory `bash`, as busser-bash has them: each is a test, its exit code judges.
+//! Scripts in a directory `bash`, as busser-bash has them: each is a test, its exit code is the result.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -27,7 +27,8 @@ fn is_test(path: &str) -> bool {
 #[async_trait]
 impl Verifier for Bash {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Base>(BASH, "scripts whose exit codes judge").paths(Base::paths())
+        PluginInfo::of::<Base>(BASH, "scripts whose exit codes are the results")
+            .paths(Base::paths())
     }
 
     fn tests(&self, cx: &Context) -> Result<Tests> {

@@ -223,18 +223,18 @@ impl Verifier for Busser {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let mut faults = Vec::new();
+        let mut findings = Vec::new();
         for (_, tool) in self.tools(cx)? {
-            faults.extend(tool.verifier.doctor(&inner(cx, tool)).await?);
+            findings.extend(tool.verifier.doctor(&inner(cx, tool)).await?);
         }
-        Ok(faults)
+        Ok(findings)
     }
 
     async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
-        let mut faults = Vec::new();
+        let mut findings = Vec::new();
         for (_, tool) in self.tools(cx)? {
-            faults.extend(tool.verifier.examine(&inner(cx, tool), connection).await?);
+            findings.extend(tool.verifier.examine(&inner(cx, tool), connection).await?);
         }
-        Ok(faults)
+        Ok(findings)
     }
 }

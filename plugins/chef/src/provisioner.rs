@@ -37,7 +37,7 @@ impl Provisioner for Chef {
         Source::of(cx, &settings, &self.0).map(drop)
     }
 
-    fn tells_changes(&self, _cx: &Context) -> Result<()> {
+    fn reports_changes(&self, _cx: &Context) -> Result<()> {
         match self.0.kind {
             Kind::Apply => Err(
                 Error::config("/name", "chef-apply does not tell what it changed")
@@ -208,7 +208,7 @@ fn idempotent(last: &Changes) -> Result<()> {
             changes.join("; ")
         ))),
         Changes::Unknown => Err(Error::action(
-            "whether the last converge changed nothing (`enforce_idempotency`) cannot be told",
+            "whether the last converge changed nothing (`enforce_idempotency`) is not known",
         )
         .hint(
             "The client must print its count of updated resources: use the formatter doc or min.",

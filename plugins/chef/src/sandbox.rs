@@ -87,7 +87,7 @@ impl Plan<'_> {
         Ok(stage)
     }
 
-    /// Copies directories and files of data; one that is configured and not there is told.
+    /// Copies directories and files of data; one that is configured and not there is reported.
     async fn copy(&self, stage: &Stage) -> Result<()> {
         let (cx, settings) = (self.cx, &self.settings);
         let is_apply = self.flavour.kind == Kind::Apply;

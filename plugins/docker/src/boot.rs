@@ -19,7 +19,7 @@ pub fn has_init(container: &ContainerInspectResponse) -> bool {
     names.any(|name| ["init", "systemd"].contains(&name))
 }
 
-/// Returns when systemd is up. A unit that failed, or a boot that takes longer than `limit`, is told.
+/// Returns when systemd is up. A unit that failed, or a boot that takes longer than `limit`, is reported.
 pub async fn wait(
     cx: &Context,
     transport: &DockerTransport,

@@ -15,7 +15,7 @@ use crate::labels;
 use crate::settings::{Isolation, Settings};
 use crate::{flags, values};
 
-/// Keeps a container alive, ends at once when it is told to, and reaps what is left to it.
+/// Keeps a container alive, ends at once when it is asked to, and reaps what is left to it.
 const WAIT: &str = "trap 'exit 0' TERM INT; while :; do sleep 3600 & wait; done";
 
 /// Networks that know no names of their members.

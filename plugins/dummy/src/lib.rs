@@ -1,4 +1,4 @@
-//! Plugins that make nothing and do as they are told: for trying a configuration, and for tests
+//! Plugins that make nothing and follow their settings: for trying a configuration, and for tests
 //! of the kitchen itself. Each action sleeps, fails and keeps a journal as its settings say.
 
 mod act;

@@ -55,7 +55,7 @@ impl Provisioner for Dummy {
         PluginInfo::of::<Config>("dummy", "converges that change nothing")
     }
 
-    fn tells_changes(&self, cx: &Context) -> Result<()> {
+    fn reports_changes(&self, cx: &Context) -> Result<()> {
         match cx.config::<Config>()?.changes() {
             Changes::Unknown => Err(Error::unsupported(
                 "provisioner dummy does not tell what it changed",

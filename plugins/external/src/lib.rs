@@ -1,7 +1,7 @@
 //! Provisioner `external`: the work is done by a program of the user's, which speaks Test Kitchen's
 //! external provider protocol 1.0 (schemas/external-provider-protocol.v1.openapi.yaml).
 //!
-//! [`request`] is what the program is told, [`answer`] what it says, [`provider`] runs it.
+//! [`request`] is what the program is given, [`answer`] what it says, [`provider`] runs it.
 
 mod answer;
 mod config;
@@ -36,7 +36,7 @@ impl Provisioner for External {
         Config::of(cx).map(drop)
     }
 
-    fn tells_changes(&self, _cx: &Context) -> Result<()> {
+    fn reports_changes(&self, _cx: &Context) -> Result<()> {
         Err(
             Error::unsupported("the external provider protocol has no word for what was changed")
                 .hint("Compare two converges in a verify step instead."),

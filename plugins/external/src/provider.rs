@@ -20,7 +20,7 @@ use crate::request::{VERSION, request, transport_type};
 /// Longest event that is read, in bytes.
 const LONGEST_EVENT: usize = 4 << 20;
 
-/// The program, and what it is told of the instance.
+/// The program, and what it learns of the instance.
 pub struct Provider<'a> {
     cx: &'a Context,
     config: Config,

@@ -378,7 +378,7 @@ async fn a_program_that_is_not_there_is_named_beforehand() {
             .contains("kitchen-provider-nowhere was not found on the PATH"),
         "{error}"
     );
-    let faults = External.doctor(&bench.cx).await.unwrap();
-    assert_eq!(faults.len(), 1);
-    assert!(External.tells_changes(&bench.cx).is_err());
+    let findings = External.doctor(&bench.cx).await.unwrap();
+    assert_eq!(findings.len(), 1);
+    assert!(External.reports_changes(&bench.cx).is_err());
 }

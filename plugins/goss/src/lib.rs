@@ -110,6 +110,6 @@ impl Verifier for Goss {
         let (config, base) = Config::of(cx)?;
         let bench = Bench::new(cx, connection, &base, &config.env_vars);
         let found = bench.has(GOSS, &code::place(&config), INSTALL).await;
-        banquet_sdk_tools::on_machine::fault(found)
+        banquet_sdk_tools::on_machine::findings(found)
     }
 }

@@ -148,12 +148,12 @@ async fn the_doctor_says_where_goss_was_sought() {
     let bench = bench();
     let connection = bench.connection().await;
     let cx = bench.cx(json!({"goss_download_path": "/no/such/goss"}));
-    let faults = Goss.examine(&cx, &*connection).await.unwrap();
+    let findings = Goss.examine(&cx, &*connection).await.unwrap();
     assert!(
-        faults[0]
+        findings[0]
             .message
             .starts_with("find goss on the instance: it is not in /no/such/goss and the PATH /"),
-        "{faults:?}"
+        "{findings:?}"
     );
     let cx = bench.cx(values(&bench, json!({})));
     assert_eq!(Goss.examine(&cx, &*connection).await.unwrap(), []);

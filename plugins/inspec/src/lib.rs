@@ -230,7 +230,7 @@ fn results(program: &str, status: ExitStatus, report: Result<String>) -> Result<
             true => {
                 error.hint("Accept its licence: CHEF_LICENSE=accept-no-persist in the environment.")
             }
-            false => error.hint("It ended before it judged; what it said is above."),
+            false => error.hint("It ended before it had a result; what it said is above."),
         });
     }
     let cases = report::cases(&report?)?;

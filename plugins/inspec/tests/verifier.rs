@@ -40,7 +40,7 @@ async fn verify(bench: &Bench, values: Value) -> Result<Vec<TestCase>> {
     bench.verify_as(&cx, &mut State::in_memory()).await
 }
 
-/// What the stand-in was told.
+/// What the stand-in was given.
 fn seen(bench: &Bench) -> Value {
     let text = std::fs::read_to_string(bench.root().join("bin/seen.json")).unwrap();
     serde_json::from_str(&text).unwrap()

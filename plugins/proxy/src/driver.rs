@@ -123,16 +123,16 @@ impl Driver for Proxy {
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let settings = Settings::of(cx)?;
-        let mut faults = Vec::new();
+        let mut findings = Vec::new();
         if settings.host.is_none()
             && let Err(error) = Leases(settings.leases(cx)?).all()
         {
-            faults.push(Finding {
+            findings.push(Finding {
                 message: error.message,
                 advice: "Set `lease_directory` of the driver to a directory that you own.".into(),
             });
         }
-        Ok(faults)
+        Ok(findings)
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
@@ -239,7 +239,7 @@ async fn recover(cx: &Context, state: &mut State, is_lost: bool) {
     };
     if let Err(error) = cx.bounded("cleaning the host", recovering).await {
         cx.note(format!(
-            "commands and network faults of a killed run may remain: {error}"
+            "commands and network findings of a killed run may remain: {error}"
         ))
         .await;
     }

@@ -62,7 +62,7 @@ pub struct Commands {
     pub start: Option<String>,
     /// Cuts the power.
     pub kill: Option<String>,
-    /// Off and on; else the host is told to over the transport. Ends once the host is down.
+    /// Off and on; else the host is asked to over the transport. Ends once the host is down.
     pub reboot: Option<String>,
     /// Command that stops all processes of the machine where they are.
     pub pause: Option<String>,

@@ -14,7 +14,7 @@ use crate::{apply, stage};
 pub struct Puppet;
 
 /// Settings that name files and directories of the workstation. Those that are not here are only
-/// told of when they are missing: real files name directories that are not there.
+/// reported when they are missing: real files name directories that are not there.
 const PATHS: [&str; 7] = [
     "/manifests_path",
     "/hiera_config_path",
@@ -39,7 +39,7 @@ impl Provisioner for Puppet {
         stage::manifest(cx, &cx.config()?).map(drop)
     }
 
-    fn tells_changes(&self, cx: &Context) -> Result<()> {
+    fn reports_changes(&self, cx: &Context) -> Result<()> {
         let config: Config = cx.config()?;
         let key = match (config.puppet_apply_command.is_some(), config.puppet_noop) {
             (true, _) => "puppet_apply_command",

@@ -184,7 +184,7 @@ pub struct Config {
     pub remove_puppet_repo: bool,
 }
 
-/// Keys without effect here: nothing is installed for verifiers, platforms are told on the instance.
+/// Keys without effect here: nothing is installed for verifiers, platforms are detected on the instance.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct WithoutEffect {
@@ -192,7 +192,7 @@ pub struct WithoutEffect {
     pub require_chef_for_busser: Option<Value>,
     /// Without effect.
     pub chef_bootstrap_url: Option<Value>,
-    /// Without effect: the platform is told on the instance.
+    /// Without effect: the platform is detected on the instance.
     pub platform: Option<Value>,
     /// Without effect: Puppet is not installed on Windows.
     pub puppet_windows_msi_url: Option<Value>,

@@ -12,7 +12,7 @@ use crate::settings::Config;
 
 /// Directory of the suite's tests that is looked into first.
 const TOOL: &str = "puppet";
-/// Programs that download modules, with how they are told to.
+/// Programs that download modules, with how they are asked to.
 const LIBRARIAN: &str = "librarian-puppet";
 const R10K: &str = "r10k";
 

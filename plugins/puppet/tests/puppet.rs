@@ -168,7 +168,7 @@ async fn a_missing_puppet_or_manifest_is_told() {
             json!("true")
         };
         let error = Puppet
-            .tells_changes(&machine.cx(json!({key: value})))
+            .reports_changes(&machine.cx(json!({key: value})))
             .unwrap_err();
         assert_eq!(error.key, Some(format!("/{key}")));
     }

@@ -39,7 +39,7 @@ impl Provisioner for Salt {
         states::check(cx, &cx.config()?)
     }
 
-    fn tells_changes(&self, cx: &Context) -> Result<()> {
+    fn reports_changes(&self, cx: &Context) -> Result<()> {
         let config: Config = cx.config()?;
         let (key, value) = match (config.run_salt_call, config.dry_run) {
             (false, _) => ("run_salt_call", "false"),

@@ -153,7 +153,7 @@ async fn a_missing_salt_and_another_version_are_told() {
         .unwrap();
     let not_run = with("run_salt_call", json!(false));
     let error = Salt
-        .tells_changes(&machine.cx(not_run.clone()))
+        .reports_changes(&machine.cx(not_run.clone()))
         .unwrap_err();
     assert_eq!(error.key.as_deref(), Some("/run_salt_call"));
     assert_eq!(

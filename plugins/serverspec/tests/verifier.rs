@@ -185,9 +185,9 @@ async fn a_tool_that_is_missing_is_named() {
         assert!(error.hints[0].contains("gem install serverspec"));
         let cx = bench.cx(values);
         let (doctor, connection) = (Serverspec::default(), bench.connection().await);
-        let mut faults = doctor.doctor(&cx).await.unwrap();
-        faults.extend(doctor.examine(&cx, &*connection).await.unwrap());
-        assert_eq!(faults.len(), 1, "{faults:?}");
+        let mut findings = doctor.doctor(&cx).await.unwrap();
+        findings.extend(doctor.examine(&cx, &*connection).await.unwrap());
+        assert_eq!(findings.len(), 1, "{findings:?}");
     }
 }
 

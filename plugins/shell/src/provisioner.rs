@@ -130,7 +130,7 @@ impl Provisioner for Shell {
     }
 
     /// A script may declare its changes; whether it does is known only once it has run.
-    fn tells_changes(&self, _cx: &Context) -> Result<()> {
+    fn reports_changes(&self, _cx: &Context) -> Result<()> {
         Ok(())
     }
 
@@ -245,7 +245,7 @@ impl Run<'_> {
         Err(self.failed(cleaned, &format!("prepare {}", self.root)))
     }
 
-    /// What is to arrive as data; a directory that is configured and not there is only told, as in
+    /// What is to arrive as data; a directory that is configured and not there is only reported, as in
     /// Test Kitchen.
     async fn data(&self) -> Result<Option<Vec<PathBuf>>> {
         let Some(path) = paths::data(self.cx, self.config.data_path.as_deref()) else {
@@ -352,7 +352,7 @@ impl Run<'_> {
         }
     }
 
-    /// Fetches what `downloads` names; what cannot be fetched is told and fails nothing, as in Test
+    /// Fetches what `downloads` names; what cannot be fetched is reported and fails nothing, as in Test
     /// Kitchen (provisioner/base.rb).
     async fn download(&self) {
         for (remote, local) in &self.config.downloads {

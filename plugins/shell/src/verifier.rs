@@ -20,7 +20,7 @@ use crate::reports::Reports;
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Config {
-    /// The command; its exit code judges. Without one there is no test.
+    /// The command; its exit code is the result. Without one there is no test.
     pub command: String,
     /// Whether it runs on the instance instead of the workstation.
     pub remote_exec: bool,
@@ -66,7 +66,11 @@ impl Verifier for Shell {
     fn info(&self) -> PluginInfo {
         let cwd = "/shellout_opts/cwd";
         let here = ("/remote_exec", false, false);
-        PluginInfo::of::<Config>("shell", "a command of your own, whose exit code judges").paths([
+        PluginInfo::of::<Config>(
+            "shell",
+            "a command of your own, whose exit code is the result",
+        )
+        .paths([
             LocalPath::directory(cwd).when(here.0, here.1, here.2),
             LocalPath::command("/command")
                 .within(cwd)
@@ -123,7 +127,7 @@ impl Verifier for Shell {
                 Ok(cases::with_exit(results, &name, exit))
             }
             Err(error) if passed => Err(error),
-            // Nothing has judged.
+            // Nothing has given a verdict.
             _ if !passed && !status.answers() => {
                 let what = match status.not_started() {
                     true => "could not be run",

@@ -1,4 +1,4 @@
-//! What is sent to the machine's shell, and how its answer is told from the command's output.
+//! What is sent to the machine's shell, and how its answer is distinguished from the command's output.
 //!
 //! The script prints a mark with its process id before the command, so that a command can be
 //! ended though sshd takes no signals from root, and a mark on both streams after it, so that a

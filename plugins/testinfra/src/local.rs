@@ -126,16 +126,16 @@ fn python_path(stage: &Stage) -> Result<std::ffi::OsString> {
 
 /// Whether pytest is there, and the plugin.
 pub(crate) async fn doctor(cx: &Context, config: &Config) -> Result<Vec<Finding>> {
-    let mut faults = tool::doctor(config.program(), INSTALL);
-    if faults.is_empty() {
+    let mut findings = tool::doctor(config.program(), INSTALL);
+    if findings.is_empty() {
         let command = process::local_command(cx, &format!("{} --help", config.command()));
         let help = process::capture(command).await;
         if !help.is_ok_and(|help| help.contains("--ssh-identity-file")) {
-            faults.push(Finding {
+            findings.push(Finding {
                 message: format!("{} has no plugin testinfra", config.command()),
                 advice: INSTALL.into(),
             });
         }
     }
-    Ok(faults)
+    Ok(findings)
 }

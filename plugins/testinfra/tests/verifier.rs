@@ -187,11 +187,14 @@ async fn a_tool_that_is_missing_is_named() {
         let start = format!("find no-such-pytest on {place}: it is not in ");
         assert!(error.message.starts_with(&start), "{error}");
         let (cx, connection) = (here(&bench, values), bench.connection().await);
-        let mut faults = Testinfra.doctor(&cx).await.unwrap();
-        faults.extend(Testinfra.examine(&cx, &*connection).await.unwrap());
-        assert_eq!(faults.len(), 1, "{faults:?}");
+        let mut findings = Testinfra.doctor(&cx).await.unwrap();
+        findings.extend(Testinfra.examine(&cx, &*connection).await.unwrap());
+        assert_eq!(findings.len(), 1, "{findings:?}");
     }
     let cx = here(&bench, json!({"pytest": "python3 -c pass"}));
-    let faults = Testinfra.doctor(&cx).await.unwrap();
-    assert_eq!(faults[0].message, "python3 -c pass has no plugin testinfra");
+    let findings = Testinfra.doctor(&cx).await.unwrap();
+    assert_eq!(
+        findings[0].message,
+        "python3 -c pass has no plugin testinfra"
+    );
 }

@@ -21,15 +21,15 @@ pub async fn examine(cx: &Context) -> Result<Vec<Finding>> {
         Ok(version) => version,
         Err(error) => return Ok(vec![Finding::from(error)]),
     };
-    let mut faults = Vec::new();
+    let mut findings = Vec::new();
     if numbers(&version).is_some_and(|it| it < OLDEST) {
-        faults.push(Finding {
+        findings.push(Finding {
             message: format!("Vagrant is {version}"),
             advice: format!("Install Vagrant {}.{} or newer.", OLDEST.0, OLDEST.1),
         });
     }
-    faults.extend(provider(cx, &settings).await?);
-    Ok(faults)
+    findings.extend(provider(cx, &settings).await?);
+    Ok(findings)
 }
 
 async fn version(program: &str) -> Result<String> {

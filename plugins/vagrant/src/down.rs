@@ -39,7 +39,7 @@ pub async fn destroy(cx: &Context, settings: &Settings, state: &mut State) -> Re
     if provider == "docker" {
         match docker::remove_leftovers(cx, late).await {
             Err(error) if docker::is_missing(&error) => {}
-            swept => swept?,
+            removed => removed?,
         }
     }
     environment.forget(&place.machine)?;

@@ -146,7 +146,7 @@ impl Prompt {
         let all = &self.commands;
         let commands = all.get_subcommands().filter(|it| !it.is_hide_set());
         words.extend(commands.map(|command| command.get_name().to_owned()));
-        // A configuration that cannot be read is told of by the command that needs it.
+        // A configuration that cannot be read is reported by the command that needs it.
         if let Ok(loaded) = Loaded::quietly(&self.common) {
             let matrix = loaded.session.matrix();
             words.extend(matrix.clusters.iter().map(|cluster| cluster.name.clone()));

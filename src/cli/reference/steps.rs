@@ -13,7 +13,7 @@ pub enum Part {
     Words(&'static str),
     /// An action or a block.
     Form(Form),
-    /// The keys of what was told before.
+    /// The keys of what was reported before.
     Keys(Vec<Key>),
 }
 

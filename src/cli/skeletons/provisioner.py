@@ -32,7 +32,7 @@ def converge(context, state, connection):
     code = done["exit_code"]
     if code != 0:
         raise Failure(f"{command}: exit code {code}", kind="action", exit_code=code)
-    # What was changed, a line each; none where it cannot be told. With "provisioner/tells_changes"
+    # What was changed, a line each; none where it cannot be told. With "provisioner/reports_changes"
     # among the methods it must always be told, and steps may be `idempotent`.
     return {"changes": None}
 

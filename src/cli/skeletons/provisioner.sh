@@ -12,7 +12,7 @@ converge() {
     command=$(get /params/context/settings/command true)
     on_machine "$command" show || return
     if [ "$code" = 0 ]; then
-        # What was changed, a line each; null where it cannot be told. With "provisioner/tells_changes"
+        # What was changed, a line each; null where it cannot be told. With "provisioner/reports_changes"
         # among the methods of the capabilities it must always be told.
         result '{"changes":null}'
     else

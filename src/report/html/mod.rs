@@ -168,7 +168,7 @@ fn head(page: &mut String, verdict: &Verdict, title: &str) -> fmt::Result {
     if verdict.result == Ended::Unfinished {
         page.push_str(
             "<p class=\"remark\">The record of this run has no end: it was killed, its disk was \
-             full, or it goes on. It is told as far as it goes.</p>\n",
+             full, or it goes on. It is shown as far as it goes.</p>\n",
         );
     }
     page.push_str(

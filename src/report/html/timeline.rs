@@ -17,7 +17,7 @@ const LEGEND: [(&str, &str); 12] = [
     ("exec", "exec, run"),
     ("wait", "wait"),
     ("destroy", "destroy"),
-    ("fire", "fault"),
+    ("disruption", "fault"),
     ("force", "in force"),
     ("heartbeat", "heartbeat"),
     ("loss", "lost beat"),

@@ -43,7 +43,7 @@ pub struct Run {
     pub last: Option<Timestamp>,
     /// How long it took, once it has ended.
     pub took: Option<Duration>,
-    /// Whether it was told to stop.
+    /// Whether it was asked to stop.
     pub interrupted: bool,
     /// The platforms of its subjects.
     pub platforms: Vec<String>,
@@ -82,7 +82,7 @@ pub struct Subject {
     pub tests: Vec<Test>,
     /// Faults and heartbeats.
     pub faults: FaultsAndHeartbeats,
-    /// Paths of the steps of which a round has failed: what failed in it is told, whatever later
+    /// Paths of the steps of which a round has failed: what failed in it is reported, whatever later
     /// rounds do.
     failed_rounds: Vec<Vec<usize>>,
     /// Actions outside of steps and steps that have begun.
@@ -257,7 +257,7 @@ impl Progress {
         failures.map(|failed| failed.failure.cause).max()
     }
 
-    /// What begins has printed nothing yet. Of rounds, the first that failed is told.
+    /// What begins has printed nothing yet. Of rounds, the first that failed is reported.
     fn forget(&mut self, kind: &EventKind) {
         match kind {
             EventKind::StepStarted { place, .. } => self.tails.forget(place),

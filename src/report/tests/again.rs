@@ -1,4 +1,4 @@
-//! Runs that are told again from their records, in every form.
+//! Runs that are shown again from their records, in every form.
 
 use banquet_core::matrix::ActionKind;
 use banquet_core::run::Outcome;
@@ -7,7 +7,7 @@ use super::super::sample::{SampleRun, cluster, failure, faults, instance, place}
 use super::super::*;
 use super::recorded;
 
-/// The run of a story, told again from its record.
+/// The run of a story, shown again from its record.
 pub(super) fn again(sample: &SampleRun) -> (tempfile::TempDir, Replay) {
     let (dir, runs) = recorded(sample);
     let entry = runs.find(None).expect("a run");

@@ -211,7 +211,7 @@ fn a_block_fails_by_itself_or_not_at_all() {
         let junit = replay.text(Format::Junit).expect("text");
         assert_eq!(junit.matches("<failure").count(), 1, "{junit}");
         assert_eq!(result("ask"), (Kind::Test, own));
-        // What fails by itself has judged by itself.
+        // What fails by itself has given a verdict by itself.
         match own {
             "passed" => assert_eq!(result("both"), (Kind::Test, "failed")),
             _ => assert_eq!(result("other steps"), (Kind::Phase, "passed")),

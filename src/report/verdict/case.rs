@@ -40,7 +40,7 @@ pub enum Kind {
     Phase,
     /// A `verify` step whose tests are cases of their own, and are counted.
     Verify,
-    /// A test of a verifier's tool, or a step that judges.
+    /// A test of a verifier's tool, or a step that checks something.
     Test,
 }
 

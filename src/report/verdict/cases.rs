@@ -63,7 +63,7 @@ pub(super) fn of(
 }
 
 /// The subject itself, where no part of it says how it ended: it was skipped, or failed before
-/// anything began; or where it passed and nothing has judged it, which is a skipped test.
+/// anything began; or where it passed and nothing has checked it, which is a skipped test.
 fn whole(known: &Known<'_>, cases: &[Case]) -> Option<Case> {
     let subject = known.subject;
     let worst = subject.parts.iter().map(|part| part.result).max();
@@ -71,10 +71,10 @@ fn whole(known: &Known<'_>, cases: &[Case]) -> Option<Case> {
     let asks = matches!(&*subject.command, "test" | "verify");
     let untested = asks && !cases.iter().any(|case| case.kind == Kind::Test);
     let cause = subject.failure.as_ref().map(|failure| failure.cause);
-    let judged = cause == Some(Cause::Verify);
+    let of_test = cause == Some(Cause::Verify);
     let (name, kind, result) = match subject.result {
         Ended::Passed if untested => (NO_TEST, Kind::Test, Ended::Skipped),
-        Ended::Failed if untested && !reported && judged => (NO_TEST, Kind::Test, Ended::Failed),
+        Ended::Failed if untested && !reported && of_test => (NO_TEST, Kind::Test, Ended::Failed),
         result => (&*subject.command, Kind::Phase, result),
     };
     (!reported || kind == Kind::Test).then(|| Case {
@@ -97,7 +97,7 @@ fn folded(known: &Known<'_>, part: &Part) -> Option<&'static str> {
     let own = part.action == "converge" || known.checks(part);
     match shared {
         Some((name, _)) => Some(name),
-        // A block that has failed by itself has judged.
+        // A block that has failed by itself has given a verdict.
         None if part.block && known.own_result(part) == Ended::Failed => None,
         None => (!own).then_some(OTHERS),
     }

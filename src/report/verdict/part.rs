@@ -27,7 +27,7 @@ pub enum Ended {
     NotRun,
     /// The record ends while it goes on.
     Unfinished,
-    /// The run was told to stop.
+    /// The run was asked to stop.
     Stopped,
     /// It did not do what it should.
     Failed,

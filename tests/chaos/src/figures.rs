@@ -14,7 +14,7 @@ pub struct Failure {
     pub round: Round,
     /// What was not.
     pub trouble: Trouble,
-    pub story: String,
+    pub history: String,
     /// The command that plays it alone.
     pub again: String,
     /// Where its project is, with all that its commands said.
@@ -27,7 +27,7 @@ impl fmt::Display for Failure {
             f,
             "{}\n{}  {}\n  kept: {}\n  again: {}",
             self.round,
-            self.story,
+            self.history,
             self.trouble,
             self.place.display(),
             self.again

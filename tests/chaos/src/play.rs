@@ -192,14 +192,14 @@ impl<'a> Table<'a> {
         let failure = Failure {
             round,
             trouble,
-            story: outcome.story,
+            history: outcome.history,
             again: self.plan.again(round),
             place: root,
         };
         eprintln!("{failure}");
         figures.failures.push(failure);
         drop(figures);
-        let swept = self.worker.clean_up(&outcome.noted);
-        swept.map_err(|trouble| trouble.to_string())
+        let removed = self.worker.clean_up(&outcome.noted);
+        removed.map_err(|trouble| trouble.to_string())
     }
 }

@@ -33,14 +33,14 @@ pub struct Game<'a> {
     pub foreign_state_files: Vec<&'static str>,
     /// What was seen of the project's things before they were removed.
     noted: Noted,
-    story: String,
+    history: String,
     bystander: Bystander,
 }
 
 /// What came of a round.
 pub struct Outcome {
     /// What happened, for people.
-    pub story: String,
+    pub history: String,
     pub hits: u32,
     pub trouble: Option<Trouble>,
     /// What was seen of its things.
@@ -72,14 +72,14 @@ pub fn play(plan: &Plan, worker: &Worker, round: Round, place: Place) -> io::Res
         is_state_lost: false,
         foreign_state_files: Vec::new(),
         noted: Noted::default(),
-        story: String::new(),
+        history: String::new(),
         bystander,
     };
     let trouble = game.play(round.kind).err();
-    std::fs::write(game.place.root().join("story.txt"), &game.story)?;
+    std::fs::write(game.place.root().join("history.txt"), &game.history)?;
     Ok(Outcome {
         project: game.place.project_id(),
-        story: game.story,
+        history: game.history,
         hits: game.hits,
         trouble,
         noted: game.noted,
@@ -167,11 +167,11 @@ impl Game<'_> {
         }
     }
 
-    /// Adds to the story.
+    /// Adds to the history.
     pub fn say(&mut self, text: &str) {
-        self.story.push_str("  ");
-        self.story.push_str(text);
-        self.story.push('\n');
+        self.history.push_str("  ");
+        self.history.push_str(text);
+        self.history.push('\n');
     }
 }
 

@@ -133,7 +133,7 @@ impl Worker {
         }
     }
 
-    /// What is there of this worker's projects and was not told before.
+    /// What is there of this worker's projects and was not reported before.
     pub fn look(&self, noted: &Noted) -> Result<Vec<Found>, Trouble> {
         let mut found = look::processes(&self.token, &[self.stranger.pid()])?;
         if let Some(docker) = &self.docker {
@@ -161,7 +161,7 @@ impl Worker {
     }
 
     /// Removes what a failed round left, by force: the next one begins with nothing. What stays is
-    /// not told again.
+    /// not shown again.
     pub fn clean_up(&self, noted: &Noted) -> Result<(), Trouble> {
         for _ in 0..5 {
             for found in self.look(noted)? {

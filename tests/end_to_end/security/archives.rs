@@ -165,7 +165,7 @@ proptest! {
 /// A machine of `driver` makes a wicked tree, which `lifecycle` and `downloads` bring home.
 fn brings_home_nothing_wicked(project: &Project) {
     let ran = project.kitchen("converge").succeeds();
-    // A name alone is told: links that lead elsewhere stay behind.
+    // A name alone is reported: links that lead elsewhere stay behind.
     ran.prints("left out links that lead elsewhere");
     let mode = |name: &str| {
         let path = project.path().join("home-of-it").join(name);

@@ -110,7 +110,7 @@ fn deep_erb_is_refused() {
         "<% def f(n) f(n + 1) end %><%= f(0) %>".to_owned(),
     ] {
         let text = format!("{BASE}x-deep: {template}\n");
-        // Without Ruby: what needs it is told.
+        // Without Ruby: what needs it is reported.
         let project = Project::new()
             .file("kitchen.yml", &text)
             .env("PATH", "/nowhere");

@@ -67,7 +67,7 @@ fn project() -> Project {
 
 /// No secret, in none of the forms that the script prints.
 #[track_caller]
-fn tells_nothing(what: &str, text: &str) {
+fn says_nothing(what: &str, text: &str) {
     use base64::Engine;
     for secret in SECRETS {
         let encoded = base64::engine::general_purpose::STANDARD.encode(format!("user:{secret}"));
@@ -119,17 +119,17 @@ fn note_in_the_state(project: &Project) {
 fn no_secret_leaves_a_run_by_any_way() {
     let project = project();
     let created = project.kitchen("create").succeeds();
-    tells_nothing("create", &created.transcript());
+    says_nothing("create", &created.transcript());
     note_in_the_state(&project);
     let ran = project.kitchen("verify --junit out/junit.xml --html out/run.html");
     assert_ne!(ran.code, Some(0), "{}", ran.transcript());
     assert!(ran.out.contains("******"), "{}", ran.transcript());
-    tells_nothing("the terminal", &ran.transcript());
+    says_nothing("the terminal", &ran.transcript());
     for format in ["terminal", "junit", "json", "tap", "html"] {
         let output = project
             .kitchen(&format!("report --format {format}"))
             .succeeds();
-        tells_nothing(format, &output.transcript());
+        says_nothing(format, &output.transcript());
     }
     let mut written = Vec::new();
     files(&project.path().join("out"), &mut written);
@@ -140,7 +140,7 @@ fn no_secret_leaves_a_run_by_any_way() {
     assert!(written.iter().any(|path| path.ends_with("web-here.ndjson")));
     for path in &written {
         let text = String::from_utf8_lossy(&std::fs::read(path).expect("a file")).into_owned();
-        tells_nothing(&path.display().to_string(), &text);
+        says_nothing(&path.display().to_string(), &text);
     }
     if needs("xmllint") {
         is_junit(&project.read("out/junit.xml"));
@@ -153,7 +153,7 @@ fn events_for_programs_are_masked_and_are_json() {
     project.kitchen("create").succeeds();
     note_in_the_state(&project);
     let ran = project.kitchen("converge --format json");
-    tells_nothing("the events", &ran.transcript());
+    says_nothing("the events", &ran.transcript());
     for line in ran.out.lines() {
         serde_json::from_str::<serde_json::Value>(line).expect("an event");
     }
@@ -173,7 +173,7 @@ fn exec_and_the_console_mask_what_a_command_prints() {
         "{}",
         ran.transcript()
     );
-    tells_nothing("exec", &ran.transcript());
+    says_nothing("exec", &ran.transcript());
     let mut console = project.command("console web-here");
     console
         .stdin(std::process::Stdio::piped())
@@ -188,8 +188,8 @@ fn exec_and_the_console_mask_what_a_command_prints() {
     let (out, err) = (&said.stdout, &said.stderr);
     let [out, err] = [out, err].map(|text| String::from_utf8_lossy(text).into_owned());
     assert!(out.contains("******"), "{out}");
-    tells_nothing("console", &out);
-    tells_nothing("console's errors", &err);
+    says_nothing("console", &out);
+    says_nothing("console's errors", &err);
 }
 
 #[test]
@@ -207,7 +207,7 @@ fn what_only_reads_the_configuration_masks_it() {
         "logs",
         "runs",
     ] {
-        tells_nothing(command, &project.kitchen(command).transcript());
+        says_nothing(command, &project.kitchen(command).transcript());
     }
 }
 
@@ -248,12 +248,12 @@ fn errors_about_a_configuration_mask_what_they_quote() {
     ] {
         project.write("kitchen.yml", wrong);
         let ran = project.kitchen("list").exits(code);
-        tells_nothing("an error", &ran.transcript());
+        says_nothing("an error", &ran.transcript());
         assert!(!ran.err.is_empty());
-        tells_nothing("validate", &project.kitchen("validate").transcript());
+        says_nothing("validate", &project.kitchen("validate").transcript());
     }
     let ran = project.kitchen("list --db-pass-variable").exits(2);
-    tells_nothing("usage", &format!("{}{}", ran.out, ran.err));
+    says_nothing("usage", &format!("{}{}", ran.out, ran.err));
 }
 
 /// A long line comes in pieces, and a secret may lie across two of them.

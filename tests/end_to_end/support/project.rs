@@ -123,7 +123,7 @@ impl Project {
     }
 
     /// What `validate` says but for files of the project that are not there: its messages.
-    pub fn faults_but_for_files(&self) -> Vec<String> {
+    pub fn problems_but_for_files(&self) -> Vec<String> {
         let ran = self.kitchen("validate --json");
         let output: serde_json::Value = serde_json::from_str(&ran.out)
             .unwrap_or_else(|error| panic!("{error}: {}", ran.transcript()));

@@ -222,7 +222,7 @@ pub fn items<'a>(tree: &'a Map, key: &str) -> &'a [Node] {
 
 /// Warns of the keys of a plugin's `section` that are not in `known`. `what` names the plugin in
 /// the message: "driver docker". Keys in `foreign` were written for another plugin. What is in `reported`
-/// is not told again: instances share what the file says once, and the nearest spelling takes long.
+/// is not shown again: instances share what the file says once, and the nearest spelling takes long.
 pub fn unknown_keys(
     what: &str,
     section: &Section,

@@ -38,7 +38,7 @@ pub(crate) use merge::merge_entry;
 pub(crate) use node::{escaped, section};
 pub use options::LoadOptions;
 
-/// Reads, merges and checks a configuration. All problems are told at once.
+/// Reads, merges and checks a configuration. All problems are reported at once.
 pub fn load(options: &LoadOptions) -> Result<Config, Error> {
     let files = files::find(options)?;
     let mut problems = Problems::default();

@@ -208,7 +208,7 @@ impl Error {
     }
 }
 
-/// Problems found so far, so that all are told at once.
+/// Problems found so far, so that all are reported at once.
 #[derive(Debug, Default)]
 pub struct Problems {
     /// In the order in which they were found.

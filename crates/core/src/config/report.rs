@@ -16,7 +16,7 @@ pub struct Report {
     pub junit: Option<PathBuf>,
     /// Write an HTML report here after each run, relative to the project; `--html` says otherwise.
     pub html: Option<PathBuf>,
-    /// Whether runs are recorded. Without a record nothing can be told again, and reports have no
+    /// Whether runs are recorded. Without a record nothing can be shown again, and reports have no
     /// output in them.
     pub record: bool,
     /// Records of so many runs stay in `.kitchen/runs`, the newest ones.
@@ -57,7 +57,7 @@ impl Report {
     }
 }
 
-/// The settings of `tree`; what is wrong with them is told.
+/// The settings of `tree`; what is wrong with them is reported.
 pub fn read(tree: &Map, sources: &Sources, problems: &mut Problems) -> Report {
     let Some(entry) = tree.get("report") else {
         return Report::default();

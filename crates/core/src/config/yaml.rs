@@ -26,7 +26,7 @@ const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
 const DEPTH_LIMIT: usize = 200;
 
 /// The first document of `source`, which is file number `file`, or null where there is none.
-/// Keys that are given twice are told of among the `warnings`: as errors in a multisuite.
+/// Keys that are given twice are reported among the `warnings`: as errors in a multisuite.
 pub fn parse(
     source: &Arc<Source>,
     file: u16,

@@ -99,7 +99,7 @@ impl Names {
     }
 
     /// Whether an expression that begins with `path` is ours: a word of ours, a dot, and a fact. A
-    /// fact that is nearly spelt right is taken for ours, so that it is told of.
+    /// fact that is nearly spelt right is taken for ours, so that it is reported.
     pub fn owns(&self, path: &str) -> bool {
         let Some((word, rest)) = path.split_once('.') else {
             return false;
@@ -110,7 +110,7 @@ impl Names {
             "instance" => &FACTS,
             "suite" | "platform" if FACTS.contains(&fact_of(rest)) => return true,
             "suite" | "platform" => &NAME,
-            // In a cluster outside of `rolling` it is told of: as text it would test something else.
+            // In a cluster outside of `rolling` it is reported: as text it would test something else.
             "member" if self.in_cluster => &FACTS,
             // `{{peer.web1.address}}`
             _ => {

@@ -65,7 +65,7 @@ pub fn peers(text: &str, names: &Names) -> Vec<(String, String)> {
         return found;
     }
     let mut depth = 0_usize;
-    // What is wrong with it is told elsewhere.
+    // What is wrong with it is reported elsewhere.
     for piece in split(text, names).unwrap_or_default() {
         let Piece::Tag(tag) = piece else { continue };
         match tag.kind {

@@ -7,5 +7,5 @@ mod remove;
 mod survey;
 
 pub use classify::Class;
-pub use remove::{Fate, How, Row, remove};
+pub use remove::{How, Outcome, Row, remove};
 pub use survey::{Silent, Survey, Thing, survey};

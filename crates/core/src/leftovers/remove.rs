@@ -11,7 +11,7 @@ use super::survey::{Asked, Thing, is_same};
 use crate::matrix::Matrix;
 use crate::state::{self, ClusterRecord, Found, Holder, Lock, Project};
 
-/// How a sweep goes.
+/// How a cleanup goes.
 #[derive(Clone, Copy, Debug)]
 pub struct How {
     /// Remove it, not only say so.
@@ -30,12 +30,12 @@ pub struct Row {
     /// How it stands; none where it was not looked at, since it is held.
     pub class: Option<Class>,
     /// What became of it.
-    pub fate: Fate,
+    pub outcome: Outcome,
 }
 
 /// What becomes of a thing.
 #[derive(Debug)]
-pub enum Fate {
+pub enum Outcome {
     /// It was left behind, and is still there: nothing was to be removed.
     Left,
     /// It was removed.
@@ -60,7 +60,7 @@ pub async fn remove(
     let mut facts = Facts::of(matrix);
     let mut rows = Vec::with_capacity(things.len());
     for group in groups(&facts, things) {
-        rows.extend(group.swept(project, &mut facts, how).await?);
+        rows.extend(group.removed(project, &mut facts, how).await?);
     }
     Ok(rows)
 }
@@ -99,7 +99,7 @@ fn groups(facts: &Facts, things: Vec<Thing>) -> Vec<Group> {
 }
 
 impl Group {
-    async fn swept(
+    async fn removed(
         self,
         project: &Project,
         facts: &mut Facts,
@@ -115,12 +115,12 @@ impl Group {
         facts.read_states(project)?;
         let classify = |thing: &Thing| facts.classify(&thing.orphan, &grip.killed);
         let classes: Vec<Class> = self.things.iter().map(classify).collect();
-        let fate = |(class, thing): (&Class, &Thing)| match class.is_left(how.all) {
-            true if how.is_old_enough(&thing.orphan) => Fate::Left,
-            true => Fate::Young,
-            false => Fate::Kept,
+        let outcome = |(class, thing): (&Class, &Thing)| match class.is_left(how.all) {
+            true if how.is_old_enough(&thing.orphan) => Outcome::Left,
+            true => Outcome::Young,
+            false => Outcome::Kept,
         };
-        let mut fates: Vec<Fate> = classes.iter().zip(&self.things).map(fate).collect();
+        let mut outcomes: Vec<Outcome> = classes.iter().zip(&self.things).map(outcome).collect();
         if how.remove {
             let clearing = Clearing {
                 project,
@@ -129,18 +129,18 @@ impl Group {
                 limit: how.limit,
                 after_crash: !grip.killed.is_empty(),
             };
-            clearing.clear(&mut fates).await?;
+            clearing.clear(&mut outcomes).await?;
         }
-        let killed = |(class, fate): (&Class, &Fate)| {
-            matches!(class, Class::Killed(_)) && !matches!(fate, Fate::Removed)
+        let killed = |(class, outcome): (&Class, &Outcome)| {
+            matches!(class, Class::Killed(_)) && !matches!(outcome, Outcome::Removed)
         };
-        let remains = classes.iter().zip(&fates).any(killed);
+        let remains = classes.iter().zip(&outcomes).any(killed);
         grip.let_go(remains);
-        let rows = self.things.into_iter().zip(classes).zip(fates);
-        let row = |((thing, class), fate)| Row {
+        let rows = self.things.into_iter().zip(classes).zip(outcomes);
+        let row = |((thing, class), outcome)| Row {
             thing,
             class: Some(class),
-            fate,
+            outcome,
         };
         Ok(rows.map(row).collect())
     }
@@ -149,7 +149,7 @@ impl Group {
         let row = |thing| Row {
             thing,
             class: None,
-            fate: Fate::Held(by.to_owned()),
+            outcome: Outcome::Held(by.to_owned()),
         };
         self.things.into_iter().map(row).collect()
     }
@@ -196,7 +196,7 @@ impl Grip {
         Ok(grip)
     }
 
-    /// Lets go. Where something of a killed run remains, the next holder is told of it as well.
+    /// Lets go. Where something of a killed run remains, the next holder learns of it as well.
     fn let_go(self, remains: bool) {
         for lock in self.taken {
             match remains {
@@ -217,36 +217,37 @@ struct Clearing<'a> {
 }
 
 impl Clearing<'_> {
-    /// What is [`Fate::Left`] is removed: whole instances and clusters by their drivers, as
+    /// What is [`Outcome::Left`] is removed: whole instances and clusters by their drivers, as
     /// `kitchen destroy` does, all else one by one.
-    async fn clear(&self, fates: &mut [Fate]) -> Result<(), state::Error> {
+    async fn clear(&self, outcomes: &mut [Outcome]) -> Result<(), state::Error> {
         let mut whys = Vec::new();
-        for (thing, whole) in self.wholes(fates) {
+        for (thing, whole) in self.wholes(outcomes) {
             if let Err(error) = self.destroy(thing, whole).await {
                 whys.push((whole, error));
             }
         }
         for (at, thing) in self.things.iter().enumerate() {
-            if matches!(fates[at], Fate::Left) {
+            if matches!(outcomes[at], Outcome::Left) {
                 let why = whys.iter().find(|(whole, _)| whole.has(thing));
                 if thing.noted {
-                    fates[at] = why.map_or(Fate::Removed, |(_, why)| Fate::Failed(why.clone()));
+                    outcomes[at] =
+                        why.map_or(Outcome::Removed, |(_, why)| Outcome::Failed(why.clone()));
                     continue;
                 }
-                fates[at] = match self.reclaim(thing).await {
-                    Ok(true) => Fate::Removed,
+                outcomes[at] = match self.reclaim(thing).await {
+                    Ok(true) => Outcome::Removed,
                     Ok(false) => {
-                        Fate::Failed(why.map_or_else(|| cannot(thing), |(_, why)| why.clone()))
+                        Outcome::Failed(why.map_or_else(|| cannot(thing), |(_, why)| why.clone()))
                     }
-                    Err(error) => Fate::Failed(error),
+                    Err(error) => Outcome::Failed(error),
                 };
             }
         }
-        self.forget(fates)
+        self.forget(outcomes)
     }
 
     /// The instances, then the clusters, of which nothing stays: each with one of its things.
-    fn wholes(&self, fates: &[Fate]) -> Vec<(&Thing, Whole<'_>)> {
+    fn wholes(&self, outcomes: &[Outcome]) -> Vec<(&Thing, Whole<'_>)> {
         let mut wholes: Vec<(&Thing, Whole<'_>)> = Vec::new();
         let instances = self.things.iter().filter_map(|thing| {
             let instance = &thing.orphan.identity.instance;
@@ -262,9 +263,9 @@ impl Clearing<'_> {
             let mut parts = self
                 .things
                 .iter()
-                .zip(fates)
+                .zip(outcomes)
                 .filter(|(it, _)| whole.has(it));
-            if !known && parts.all(|(_, fate)| matches!(fate, Fate::Left)) {
+            if !known && parts.all(|(_, outcome)| matches!(outcome, Outcome::Left)) {
                 wholes.push((thing, whole));
             }
         }
@@ -307,21 +308,21 @@ impl Clearing<'_> {
     }
 
     /// Removes the states and the records of what is gone.
-    fn forget(&self, fates: &[Fate]) -> Result<(), state::Error> {
-        let rows = || self.things.iter().zip(fates);
+    fn forget(&self, outcomes: &[Outcome]) -> Result<(), state::Error> {
+        let rows = || self.things.iter().zip(outcomes);
         let gone = |has: &dyn Fn(&Identity) -> bool| {
             rows()
                 .filter(|(thing, _)| has(&thing.orphan.identity) && !thing.orphan.cache)
-                .all(|(_, fate)| matches!(fate, Fate::Removed))
+                .all(|(_, outcome)| matches!(outcome, Outcome::Removed))
         };
         let mut states: BTreeSet<&String> = self.facts.states.keys().collect();
-        for (thing, fate) in rows() {
+        for (thing, outcome) in rows() {
             let name = &thing.orphan.identity.instance;
             let Some(Some(state)) = self.facts.states.get(name) else {
                 continue;
             };
             let listed = thing.noted || thing.orphan.is_noted_in(state) || !is_ended(state);
-            if matches!(fate, Fate::Removed) && listed && gone(&|it| it.instance == *name) {
+            if matches!(outcome, Outcome::Removed) && listed && gone(&|it| it.instance == *name) {
                 self.project.state_file(name).remove()?;
                 states.remove(name);
             }

@@ -13,7 +13,7 @@ use super::{clusters, limits};
 use crate::config::{self, Config, Error, Node, Problem, Problems, Sources};
 
 impl Matrix {
-    /// All instances and clusters of a configuration; what is wrong is told at once. Names that
+    /// All instances and clusters of a configuration; what is wrong is reported at once. Names that
     /// two instances share are [`Matrix::conflicts`], which only commands that act must refuse.
     pub fn build(config: &Config, plugins: &dyn Plugins) -> Result<Self, Error> {
         let (mut matrix, mut problems) = Self::survey(config, plugins);

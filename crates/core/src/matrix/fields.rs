@@ -9,7 +9,7 @@ use super::duration;
 use super::step::TimeLimit;
 use crate::config::{Entry, Map, Node, Problem, Problems, Sources, Value};
 
-/// The keys of one map. A value of the wrong kind is told, and then counts as not given.
+/// The keys of one map. A value of the wrong kind is reported, and then counts as not given.
 pub struct Fields<'a, 'p> {
     map: &'a Map,
     /// In the order in which they were asked for, each once.

@@ -17,7 +17,7 @@ pub const DESTROY: Duration = Duration::from_secs(15 * 60);
 /// plugin.
 pub const LAST_WORD: Duration = Duration::from_millis(500);
 
-/// The limit of all steps; what is wrong with it is told.
+/// The limit of all steps; what is wrong with it is reported.
 pub fn of_steps(config: &Config, problems: &mut Problems) -> Option<TimeLimit> {
     let section = config.tree.get("kitchen")?.node.as_map()?;
     let keys = [OF_STEPS, OF_DESTROY];
@@ -34,7 +34,7 @@ pub fn of_steps(config: &Config, problems: &mut Problems) -> Option<TimeLimit> {
     limit(config, OF_STEPS, "no limit", problems)
 }
 
-/// How long a driver may take to destroy a machine; what is wrong with it is told.
+/// How long a driver may take to destroy a machine; what is wrong with it is reported.
 pub fn of_destroy(config: &Config, problems: &mut Problems) -> Option<TimeLimit> {
     limit(config, OF_DESTROY, "15m", problems)
 }

@@ -65,7 +65,7 @@ impl Filter {
     }
 }
 
-/// The filter of a suite, multisuite or step; none where it cannot be used, which is told.
+/// The filter of a suite, multisuite or step; none where it cannot be used, which is reported.
 pub(super) fn filter(node: &Node, sources: &Sources, problems: &mut Problems) -> Option<Filter> {
     match Filter::of(node) {
         Ok(filter) => Some(filter),

@@ -90,7 +90,7 @@ struct Lazy {
 }
 
 impl Settings {
-    /// The section that `layered` makes. Levels that are at odds are told now, all else is left for
+    /// The section that `layered` makes. Levels that are at odds are reported now, all else is left for
     /// later.
     pub(super) fn new(layered: Layered, sources: &Sources) -> Result<Self, Problem> {
         let merged = match layered.may_fail() {

@@ -1,4 +1,4 @@
-//! What keeps a plan from running, told before anything runs.
+//! What keeps a plan from running, checked before anything runs.
 
 use std::sync::Arc;
 
@@ -151,7 +151,7 @@ impl Planner<'_> {
                 self.provisioning(instance, found);
                 match at.step.map(|step| &step.options) {
                     Some(it) if it.files_except.is_some() => self.lists_files(instance, found),
-                    Some(it) if it.idempotent => self.tells_changes(instance, found),
+                    Some(it) if it.idempotent => self.reports_changes(instance, found),
                     _ => {}
                 }
             }
@@ -282,13 +282,13 @@ impl Planner<'_> {
         }
     }
 
-    fn tells_changes(&self, instance: &Instance, found: &mut Vec<Obstacle>) {
+    fn reports_changes(&self, instance: &Instance, found: &mut Vec<Obstacle>) {
         let used = &instance.provisioner;
         let Ok(provisioner) = self.registry.provisioner(&used.name) else {
             return;
         };
         let cx = context(self.project, instance, used.section.shared(), "");
-        if let Err(error) = provisioner.tells_changes(&cx) {
+        if let Err(error) = provisioner.reports_changes(&cx) {
             found.push(Obstacle {
                 message: format!("`idempotent` on {}: {}", instance.name, error.message),
                 hints: error.hints,

@@ -1,4 +1,4 @@
-//! Expressions that name nothing, told before any machine is made.
+//! Expressions that name nothing, checked before any machine is made.
 
 use std::sync::Arc;
 

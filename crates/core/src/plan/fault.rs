@@ -1,4 +1,4 @@
-//! What faults need, and how they are told beforehand.
+//! What faults need, and how they are reported beforehand.
 
 use std::sync::Arc;
 

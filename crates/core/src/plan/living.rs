@@ -1,5 +1,5 @@
 //! Steps that need a member which is not there: destroyed by an earlier step and not created anew,
-//! or not created yet. Only what is sure is told: of what runs at the same time any may come first.
+//! or not created yet. Only what is sure is reported: of what runs at the same time any may come first.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;

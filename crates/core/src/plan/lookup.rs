@@ -162,7 +162,7 @@ impl Planner<'_> {
         }
     }
 
-    /// What the verifier of `instance` finds; none where it cannot be told yet, which is an obstacle
+    /// What the verifier of `instance` finds; none where it cannot be known yet, which is an obstacle
     /// or not known before the run.
     fn looked_up(&self, instance: &Instance, sought: &Sought) -> Option<(String, Lookup)> {
         let used = &instance.verifier;

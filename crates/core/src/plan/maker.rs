@@ -1,5 +1,5 @@
 //! What may make a path of the workstation before a step needs it: local hooks, and `run` steps.
-//! Such a command whose own directory or program is missing makes nothing, and is told of.
+//! Such a command whose own directory or program is missing makes nothing, and is reported.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -215,7 +215,7 @@ fn locals<'a>(member: &'a Instance, key: &str) -> Vec<Local<'a>> {
     hooks.collect()
 }
 
-/// Whether a hook is for this platform. What is wrong with its filter is told elsewhere.
+/// Whether a hook is for this platform. What is wrong with its filter is reported elsewhere.
 fn runs_on(hook: &Value, platform: &str) -> bool {
     let words = |key: &str| -> Vec<String> {
         let written = hook.get(key).cloned().unwrap_or_default();

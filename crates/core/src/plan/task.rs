@@ -104,7 +104,7 @@ pub enum Item {
     },
     /// Every living member hears the real addresses of all.
     LateGossip,
-    /// What earlier runs broke is undone, and told.
+    /// What earlier runs broke is undone, and reported.
     Heal,
     /// A step or block of the multisuite. `number` counts the top-level steps from 1.
     Step {

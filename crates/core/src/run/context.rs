@@ -21,7 +21,7 @@ pub(super) const TESTS_NAME: &str = "KITCHEN_TESTS_NAME";
 /// Where each member finds its peers.
 pub(super) const PEERS_FILE: &str = "/etc/kitchen/peers.json";
 
-/// What a plugin of the instance is told.
+/// What a plugin of the instance is given.
 pub(super) async fn context(
     job: &Job<'_>,
     work: &Work,
@@ -120,7 +120,7 @@ fn section(job: &Job<'_>, work: &Work, kind: Kind) -> Result<Arc<Section>, Failu
         .section(section)
 }
 
-/// What a command on the member of `work` is told: `exec`, `wait` and heartbeats give it the
+/// What a command on the member of `work` is given: `exec`, `wait` and heartbeats give it the
 /// variables of this context.
 pub(super) async fn on_member(
     job: &Job<'_>,

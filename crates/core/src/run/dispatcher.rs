@@ -152,13 +152,13 @@ impl Dispatcher<'_> {
     /// Removes what killed kitchens left in the project's directory, and says so.
     async fn tidy(&self) {
         let kitchen = self.run.kitchen.project.kitchen();
-        let swept = tokio::task::spawn_blocking(move || crate::state::tidy(&kitchen)).await;
-        for notice in swept.unwrap_or_default() {
+        let removed = tokio::task::spawn_blocking(move || crate::state::tidy(&kitchen)).await;
+        for notice in removed.unwrap_or_default() {
             self.run.sink.warn("", &notice).await;
         }
     }
 
-    /// Tells once that the run was told to stop; never ends.
+    /// Tells once that the run was asked to stop; never ends.
     async fn interruption(&self) {
         self.run.stop.soon.cancelled().await;
         self.run.sink.send(EventKind::Interrupted).await;

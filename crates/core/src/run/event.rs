@@ -375,7 +375,7 @@ pub enum EventKind {
         #[schemars(with = "f64")]
         duration: Duration,
     },
-    /// The run was told to stop (ctrl-C, SIGTERM).
+    /// The run was asked to stop (ctrl-C, SIGTERM).
     Interrupted,
     /// The run ended.
     RunFinished {

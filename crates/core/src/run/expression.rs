@@ -167,12 +167,12 @@ impl Expressions {
             ["peers", suite, fact, ..] if *suite != "role" => {
                 let suite = suite.trim_matches(['[', ']']);
                 match self.made().living.iter().any(|living| living == suite) {
-                    true => (format!("`{suite}` has no {fact}"), not_told(fact)),
+                    true => (format!("`{suite}` has no {fact}"), not_reported(fact)),
                     false => (format!("`{suite}` is not alive"), living),
                 }
             }
             ["instance" | "member", fact, ..] => {
-                (format!("the instance has no {fact}"), not_told(fact))
+                (format!("the instance has no {fact}"), not_reported(fact))
             }
             _ => ("it has no value now".into(), living),
         };
@@ -194,7 +194,7 @@ pub(super) fn living(names: &[impl AsRef<str>]) -> String {
     }
 }
 
-fn not_told(fact: &str) -> String {
+fn not_reported(fact: &str) -> String {
     format!("The machine's driver does not tell its {fact}, or the machine is not made yet.")
 }
 

@@ -147,9 +147,9 @@ fn text(value: &Value) -> String {
     }
 }
 
-/// What a hook is told. While a cluster is made nobody has heard of the others yet: its hooks are
-/// told of all members, with what is known of each by then.
-async fn told(
+/// What a hook is given. While a cluster is made nobody has heard of the others yet: its hooks are
+/// given all members, with what is known of each by then.
+async fn hook_context(
     job: &Job<'_>,
     work: &Work,
     state: &State,
@@ -172,7 +172,7 @@ async fn local(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let state = member.state();
-    let mut cx = told(job, work, &state, scope).await?;
+    let mut cx = hook_context(job, work, &state, scope).await?;
     if cx.environment.get(HOST_NAME).is_none() {
         cx.environment.insert(HOST_NAME, "");
     }
@@ -216,7 +216,7 @@ async fn remote(
         .hint("Set `skippable: true`, or hook another phase."));
     }
     let state = member.state();
-    let cx = told(job, work, &state, scope).await?;
+    let cx = hook_context(job, work, &state, scope).await?;
     let connection = connect(job, member, work, &state, scope).await?;
     let exec = Exec::new(command).env(&cx.environment);
     let status = connection

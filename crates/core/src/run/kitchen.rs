@@ -66,7 +66,7 @@ impl Default for Options {
     }
 }
 
-/// How a run is told to stop.
+/// How a run is asked to stop.
 #[derive(Clone, Debug, Default)]
 pub struct Stop {
     /// In order: running actions are cancelled, then comes the cleanup by the `--destroy` rule.

@@ -101,7 +101,7 @@ impl Members {
         known.unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Learns who lives, and from `target` where each is, if that can be told.
+    /// Learns who lives, and from `target` where each is, if that can be known.
     pub fn look_around(&self, target: impl Fn(&Member) -> Option<Target>) {
         let mut known = Known::default();
         if self.are_peers {

@@ -140,7 +140,7 @@ fn why_none(cx: &Context, lookup: &Lookup, skipped: &[TestCase]) -> String {
             counted(files.len()),
             shown(directory, &cx.root)
         ),
-        (0, _) => format!("{verifier} told of none"),
+        (0, _) => format!("{verifier} reported none"),
         (1, _) => "the only one is skipped".into(),
         (many, _) => format!("all {many} are skipped"),
     }

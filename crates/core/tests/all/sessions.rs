@@ -10,7 +10,7 @@ use crate::support::Project;
 
 const SESSIONS: usize = 20;
 
-/// The project of session `number`. Of three converges one fails, one is told to stop, and one
+/// The project of session `number`. Of three converges one fails, one is asked to stop, and one
 /// passes. A hook writes into the directory for temporary files, and tells where that is.
 fn project(number: usize) -> Project {
     let converge = ["fail: true", "sleep: 600", "fail: false"][number % 3];

@@ -8,7 +8,7 @@ use super::distinct;
 
 /// The cases of a TAP stream. Lines that are no TAP are ignored, as the protocol asks. A test with
 /// `SKIP`, or that fails with `TODO`, is skipped; subtests belong to the test that they stand
-/// before. Tests that were planned and not told of, and a stream that ends without a plan or with
+/// before. Tests that were planned and not reported, and a stream that ends without a plan or with
 /// `Bail out!`, are failed cases of their own. Fails where nothing is TAP.
 pub fn tap(text: &str) -> Result<Vec<TestCase>> {
     let mut reader = Reader::default();
@@ -116,7 +116,7 @@ impl Reader {
             )),
             Some(planned) if planned > reported => self.cases.push(TestCase::broken(
                 "plan",
-                format!("{planned} tests were planned, {reported} are told of"),
+                format!("{planned} tests were planned, {reported} are reported"),
             )),
             Some(_) => {}
         }
@@ -249,7 +249,7 @@ mod tests {
     fn what_is_missing_is_a_failure() {
         assert_eq!(
             reported("1..3\nok 1 a\n"),
-            "+ a\n- plan: 3 tests were planned, 1 are told of\n"
+            "+ a\n- plan: 3 tests were planned, 1 are reported\n"
         );
         assert_eq!(
             reported("ok 1 a\n"),

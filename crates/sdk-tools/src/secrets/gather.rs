@@ -103,7 +103,7 @@ impl Gather {
         self.values.into_keys().collect()
     }
 
-    /// All forms of all values that can be told from ordinary text.
+    /// All forms of all values that can be distinguished from ordinary text.
     pub(super) fn patterns(self) -> BTreeMap<String, Around> {
         let mut patterns = BTreeMap::new();
         for (value, source) in self.values {
@@ -251,7 +251,7 @@ pub(super) fn is_secret(name: &str, value: &str) -> bool {
     says && !names::is_known(name, value) && !names::is_reference(value)
 }
 
-/// What must stand around a value; none where it cannot be told from ordinary text.
+/// What must stand around a value; none where it cannot be distinguished from ordinary text.
 fn around(value: &str, source: Source) -> Option<Around> {
     let all = |is: fn(char) -> bool| value.chars().all(is);
     Some(match value.chars().count() {

@@ -36,7 +36,7 @@ struct Known {
 }
 
 impl Secrets {
-    /// These values; those too short to be told from ordinary text are left out.
+    /// These values; those too short to be distinguished from ordinary text are left out.
     pub fn new(values: impl IntoIterator<Item = String>) -> Self {
         let mut gather = Gather::default();
         values.into_iter().for_each(|value| gather.value(&value));

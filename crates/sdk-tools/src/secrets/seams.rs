@@ -48,7 +48,7 @@ fn index(stream: Stream) -> usize {
     match stream {
         Stream::Out => 0,
         Stream::Err => 1,
-        Stream::Note => 2,
+        Stream::Note | Stream::Debug => 2,
     }
 }
 

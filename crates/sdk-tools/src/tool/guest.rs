@@ -146,7 +146,7 @@ impl<'a> Guest<'a> {
         self.connection.upload(&entries, self.root()).await
     }
 
-    /// Fetches what `downloads` names; what cannot be fetched is told and fails nothing, as in Test
+    /// Fetches what `downloads` names; what cannot be fetched is reported and fails nothing, as in Test
     /// Kitchen (provisioner/base.rb).
     pub async fn downloads(&self) {
         for (remote, local) in &self.base.downloads {

@@ -33,7 +33,7 @@ pub fn required(cx: &Context, key: &str, configured: &str) -> Result<PathBuf> {
 }
 
 /// A directory that `key` may name, else the one that is looked up as `name`. One that is named and
-/// not there is only told: real files name directories that are not there.
+/// not there is only reported: real files name directories that are not there.
 pub async fn optional_directory(
     cx: &Context,
     tool: &str,

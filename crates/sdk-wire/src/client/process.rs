@@ -27,7 +27,7 @@ use crate::message::{
     PROTOCOL, PluginKind, PluginRequest, Request,
 };
 
-/// Lines of standard error that are told when it dies.
+/// Lines of standard error that are reported when it dies.
 const LAST_LINES: usize = 10;
 /// How long the pipes of a process that has ended may stay open.
 const REST: Duration = Duration::from_secs(1);

@@ -20,8 +20,8 @@ impl Provisioner for Remote {
         self.0.info()
     }
 
-    fn tells_changes(&self, cx: &Context) -> Result<()> {
-        let method = Method::TellsChanges;
+    fn reports_changes(&self, cx: &Context) -> Result<()> {
+        let method = Method::ReportsChanges;
         if !self.0.has(method) {
             let name = &self.0.program.name;
             return Err(Error::unsupported(format!(
@@ -29,7 +29,7 @@ impl Provisioner for Remote {
             ))
             .hint(format!("Its plugin announces no method {}.", method.name())));
         }
-        let Nothing {} = self.0.question(cx, Request::TellsChanges(plain(cx)))?;
+        let Nothing {} = self.0.question(cx, Request::ReportsChanges(plain(cx)))?;
         Ok(())
     }
 

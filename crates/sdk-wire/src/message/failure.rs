@@ -30,7 +30,7 @@ pub struct ErrorData {
     /// The key of the settings that is at fault, as a JSON pointer (`/image`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
-    /// What may be left behind: a list of resources; null: it cannot be told.
+    /// What may be left behind: a list of resources; null: it cannot be known.
     #[serde(skip_serializing_if = "Residue::is_nothing")]
     pub residue: Residue,
     /// Exit code of the user's command, where one ran and failed.

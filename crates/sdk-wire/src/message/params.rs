@@ -58,7 +58,7 @@ pub struct PowerParams {
     pub context: Box<Context>,
     /// What the kitchen remembers of the instance.
     pub state: Map<String, Value>,
-    /// What the machine is told.
+    /// What the machine is given.
     pub power: Power,
 }
 

@@ -125,7 +125,7 @@ requests! {
     /// Closes a connection.
     Required "connection/close": Close(ConnectionId) -> Nothing;
     /// A question: whether a converge reports its changes.
-    Optional "provisioner/tells_changes": TellsChanges(Plain) -> Nothing;
+    Optional "provisioner/reports_changes": ReportsChanges(Plain) -> Nothing;
     /// A question: what is wrong with the settings.
     Optional "provisioner/check": CheckSettings(Plain) -> Nothing;
     /// Leaves what the converges of other members must know.

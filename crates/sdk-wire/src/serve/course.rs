@@ -40,7 +40,7 @@ impl Course {
         }
     }
 
-    /// What the plugin is told.
+    /// What the plugin is given.
     pub fn cx(&self, context: message::Context) -> Context {
         let transport: Arc<dyn Transport> = Arc::new(self.way());
         context.into_context(Arc::new(self.way()), Some(transport), self.token.clone())

@@ -14,8 +14,8 @@ pub(super) fn info(provisioner: &dyn Provisioner) -> (PluginInfo, Capabilities) 
 
 pub(super) async fn answer(plugin: &dyn Provisioner, course: Course, request: Request) -> Answer {
     match request {
-        Request::TellsChanges(it) => {
-            let tells = plugin.tells_changes(&course.cx(*it.context));
+        Request::ReportsChanges(it) => {
+            let tells = plugin.reports_changes(&course.cx(*it.context));
             plain(tells.map(|()| Nothing {}))
         }
         Request::CheckSettings(it) => {

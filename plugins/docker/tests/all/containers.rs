@@ -441,6 +441,6 @@ async fn an_engine_that_is_not_there_is_named() {
     let mut machine = project.machine("web", json!({"socket": socket}));
     let error = machine.create().await.unwrap_err();
     assert!(error.message.contains(&socket), "{error}");
-    let faults = project.driver.doctor(&machine.cx).await.unwrap();
-    assert!(faults[0].advice.contains("Start it"), "{faults:?}");
+    let findings = project.driver.doctor(&machine.cx).await.unwrap();
+    assert!(findings[0].advice.contains("Start it"), "{findings:?}");
 }

@@ -93,7 +93,7 @@ async fn changes_are_told_as_set() {
             .await
             .unwrap();
         assert_eq!(
-            provisioner::Dummy.tells_changes(&cx).is_ok(),
+            provisioner::Dummy.reports_changes(&cx).is_ok(),
             want != Changes::Unknown
         );
         assert_eq!(converged.changes, want);

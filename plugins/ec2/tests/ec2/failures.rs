@@ -225,8 +225,8 @@ async fn nobody_at_the_other_end() {
         "{:?}",
         error.hints
     );
-    let faults = project.driver.doctor(&web.cx).await.unwrap();
-    assert_eq!(faults.len(), 1, "{faults:?}");
+    let findings = project.driver.doctor(&web.cx).await.unwrap();
+    assert_eq!(findings.len(), 1, "{findings:?}");
 }
 
 #[tokio::test]

@@ -9,7 +9,7 @@ use crate::labels::new_id;
 
 const OTHERWISE: &str = "Or use `driver: docker`, or run the kitchen as root.";
 
-/// An error of a helper, with what to do about it where that can be told.
+/// An error of a helper, with what to do about it where that can be known.
 pub fn explain(message: String, errno: Option<i32>) -> Error {
     let error = Error::machine(message.clone());
     if message.contains("nf_tables") {
@@ -27,13 +27,13 @@ pub fn explain(message: String, errno: Option<i32>) -> Error {
     {
         return error;
     }
-    let faults = settings();
-    if faults.is_empty() {
+    let findings = settings();
+    if findings.is_empty() {
         return error.hint(
             "The kernel, or the container that the kitchen runs in, forbids it. Use `driver: docker`.",
         );
     }
-    faults.into_iter().fold(error, |error, fault| {
+    findings.into_iter().fold(error, |error, fault| {
         error.hint(format!("{}. {}", capitalised(&fault.message), fault.advice))
     })
 }
@@ -50,9 +50,9 @@ pub async fn diagnose(driver: &dyn Driver, cx: &Context) -> Result<Vec<Finding>>
     let Err(error) = made else {
         return Ok(Vec::new());
     };
-    let faults = settings();
-    if !faults.is_empty() {
-        return Ok(faults);
+    let findings = settings();
+    if !findings.is_empty() {
+        return Ok(findings);
     }
     Ok(vec![Finding {
         message: error.message,
@@ -66,7 +66,7 @@ fn settings() -> Vec<Finding> {
         let text = fs::read_to_string(format!("/proc/sys/{name}")).ok()?;
         text.trim().parse::<u64>().ok()
     };
-    let mut faults = Vec::new();
+    let mut findings = Vec::new();
     for (name, forbids, sets) in [
         ("user/max_user_namespaces", 0, "10000"),
         ("user/max_net_namespaces", 0, "10000"),
@@ -82,13 +82,13 @@ fn settings() -> Vec<Finding> {
         }
         if value(name) == Some(forbids) {
             let dotted = name.replace('/', ".");
-            faults.push(Finding {
+            findings.push(Finding {
                 message: format!("{dotted} is {forbids}, which forbids namespaces"),
                 advice: format!("Set it with `sysctl -w {dotted}={sets}` as root. {OTHERWISE}"),
             });
         }
     }
-    faults
+    findings
 }
 
 fn capitalised(text: &str) -> String {

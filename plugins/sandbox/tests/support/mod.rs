@@ -26,8 +26,8 @@ pub fn helper() -> PathBuf {
 pub async fn project() -> Option<Project> {
     let project = Project::new();
     let machine = project.machine(None, "doctor");
-    let faults = project.driver.doctor(&machine.cx).await.unwrap();
-    let found = match faults.first() {
+    let findings = project.driver.doctor(&machine.cx).await.unwrap();
+    let found = match findings.first() {
         None => Ok(()),
         Some(fault) => Err(&fault.message),
     };

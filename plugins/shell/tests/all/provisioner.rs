@@ -255,7 +255,7 @@ async fn what_it_tells_of_changes_is_known_afterwards() {
     let bench = Bench::new();
     assert!(
         Shell
-            .tells_changes(&bench.cx(json!({"script": "x"})))
+            .reports_changes(&bench.cx(json!({"script": "x"})))
             .is_ok()
     );
 }

@@ -35,7 +35,7 @@ impl Drop for Sshd {
 }
 
 impl Sshd {
-    /// None where there is no sshd, which is told.
+    /// None where there is no sshd, which is reported.
     pub fn start() -> Option<Self> {
         Self::with("")
     }

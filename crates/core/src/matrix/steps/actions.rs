@@ -255,7 +255,7 @@ actions! {
         example: "- stop web1\n- start web1",
         line: Some(Line::Fault(|_| Ok(Fault::Power(Power::Stop)))),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Start {
@@ -266,7 +266,7 @@ actions! {
         example: "- kill web1\n- start web1",
         line: Some(Line::Fault(|_| Ok(Fault::Power(Power::Start)))),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Kill {
@@ -277,7 +277,7 @@ actions! {
         example: "- kill web1\n- verify web2",
         line: Some(Line::Fault(|_| Ok(Fault::Power(Power::Kill)))),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Reboot {
@@ -288,7 +288,7 @@ actions! {
         example: "- reboot web1",
         line: Some(Line::Fault(|_| Ok(Fault::Power(Power::Reboot)))),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Pause {
@@ -299,7 +299,7 @@ actions! {
         example: "- step: pause web*\n  for: 500ms",
         line: Some(Line::Fault(|_| Ok(Fault::Power(Power::Pause)))),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Resume {
@@ -310,7 +310,7 @@ actions! {
         example: "- pause web1\n- resume web1",
         line: Some(Line::Fault(|_| Ok(Fault::Power(Power::Resume)))),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Partition {
@@ -321,7 +321,7 @@ actions! {
         example: "- step: partition db | web1 web2\n  for: 5s",
         line: Some(Line::Fault(|_| Ok(Fault::Partition))),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Heal {
@@ -332,7 +332,7 @@ actions! {
         example: "- partition web1 | web2\n- heal",
         line: Some(Line::Members(|_, _| Ok(Action::Heal))),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Delay {
@@ -344,7 +344,7 @@ actions! {
         needs: Some("by: 100ms"),
         line: Some(Line::Fault(fault::delay)),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Drop {
@@ -356,7 +356,7 @@ actions! {
         needs: Some("percent: 30"),
         line: Some(Line::Fault(fault::drop)),
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
     Gossip {
@@ -425,7 +425,7 @@ actions! {
         keys: &[],
         example: "- chaos: {faults: [kill, pause], members: [web*], every: 10s, for: 2m, min_in_service: 1}",
         effect: Effect::Breaks,
-        group: "fire",
+        group: "disruption",
         ..PLAIN
     }
 }

@@ -66,7 +66,7 @@ impl<'a> Suites<'a> {
     }
 }
 
-/// Reads steps; what is wrong is told, and left out.
+/// Reads steps; what is wrong is reported, and left out.
 pub struct Reader<'a> {
     pub sources: &'a Sources,
     /// Whom steps may name, and whose settings they may change.

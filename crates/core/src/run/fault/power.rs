@@ -95,7 +95,7 @@ pub(super) async fn undo_power(
     struck(job, std::slice::from_ref(broken), started, scope).await
 }
 
-/// What was undone is struck off the record and told. Who could not be told of the others
+/// What was undone is struck off the record and reported. Who could not be told of the others
 /// while it was off hears of them now.
 async fn struck(
     job: &Job<'_>,

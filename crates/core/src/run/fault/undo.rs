@@ -92,7 +92,7 @@ pub(in crate::run) async fn undo_all(job: &Job<'_>) -> Result<(), Failure> {
         })
 }
 
-/// What an earlier run left broken is told and undone. Gives whether there was anything.
+/// What an earlier run left broken is reported and undone. Gives whether there was anything.
 pub(in crate::run) async fn undo_earlier(job: &Job<'_>) -> Result<bool, Failure> {
     let broken = job.ledger.broken();
     for left in &broken {

@@ -39,7 +39,7 @@ use crate::matrix::{Heartbeat, Probe, Step};
 const NAME: Duration = Duration::from_secs(5);
 
 /// Asks until all is asked, or the steps beside it have ended and the service has answered after them;
-/// then judges.
+/// then gives the verdict.
 pub(super) async fn heartbeat(
     job: &Job<'_>,
     step: &Step,

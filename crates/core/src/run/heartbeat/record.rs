@@ -1,4 +1,4 @@
-//! Samples on their way: they are counted, and told in lots.
+//! Samples on their way: they are counted, and reported in lots.
 
 use std::time::Duration;
 
@@ -6,11 +6,11 @@ use super::statistics::Statistics;
 use crate::run::event::{EventKind, Place, Sample};
 use crate::run::job::Job;
 
-/// Samples are told in lots of at most so many, at least so often.
+/// Samples are reported in lots of at most so many, at least so often.
 const LOT: usize = 500;
 pub(super) const OFTEN: Duration = Duration::from_secs(1);
 
-/// What is counted, and where it is told.
+/// What is counted, and where it is reported.
 pub(super) struct Record<'a> {
     pub job: &'a Job<'a>,
     pub place: Place,

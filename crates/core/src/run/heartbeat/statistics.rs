@@ -8,7 +8,7 @@ use hdrhistogram::Histogram;
 use super::super::event::{HeartbeatSummary, Outage, Sample};
 use super::super::ledger::Begun;
 
-/// Most outages that are told.
+/// Most outages that are reported.
 const MOST: usize = 1000;
 
 /// Samples so far.

@@ -23,7 +23,7 @@ use tree::Tree;
 const HEADERS: u64 = 1 << 20;
 /// Most bytes behind the end of an archive: tar fills its last record with zeros.
 const BEHIND: u64 = 4 << 20;
-/// Most names of links that are told to have been left out.
+/// Most names of links that are asked to have been left out.
 const NAMED: usize = 10;
 
 /// Links that were left out since they lead out of the directory.
