@@ -150,3 +150,14 @@ fn a_partition_outlasts_restarts_of_both_sides() {
         .kitchen("test")
         .succeeds();
 }
+
+#[test]
+fn a_step_that_failed_under_a_fault_is_resumed_under_it() {
+    let project = dummies("  - converge a\n  - kill b\n  - {step: exec b, command: 'true'}\n");
+    project.kitchen("test").exits(20);
+    project
+        .kitchen("test --resume")
+        .exits(20)
+        .prints_no("Converging")
+        .complains("is off since `kill b`");
+}

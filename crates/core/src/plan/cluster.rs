@@ -52,7 +52,10 @@ impl Planner<'_> {
                         .push(all(Action::Destroy, self.all_there_is(cluster)));
                     self.creation(cluster, initial(cluster), &mut task);
                 }
-                let (from, until) = self.range(cluster, options)?;
+                let (mut from, until) = self.range(cluster, options)?;
+                if options.resume && from <= until {
+                    from = fault::last_healthy(cluster, from);
+                }
                 task.warnings.extend(fault::missed(cluster, from));
                 let steps = cluster.steps.iter().enumerate();
                 task.items.extend(

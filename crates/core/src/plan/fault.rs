@@ -130,9 +130,8 @@ fn cannot(driver: &dyn Driver, member: &Instance, power: Power) -> Obstacle {
     }
 }
 
-/// Warns of the faults that steps before number `from` would have left in force: who begins there
-/// begins without them.
-pub(super) fn missed(cluster: &Cluster, from: usize) -> Vec<String> {
+/// The faults that the steps before number `from` leave in force, with their numbers, in order.
+fn in_force(cluster: &Cluster, from: usize) -> Vec<(usize, Arc<Step>)> {
     let mut in_force: Vec<(usize, Arc<Step>)> = Vec::new();
     for (node, number) in cluster.steps.iter().zip(1..from) {
         each(node, &mut |step| {
@@ -144,7 +143,21 @@ pub(super) fn missed(cluster: &Cluster, from: usize) -> Vec<String> {
             }
         });
     }
-    let warned = in_force.into_iter().map(|(number, step)| {
+    in_force
+}
+
+/// The last step up to number `from` before which no fault is in force. A run undoes its faults when
+/// it ends, so a step that failed under a fault would pass if it were resumed alone.
+pub(super) fn last_healthy(cluster: &Cluster, mut from: usize) -> usize {
+    while let Some((number, _)) = in_force(cluster, from).first() {
+        from = *number;
+    }
+    from
+}
+
+/// Warns of the faults that a run lacks which begins at step `from`.
+pub(super) fn missed(cluster: &Cluster, from: usize) -> Vec<String> {
+    let warned = in_force(cluster, from).into_iter().map(|(number, step)| {
         let text = &step.text;
         format!("`{text}` is not in force at step {from}: `--from {number}` begins with it")
     });
