@@ -37,6 +37,7 @@ mod killed;
 mod large;
 mod left_in_force;
 mod messages;
+mod missing;
 mod one_check;
 mod over_ssh;
 mod plugin_pages;

@@ -17,6 +17,7 @@ use crate::errors::gone;
 use crate::errors::{Cause, cause};
 use crate::find::{self, BUILT, ID, IMAGE, NAME, NETWORK};
 use crate::image::Images;
+use crate::power::switch;
 use crate::settings::{Settings, Unneeded};
 use crate::transport::DockerTransport;
 use crate::{
@@ -447,28 +448,6 @@ impl Wanted<'_> {
             .await?
             .id)
     }
-}
-
-async fn switch(engine: &Engine, id: &str, power: Power) -> Result<()> {
-    let docker = &engine.docker;
-    let (result, wanted) = match power {
-        Power::Stop => (docker.stop_container(id, None).await, Status::Stopped),
-        Power::Start => (docker.start_container(id, None).await, Status::Running),
-        Power::Kill => (docker.kill_container(id, None).await, Status::Stopped),
-        Power::Reboot => (docker.restart_container(id, None).await, Status::Running),
-        Power::Pause => (docker.pause_container(id).await, Status::Paused),
-        Power::Resume => (docker.unpause_container(id).await, Status::Running),
-    };
-    let Err(error) = result else { return Ok(()) };
-    let word = format!("{power:?}").to_lowercase();
-    // What is so already is what was wanted.
-    if cause(&error) == Cause::Conflict || error.to_string().contains("not paused") {
-        let found = find::inspect(engine, id).await?;
-        if found.as_ref().map(container::status) == Some(wanted) {
-            return Ok(());
-        }
-    }
-    Err(engine.error(&format!("{word} the container"), error))
 }
 
 fn note_addresses(

@@ -27,6 +27,7 @@ mod namespace;
 mod network;
 mod options;
 mod orphans;
+mod power;
 mod remove;
 mod settings;
 mod tls;

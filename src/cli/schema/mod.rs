@@ -2,6 +2,7 @@
 
 mod config;
 mod settings;
+mod step;
 #[cfg(test)]
 mod tests;
 

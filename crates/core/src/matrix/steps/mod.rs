@@ -7,6 +7,7 @@ mod block;
 mod command;
 mod fault;
 mod heartbeat;
+mod kinds;
 mod names;
 mod options;
 mod parsed;

@@ -1,0 +1,341 @@
+//! What a step may hold, as types that exist for their JSON Schema alone.
+#![allow(dead_code, reason = "only their schema is used")]
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde_json::Value;
+
+/// A name or a list of names.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+pub enum Names {
+    /// One name.
+    One(String),
+    /// Several names.
+    Many(Vec<String>),
+    /// An empty value.
+    None(()),
+}
+
+/// A length of time: seconds, or a number with `ms`, `s`, `m`, `h` or `d`.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+#[schemars(title = "length of time")]
+pub enum Time {
+    /// A number of seconds.
+    Seconds(f64),
+    /// `500ms`, `30s`, `2m`, `1h`.
+    Text(String),
+}
+
+/// A step as a line (`converge web`), or with settings.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+pub enum Entry {
+    /// An action and what it concerns: `converge web`, `kill web1`, `sleep 5s`.
+    Line(String),
+    /// With settings. Keys that are not listed are settings of the step's plugin, for this step.
+    Step(Box<Step>),
+}
+
+/// A step or a block of steps, with settings. Keys that are not listed are settings of the plugin
+/// that the step's action uses, for this step.
+#[derive(JsonSchema)]
+pub struct Step {
+    /// The step as a line: an action and what it concerns (`converge web`, `run`, `sleep 5s`).
+    pub(super) step: Option<String>,
+    /// A label for reports, `--from` and `--until`. A verify step uses the test directory with this
+    /// name, if it has tests.
+    pub(super) name: Option<String>,
+    /// A block: these steps at the same time.
+    concurrent: Option<Vec<Entry>>,
+    /// A block: steps that run while `steps` run, and end with them.
+    during: Option<During>,
+    /// A block: these steps, one after another.
+    pub(super) steps: Option<Vec<Entry>>,
+    /// A block: a step for several suites, a few members at a time.
+    rolling: Option<Rolling>,
+    /// Sends requests at fixed moments, and counts the lost ones.
+    heartbeat: Option<Heartbeat>,
+    /// Sets random faults.
+    chaos: Option<Chaos>,
+    /// Number of rounds. Every round must pass [default: 1].
+    repeat: Option<u32>,
+    /// `failure`: stop at the first round that fails. It needs `repeat` or `timeout`, and passes if
+    /// no round fails.
+    until: Option<Until>,
+    /// A fault: its duration. Then it is undone, and the step ends [default: until the run ends].
+    r#for: Option<Time>,
+    /// A delay fault: length of the delay.
+    pub(super) by: Option<Time>,
+    /// A delay fault: how much the delay varies between packets [default: 0].
+    jitter: Option<Time>,
+    /// A drop fault: percentage of lost packets, above 0 and up to 100.
+    percent: Option<TextOrNumber>,
+    /// Time limit for one attempt [default: `step_timeout` of `kitchen`, otherwise none; wait:
+    /// 60s].
+    pub(super) timeout: Option<Time>,
+    /// Number of further attempts after a failure. A step that passes on a later attempt is flaky
+    /// [default: 0].
+    pub(super) retries: Option<u32>,
+    /// Pause before each further attempt [default: 0].
+    retry_wait: Option<Time>,
+    /// A failure is only a warning [default: false].
+    allow_failure: Option<bool>,
+    /// The step must fail [default: false].
+    expect_failure: Option<bool>,
+    /// A converge step: fails if the converge changes anything. With `{files: true}` the kitchen
+    /// compares the files of the machine [default: false].
+    idempotent: Option<Idempotent>,
+    /// A verify step: directory of the tests below `test_base_path` [default: the first with a
+    /// test, of the step's `name`, the multisuite and the suite].
+    tests_dir: Option<String>,
+    /// A verify step: without tests, it is skipped instead of failed [default: false].
+    allow_empty: Option<bool>,
+    /// Platforms that run it [default: all].
+    pub(super) includes: Option<Names>,
+    /// Platforms that do not run it [default: none].
+    pub(super) excludes: Option<Names>,
+    /// An exec, run or wait step: the command, for a shell. A wait step waits until it exits with
+    /// 0.
+    pub(super) command: Option<String>,
+    /// A run step: directory of the command, relative to the project [default: the project].
+    pub(super) cwd: Option<String>,
+    /// An exec or run step: variables of the command.
+    pub(super) environment: Option<BTreeMap<String, Scalar>>,
+    /// An exec step: the expected result. A number is an exit code [default: 0].
+    expect: Option<Expect>,
+    /// A wait step: until this port accepts connections.
+    port: Option<u16>,
+    /// A wait step: until this URL answers.
+    http: Option<Http>,
+    /// A wait step: until this file exists.
+    file: Option<String>,
+    /// A wait step: until a line of a file matches.
+    log: Option<Log>,
+    /// A wait step: pause between two checks [default: 500ms].
+    interval: Option<Time>,
+    /// A converge step: settings of the provisioner, or the name of another one.
+    pub(super) provisioner: Option<Plugin>,
+    /// A converge step: the same as `provisioner`, as a map.
+    provisioner_config: Option<BTreeMap<String, Value>>,
+    /// A verify or setup step: settings of the verifier, or the name of another one.
+    pub(super) verifier: Option<Plugin>,
+    /// A verify or setup step: the same as `verifier`, as a map.
+    verifier_config: Option<BTreeMap<String, Value>>,
+    /// Settings of the transport for this step, or the name of another one.
+    pub(super) transport: Option<Plugin>,
+}
+
+/// A plugin of a step.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+pub enum Plugin {
+    /// Name of another plugin.
+    Name(String),
+    /// Settings; with another `name` it is another one, and has these alone.
+    Settings(BTreeMap<String, Value>),
+}
+
+/// The last of several rounds.
+#[derive(JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Until {
+    /// The first that fails.
+    Failure,
+}
+
+/// A number, or text with one.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+#[schemars(title = "text or number")]
+pub enum TextOrNumber {
+    /// A number of packets in 100.
+    Number(f64),
+    /// A part in percent: `30%`.
+    Text(String),
+}
+
+/// The value of a variable.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+pub enum Scalar {
+    /// As it is.
+    Text(String),
+    /// As it is written.
+    Number(f64),
+    /// As it is written.
+    Switch(bool),
+    /// An empty value.
+    None(()),
+}
+
+/// What a command must do.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+pub enum Expect {
+    /// Its exit code.
+    Code(i32),
+    /// More than that.
+    All(ExpectAll),
+}
+
+/// What a command must do.
+#[derive(JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExpectAll {
+    /// The exit code [default: 0].
+    exit_code: Option<i32>,
+    /// Text in the standard output.
+    contains: Option<TextOrNumber>,
+    /// A regular expression that matches the standard output.
+    matches: Option<String>,
+}
+
+/// How a URL is asked.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+pub enum Http {
+    /// A URL (`http://{{peers.web.address}}/`), or the member's part of one: `/health` (port 80),
+    /// `:8080/health`. Any status below 400 will do.
+    Url(String),
+    /// With what the answer must be.
+    Answer(Answer),
+}
+
+/// A URL and its answer.
+#[derive(JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Answer {
+    /// The URL, or the member's part of one.
+    url: String,
+    /// The status of the answer [default: any below 400].
+    status: Option<u16>,
+    /// A regular expression that the answer's body matches.
+    body: Option<String>,
+}
+
+/// A file, and what is sought in it.
+#[derive(JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Log {
+    /// The file on the member.
+    file: String,
+    /// A regular expression that a line of it matches.
+    matches: String,
+}
+
+/// Steps that go on while others are done.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+pub enum During {
+    /// Several entries.
+    Many(Vec<Entry>),
+    /// One entry.
+    One(Entry),
+}
+
+/// A step of several suites, a few members at a time. Keys that are not listed are settings of the
+/// step's plugin.
+#[derive(JsonSchema)]
+pub struct Rolling {
+    /// The step, with a suite, a pattern of suites or a role (`converge web*`).
+    pub(super) step: String,
+    /// Number of members at a time [default: 1].
+    max_unavailable: Option<u16>,
+    /// The condition before the next member, with the keys of a wait step.
+    wait: Option<BTreeMap<String, Value>>,
+}
+
+/// A heartbeat: a question that is asked all the time. Exactly one of `http`, `tcp` and `exec`.
+#[derive(JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Heartbeat {
+    /// A URL that must answer.
+    http: Option<Asked>,
+    /// `HOST:PORT` that must accept connections.
+    tcp: Option<String>,
+    /// A command that must exit with 0.
+    exec: Option<String>,
+    /// The suite that sends the requests [default: the workstation].
+    pub(super) from: Option<String>,
+    /// Time between two requests [default: 1s].
+    every: Option<Time>,
+    /// Number of requests [default: until the steps have ended].
+    count: Option<u64>,
+    /// A request without an answer after this time is lost [default: 2s].
+    pub(super) timeout: Option<Time>,
+    /// Number of requests that can wait for an answer at the same time. Further requests start
+    /// later, and their latency grows [default: 1000].
+    concurrency: Option<u16>,
+    /// Number of requests that can be lost [default: 0; with `max_outage` alone any number].
+    allow_failures: Option<u32>,
+    /// Longest time from a lost request to the next one with an answer [default: any].
+    max_outage: Option<Time>,
+    /// 99 of 100 answers must arrive within this time [default: any].
+    max_latency: Option<Time>,
+}
+
+/// How a URL is asked all the time.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+pub enum Asked {
+    /// A whole URL. Any status below 400 will do.
+    Url(String),
+    /// With how it is asked and what the answer must be.
+    Answer(AskedAnswer),
+}
+
+/// A URL, how it is asked, and its answer.
+#[derive(JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AskedAnswer {
+    /// The URL that is requested.
+    url: String,
+    /// The method [default: GET].
+    method: Option<String>,
+    /// The status of the answer [default: any below 400].
+    status: Option<u16>,
+    /// A regular expression that the answer's body matches.
+    body: Option<String>,
+}
+
+/// Faults by chance.
+#[derive(JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Chaos {
+    /// The faults: stop, kill, reboot, pause, partition, delay, drop.
+    faults: Names,
+    /// Suites, patterns and roles that can get a fault [default: all].
+    pub(super) members: Option<Names>,
+    /// Time between two faults [default: 10s].
+    every: Option<Time>,
+    /// Duration of the whole step.
+    r#for: Time,
+    /// Duration of a fault [default: random, from half of `every` to one and a half].
+    fault_for: Option<Time>,
+    /// The same seed gives the same schedule [default: 1].
+    seed: Option<i64>,
+    /// Number of members without a fault at any moment [default: 1].
+    min_in_service: Option<u16>,
+    /// For delay: length of the delay.
+    pub(super) by: Option<Time>,
+    /// For delay: how much it varies between packets [default: 0].
+    jitter: Option<Time>,
+    /// For drop: percentage of lost packets.
+    percent: Option<TextOrNumber>,
+}
+
+/// Whether a converge must change nothing, and how that is seen.
+#[derive(JsonSchema)]
+#[serde(untagged, deny_unknown_fields)]
+enum Idempotent {
+    Reported(bool),
+    Compared {
+        /// Compares the files of the machine before and after the converge [default: false].
+        files: Option<bool>,
+        /// Files and directories that may change, besides logs, caches and temporary files.
+        except: Option<Vec<String>>,
+    },
+}

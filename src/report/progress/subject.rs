@@ -1,0 +1,406 @@
+//! How far one cluster or instance is.
+
+use std::collections::HashMap;
+use std::hash::Hash;
+use std::time::Duration;
+
+use banquet_core::run::{EventKind, Failure, Outcome, Place, Planned};
+use banquet_sdk::TestCase;
+use jiff::Timestamp;
+
+use super::faults::FaultsAndHeartbeats;
+use super::place_of;
+use super::running::{AllRunning, Running};
+use crate::report::text::doing;
+
+/// A cluster, or an instance by itself.
+#[derive(Clone, Debug)]
+pub struct Subject {
+    pub name: String,
+    /// Whether it is a cluster.
+    pub cluster: bool,
+    /// Name of its multisuite, or of its suite.
+    pub suite: String,
+    pub platform: String,
+    /// Names of its members.
+    pub members: Vec<String>,
+    /// The suite of each member, in the same order.
+    pub suites: Vec<String>,
+    /// The command's word.
+    pub command: String,
+    /// All steps, each block before the steps in it.
+    pub planned: Vec<Planned>,
+    /// What the plan has, in order.
+    pub items: Vec<String>,
+    /// When it began.
+    pub started: Timestamp,
+    /// What runs now.
+    pub running: AllRunning,
+    /// The last action that succeeded, by member.
+    pub reached: HashMap<String, String>,
+    /// What has ended, in order: actions outside of steps and steps.
+    pub done: Vec<Done>,
+    /// What has failed.
+    pub failures: Vec<Failed>,
+    /// Tests that have ended, in order.
+    pub tests: Vec<Test>,
+    /// Faults and heartbeats.
+    pub faults: FaultsAndHeartbeats,
+    /// Paths of the steps of which a round has failed: what failed in it is reported, whatever later
+    /// rounds do.
+    failed_rounds: Vec<Vec<usize>>,
+    /// Actions outside of steps and steps that have begun.
+    pub(super) begun: usize,
+    /// Indices in `planned` and in `members`, and how many steps are in no block.
+    pub(super) by_path: HashMap<Vec<usize>, usize>,
+    pub(super) by_member: HashMap<String, usize>,
+    pub(super) steps: usize,
+    /// How it ended, and how long it took.
+    pub ended: Option<(Outcome, Duration)>,
+}
+
+/// An action or a step that has ended.
+#[derive(Clone, Debug)]
+pub struct Done {
+    pub place: Place,
+    /// The action's word, or the step's title.
+    pub what: String,
+    pub outcome: Outcome,
+    pub duration: Duration,
+    pub attempts: u32,
+    /// Whether it is a step.
+    pub step: bool,
+    /// When it began.
+    pub since: Timestamp,
+    /// Counts what the subject has begun, from 0.
+    pub number: usize,
+    /// Why earlier attempts failed.
+    pub retried: Vec<Failure>,
+}
+
+/// A test that has ended.
+#[derive(Clone, Debug)]
+pub struct Test {
+    pub place: Place,
+    /// [`Done::number`] of what it belongs to.
+    pub part: Option<usize>,
+    /// When, among the rounds and attempts of its part.
+    pub time: Time,
+    /// What the tool says.
+    pub case: TestCase,
+}
+
+/// A round, and an attempt in it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Time {
+    /// Counts from 0.
+    pub round: usize,
+    /// Counts from 0, over all rounds.
+    pub attempt: usize,
+}
+
+/// A failure that counts.
+#[derive(Clone, Debug)]
+pub struct Failed {
+    pub place: Place,
+    /// The action's word, or the step's title.
+    pub what: String,
+    pub failure: Failure,
+}
+
+impl Running {
+    fn done(self, outcome: &Outcome, duration: Duration, attempts: u32) -> Done {
+        Done {
+            place: self.place,
+            what: self.what,
+            outcome: outcome.clone(),
+            duration,
+            // An action that is done again is so in its step's first attempt, too.
+            attempts: attempts.max(u32::try_from(self.retried.len() + 1).unwrap_or(u32::MAX)),
+            step: self.step,
+            since: self.since,
+            number: self.number,
+            retried: self.retried,
+        }
+    }
+}
+
+impl Subject {
+    /// A subject that was ended before it began.
+    pub(super) fn unstarted(name: &str, at: Timestamp) -> Self {
+        Self {
+            name: name.into(),
+            cluster: false,
+            suite: name.into(),
+            platform: String::new(),
+            members: Vec::new(),
+            suites: Vec::new(),
+            command: "work".into(),
+            planned: Vec::new(),
+            items: Vec::new(),
+            started: at,
+            running: AllRunning::default(),
+            reached: HashMap::new(),
+            done: Vec::new(),
+            failures: Vec::new(),
+            tests: Vec::new(),
+            faults: FaultsAndHeartbeats::default(),
+            failed_rounds: Vec::new(),
+            begun: 0,
+            by_path: HashMap::new(),
+            by_member: HashMap::new(),
+            steps: 0,
+            ended: None,
+        }
+    }
+
+    pub(super) fn event(&mut self, at: Timestamp, kind: &EventKind) {
+        match kind {
+            EventKind::ActionStarted { place, action } => {
+                self.start(place, action.word(), false, at);
+            }
+            EventKind::StepStarted {
+                place,
+                title,
+                attempt,
+            } => {
+                let goes_on = self.running.step(&place.step).map(|it| it.number);
+                match goes_on.and_then(|number| self.running.numbered(number)) {
+                    Some(running) if *attempt <= 1 => running.round += 1,
+                    _ => {}
+                }
+                self.start(place, title, true, at);
+            }
+            EventKind::RoundFailed { place, .. } => {
+                self.release(&place.step);
+                if !self.failed_round_at(&place.step) {
+                    self.failed_rounds.push(place.step.clone());
+                }
+            }
+            EventKind::StepRetried { place, failure, .. }
+            | EventKind::ActionRetried { place, failure, .. } => {
+                let number = self.part(place).map(|part| part.number);
+                if let Some(running) = number.and_then(|number| self.running.numbered(number)) {
+                    running.retried.push(failure.clone());
+                }
+                if matches!(kind, EventKind::StepRetried { .. }) {
+                    self.release(&place.step);
+                }
+            }
+            EventKind::TestFinished { place, case } => {
+                let part = self.part(place);
+                self.tests.push(Test {
+                    place: place.clone(),
+                    part: part.map(|part| part.number),
+                    time: part.map_or_else(Time::default, |part| Time {
+                        round: part.round,
+                        attempt: part.retried.len(),
+                    }),
+                    case: case.clone(),
+                });
+            }
+            EventKind::ActionFinished {
+                place,
+                action,
+                outcome,
+                duration,
+            } => {
+                let action = action.word();
+                let begun = self.running.take_action(place, action);
+                let begun = begun.unwrap_or_else(|| self.unheard_of(at));
+                match (outcome, &place.instance) {
+                    (Outcome::Failed(failure), _) => self.fail(place, action, failure),
+                    // Gossip changes nothing of what a member is.
+                    (Outcome::Passed, Some(instance)) if doing(action).is_some() => {
+                        self.reached.insert(instance.clone(), action.to_owned());
+                    }
+                    _ => {}
+                }
+                if place.step.is_empty() {
+                    self.done.push(Done {
+                        what: action.to_owned(),
+                        place: place.clone(),
+                        ..begun.done(outcome, *duration, 1)
+                    });
+                }
+            }
+            EventKind::StepFinished {
+                place,
+                title,
+                attempts,
+                outcome,
+                duration,
+            } => {
+                let begun = self.running.take_step(&place.step);
+                let begun = begun.unwrap_or_else(|| self.unheard_of(at));
+                self.failed_rounds.retain(|it| *it != place.step);
+                match outcome {
+                    Outcome::Failed(failure) => self.fail_step(place, title, failure),
+                    _ => self.forgive(&place.step),
+                }
+                self.done.push(Done {
+                    what: title.clone(),
+                    place: place.clone(),
+                    step: true,
+                    ..begun.done(outcome, *duration, *attempts)
+                });
+            }
+            _ => {
+                let part = place_of(kind).and_then(|place| self.part(place));
+                let title = part.map(|part| part.what.clone());
+                self.faults.event(at, kind, title.as_deref());
+            }
+        }
+    }
+
+    /// What goes on at `place`: the step, else the action of the instance.
+    pub(super) fn part(&self, place: &Place) -> Option<&Running> {
+        match place.step.is_empty() {
+            false => self.running.step(&place.step),
+            true => self.running.action(place),
+        }
+    }
+
+    /// Number and title of each step that is in no block.
+    pub fn titles(&self) -> impl Iterator<Item = (usize, &str)> {
+        self.planned
+            .iter()
+            .filter_map(|planned| match planned.step[..] {
+                [number] => Some((number, planned.title.as_str())),
+                _ => None,
+            })
+    }
+
+    /// How many steps are in no block.
+    pub fn steps(&self) -> usize {
+        self.steps
+    }
+
+    /// What a step does, by its path; of an action its word.
+    pub fn action<'a>(&'a self, step: &[usize], title: &'a str) -> &'a str {
+        if step.is_empty() {
+            return title;
+        }
+        let planned = self.by_path.get(step).map(|index| &self.planned[*index]);
+        match planned.filter(|planned| planned.title == title) {
+            Some(planned) => planned.action.word(),
+            None => title.split(' ').next().unwrap_or_default(),
+        }
+    }
+
+    /// The suite of a member; of what is no member its name.
+    pub fn suite_of<'a>(&'a self, member: &'a str) -> &'a str {
+        let index = self.by_member.get(member);
+        let suite = index.and_then(|index| self.suites.get(*index));
+        suite.map_or(member, String::as_str)
+    }
+
+    fn start(&mut self, place: &Place, what: &str, step: bool, since: Timestamp) {
+        // The title of a step says its round, where it has several.
+        if !self.running.has(place, what, step) {
+            let number = self.number();
+            self.running.add(Running {
+                place: place.clone(),
+                what: what.into(),
+                step,
+                since,
+                number,
+                round: 0,
+                retried: Vec::new(),
+            });
+        }
+    }
+
+    /// What has ended and nobody said that it began: as begun now.
+    fn unheard_of(&mut self, now: Timestamp) -> Running {
+        Running {
+            place: Place::default(),
+            what: String::new(),
+            step: false,
+            since: now,
+            number: self.number(),
+            round: 0,
+            retried: Vec::new(),
+        }
+    }
+
+    pub(super) fn number(&mut self) -> usize {
+        self.begun += 1;
+        self.begun - 1
+    }
+
+    /// Notes a failed action; of several attempts the last counts.
+    fn fail(&mut self, place: &Place, what: &str, failure: &Failure) {
+        if self.failed_round_at(&place.step) {
+            return;
+        }
+        self.failures
+            .retain(|failed| failed.place != *place || failed.what != what);
+        self.failures.push(Failed {
+            place: place.clone(),
+            what: what.into(),
+            failure: failure.clone(),
+        });
+    }
+
+    /// Notes a failed step, unless a failure within it says so already. Of its own action the step
+    /// may have more hints.
+    fn fail_step(&mut self, place: &Place, title: &str, failure: &Failure) {
+        let mut known = self.failures.iter_mut();
+        match known.find(|failed| failed.place.step.starts_with(&place.step)) {
+            None => self.fail(place, title, failure),
+            Some(known) if known.failure.message == failure.message => {
+                known.failure.hints.clone_from(&failure.hints);
+            }
+            Some(_) => {}
+        }
+    }
+
+    /// Whether `step` or a block around it has had a round that failed.
+    fn failed_round_at(&self, step: &[usize]) -> bool {
+        self.failed_rounds.iter().any(|it| step.starts_with(it))
+    }
+
+    /// What is in `step` begins anew: rounds in it are those of another attempt.
+    pub(super) fn release(&mut self, step: &[usize]) {
+        let inside = |it: &[usize]| it.len() > step.len() && it.starts_with(step);
+        self.failed_rounds.retain(|it| !inside(it));
+    }
+
+    /// A step that passed in the end, or was allowed to fail, has no failures.
+    fn forgive(&mut self, step: &[usize]) {
+        if self.failed_round_at(step) {
+            return;
+        }
+        self.failures
+            .retain(|failed| !failed.place.step.starts_with(step));
+    }
+
+    pub(super) fn finish(&mut self, outcome: &Outcome, duration: Duration) {
+        match outcome {
+            Outcome::Failed(failure) if self.failures.is_empty() => self.failures.push(Failed {
+                place: Place {
+                    subject: self.name.clone(),
+                    instance: (!self.cluster).then(|| self.name.clone()),
+                    step: Vec::new(),
+                },
+                what: self.command.clone(),
+                failure: failure.clone(),
+            }),
+            Outcome::Failed(_) => {}
+            // What failed was tried again, or had to fail.
+            _ => self.failures.clear(),
+        }
+        self.running.clear();
+        self.ended = Some((outcome.clone(), duration));
+    }
+}
+
+/// The index of each; of equal ones the first.
+pub(super) fn indices<T: Eq + Hash>(all: impl Iterator<Item = T>) -> HashMap<T, usize> {
+    let mut found = HashMap::new();
+    for (index, one) in all.enumerate() {
+        found.entry(one).or_insert(index);
+    }
+    found
+}
