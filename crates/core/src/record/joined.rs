@@ -1,9 +1,8 @@
 //! Output that is recorded joined: lines of one place that come one soon after another are one event,
 //! since what is said of a line (when, where) is longer than most lines.
 
-use std::collections::HashMap;
-
 use banquet_sdk::Stream;
+use indexmap::IndexMap;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::run::{Event, EventKind, Place};
@@ -15,7 +14,10 @@ const LONGEST: usize = 32 << 10;
 /// Output that waits for more, by its place.
 #[derive(Debug, Default)]
 pub struct Joined {
-    waiting: HashMap<Place, Waiting>,
+    waiting: IndexMap<Place, Waiting>,
+    /// Index of the place of the last line. Most lines have the same, and comparing is faster than
+    /// hashing.
+    recent: usize,
     /// Counts what has waited, for the order.
     count: u64,
     /// Texts of events that are written, to be filled again.
@@ -50,7 +52,17 @@ impl Joined {
                 text: spare,
             }
         };
-        let Some(waiting) = self.waiting.get_mut(place) else {
+        if self
+            .waiting
+            .get_index(self.recent)
+            .is_none_or(|(it, _)| it != place)
+        {
+            self.recent = self
+                .waiting
+                .get_index_of(place)
+                .unwrap_or(self.waiting.len());
+        }
+        let Some((_, waiting)) = self.waiting.get_index_mut(self.recent) else {
             let new = new();
             self.waiting.insert(place.clone(), new);
             return None;
@@ -67,7 +79,7 @@ impl Joined {
 
     /// All that waits, in the order in which it began to.
     pub fn take(&mut self) -> Vec<Event> {
-        let mut all: Vec<(Place, Waiting)> = self.waiting.drain().collect();
+        let mut all: Vec<(Place, Waiting)> = self.waiting.drain(..).collect();
         all.sort_by_key(|(_, waiting)| waiting.number);
         let events = all.into_iter();
         events

@@ -49,9 +49,10 @@ pub(super) fn files(path: &Path) -> Vec<PathBuf> {
 /// The first file of the record at `path`.
 pub(super) fn first(path: &Path) -> PathBuf {
     let packed = path.with_extension("ndjson.gz");
-    match !path.exists() && packed.exists() {
-        true => packed,
-        false => path.to_path_buf(),
+    if !path.exists() && packed.exists() {
+        packed
+    } else {
+        path.to_path_buf()
     }
 }
 
@@ -67,7 +68,9 @@ pub fn read(path: &Path, mut take: impl FnMut(Event)) -> io::Result<Ending> {
         if file.read_until(b'\n', &mut line)? == 0 {
             return Ok(ending);
         }
-        let text = String::from_utf8_lossy(&line);
+        // The strict check is many times faster.
+        let text =
+            str::from_utf8(&line).map_or_else(|_| String::from_utf8_lossy(&line), Into::into);
         let text = text.trim_end_matches(['\n', '\r', '\0']);
         if text.is_empty() {
             continue;
