@@ -181,7 +181,7 @@ async fn obey(signals: std::io::Result<Signals>, stop: &Stop) {
         signals.next().await;
         stop.now.cancel();
     }
-    std::future::pending().await
+    std::future::pending::<()>().await;
 }
 
 /// A plan that cannot run is reported as a whole, before anything runs.
@@ -195,8 +195,9 @@ fn refuse(plan: &Plan, config: &Config) -> Result<(), CliError> {
             problems.push(problem);
         }
     }
-    match problems.is_empty() {
-        true => Ok(()),
-        false => Err(CliError::from(config::Error { problems })),
+    if problems.is_empty() {
+        Ok(())
+    } else {
+        Err(CliError::from(config::Error { problems }))
     }
 }

@@ -5,13 +5,11 @@ pub(super) mod examples;
 use std::path::PathBuf;
 
 use banquet_core::plan::{self, DestroyPolicy};
-use clap::builder::styling::{AnsiColor, Styles};
-use clap::{Args, Parser, Subcommand, ValueEnum, ValueHint};
+use clap::{Args, ValueEnum, ValueHint};
 use clap_complete::engine::ArgValueCompleter;
 
 use super::complete;
 use super::partition::Split;
-use super::streams::Ci;
 use crate::report::Level;
 
 /// What `-c` without a number means: no limit. Test Kitchen's MAX_CONCURRENCY.
@@ -200,9 +198,9 @@ pub enum Destroy {
 impl From<Destroy> for DestroyPolicy {
     fn from(destroy: Destroy) -> Self {
         match destroy {
-            Destroy::Passing => DestroyPolicy::Passing,
-            Destroy::Always => DestroyPolicy::Always,
-            Destroy::Never => DestroyPolicy::Never,
+            Destroy::Passing => Self::Passing,
+            Destroy::Always => Self::Always,
+            Destroy::Never => Self::Never,
         }
     }
 }

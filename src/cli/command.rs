@@ -2,11 +2,10 @@
 
 use std::path::PathBuf;
 
-use banquet_core::plan;
 use clap::builder::styling::{AnsiColor, Styles};
 use clap::{Parser, Subcommand};
 
-use super::args::{Act, Destroy, Named, Test, Verify, examples};
+use super::args::{Act, Named, Test, Verify, examples};
 use super::streams::Ci;
 
 const STYLES: Styles = Styles::styled()

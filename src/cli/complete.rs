@@ -9,7 +9,7 @@ use banquet_core::config::LoadOptions;
 use banquet_core::matrix::{Matrix, StepNode};
 use banquet_core::record::Runs;
 use banquet_core::{Environment, Session, SessionOptions};
-use clap::{Args, CommandFactory, ValueEnum};
+use clap::{Args, ValueEnum};
 use clap_complete::CompleteEnv;
 use clap_complete::engine::CompletionCandidate;
 use clap_complete::env::{Bash, EnvCompleter, Fish, Powershell, Zsh};

@@ -43,9 +43,10 @@ pub struct Diagnose {
 /// Prints the tree as YAML.
 pub fn diagnose(diagnose: &Diagnose) -> Result<Exit, CliError> {
     let loaded = Loaded::read(&diagnose.common)?;
-    let instances = match diagnose.all || diagnose.instances.unwrap_or(true) {
-        true => members(&loaded.look(&diagnose.names)?),
-        false => Vec::new(),
+    let instances = if diagnose.all || diagnose.instances.unwrap_or(true) {
+        members(&loaded.look(&diagnose.names)?)
+    } else {
+        Vec::new()
     };
     let mut tree = Map::new();
     let now = jiff::Timestamp::now().strftime("%Y-%m-%d %H:%M:%S UTC");

@@ -15,11 +15,10 @@ use super::args::{Common, Names};
 use super::error::CliError;
 use super::exit::Exit;
 use super::gc::parse;
-use super::heal;
 use super::loaded::{Loaded, members};
 use super::machine::Machine;
-use super::mask;
 use super::runtime::runtime;
+use super::{heal, mask};
 
 #[derive(Args, Clone, Debug)]
 pub struct Doctor {
@@ -80,24 +79,21 @@ async fn examine(
     asked: &mut HashSet<String>,
 ) -> Result<Vec<(String, Finding)>, CliError> {
     let mut found = Vec::new();
-    let machine = match Machine::read(loaded, instance).map(|it| it.within(limit)) {
-        Ok(machine) => machine,
-        Err(_) => {
-            let broken = loaded
-                .session
-                .project()
-                .state_file(&instance.name)
-                .read()
-                .err();
-            found.extend(broken.map(|error| {
-                let error = Finding {
-                    message: error.to_string(),
-                    advice: error.hints().join("\n"),
-                };
-                (format!("state of {}", instance.name), error)
-            }));
-            return Ok(found);
-        }
+    let Ok(machine) = Machine::read(loaded, instance).map(|it| it.within(limit)) else {
+        let broken = loaded
+            .session
+            .project()
+            .state_file(&instance.name)
+            .read()
+            .err();
+        found.extend(broken.map(|error| {
+            let error = Finding {
+                message: error.to_string(),
+                advice: error.hints().join("\n"),
+            };
+            (format!("state of {}", instance.name), error)
+        }));
+        return Ok(found);
     };
     if machine.lives() && !heal::is_silenced(loaded, instance) {
         let who = format!("verifier {} of {}", instance.verifier.name, instance.name);

@@ -162,9 +162,10 @@ pub fn print(diagnostic: &dyn Diagnostic, colours: Option<bool>) {
 
 /// A diagnostic with its excerpt of the file, `width` columns wide where a terminal shows it.
 pub fn render(diagnostic: &dyn Diagnostic, colours: bool, width: Option<usize>) -> String {
-    let theme = match colours {
-        true => GraphicalTheme::unicode(),
-        false => GraphicalTheme::unicode_nocolor(),
+    let theme = if colours {
+        GraphicalTheme::unicode()
+    } else {
+        GraphicalTheme::unicode_nocolor()
     };
     let mut handler = GraphicalReportHandler::new_themed(theme)
         .with_width(width.unwrap_or(80).clamp(20, 100))

@@ -12,13 +12,11 @@ use tokio_util::sync::CancellationToken;
 use super::args::{Common, Names};
 use super::error::CliError;
 use super::exit::Exit;
-use super::heal;
 use super::loaded::Loaded;
 use super::machine::Machine;
-use super::mask;
 use super::runtime::runtime;
 use super::signals::Signals;
-use super::streams;
+use super::{heal, mask, streams};
 use crate::report::safe;
 
 #[derive(Args, Clone, Debug)]
@@ -82,9 +80,10 @@ pub fn exec(exec: &Exec) -> Result<Exit, CliError> {
             }
         }
     }
-    match failed.is_empty() {
-        true => Ok(Exit::Success),
-        false => Err(CliError::new(Exit::Verify, "the command failed", failed)),
+    if failed.is_empty() {
+        Ok(Exit::Success)
+    } else {
+        Err(CliError::new(Exit::Verify, "the command failed", failed))
     }
 }
 
@@ -131,9 +130,10 @@ struct Printed {
 
 impl Printed {
     fn new(instance: &Instance, named: bool) -> Self {
-        let prefix = match named {
-            true => format!("       [{}] ", instance.name),
-            false => "       ".into(),
+        let prefix = if named {
+            format!("       [{}] ", instance.name)
+        } else {
+            "       ".into()
         };
         Self {
             prefix,
@@ -180,7 +180,7 @@ impl Output for Printed {
         if let Err(error) = self.write(&line) {
             *self.failed.lock().unwrap_or_else(PoisonError::into_inner) = Some(error);
             self.unheard.cancel();
-            std::future::pending().await
+            std::future::pending::<()>().await;
         }
         // A command that prints without end must leave signals their turn.
         tokio::task::coop::consume_budget().await;

@@ -31,13 +31,13 @@ pub enum Exit {
 impl From<Cause> for Exit {
     fn from(cause: Cause) -> Self {
         match cause {
-            Cause::Verify => Exit::Verify,
-            Cause::Converge => Exit::Converge,
-            Cause::Infrastructure => Exit::Infrastructure,
-            Cause::Timeout => Exit::Timeout,
-            Cause::Config => Exit::Config,
-            Cause::Interrupted => Exit::Interrupted,
-            Cause::Internal => Exit::Internal,
+            Cause::Verify => Self::Verify,
+            Cause::Converge => Self::Converge,
+            Cause::Infrastructure => Self::Infrastructure,
+            Cause::Timeout => Self::Timeout,
+            Cause::Config => Self::Config,
+            Cause::Interrupted => Self::Interrupted,
+            Cause::Internal => Self::Internal,
         }
     }
 }

@@ -1,15 +1,12 @@
 //! All that is wrong with a project, collected and not only its first mistakes: for `validate` and
 //! `migrate`.
 
-use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use banquet_core::config::{self, Config, LoadOptions, Node, Problem, Severity, Span};
-use banquet_core::matrix::actions::ACTIONS;
-use banquet_core::matrix::{Instance, Kind, Matrix, Plugins, strangers};
+use banquet_core::matrix::{Instance, Kind, Matrix};
 use banquet_core::plan::misnamed;
 use banquet_core::registry::Registry;
-use banquet_core::run::check_hook;
 use banquet_core::state::Project;
 
 use super::args::Common;
@@ -52,11 +49,15 @@ impl Findings {
     fn look(&mut self, options: &LoadOptions) {
         let (config, problems) = config::survey(options);
         mask::learn_broken(&problems);
-        problems.into_iter().for_each(|problem| self.add(problem));
+        for problem in problems.into_iter() {
+            self.add(problem);
+        }
         let Some(config) = config else { return };
         mask::learn(&config);
         let mistakes = hooks(&config);
-        mistakes.into_iter().for_each(|problem| self.add(problem));
+        for problem in mistakes.into_iter() {
+            self.add(problem);
+        }
         let registry = crate::registry::of_project(&options.root);
         let (matrix, mut problems) = Matrix::survey(&config, &registry);
         problems.list.extend(matrix.conflicts.iter().cloned());
@@ -98,7 +99,9 @@ impl Findings {
         found.extend(foresight.of_instances(&alone));
         let known: Vec<String> = self.problems.iter().map(|it| it.message.clone()).collect();
         found.retain(|problem| !known.contains(&problem.message));
-        found.into_iter().for_each(|problem| self.add(problem));
+        for problem in found.into_iter() {
+            self.add(problem);
+        }
     }
 
     /// What goes wrong early often goes wrong again later: once is enough.
@@ -156,9 +159,10 @@ fn unknown_plugins(
             continue;
         }
         seen.push(key);
-        let problem = match plugin.named {
-            true => Problem::error(unknown.to_string()),
-            false => Problem::warning(format!("{unknown}, which {} needs", instance.name)),
+        let problem = if plugin.named {
+            Problem::error(unknown.to_string())
+        } else {
+            Problem::warning(format!("{unknown}, which {} needs", instance.name))
         };
         let problem = problem.help(unknown.hint());
         found.push(match place(config, kind, &plugin.name) {

@@ -21,24 +21,24 @@ impl Foresight<'_> {
     /// What keeps clusters from being tested, as errors, and what may, as warnings.
     pub fn of_clusters(&self, clusters: &[Arc<Cluster>]) -> Vec<Problem> {
         let subjects = clusters.iter().cloned().map(Subject::Cluster);
-        self.problems(subjects.collect(), true)
+        self.problems(&Vec::from_iter(subjects), true)
     }
 
     /// What is wrong with the settings of instances of no cluster, as errors, and paths that these
     /// name and that are missing, as warnings.
     pub fn of_instances(&self, instances: &[Arc<Instance>]) -> Vec<Problem> {
         let subjects = instances.iter().cloned().map(Subject::Instance);
-        self.problems(subjects.collect(), false)
+        self.problems(&Vec::from_iter(subjects), false)
     }
 
-    fn problems(&self, subjects: Vec<Subject>, obstacles: bool) -> Vec<Problem> {
+    fn problems(&self, subjects: &[Subject], obstacles: bool) -> Vec<Problem> {
         let planner = Planner {
             project: self.project,
             matrix: self.matrix,
             registry: self.registry,
             facts: &Facts::default(),
         };
-        let Ok(plan) = planner.plan(&subjects, Command::Test, &Options::default()) else {
+        let Ok(plan) = planner.plan(subjects, Command::Test, &Options::default()) else {
             return Vec::new();
         };
         let mut found: Vec<Problem> = Vec::new();
@@ -66,8 +66,9 @@ pub fn placed(mut problem: Problem, obstacle: &Obstacle, config: &Config) -> Pro
         problem.message = problem.message.replacen(&format!(" ({at})"), "", 1);
         problem = problem.at_origin(&config.sources, at, "here");
     }
-    match obstacle.hints.is_empty() {
-        true => problem,
-        false => problem.help(obstacle.hints.join("\n")),
+    if obstacle.hints.is_empty() {
+        problem
+    } else {
+        problem.help(obstacle.hints.join("\n"))
     }
 }

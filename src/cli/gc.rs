@@ -16,10 +16,9 @@ use super::args::Common;
 use super::error::{CliError, no_colour, plugin};
 use super::exit::Exit;
 use super::loaded::Loaded;
-use super::mask;
 use super::runtime::runtime;
-use super::streams;
 use super::table::{self, Cell, GREEN, WHITE};
+use super::{mask, streams};
 use crate::report::safe;
 
 #[derive(Args, Clone, Debug)]
@@ -82,9 +81,10 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
         rows.map(|rows| (rows, found.silent))
     })?;
     let secrets = mask::secrets();
-    let mut out = io::BufWriter::new(match gc.json {
-        true => mask::json_out(),
-        false => mask::out(),
+    let mut out = io::BufWriter::new(if gc.json {
+        mask::json_out()
+    } else {
+        mask::out()
     });
     if gc.json {
         let things: Vec<Value> = rows.iter().map(|row| as_json(row, secrets)).collect();
@@ -156,23 +156,20 @@ fn worse(one: Exit, other: Exit) -> Exit {
 fn silence(silent: &Silent, gc: &Gc, secrets: &Secrets) -> Exit {
     let whom = format!("driver {}", silent.driver);
     let error = plugin(&whom, &masked(&silent.error, secrets));
-    match silent.used {
-        true => {
-            if !gc.json {
-                error.print(gc.common.color);
-            }
-            error.exit
+    if silent.used {
+        if !gc.json {
+            error.print(gc.common.color);
         }
-        false => {
-            if !gc.json {
-                let (whom, why) = (&silent.driver, &silent.error.message);
-                streams::say(format_args!(
-                    "       Not asked, and not used here: driver {whom}: {}",
-                    secrets.mask(why)
-                ));
-            }
-            Exit::Success
+        error.exit
+    } else {
+        if !gc.json {
+            let (whom, why) = (&silent.driver, &silent.error.message);
+            streams::say(format_args!(
+                "       Not asked, and not used here: driver {whom}: {}",
+                secrets.mask(why)
+            ));
         }
+        Exit::Success
     }
 }
 

@@ -3,12 +3,11 @@
 use std::io::{self, Write};
 use std::path::PathBuf;
 
-use clap::{Args, CommandFactory};
+use clap::Args;
 
 use super::error::CliError;
 use super::exit::Exit;
-use super::reference;
-use super::streams;
+use super::{reference, streams};
 use crate::TEST_KITCHEN;
 
 const EXIT_CODES: &str = include_str!("../../docs/exit-codes.md");
@@ -42,9 +41,10 @@ pub fn help(help: &Help, mut command: clap::Command) -> Result<Exit, CliError> {
         },
     };
     let terminal = io::IsTerminal::is_terminal(&io::stdout()) && !super::error::no_colour();
-    match terminal {
-        true => write!(streams::stdout(), "{}", text.ansi())?,
-        false => write!(streams::stdout(), "{text}")?,
+    if terminal {
+        write!(streams::stdout(), "{}", text.ansi())?;
+    } else {
+        write!(streams::stdout(), "{text}")?;
     }
     Ok(Exit::Success)
 }

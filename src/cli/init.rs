@@ -340,12 +340,13 @@ fn cookbook(metadata: &[String]) -> Option<String> {
 /// A plugin's name as YAML; one that needs quotes is none.
 fn scalar(name: &str) -> Result<&str, CliError> {
     let plain = |letter: char| letter.is_ascii_alphanumeric() || "_-.".contains(letter);
-    match !name.is_empty() && name.chars().all(plain) {
-        true => Ok(name),
-        false => Err(CliError::usage(
+    if !name.is_empty() && name.chars().all(plain) {
+        Ok(name)
+    } else {
+        Err(CliError::usage(
             format!("`{name}` is no name of a plugin"),
             ["Names have letters, digits, `_`, `-` and `.`."],
-        )),
+        ))
     }
 }
 

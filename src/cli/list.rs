@@ -70,9 +70,10 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
         (Vec::new(), list.split.of(all)?.instances)
     } else {
         let selection = list.split.of(loaded.look(&list.names)?)?;
-        match only_instances {
-            true => (Vec::new(), members(&selection)),
-            false => (selection.clusters, selection.instances),
+        if only_instances {
+            (Vec::new(), members(&selection))
+        } else {
+            (selection.clusters, selection.instances)
         }
     };
     let listed = Selection {
@@ -80,9 +81,10 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
         instances,
     };
     let (clusters, instances) = (&listed.clusters, &listed.instances);
-    let mut out = io::BufWriter::new(match list.json {
-        true => mask::json_out(),
-        false => mask::out(),
+    let mut out = io::BufWriter::new(if list.json {
+        mask::json_out()
+    } else {
+        mask::out()
     });
     if list.bare {
         let clusters = clusters.iter().map(|cluster| &cluster.name);
@@ -93,9 +95,10 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
         return Ok(Exit::Success);
     }
     let look = |instances: &[_]| -> Result<Vec<Option<Status>>, CliError> {
-        match list.live || list.probe {
-            true => status::of(&loaded, instances, list.probe, list.timeout),
-            false => Ok(instances.iter().map(|_| None).collect()),
+        if list.live || list.probe {
+            status::of(&loaded, instances, list.probe, list.timeout)
+        } else {
+            Ok(instances.iter().map(|_| None).collect())
         }
     };
     let states = States::of(loaded.session.project());

@@ -158,16 +158,18 @@ impl Loaded {
                 .iter()
                 .any(|it| is(&it.name))
                 || self.session.matrix().clusters.iter().any(|it| is(&it.name));
-            let stray = match exact {
-                true => Selection::default(),
-                false => strays
+            let stray = if exact {
+                Selection::default()
+            } else {
+                strays
                     .select(Some(name), self.session.matrix())
-                    .unwrap_or_default(),
+                    .unwrap_or_default()
             };
             let nothing = self.session.matrix().select(Some(name)).is_err();
-            let configured = match nothing && !stray.is_empty() {
-                true => Selection::default(),
-                false => self.choose(&one)?,
+            let configured = if nothing && !stray.is_empty() {
+                Selection::default()
+            } else {
+                self.choose(&one)?
             };
             chosen.add(configured);
             chosen.add(stray);
@@ -193,9 +195,10 @@ impl Loaded {
             let found = foresight.of_clusters(&selection.clusters).into_iter();
             problems.extend(found.filter(|it| it.severity == Severity::Error));
         }
-        match problems.is_empty() {
-            true => Ok(()),
-            false => Err(CliError::from(config::Error { problems })),
+        if problems.is_empty() {
+            Ok(())
+        } else {
+            Err(CliError::from(config::Error { problems }))
         }
     }
 

@@ -5,13 +5,12 @@ use std::sync::Arc;
 use banquet_core::matrix::{Instance, Kind, Selection};
 use banquet_core::registry::Registry;
 
-use super::args;
 use super::error::CliError;
 use super::exit::Exit;
-use super::heal;
 use super::loaded::Loaded;
 use super::machine::Machine;
 use super::runtime::runtime;
+use super::{args, heal};
 
 /// Gives the terminal to the transport's login command.
 pub fn login(login: &args::Named) -> Result<Exit, CliError> {

@@ -57,9 +57,10 @@ pub struct Logs {
 /// Prints what was asked for.
 pub fn logs(logs: &Logs) -> Result<Exit, CliError> {
     let wanted = Wanted::of(logs)?;
-    let files = match logs.all_sessions {
-        true => every(logs.names.names.first().map(String::as_str))?,
-        false => chosen(logs)?,
+    let files = if logs.all_sessions {
+        every(logs.names.names.first().map(String::as_str))?
+    } else {
+        chosen(logs)?
     };
     if logs.follow && files.len() > 1 {
         return Err(CliError::usage(
@@ -67,9 +68,10 @@ pub fn logs(logs: &Logs) -> Result<Exit, CliError> {
             None::<String>,
         ));
     }
-    let mut out = match wanted.ndjson {
-        true => mask::json_out(),
-        false => mask::out(),
+    let mut out = if wanted.ndjson {
+        mask::json_out()
+    } else {
+        mask::out()
     };
     for log in &files {
         let mut text = BufReader::new(log.open(logs.follow)?);
@@ -105,10 +107,11 @@ struct Log {
 impl Log {
     /// All that was written, and with `follow` what is written from now on.
     fn open(&self, follow: bool) -> Result<Box<dyn Read>, CliError> {
-        let opened: io::Result<Box<dyn Read>> = match follow {
-            true => Growing::open(&self.path).map(|file| Box::new(file) as _),
-            false => File::open(&self.path)
-                .map(|file| Box::new(Joined::of(self.earlier.clone()).chain(file)) as _),
+        let opened: io::Result<Box<dyn Read>> = if follow {
+            Growing::open(&self.path).map(|file| Box::new(file) as _)
+        } else {
+            File::open(&self.path)
+                .map(|file| Box::new(Joined::of(self.earlier.clone()).chain(file)) as _)
         };
         opened.map_err(|error| match error.kind() {
             io::ErrorKind::NotFound => {
@@ -225,19 +228,21 @@ fn every(argument: Option<&str>) -> Result<Vec<Log>, CliError> {
     logs.retain(|log| log.name != "kitchen");
     if let Some(argument) = argument.filter(|argument| *argument != "all") {
         let exact = logs.iter().any(|log| log.name == argument);
-        let found = match exact {
-            true => regex(&format!("^{}$", ::regex::escape(argument)), ""),
-            false => regex(argument, ""),
+        let found = if exact {
+            regex(&format!("^{}$", ::regex::escape(argument)), "")
+        } else {
+            regex(argument, "")
         };
         let found = found.map_err(|error| CliError::from(SelectError::BadPattern(error)))?;
         logs.retain(|log| found.is_match(&log.name).unwrap_or(false));
     }
-    match logs.is_empty() {
-        true => Err(CliError::usage(
+    if logs.is_empty() {
+        Err(CliError::usage(
             format!("No structured log files found in {DIRECTORY}"),
             None::<String>,
-        )),
-        false => Ok(logs),
+        ))
+    } else {
+        Ok(logs)
     }
 }
 
@@ -301,9 +306,12 @@ impl Wanted {
         };
         let prefix = self.prefix.as_deref().unwrap_or_default();
         // Output that came at once is one event.
-        let lines = message.split('\n').map(|line| match self.terminal {
-            true => format!("{prefix}{}", safe(line, true)),
-            false => format!("{prefix}{line}"),
+        let lines = message.split('\n').map(|line| {
+            if self.terminal {
+                format!("{prefix}{}", safe(line, true))
+            } else {
+                format!("{prefix}{line}")
+            }
         });
         Some(lines.collect::<Vec<_>>().join("\n"))
     }

@@ -71,12 +71,13 @@ impl<'a> Machine<'a> {
             let (message, hints) = plan::made_otherwise(instance, &made);
             return Err(CliError::new(Exit::Config, message, hints));
         }
-        match machine.lives() {
-            true => Ok(machine),
-            false => Err(CliError::usage(
+        if machine.lives() {
+            Ok(machine)
+        } else {
+            Err(CliError::usage(
                 format!("Instance <{}> has not yet been created", instance.name),
                 [format!("Run `kitchen create {}`.", instance.name)],
-            )),
+            ))
         }
     }
 

@@ -51,11 +51,9 @@ mod validate;
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
-use std::ops::Deref;
 use std::process::ExitCode;
 
 use banquet_core::plan::Command as Action;
-use banquet_sdk_tools::outside::file::INSTANT;
 use clap::{CommandFactory, Parser};
 
 use command::{Arguments, Command};
@@ -80,10 +78,10 @@ fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
         Ok(arguments) => arguments,
         Err(error) => {
             let text = error.render();
-            let text = match error.use_stderr() && io::stderr().is_terminal() && !error::no_colour()
-            {
-                true => text.ansi().to_string(),
-                false => text.to_string(),
+            let text = if error.use_stderr() && io::stderr().is_terminal() && !error::no_colour() {
+                text.ansi().to_string()
+            } else {
+                text.to_string()
             };
             // A reader that went away has read enough.
             let _ = match error.use_stderr() {
@@ -91,9 +89,10 @@ fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
                 false if streams::server() == Server::None => error.print(),
                 false => write!(streams::stdout(), "{}", error.render()),
             };
-            return match error.use_stderr() {
-                true => Exit::Usage,
-                false => Exit::Success,
+            return if error.use_stderr() {
+                Exit::Usage
+            } else {
+                Exit::Success
             };
         }
     };

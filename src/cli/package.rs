@@ -6,14 +6,12 @@ use banquet_core::matrix::Kind;
 use banquet_core::plan::Subject;
 use banquet_core::state::Lock;
 
-use super::args;
 use super::error::CliError;
 use super::exit::Exit;
-use super::heal;
 use super::loaded::Loaded;
 use super::machine::Machine;
-use super::mask;
 use super::runtime::runtime;
+use super::{args, heal, mask};
 
 /// Lets the driver save each instance; prints what it made.
 pub fn package(package: &args::Named) -> Result<Exit, CliError> {

@@ -93,9 +93,10 @@ fn split<'a>(
     times: &HashMap<String, f64>,
 ) -> HashMap<&'a str, usize> {
     let names: Vec<&str> = names.collect();
-    match names.iter().any(|name| times.contains_key(*name)) {
-        true => by_time(&names, of, times),
-        false => by_name(names, of),
+    if names.iter().any(|name| times.contains_key(*name)) {
+        by_time(&names, of, times)
+    } else {
+        by_name(names, of)
     }
 }
 

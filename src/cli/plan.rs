@@ -56,9 +56,10 @@ pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
     let plan = loaded.session.plan(&selection, command, &options)?;
     mask::out().write_all(render(&plan).as_bytes())?;
     loaded.refuse(command, &selection)?;
-    match plan.tasks.iter().all(|task| task.obstacles.is_empty()) {
-        true => Ok(Exit::Success),
-        false => Ok(Exit::Config),
+    if plan.tasks.iter().all(|task| task.obstacles.is_empty()) {
+        Ok(Exit::Success)
+    } else {
+        Ok(Exit::Config)
     }
 }
 

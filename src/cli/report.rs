@@ -111,9 +111,10 @@ fn remark(entry: &Entry, replay: &Replay) {
 /// Lists what was recorded, the newest first.
 pub fn list(list: &List) -> Result<Exit, CliError> {
     let entries = runs()?.list();
-    let mut out = io::BufWriter::new(match list.json {
-        true => mask::json_out(),
-        false => mask::out(),
+    let mut out = io::BufWriter::new(if list.json {
+        mask::json_out()
+    } else {
+        mask::out()
     });
     let mut rows = Vec::with_capacity(entries.len() + 1);
     let mut values = Vec::with_capacity(entries.len());
@@ -123,9 +124,10 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
             Some(verdict) => verdict,
             None => read(entry)?.verdict,
         };
-        match list.json {
-            true => values.push(value(entry, &verdict, running)),
-            false => rows.push(row(entry, &verdict, running)),
+        if list.json {
+            values.push(value(entry, &verdict, running));
+        } else {
+            rows.push(row(entry, &verdict, running));
         }
     }
     if list.json {

@@ -1,17 +1,15 @@
 //! The asynchronous runtime of the commands that wait.
 
-use std::io::{IsTerminal, Write};
 use std::ops::Deref;
 
 use banquet_sdk_tools::outside::file::INSTANT;
-use clap::Parser;
 
 use super::error::CliError;
 use super::exit::Exit;
 
 /// A runtime whose end waits at most [`INSTANT`] for calls that block: a file system that a hostile
 /// machine serves may never answer them.
-struct Runtime(Option<tokio::runtime::Runtime>);
+pub(super) struct Runtime(Option<tokio::runtime::Runtime>);
 
 impl Deref for Runtime {
     type Target = tokio::runtime::Runtime;

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use banquet_core::config;
 use banquet_core::run::{Cause, Event};
-use clap::Parser;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::MissedTickBehavior;

@@ -97,12 +97,13 @@ async fn ask(loaded: &Loaded, instance: &Arc<Instance>, probe: bool, limit: Dura
         }
     }
     if probe {
-        let reached = match machine.lives() {
-            true => match machine.connect().await {
+        let reached = if machine.lives() {
+            match machine.connect().await {
                 Ok(_) => Reached::Yes,
                 Err(error) => Reached::No(error.to_string()),
-            },
-            false => Reached::NotCreated,
+            }
+        } else {
+            Reached::NotCreated
         };
         status.reached = Some(reached);
     }

@@ -13,9 +13,10 @@ pub type Cell = (String, u8);
 
 /// Width on a terminal; of plain text without looking every character up.
 fn columns_of(text: &str) -> usize {
-    match text.bytes().all(|byte| (b' '..=b'~').contains(&byte)) {
-        true => text.len(),
-        false => console::measure_text_width(text),
+    if text.bytes().all(|byte| (b' '..=b'~').contains(&byte)) {
+        text.len()
+    } else {
+        console::measure_text_width(text)
     }
 }
 
@@ -29,13 +30,15 @@ pub fn print(rows: &[Vec<Cell>], colours: bool, out: &mut impl Write) -> io::Res
     let widths: Vec<usize> = (0..columns).map(width).collect();
     for row in rows {
         for (column, (text, colour)) in row.iter().enumerate() {
-            let gap = match column + 1 == row.len() {
-                true => 0,
-                false => widths[column] + 2 - columns_of(text),
+            let gap = if column + 1 == row.len() {
+                0
+            } else {
+                widths[column] + 2 - columns_of(text)
             };
-            match colours {
-                true => write!(out, "\u{1b}[{colour}m{text}\u{1b}[0m{:gap$}", "")?,
-                false => write!(out, "{text}{:gap$}", "")?,
+            if colours {
+                write!(out, "\u{1b}[{colour}m{text}\u{1b}[0m{:gap$}", "")?;
+            } else {
+                write!(out, "{text}{:gap$}", "")?;
             }
         }
         writeln!(out)?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use banquet_core::config;
 use banquet_core::config::{Config, Node, Problem};
 use banquet_core::matrix::actions::ACTIONS;
-use banquet_core::matrix::{Instance, Kind, strangers};
+use banquet_core::matrix::{Instance, Kind, Plugins, strangers};
 use banquet_core::registry::Registry;
 use banquet_core::run::check_hook;
 

@@ -28,9 +28,10 @@ pub fn validate(validate: &Validate) -> Result<Exit, CliError> {
     let errors = findings.count(Severity::Error);
     let warnings = findings.count(Severity::Warning);
     let valid = errors == 0 && !(validate.common.strict && warnings > 0);
-    let mut out = match validate.json {
-        true => mask::json_out(),
-        false => mask::out(),
+    let mut out = if validate.json {
+        mask::json_out()
+    } else {
+        mask::out()
     };
     if validate.json {
         let problems: Vec<Value> = findings.problems.iter().map(as_json).collect();
@@ -46,10 +47,7 @@ pub fn validate(validate: &Validate) -> Result<Exit, CliError> {
         }
         writeln!(out, "{}", summary(&findings, errors, warnings))?;
     }
-    Ok(match valid {
-        true => Exit::Success,
-        false => Exit::Config,
-    })
+    Ok(if valid { Exit::Success } else { Exit::Config })
 }
 
 /// `2 errors, 1 warning`, or what there is.

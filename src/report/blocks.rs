@@ -78,9 +78,10 @@ impl Blocks {
         block.lines.rewind()?;
         // GitHub folds every group.
         let grouped = passed || self.server != Server::Github;
-        let group = match grouped {
-            true => Some(ci::open(self.server, subject, block.since, passed, out)?),
-            false => None,
+        let group = if grouped {
+            Some(ci::open(self.server, subject, block.since, passed, out)?)
+        } else {
+            None
         };
         io::copy(&mut block.lines, out)?;
         if let Some(group) = group {

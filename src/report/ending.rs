@@ -91,9 +91,10 @@ fn besides(verdict: &Verdict) -> String {
     let cases = verdict.subjects.iter().flat_map(|subject| &subject.cases);
     let failed = cases.filter(|case| case.result == Ended::Failed);
     let failed: Vec<&str> = failed.map(|case| case.name.as_str()).collect();
-    match failed.is_empty() || verdict.tests.failed > 0 {
-        true => String::new(),
-        false => format!("; also failed: {}", failed.join(", ")),
+    if failed.is_empty() || verdict.tests.failed > 0 {
+        String::new()
+    } else {
+        format!("; also failed: {}", failed.join(", "))
     }
 }
 
@@ -138,9 +139,10 @@ fn slowest(verdict: &Verdict) -> Option<String> {
             [part] => subject.part(part).map_or("", |part| &part.title),
             _ => &case.name,
         };
-        match several {
-            true => format!("{} {what} {took}", short(&subject.name, &verdict.platforms)),
-            false => format!("{what} {took}"),
+        if several {
+            format!("{} {what} {took}", short(&subject.name, &verdict.platforms))
+        } else {
+            format!("{what} {took}")
         }
     };
     let slowest: Vec<String> = cases.iter().take(SLOWEST).map(named).collect();

@@ -71,9 +71,10 @@ impl Printer {
     fn name(&mut self, line: &Line) -> Option<String> {
         let speaks = line.kind == Kind::Output || line.level >= Level::Warn;
         let instance = line.instance.as_ref().filter(|_| self.names && speaks)?;
-        Some(match self.colours {
-            true => format!("\u{1b}[{}m[{instance}]\u{1b}[0m", self.colour(line)),
-            false => format!("[{instance}]"),
+        Some(if self.colours {
+            format!("\u{1b}[{}m[{instance}]\u{1b}[0m", self.colour(line))
+        } else {
+            format!("[{instance}]")
         })
     }
 

@@ -5,8 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use banquet_core::run::{Cause, Event, EventKind, Failure, HeartbeatSummary, Outcome, Place};
-use banquet_sdk::Stream;
-use banquet_sdk::{CaseStatus, TestCase, wording};
+use banquet_sdk::{CaseStatus, Stream, TestCase, wording};
 use clap::ValueEnum;
 
 use super::progress::{Progress, Subject};
@@ -287,10 +286,11 @@ impl Renderer {
                     .failed
                     .insert(place.subject.clone(), failure.message.clone());
                 let what = format!("Failed {step}");
-                match last.is_some_and(|last| last == failure.message) {
+                if last.is_some_and(|last| last == failure.message) {
                     // A step within has said why.
-                    true => vec![word(Level::Error, place, what)],
-                    false => failed(Level::Error, place, &what, failure),
+                    vec![word(Level::Error, place, what)]
+                } else {
+                    failed(Level::Error, place, &what, failure)
                 }
             }
         }

@@ -1,17 +1,12 @@
 //! A run that is read again from its record.
 
-use std::io::{self, Write};
+use std::io::{self};
 use std::path::{Path, PathBuf};
 
 use banquet_core::record::{self, Ending};
-use clap::ValueEnum;
-use tempfile::NamedTempFile;
 
-use super::html::html;
-use super::junit::junit;
 use super::outputs::Outputs;
 use super::progress::Progress;
-use super::tap::tap;
 use super::verdict::Verdict;
 
 #[derive(Debug)]

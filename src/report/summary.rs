@@ -44,7 +44,7 @@ pub fn rows(progress: &Progress, brief: bool, columns: usize) -> Vec<String> {
             rows.extend(partly.map(|done| row(subject, done, platforms)));
         }
     }
-    fitted(rows, columns)
+    fitted(&rows, columns)
 }
 
 /// What, how it ended, how long it took, what else there is to say.
@@ -56,7 +56,7 @@ struct Row {
 }
 
 /// Rows as lines: titles and notes are cut where a line would be too long.
-fn fitted(rows: Vec<Row>, columns: usize) -> Vec<String> {
+fn fitted(rows: &[Row], columns: usize) -> Vec<String> {
     let widest = |text: fn(&Row) -> &str| {
         let widths = rows.iter().map(|row| measure_text_width(text(row)));
         widths.max().unwrap_or(0)

@@ -140,9 +140,10 @@ impl Clock<'_> {
             None => "no answer".into(),
         };
         let Heartbeat { sent, lost, .. } = heartbeat;
-        let figures = match self.narrow {
-            true => format!("{lost}/{sent} lost, {last}"),
-            false => format!("{sent} sent, {lost} lost, {last}"),
+        let figures = if self.narrow {
+            format!("{lost}/{sent} lost, {last}")
+        } else {
+            format!("{sent} sent, {lost} lost, {last}")
         };
         Row::new(format!("  {}", heartbeat.title), figures)
     }

@@ -119,9 +119,10 @@ fn whole(block: &Block) -> Result<String, String> {
         text.push_str(platforms);
     }
     if !map.contains_key("suites") {
-        text.push_str(match map.contains_key("multisuites") {
-            true => SUITES,
-            false => "suites: [{name: default}]\n",
+        text.push_str(if map.contains_key("multisuites") {
+            SUITES
+        } else {
+            "suites: [{name: default}]\n"
         });
     }
     Ok(text)

@@ -26,9 +26,12 @@ fn ends(pid: &str) {
 /// All files below `directory`.
 fn files(directory: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
-    let found = entries.flat_map(|entry| match entry.path().is_dir() {
-        true => files(&entry.path()),
-        false => vec![entry.path()],
+    let found = entries.flat_map(|entry| {
+        if entry.path().is_dir() {
+            files(&entry.path())
+        } else {
+            vec![entry.path()]
+        }
     });
     found.collect()
 }

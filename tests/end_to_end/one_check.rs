@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 #[derive(Clone, Debug)]
 enum Node {
     Check(u8),
-    Block(u8, Vec<Node>),
+    Block(u8, Vec<Self>),
 }
 
 fn nodes() -> impl Strategy<Value = Vec<Node>> {

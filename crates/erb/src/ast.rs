@@ -28,7 +28,7 @@ pub enum Param {
     /// All further values.
     Rest(Rc<str>),
     /// The values of an array, in parentheses.
-    Group(Vec<Param>),
+    Group(Vec<Self>),
 }
 
 /// What an assignment to several targets fills.
@@ -38,7 +38,7 @@ pub enum Target {
     /// All further values.
     Rest(Node),
     /// The values of an array, in parentheses.
-    Group(Vec<Target>),
+    Group(Vec<Self>),
 }
 
 /// Code with parameters.

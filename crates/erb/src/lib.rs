@@ -119,30 +119,29 @@ fn evaluate(text: &str, file: &Path, environment: &Environment) -> Result<Render
     };
     let tree = parse::parse(&program.source).map_err(|wrong| {
         let ends = program.tag_at(wrong.at).map_or(0, |tag| tag.end);
-        let help = match text[..ends].ends_with("-%>") {
-            true => NO_TRIM,
-            false => CLOSE_ALL,
+        let help = if text[..ends].ends_with("-%>") {
+            NO_TRIM
+        } else {
+            CLOSE_ALL
         };
-        match wrong.beyond {
-            true => Refused::Beyond(error(needs(&wrong.message), None, wrong.at)),
-            false => {
-                // What closes a tag in the program is not in the template.
-                let closed =
-                    wrong.message.starts_with("unexpected") && program.place(wrong.at) + 2 >= ends;
-                let what = if closed {
-                    "unexpected end of the tag"
-                } else {
-                    &wrong.message
-                };
-                let message = format!("this template cannot be read: {what}");
-                Refused::Wrong(error(message, Some(help), wrong.at))
-            }
+        if wrong.beyond {
+            Refused::Beyond(error(needs(&wrong.message), None, wrong.at))
+        } else {
+            // What closes a tag in the program is not in the template.
+            let closed =
+                wrong.message.starts_with("unexpected") && program.place(wrong.at) + 2 >= ends;
+            let what = if closed {
+                "unexpected end of the tag"
+            } else {
+                &wrong.message
+            };
+            let message = format!("this template cannot be read: {what}");
+            Refused::Wrong(error(message, Some(help), wrong.at))
         }
     })?;
     let mut machine = eval::machine(&program, text, &file.to_string_lossy(), environment);
-    let stop = match machine.eval(&tree) {
-        Ok(_) => return Ok(machine.rendered()),
-        Err(stop) => stop,
+    let Err(stop) = machine.eval(&tree) else {
+        return Ok(machine.rendered());
     };
     let at = machine.at;
     Err(match stop {

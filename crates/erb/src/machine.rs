@@ -111,9 +111,10 @@ impl<'a> Machine<'a> {
         if bytes > MAX_TEXT {
             return Err(Stop::Limit("makes a text of more than 32 MiB"));
         }
-        match self.steps > STEPS {
-            true => Err(Stop::Limit("takes too many steps; does a loop ever end?")),
-            false => Ok(()),
+        if self.steps > STEPS {
+            Err(Stop::Limit("takes too many steps; does a loop ever end?"))
+        } else {
+            Ok(())
         }
     }
 

@@ -58,9 +58,10 @@ pub fn unmarked(rendered: &str) -> (String, Vec<usize>) {
         }
         text.push_str(piece);
     }
-    match marks {
-        true => (text, lines),
-        false => (text, Vec::new()),
+    if marks {
+        (text, lines)
+    } else {
+        (text, Vec::new())
     }
 }
 

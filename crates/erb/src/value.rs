@@ -16,7 +16,7 @@ const DEPTH: usize = 100;
 pub struct Scope {
     pub variables: RefCell<Vec<(Rc<str>, Value)>>,
     /// The scope around it.
-    pub outer: Option<Rc<Scope>>,
+    pub outer: Option<Rc<Self>>,
 }
 
 /// A block with the variables that it sees.
@@ -74,11 +74,11 @@ pub enum Value {
     Str(Rc<RefCell<String>>),
     Symbol(Rc<str>),
     /// A list; it can be changed.
-    Array(Rc<RefCell<Vec<Value>>>),
+    Array(Rc<RefCell<Vec<Self>>>),
     /// A map in the order of insertion; it can be changed.
-    Hash(Rc<RefCell<Vec<(Value, Value)>>>),
+    Hash(Rc<RefCell<Vec<(Self, Self)>>>),
     /// First, last (integers, strings or nil), and whether the last is excluded.
-    Range(Rc<(Value, Value, bool)>),
+    Range(Rc<(Self, Self, bool)>),
     /// A regular expression.
     Regex(Rc<Pattern>),
     /// What one found.
@@ -88,7 +88,7 @@ pub enum Value {
     /// A block or lambda.
     Proc(Rc<Proc>),
     /// A list and the method that waits for its block.
-    Enumerator(Rc<(Value, Rc<str>)>),
+    Enumerator(Rc<(Self, Rc<str>)>),
     /// A class, a module, or an object that is one of a kind such as `ENV`.
     Const(&'static str),
     /// A class of errors.
@@ -213,8 +213,8 @@ impl Value {
                 out.push('}');
             }
             Self::Range(range) => {
-                let shown = |value: &Value| match value {
-                    Value::Nil => String::new(),
+                let shown = |value: &Self| match value {
+                    Self::Nil => String::new(),
                     other => other.inspect(),
                 };
                 let dots = if range.2 { "..." } else { ".." };
@@ -405,8 +405,9 @@ fn symbol(text: &str, out: &mut String) {
         "[]", "+", "-", "*", "/", "<", ">", "==", "<<", "%", "**", "!",
     ]
     .contains(&text);
-    match name || operator {
-        true => out.push_str(text),
-        false => quoted(text, out),
+    if name || operator {
+        out.push_str(text);
+    } else {
+        quoted(text, out);
     }
 }

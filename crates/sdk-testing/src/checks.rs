@@ -2,13 +2,11 @@
 
 use std::borrow::Cow;
 use std::fmt::Display;
-use std::sync::Mutex;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use banquet_sdk::{PluginInfo, Result};
 use serde_json::Value;
-
-use std::sync::PoisonError;
 
 /// What a check says: nothing, or what was expected and what was seen.
 pub(super) type Outcome<T = ()> = std::result::Result<T, String>;
@@ -139,6 +137,10 @@ pub(super) fn expect(holds: bool, expected: impl Display) -> Outcome {
 }
 
 /// Fails unless both are the same.
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "it is called like `assert_eq!`"
+)]
 pub(super) fn expect_eq<T: PartialEq + std::fmt::Debug>(what: &str, seen: T, want: T) -> Outcome {
     expect(
         seen == want,

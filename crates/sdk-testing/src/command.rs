@@ -1,12 +1,10 @@
 //! Runs a command on the machine under test.
 
-use banquet_sdk::{Connection, Exec, Stream};
-
-use crate::checks::During;
-use crate::checks::locked;
-use crate::checks::{Outcome, expect_eq};
-use banquet_sdk::{Line, Output, async_trait};
 use std::sync::Mutex;
+
+use banquet_sdk::{Connection, Exec, Line, Output, Stream, async_trait};
+
+use crate::checks::{During, Outcome, expect_eq, locked};
 
 /// Standard output of a command that must succeed.
 pub(super) async fn answer(connection: &dyn Connection, exec: &Exec) -> Outcome<String> {

@@ -13,8 +13,7 @@ use super::checks::{
 use super::files;
 use super::subject::{Subject, unique};
 use crate::checks::locked;
-use crate::command::Lines;
-use crate::command::{answer, code};
+use crate::command::{Lines, answer, code};
 
 /// A command that leaves processes behind must come back within this.
 const PROMPT: Duration = Duration::from_secs(20);

@@ -118,7 +118,9 @@ impl Driver for CloudDriver {
             Defect::StaysBehind => Ok(()),
             Defect::TrustsOneAnswer => {
                 let ids = self.to_remove(cx, noted);
-                ids.iter().for_each(|id| self.0.remove(id));
+                for id in &ids {
+                    self.0.remove(id);
+                }
                 Ok(())
             }
             _ => {

@@ -39,9 +39,10 @@ impl FirstLine {
             None => return Self::Ordinary,
         };
         let program = words.next().unwrap_or_default();
-        let found = match program.ends_with("/env") {
-            true => words.find(|word| !word.starts_with('-') && !word.contains('=')),
-            false => Some(program),
+        let found = if program.ends_with("/env") {
+            words.find(|word| !word.starts_with('-') && !word.contains('='))
+        } else {
+            Some(program)
         };
         found.map_or(Self::Ordinary, |it| Self::Asks(it.to_owned()))
     }

@@ -17,9 +17,10 @@ use crate::process::{self, Collect};
 /// of iptables.
 pub fn script(links: &Links) -> String {
     let rules = rules(links);
-    let (table, fallback) = match rules.is_empty() {
-        true => (String::new(), ":\n".into()),
-        false => (nft(&rules), iptables(&rules)),
+    let (table, fallback) = if rules.is_empty() {
+        (String::new(), ":\n".into())
+    } else {
+        (nft(&rules), iptables(&rules))
     };
     let mut script = format!(
         "{FUNCTIONS}if has nft && tables=$(nft -f - 2>&1 <<'END'\n\
@@ -165,9 +166,10 @@ pub async fn set(
     state: &mut State,
     wanted: &Links,
 ) -> Result<()> {
-    match driver.links(cx, state, wanted).await? {
-        true => Ok(()),
-        false => by_script(driver, cx, state, wanted).await,
+    if driver.links(cx, state, wanted).await? {
+        Ok(())
+    } else {
+        by_script(driver, cx, state, wanted).await
     }
 }
 

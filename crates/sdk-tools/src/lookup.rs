@@ -135,9 +135,10 @@ pub fn there(root: &Path, text: &str, at: &str) -> Result<PathBuf> {
         let message = format!("{}: no such file or directory", path.display());
         return Err(Error::missing(at, message));
     }
-    match path.strip_prefix(root).is_ok_and(is_hidden) {
-        true => Err(Error::config(at, format!("`{text}`: {HIDDEN}")).hint(RENAME)),
-        false => Ok(path),
+    if path.strip_prefix(root).is_ok_and(is_hidden) {
+        Err(Error::config(at, format!("`{text}`: {HIDDEN}")).hint(RENAME))
+    } else {
+        Ok(path)
     }
 }
 

@@ -124,9 +124,10 @@ pub fn missing_program(command: &str, directory: &Path) -> Option<String> {
         return None;
     }
     let path = directory.join(first.trim_start_matches("./"));
-    match path.is_file() {
-        true => None,
-        false => Some(format!("{}: no such file", path.display())),
+    if path.is_file() {
+        None
+    } else {
+        Some(format!("{}: no such file", path.display()))
     }
 }
 

@@ -7,9 +7,8 @@ use std::time::Duration;
 
 use banquet_sdk::names::{Claim, NotAName};
 use banquet_sdk::{
-    Changes, ContainerTarget, Context, Converged, Delay, Error, Finding, Identity, LinkFault,
-    Links, Orphan, Output, Peer, Peers, Platform, Plugins, Section, SshTarget, Status, Target,
-    TestCase, Transport,
+    Changes, Context, Converged, Delay, Error, Finding, Identity, Links, Orphan, Output, Peer,
+    Peers, Platform, Plugins, Section, TestCase, Transport,
 };
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::{Map, Value};
@@ -41,7 +40,7 @@ impl From<&Context> for wire::Context {
             environment: cx.environment.to_map(),
             local_prefix: cx.local_prefix.clone(),
             targets: targets
-                .map(|(suite, it)| (suite.clone(), it.into()))
+                .map(|(suite, it)| (suite.clone(), it.clone()))
                 .collect(),
             root: cx.root.clone(),
             kitchen_dir: cx.kitchen_dir.clone(),
@@ -122,7 +121,7 @@ impl wire::Context {
             environment: self.environment.into(),
             local_prefix: self.local_prefix,
             transport: transport.map(|transport| (transport, section(self.transport_settings))),
-            targets: Arc::new(targets.map(|(suite, it)| (suite, it.into())).collect()),
+            targets: Arc::new(targets.collect()),
             debug: self.debug,
             secrets: Arc::new(Secrets::of(secrets)),
             output,
@@ -232,7 +231,7 @@ impl From<Error> for wire::Lack {
 
 impl From<wire::Lack> for Error {
     fn from(lack: wire::Lack) -> Self {
-        let mut error = Error::unsupported(lack.message);
+        let mut error = Self::unsupported(lack.message);
         error.hints = lack.advice;
         error
     }
@@ -322,6 +321,8 @@ impl From<wire::Case> for TestCase {
 #[cfg(test)]
 mod tests {
     use std::path::Path;
+
+    use banquet_sdk::{ContainerTarget, Target};
 
     use super::*;
 

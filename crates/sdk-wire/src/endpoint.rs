@@ -2,7 +2,8 @@
 //! or to be dealt with, so many that memory stays flat.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::SeqCst};
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 
 use banquet_sdk::{Error, ErrorKind, Line, Result};
@@ -365,7 +366,7 @@ pub(crate) fn json(message: &impl Serialize) -> Value {
 /// A request of either side from its parts; the error is the answer to it.
 pub(crate) fn typed<T: DeserializeOwned>(
     method: &str,
-    params: Value,
+    params: &Value,
 ) -> std::result::Result<T, ErrorObject> {
     let known = super::schema::methods().any(|known| known.name == method);
     if !known {

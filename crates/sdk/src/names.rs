@@ -4,9 +4,7 @@
 
 use std::fmt;
 
-use serde::Deserialize;
-
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Longest name, in bytes: what file systems take, less room for an ending such as `.lock`.
 pub const LONGEST: usize = 240;
@@ -89,9 +87,10 @@ names! {
 fn is_id(text: &str) -> Result<(), &'static str> {
     is_file_name(text)?;
     let fits = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-    match text.chars().all(fits) {
-        true => Ok(()),
-        false => Err("it holds more than letters, digits, `-`, `_` and `.`"),
+    if text.chars().all(fits) {
+        Ok(())
+    } else {
+        Err("it holds more than letters, digits, `-`, `_` and `.`")
     }
 }
 
@@ -104,18 +103,20 @@ fn is_file_name(text: &str) -> Result<(), &'static str> {
     if cfg!(windows) && text.contains(':') {
         return Err("it is a path");
     }
-    match text.starts_with('.') {
-        true => Err("it begins with a dot"),
-        false => Ok(()),
+    if text.starts_with('.') {
+        Err("it begins with a dot")
+    } else {
+        Ok(())
     }
 }
 
 fn is_part(text: &str) -> Result<(), &'static str> {
     is_text(text)?;
     let outside = |part: &str| part.is_empty() || part == "." || part == "..";
-    match text.split(['/', '\\']).any(outside) {
-        true => Err("it is a path that leads elsewhere"),
-        false => Ok(()),
+    if text.split(['/', '\\']).any(outside) {
+        Err("it is a path that leads elsewhere")
+    } else {
+        Ok(())
     }
 }
 
@@ -126,9 +127,10 @@ fn is_text(text: &str) -> Result<(), &'static str> {
     if text.len() > LONGEST {
         return Err("it is too long");
     }
-    match text.chars().any(is_harmful) {
-        true => Err("it holds a control character"),
-        false => Ok(()),
+    if text.chars().any(is_harmful) {
+        Err("it holds a control character")
+    } else {
+        Ok(())
     }
 }
 
@@ -161,9 +163,10 @@ impl Claim {
             text: String,
             parse: impl FnOnce(String) -> Result<T, NotAName>,
         ) -> Result<String, NotAName> {
-            match text.is_empty() {
-                true => Ok(text),
-                false => parse(text).map(Into::into),
+            if text.is_empty() {
+                Ok(text)
+            } else {
+                parse(text).map(Into::into)
             }
         }
         let cluster = self.cluster.filter(|cluster| !cluster.is_empty());

@@ -49,7 +49,7 @@ impl Section {
 
     /// A copy with the entries of `over` put over these: maps merge deeply, all else is replaced.
     #[must_use]
-    pub fn overlaid(&self, over: &Section) -> Section {
+    pub fn overlaid(&self, over: &Self) -> Self {
         let mut merged = self.clone();
         merge_maps(&mut merged.values, &over.values);
         merged

@@ -72,9 +72,10 @@ fn digits(number: f64) -> String {
         _ => 0,
     };
     let text = format!("{number:.behind$}");
-    match text.contains('.') {
-        true => text.trim_end_matches('0').trim_end_matches('.').to_owned(),
-        false => text,
+    if text.contains('.') {
+        text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    } else {
+        text
     }
 }
 

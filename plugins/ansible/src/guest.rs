@@ -341,18 +341,22 @@ fn prepare(guest: &Guest<'_>, config: &Config, files: &Files) -> String {
             ));
         }
     }
-    match lines.is_empty() {
-        true => String::new(),
-        false => format!("cd {root} || exit\n{}", lines.join(" &&\n")),
+    if lines.is_empty() {
+        String::new()
+    } else {
+        format!("cd {root} || exit\n{}", lines.join(" &&\n"))
     }
 }
 
 /// The code that plays.
 fn command(guest: &Guest<'_>, config: &Config, files: &Files, second: bool) -> Result<String> {
     let root = guest.root();
-    let below = |name: &str| match name.starts_with('/') {
-        true => name.to_owned(),
-        false => format!("{root}/{name}"),
+    let below = |name: &str| {
+        if name.starts_with('/') {
+            name.to_owned()
+        } else {
+            format!("{root}/{name}")
+        }
     };
     let mut roles = vec![below("roles")];
     let more = config.additional_copy_role_path.iter().flat_map(|it| &it.0);
@@ -426,9 +430,10 @@ async fn run(guest: &Guest<'_>, config: &Config, files: &Files, second: bool) ->
         .collect();
     // A run that follows needs them again.
     let keep = config.idempotency_test == Some(true) && !second;
-    let remove = match keep {
-        true => format!("[ $code = 0 ] || rm -f {}", secrets.join(" ")),
-        false => format!("rm -f {}", secrets.join(" ")),
+    let remove = if keep {
+        format!("[ $code = 0 ] || rm -f {}", secrets.join(" "))
+    } else {
+        format!("rm -f {}", secrets.join(" "))
     };
     // In a shell of its own: the transport's code may have a trap as well.
     let code = format!(

@@ -40,9 +40,10 @@ pub fn code(config: &Config) -> Option<String> {
 }
 
 fn update(config: &Config) -> &'static str {
-    match config.update_package_repos {
-        true => "packages_update",
-        false => "true",
+    if config.update_package_repos {
+        "packages_update"
+    } else {
+        "true"
     }
 }
 

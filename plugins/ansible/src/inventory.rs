@@ -179,7 +179,7 @@ mod tests {
             instance: format!("{suite}-debian-12"),
             platform: "debian-12".into(),
             address: Some(address.into()),
-            roles: roles.iter().map(|role| role.to_string()).collect(),
+            roles: roles.iter().map(std::string::ToString::to_string).collect(),
             ..Peer::default()
         };
         cx.peers = Arc::new(Peers(vec![

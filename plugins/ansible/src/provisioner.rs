@@ -28,9 +28,10 @@ impl Ansible {
     }
 
     fn place(self, config: &Config) -> Place {
-        config.run_from.unwrap_or(match self.push {
-            true => Place::Workstation,
-            false => Place::Instance,
+        config.run_from.unwrap_or(if self.push {
+            Place::Workstation
+        } else {
+            Place::Instance
         })
     }
 }
@@ -63,9 +64,10 @@ const PATHS: [&str; 12] = [
 #[async_trait]
 impl Provisioner for Ansible {
     fn info(&self) -> PluginInfo {
-        let info = match self.push {
-            true => PluginInfo::of::<Config>("ansible_push", "an Ansible playbook, from here"),
-            false => PluginInfo::of::<Config>("ansible_playbook", "an Ansible playbook"),
+        let info = if self.push {
+            PluginInfo::of::<Config>("ansible_push", "an Ansible playbook, from here")
+        } else {
+            PluginInfo::of::<Config>("ansible_playbook", "an Ansible playbook")
         };
         info.with::<Base>()
             .paths(Base::paths())

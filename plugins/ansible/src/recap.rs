@@ -88,9 +88,10 @@ impl Recap {
             .collect();
         let message = format!("{what}: exit code {code}{lines}");
         let unreachable = lines.contains("UNREACHABLE!");
-        let mut error = match unreachable {
-            true => Error::machine(message),
-            false => Error::action(message),
+        let mut error = if unreachable {
+            Error::machine(message)
+        } else {
+            Error::action(message)
         };
         error.exit_code = Some(code);
         if lines.contains("sshpass") {

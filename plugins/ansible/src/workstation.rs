@@ -87,9 +87,10 @@ fn name(cx: &Context, config: &Config) -> String {
         Some(directory) => format!("{directory}/ansible-playbook"),
         None => config.ansible_playbook_bin.clone(),
     };
-    match name.contains('/') {
-        true => cx.root.join(name).to_string_lossy().into_owned(),
-        false => name,
+    if name.contains('/') {
+        cx.root.join(name).to_string_lossy().into_owned()
+    } else {
+        name
     }
 }
 

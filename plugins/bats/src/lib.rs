@@ -147,9 +147,12 @@ impl Verifier for Bats {
         bench.send(BATS, &roots).await?;
         let code = code(&bench.suites(), &config, &tests);
         let (status, text) = bench.run_and_keep(&code).await?;
-        let results = cases::tap(&text).map_err(|error| match status.success() {
-            true => error,
-            false => Error::action(format!("{program}: exit code {}", status.0)),
+        let results = cases::tap(&text).map_err(|error| {
+            if status.success() {
+                error
+            } else {
+                Error::action(format!("{program}: exit code {}", status.0))
+            }
         })?;
         Ok(cases::with_exit(
             results.into_iter().map(timed).map(classified).collect(),

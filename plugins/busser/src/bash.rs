@@ -79,13 +79,12 @@ impl Verifier for Bash {
 async fn run(bench: &Bench<'_>, name: String, code: &str) -> Result<TestCase> {
     let started = Instant::now();
     let (status, out) = bench.run_and_keep(code).await?;
-    let mut case = match status.success() {
-        true => TestCase::new(name, CaseStatus::Passed),
-        false => {
-            let last = out.lines().last().map(|line| format!(": {line}"));
-            let code = format!("exit code {}", status.0);
-            TestCase::failed(name, code + &last.unwrap_or_default())
-        }
+    let mut case = if status.success() {
+        TestCase::new(name, CaseStatus::Passed)
+    } else {
+        let last = out.lines().last().map(|line| format!(": {line}"));
+        let code = format!("exit code {}", status.0);
+        TestCase::failed(name, code + &last.unwrap_or_default())
     };
     case.broken = !status.answers();
     case.duration = Some(started.elapsed());

@@ -90,9 +90,10 @@ fn symbol(key: &str) -> String {
     let plain = key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
         && !key.starts_with(|c: char| c.is_ascii_digit())
         && !key.is_empty();
-    match plain {
-        true => format!(":{key}"),
-        false => format!(":{}", quoted(key)),
+    if plain {
+        format!(":{key}")
+    } else {
+        format!(":{}", quoted(key))
     }
 }
 

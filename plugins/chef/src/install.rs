@@ -53,9 +53,10 @@ pub fn script(settings: &Settings, flavour: &Flavour, root: &str) -> Option<Stri
     let url = settings.install_sh_url.as_ref();
     let url = url.or(settings.chef_omnibus_url.as_ref()).cloned();
     let url = url.unwrap_or_else(|| {
-        let host = match flavour.is_cinc(settings) {
-            true => "omnitruck.cinc.sh",
-            false => "omnitruck.chef.io",
+        let host = if flavour.is_cinc(settings) {
+            "omnitruck.cinc.sh"
+        } else {
+            "omnitruck.chef.io"
         };
         format!("https://{host}/install.sh")
     });

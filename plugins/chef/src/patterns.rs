@@ -24,9 +24,12 @@ impl Patterns {
             let glob = GlobBuilder::new(pattern).literal_separator(true).build();
             set.add(glob.map_err(wrong)?);
             if let Some((top, _)) = pattern.split_once('/') {
-                match top.contains(['*', '?', '[', '{']) {
-                    true => tops = None,
-                    false => tops.iter_mut().for_each(|tops| tops.push(top.to_owned())),
+                if top.contains(['*', '?', '[', '{']) {
+                    tops = None;
+                } else {
+                    if let Some(tops) = &mut tops {
+                        tops.push(top.to_owned());
+                    }
                 }
             }
         }
@@ -62,9 +65,10 @@ impl Patterns {
             let inside = path.strip_prefix(from).unwrap_or(path);
             let inside = inside.to_string_lossy().replace('\\', "/");
             !inside.starts_with('.')
-                && match path.is_dir() {
-                    true => self.enters(&inside),
-                    false => self.set.is_match(&inside),
+                && if path.is_dir() {
+                    self.enters(&inside)
+                } else {
+                    self.set.is_match(&inside)
                 }
         };
         stage.copy(from, name, &keep)
@@ -89,9 +93,10 @@ mod tests {
         while let Some(next) = open.pop() {
             for entry in std::fs::read_dir(next).unwrap() {
                 let path = entry.unwrap().path();
-                match path.is_dir() {
-                    true => open.push(path),
-                    false => found.push(path.strip_prefix(of).unwrap().display().to_string()),
+                if path.is_dir() {
+                    open.push(path);
+                } else {
+                    found.push(path.strip_prefix(of).unwrap().display().to_string());
                 }
             }
         }

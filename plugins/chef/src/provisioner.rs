@@ -127,7 +127,7 @@ impl Run<'_> {
         let (cx, root) = (self.plan.cx, self.plan.root);
         let stage = self.plan.build().await?;
         let entries = sandbox::entries(&stage)?;
-        let paths: Vec<&Path> = entries.iter().map(|path| path.as_path()).collect();
+        let paths: Vec<&Path> = entries.iter().map(std::path::PathBuf::as_path).collect();
         self.guest.connection.upload(&paths, root).await?;
         let prune = code::prune(root, &nodes::of_the_dead(cx)?);
         self.guest.must(&format!("prepare {root}"), &prune).await?;

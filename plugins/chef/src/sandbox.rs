@@ -10,9 +10,9 @@ use serde_json::{Map, Value, json};
 
 use crate::cookbooks::{self, Resolver, Source};
 use crate::flavour::{Flavour, Kind};
-use crate::nodes::policy_name;
+use crate::nodes::{Node, policy_name};
 use crate::settings::Settings;
-use crate::{config_rb, install, nodes::Node};
+use crate::{config_rb, install};
 
 /// A key that is valid and opens nothing: the client wants one to register with itself.
 const VALIDATION_KEY: &str = include_str!("validation.pem");

@@ -35,8 +35,9 @@ pub async fn wait(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::json;
+
+    use super::*;
 
     #[test]
     fn an_init_is_known_by_its_name() {

@@ -43,9 +43,10 @@ impl Built {
 
     /// What there is to remove: the names, else the id. A name that somebody else gave it stays.
     fn handles(&self) -> &[String] {
-        match self.tags.is_empty() {
-            true => std::slice::from_ref(&self.id),
-            false => &self.tags,
+        if self.tags.is_empty() {
+            std::slice::from_ref(&self.id)
+        } else {
+            &self.tags
         }
     }
 }

@@ -10,12 +10,10 @@ use banquet_sdk::{
 use bollard::models::ContainerInspectResponse;
 use tokio::net::TcpStream;
 
-use crate::container;
 use crate::engine::Engine;
 use crate::errors::gone;
 use crate::exec::{self, Place};
-use crate::files;
-use crate::find;
+use crate::{container, files, find};
 
 /// Longest time a container may take to accept a connection.
 const DIAL: Duration = Duration::from_secs(10);

@@ -55,9 +55,10 @@ impl Keys {
     fn image(&self, cx: &Context) -> String {
         let product = cx.provisioner.values.get("product_name");
         let is_cinc = product.and_then(Value::as_str) == Some("cinc");
-        let image = self.chef_image.as_deref().unwrap_or(match is_cinc {
-            true => "cincproject/cinc",
-            false => "chef/chef",
+        let image = self.chef_image.as_deref().unwrap_or(if is_cinc {
+            "cincproject/cinc"
+        } else {
+            "chef/chef"
         });
         let version = self.chef_version.as_ref().map(|version| version.0.as_str());
         let version = version.filter(|version| *version != "stable");

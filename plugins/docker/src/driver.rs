@@ -13,8 +13,7 @@ use serde_json::json;
 
 use crate::endpoint::Surroundings;
 use crate::engine::{self, Engine, Engines};
-use crate::errors::gone;
-use crate::errors::{Cause, cause};
+use crate::errors::{Cause, cause, gone};
 use crate::find::{self, BUILT, ID, IMAGE, NAME, NETWORK};
 use crate::image::Images;
 use crate::power::switch;
@@ -44,14 +43,15 @@ struct Shared {
 #[async_trait]
 impl Driver for Docker {
     fn info(&self) -> PluginInfo {
-        let info = match self.dokken {
-            false => PluginInfo::of::<Settings>(
+        let info = if !self.dokken {
+            PluginInfo::of::<Settings>(
                 "docker",
                 "containers of Docker or Podman, through the engine's API",
             )
-            .with::<Unneeded>(),
-            true => PluginInfo::of::<Settings>("dokken", "the same with Chef from an image")
-                .with::<dokken::Keys>(),
+            .with::<Unneeded>()
+        } else {
+            PluginInfo::of::<Settings>("dokken", "the same with Chef from an image")
+                .with::<dokken::Keys>()
         };
         info.weaker(&crate::weaker::WEAKER).paths([
             LocalPath::file("/dockerfile"),

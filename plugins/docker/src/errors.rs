@@ -5,7 +5,6 @@ use banquet_sdk::{Error, ErrorKind};
 use bollard::errors::Error as Bollard;
 
 use crate::endpoint::Endpoint;
-use futures::StreamExt;
 
 /// What an engine's error is about, as far as callers must tell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +51,10 @@ fn is_no_image(message: &str) -> bool {
 }
 
 /// The kitchen's error for an engine's, while `doing` something ("start the container").
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "it converts errors, as in `map_err`"
+)]
 pub fn explain(endpoint: &Endpoint, doing: &str, error: Bollard) -> Error {
     let message = match &error {
         Bollard::DockerResponseServerError { message, .. } => message.trim().to_owned(),

@@ -205,6 +205,10 @@ impl Process<'_> {
 }
 
 /// The connection to the engine broke while a command ran.
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "it converts errors, as in `map_err`"
+)]
 pub fn lost(error: bollard::errors::Error) -> Error {
     Error::machine(format!("follow the command in the container: {error}"))
         .hint("The engine closed the connection: look at its log.")

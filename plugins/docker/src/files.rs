@@ -204,9 +204,10 @@ async fn receive(
         return unpacked.map(|left_out| (ExitStatus(0), said, left_out));
     }
     let status = running.process.status().await?;
-    match status.success() {
-        true => Ok((status, said, unpacked?)),
-        false => Ok((status, said, LeftOut::default())),
+    if status.success() {
+        Ok((status, said, unpacked?))
+    } else {
+        Ok((status, said, LeftOut::default()))
     }
 }
 

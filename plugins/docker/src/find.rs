@@ -83,9 +83,10 @@ pub async fn to_remove(engine: &Engine, cx: &Context, state: &State) -> Result<F
         return Ok(Found::Labelled(ids));
     }
     let Some(noted) = state.str(ID).or_else(|| state.str(NAME)) else {
-        return Ok(Found::Labelled(match cx.after_crash {
-            true => late(engine, cx).await?,
-            false => ids,
+        return Ok(Found::Labelled(if cx.after_crash {
+            late(engine, cx).await?
+        } else {
+            ids
         }));
     };
     match inspect(engine, noted).await? {

@@ -4,7 +4,6 @@ use std::collections::HashMap;
 
 use banquet_sdk::names::Claim;
 use banquet_sdk::{Identity, Peer};
-use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
 const PROJECT: &str = "org.banquet.project";

@@ -348,6 +348,10 @@ fn field(fields: &mut Fields, at: &'static str, form: Form, value: String) -> Re
 mod tests {
     use super::*;
 
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "tests write `json!` in place"
+    )]
     fn unfolded(values: Value) -> Result<(Value, Fields)> {
         let mut section = Section {
             values: values.as_object().cloned().unwrap_or_default(),

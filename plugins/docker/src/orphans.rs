@@ -174,12 +174,13 @@ async fn reclaim_image(engine: &Engine, cx: &Context, orphan: &Orphan) -> Result
     let Some(image) = same.next() else {
         return Ok(());
     };
-    match built::remove(engine, cx, image).await? {
-        true => Ok(()),
-        false => Err(Error::machine(format!(
+    if built::remove(engine, cx, image).await? {
+        Ok(())
+    } else {
+        Err(Error::machine(format!(
             "remove the {}: a container uses it, or a kitchen is building it",
             orphan.resource
-        ))),
+        )))
     }
 }
 

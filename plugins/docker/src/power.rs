@@ -4,7 +4,7 @@ use banquet_sdk::{Power, Result, Status};
 
 use crate::engine::Engine;
 use crate::errors::{Cause, cause};
-use crate::{container, engine, find};
+use crate::{container, find};
 
 pub(crate) async fn switch(engine: &Engine, id: &str, power: Power) -> Result<()> {
     let docker = &engine.docker;

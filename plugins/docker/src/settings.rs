@@ -3,8 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use banquet_sdk::lenient::Text;
-use banquet_sdk::lenient::Texts;
+use banquet_sdk::lenient::{Text, Texts};
 use banquet_sdk::{Context, Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
@@ -12,8 +11,7 @@ use serde_json::{Value, json};
 
 use crate::engine::Patience;
 use crate::labels;
-use crate::options::ALIASES;
-use crate::options::{self, Fields};
+use crate::options::{self, ALIASES, Fields};
 use crate::values::{Command, Pairs, Size, Variables};
 
 /// Settings of the driver `docker`.

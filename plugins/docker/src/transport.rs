@@ -83,9 +83,10 @@ struct DokkenKeys {
 impl Transport for DockerTransport {
     fn info(&self) -> PluginInfo {
         let summary = "commands and files through the engine's API";
-        match self.dokken {
-            false => PluginInfo::of::<TransportSettings>("docker", summary),
-            true => PluginInfo::of::<TransportSettings>("dokken", summary).with::<DokkenKeys>(),
+        if !self.dokken {
+            PluginInfo::of::<TransportSettings>("docker", summary)
+        } else {
+            PluginInfo::of::<TransportSettings>("dokken", summary).with::<DokkenKeys>()
         }
     }
 

@@ -171,9 +171,12 @@ pub fn ports(mappings: &[String]) -> Result<(Vec<String>, PortMap), String> {
             return Err(format!("'{mapping}' maps ranges of different length"));
         }
         for (index, port) in inside.clone().enumerate() {
-            let host = outside.as_ref().map(|range| match chooses {
-                true => format!("{}-{}", range.start, range.end - 1),
-                false => (range.start + u32::try_from(index).unwrap_or(0)).to_string(),
+            let host = outside.as_ref().map(|range| {
+                if chooses {
+                    format!("{}-{}", range.start, range.end - 1)
+                } else {
+                    (range.start + u32::try_from(index).unwrap_or(0)).to_string()
+                }
             });
             bindings
                 .entry(format!("{port}/{protocol}"))
@@ -200,8 +203,9 @@ fn range(text: &str) -> Option<std::ops::Range<u32>> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::json;
+
+    use super::*;
 
     fn read<T: serde::de::DeserializeOwned>(value: Value) -> Result<T, String> {
         serde_json::from_value(value).map_err(|error| error.to_string())

@@ -24,7 +24,7 @@ pub async fn act(
     behaviour: &Behaviour<'_>,
 ) -> Result<()> {
     let instance = &cx.identity.instance;
-    let mut entry = Entry::begin(cx, behaviour.journal, format!("{action} {instance}"))?;
+    let mut entry = Entry::begin(cx, behaviour.journal, &format!("{action} {instance}"))?;
     let how = if cx.debug { " with debugging" } else { "" };
     cx.note(format!("[Dummy] {action} on {instance}{how}"))
         .await;
@@ -64,7 +64,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    pub fn begin(cx: &Context, journal: Option<&Path>, words: String) -> Result<Self> {
+    pub fn begin(cx: &Context, journal: Option<&Path>, words: &str) -> Result<Self> {
         let entry = Self {
             journal: journal.map(|path| cx.root.join(path)),
             words: words.replace('\n', "\\n"),

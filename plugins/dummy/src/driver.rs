@@ -135,14 +135,16 @@ impl Driver for Dummy {
 
     async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
         let config: Config = cx.config()?;
-        let action = match wanted.are_whole() {
-            true => "mend".into(),
-            false => format!("cut {:?} drop {:?} for", wanted.cut, wanted.drop),
+        let action = if wanted.are_whole() {
+            "mend".into()
+        } else {
+            format!("cut {:?} drop {:?} for", wanted.cut, wanted.drop)
         };
         config.act(cx, &action, Seconds::default(), false).await?;
-        match wanted.are_whole() {
-            true => drop(state.remove("links")),
-            false => state.set("links", "broken"),
+        if wanted.are_whole() {
+            drop(state.remove("links"));
+        } else {
+            state.set("links", "broken");
         }
         state.checkpoint().map(|()| true)
     }

@@ -80,7 +80,7 @@ struct Nowhere {
 impl Nowhere {
     async fn act(&self, action: &str, what: &str) -> Result<()> {
         let words = format!("{action} {} {what}", self.cx.identity.instance);
-        let mut entry = Entry::begin(&self.cx, self.config.journal.as_deref(), words)?;
+        let mut entry = Entry::begin(&self.cx, self.config.journal.as_deref(), &words)?;
         if !self.config.sleep.0.is_zero() {
             tokio::time::sleep(self.config.sleep.0).await;
         }

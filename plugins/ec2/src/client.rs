@@ -153,7 +153,7 @@ struct NoCapacity;
 
 impl ClassifyRetry for NoCapacity {
     fn classify_retry(&self, context: &InterceptorContext) -> RetryAction {
-        let error = context.output_or_error().and_then(|it| it.err());
+        let error = context.output_or_error().and_then(std::result::Result::err);
         let error = error.and_then(|error| error.as_operation_error());
         let refused = error.and_then(|error| error.downcast_ref::<RunInstancesError>());
         match refused.and_then(|refused| refused.code()) {

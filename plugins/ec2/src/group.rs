@@ -129,9 +129,10 @@ fn wanted(id: &str, ranges: &[String], windows: bool) -> Vec<IpPermission> {
                 .ip_protocol("tcp")
                 .from_port(*port)
                 .to_port(*port);
-            let rule = match range.contains(':') {
-                true => rule.ipv6_ranges(Ipv6Range::builder().cidr_ipv6(range).build()),
-                false => rule.ip_ranges(IpRange::builder().cidr_ip(range).build()),
+            let rule = if range.contains(':') {
+                rule.ipv6_ranges(Ipv6Range::builder().cidr_ipv6(range).build())
+            } else {
+                rule.ip_ranges(IpRange::builder().cidr_ip(range).build())
             };
             all.push(rule.build());
         }

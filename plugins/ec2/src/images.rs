@@ -115,9 +115,10 @@ async fn search(account: &Account, settings: &Settings, platform: &str) -> Resul
             .iter()
             .map(|(key, values)| format!("{key} {}", values.join(" or ")))
             .collect();
-        let key = match settings.image_search.is_empty() {
-            true => "/image_id",
-            false => "/image_search",
+        let key = if settings.image_search.is_empty() {
+            "/image_id"
+        } else {
+            "/image_search"
         };
         let region = &account.region;
         Error::config(
@@ -141,9 +142,10 @@ fn unknown(platform: &str) -> Error {
 
 /// Filters are written with hyphens; a tag's key is left as it is.
 fn filter_name(key: &str) -> String {
-    match key.starts_with("tag") {
-        true => key.into(),
-        false => key.replace('_', "-"),
+    if key.starts_with("tag") {
+        key.into()
+    } else {
+        key.replace('_', "-")
     }
 }
 
@@ -182,7 +184,9 @@ fn has_solid_disk(image: &Image) -> bool {
 }
 
 fn architecture(image: &Image) -> Option<&str> {
-    image.architecture().map(|it| it.as_str())
+    image
+        .architecture()
+        .map(aws_sdk_ec2::types::ArchitectureValues::as_str)
 }
 
 fn platform(image: &Image) -> Option<Platform> {

@@ -124,7 +124,7 @@ impl Launch<'_> {
                 }
             }
         }
-        Ok(Round::Nothing(self.nothing(spot, refusals)))
+        Ok(Round::Nothing(self.nothing(spot, &refusals)))
     }
 
     async fn groups(&self, vpc: &str) -> Result<Vec<String>> {
@@ -174,10 +174,11 @@ impl Launch<'_> {
         }
     }
 
-    fn nothing(&self, spot: bool, refusals: Vec<(Refusal, String, &Place)>) -> Error {
-        let doing = match spot {
-            true => "find a spot machine",
-            false => "find a machine",
+    fn nothing(&self, spot: bool, refusals: &[(Refusal, String, &Place)]) -> Error {
+        let doing = if spot {
+            "find a spot machine"
+        } else {
+            "find a machine"
         };
         let Some((last, _, _)) = refusals.last() else {
             return Error::machine(format!("{doing}: there is nowhere to look"));

@@ -95,9 +95,10 @@ pub async fn until(
         }
         let dead = !is_alive(&machine)
             || (wanted == InstanceStateName::Running && state == InstanceStateName::Stopped);
-        match dead {
-            true => Err(died(&machine, id)),
-            false => Ok(None),
+        if dead {
+            Err(died(&machine, id))
+        } else {
+            Ok(None)
         }
     };
     let found = cx.poll(

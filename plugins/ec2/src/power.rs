@@ -45,9 +45,10 @@ async fn stop(
     at_once: bool,
 ) -> Result<()> {
     let request = account.client.stop_instances().instance_ids(id);
-    let request = match at_once {
-        true => request.force(true).skip_os_shutdown(true),
-        false => request,
+    let request = if at_once {
+        request.force(true).skip_os_shutdown(true)
+    } else {
+        request
     };
     request.send().await.map_err(|error| {
         let refusal = Refusal::from(error);

@@ -46,7 +46,7 @@ impl Request<'_> {
         let settings = self.settings;
         let tags = self.owner.of_machine(&settings.tags());
         let disks = &settings.block_device_mappings.0;
-        let disks: Vec<_> = disks.iter().map(|disk| disk.ec2()).collect();
+        let disks: Vec<_> = disks.iter().map(super::values::BlockDevice::ec2).collect();
         let licenses = settings.licenses.0.iter().map(|license| {
             LicenseConfigurationRequest::builder()
                 .license_configuration_arn(&license.license_configuration_arn)
@@ -71,7 +71,12 @@ impl Request<'_> {
             .set_block_device_mappings((!disks.is_empty()).then_some(disks))
             .set_license_specifications((!licenses.is_empty()).then_some(licenses))
             .set_iam_instance_profile(profile)
-            .set_metadata_options(settings.metadata_options.as_ref().map(|it| it.ec2()))
+            .set_metadata_options(
+                settings
+                    .metadata_options
+                    .as_ref()
+                    .map(super::values::MetadataOptions::ec2),
+            )
             .set_placement(
                 settings
                     .placement
@@ -125,11 +130,12 @@ pub async fn user_data(cx: &Context, settings: &Settings) -> Result<Option<Strin
         return Ok(None);
     };
     let file = cx.root.join(text);
-    let bytes = match !text.contains(['\n', '\0']) && file.is_file() {
-        true => tokio::fs::read(&file).await.map_err(|error| {
+    let bytes = if !text.contains(['\n', '\0']) && file.is_file() {
+        tokio::fs::read(&file).await.map_err(|error| {
             Error::config("/user_data", format!("read {}: {error}", file.display()))
-        })?,
-        false => text.clone().into_bytes(),
+        })?
+    } else {
+        text.clone().into_bytes()
     };
     if bytes.len() > LONGEST_USER_DATA {
         let message = format!(

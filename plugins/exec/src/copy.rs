@@ -15,7 +15,7 @@ pub async fn copy_into(sources: Vec<PathBuf>, target: PathBuf) -> Result<()> {
     let dropped = Dropped::default();
     let stop = dropped.0.clone();
     let copying = tokio::task::spawn_blocking(move || {
-        fs::create_dir_all(&target).map_err(|error| at(&target, error))?;
+        fs::create_dir_all(&target).map_err(|error| at(&target, &error))?;
         for source in &sources {
             let name = source.file_name().ok_or_else(|| {
                 Error::machine(format!("copy {}: it has no name", source.display()))
@@ -44,7 +44,7 @@ fn copy(source: &Path, target: &Path, stop: &AtomicBool) -> Result<()> {
         return Err(Error::cancelled());
     }
     let kind = fs::symlink_metadata(source)
-        .map_err(|error| at(source, error))?
+        .map_err(|error| at(source, &error))?
         .file_type();
     if kind.is_dir() {
         return copy_directory(source, target, stop);
@@ -57,25 +57,25 @@ fn copy(source: &Path, target: &Path, stop: &AtomicBool) -> Result<()> {
         // Sockets, fifos and devices are no content; to read some would never end.
         Ok(())
     };
-    copied.map_err(|error| at(source, error))
+    copied.map_err(|error| at(source, &error))
 }
 
 fn copy_directory(source: &Path, target: &Path, stop: &AtomicBool) -> Result<()> {
     // Listed first: a target inside the source would grow while it is read.
     let entries = fs::read_dir(source)
-        .and_then(|entries| entries.collect::<io::Result<Vec<_>>>())
-        .map_err(|error| at(source, error))?;
+        .and_then(std::iter::Iterator::collect::<io::Result<Vec<_>>>)
+        .map_err(|error| at(source, &error))?;
     if target.is_symlink() {
-        return Err(at(target, io::Error::other("it is a link already")));
+        return Err(at(target, &io::Error::other("it is a link already")));
     }
-    fs::create_dir_all(target).map_err(|error| at(target, error))?;
+    fs::create_dir_all(target).map_err(|error| at(target, &error))?;
     for entry in entries {
         copy(&entry.path(), &target.join(entry.file_name()), stop)?;
     }
     // Last: the mode may forbid writing.
     fs::metadata(source)
         .and_then(|metadata| fs::set_permissions(target, permissions(&metadata)))
-        .map_err(|error| at(target, error))
+        .map_err(|error| at(target, &error))
 }
 
 /// Those of a file, but for what makes others more than they are (set-user, set-group, sticky) and
@@ -122,7 +122,7 @@ fn copy_link(source: &Path, target: &Path) -> io::Result<()> {
     copy_file(source, target)
 }
 
-fn at(path: &Path, error: io::Error) -> Error {
+fn at(path: &Path, error: &io::Error) -> Error {
     Error::machine(format!("copy {}: {error}", path.display()))
 }
 

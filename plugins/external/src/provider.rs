@@ -64,7 +64,7 @@ impl<'a> Provider<'a> {
             .filter(|it| !can.commands.iter().any(|has| has == *it));
         let missing: Vec<&str> = missing.copied().collect();
         if !missing.is_empty() {
-            return Err(self.wrong(format!("it has no command {}", missing.join(", "))));
+            return Err(self.wrong(&format!("it has no command {}", missing.join(", "))));
         }
         let transport = transport_type(self.cx);
         if can.supported_transports.iter().any(|it| it == transport) {
@@ -90,9 +90,10 @@ impl<'a> Provider<'a> {
             "ok" => Ok(()),
             "error" => {
                 let errors: Vec<String> = answer.errors.iter().map(Message::to_string).collect();
-                let said = match errors.is_empty() {
-                    true => "it did not say why".to_owned(),
-                    false => errors.join("; "),
+                let said = if errors.is_empty() {
+                    "it did not say why".to_owned()
+                } else {
+                    errors.join("; ")
                 };
                 Err(Error::config(
                     "",
@@ -102,7 +103,7 @@ impl<'a> Provider<'a> {
                     )),
                 ))
             }
-            other => Err(self.wrong(format!("validate ended with status {other:?}"))),
+            other => Err(self.wrong(&format!("validate ended with status {other:?}"))),
         }
     }
 
@@ -121,12 +122,15 @@ impl<'a> Provider<'a> {
             return Err(wrong);
         }
         if !read.rest.is_empty() {
-            return Err(self.wrong(format!("its last event is cut off: {:?}", head(&read.rest))));
+            return Err(self.wrong(&format!(
+                "its last event is cut off: {:?}",
+                head(&read.rest)
+            )));
         }
         self.exit("run", status, &read.last_words)?;
         let ended = read
             .ended
-            .ok_or_else(|| self.wrong("it ended without a result".into()))?;
+            .ok_or_else(|| self.wrong("it ended without a result"))?;
         match ended.status {
             Status::Passed | Status::Skipped => Ok(ended.state.provider),
             Status::Failed => {
@@ -161,7 +165,7 @@ impl<'a> Provider<'a> {
         let (out, err) = printed.into_parts();
         self.exit(operation, status, err.trim())?;
         serde_json::from_str(&out)
-            .map_err(|error| self.wrong(format!("{operation} answered {:?}: {error}", head(&out))))
+            .map_err(|error| self.wrong(&format!("{operation} answered {:?}: {error}", head(&out))))
     }
 
     async fn start(
@@ -189,7 +193,7 @@ impl<'a> Provider<'a> {
         } else {
             said
         };
-        let mut error = self.wrong(format!("{operation} exited with {}: {said}", status.0));
+        let mut error = self.wrong(&format!("{operation} exited with {}: {said}", status.0));
         error.exit_code = Some(status.0);
         Err(error)
     }
@@ -197,15 +201,15 @@ impl<'a> Provider<'a> {
     fn version(&self, of: &str, version: Option<&str>) -> Result<()> {
         match version {
             Some(VERSION) => Ok(()),
-            Some(other) => Err(self.wrong(format!(
+            Some(other) => Err(self.wrong(&format!(
                 "{of} is of version {other:?} of the protocol, not {VERSION:?}"
             ))),
-            None => Err(self.wrong(format!("{of} names no version of the protocol"))),
+            None => Err(self.wrong(&format!("{of} names no version of the protocol"))),
         }
     }
 
     /// The provider breaks the protocol.
-    fn wrong(&self, what: String) -> Error {
+    fn wrong(&self, what: &str) -> Error {
         let text = format!(
             "the external provider {} breaks the protocol: {what}",
             self.name
@@ -230,9 +234,10 @@ pub fn program(cx: &Context, word: &str) -> Result<PathBuf> {
     };
     if word.contains('/') {
         let path = cx.root.join(word);
-        return match path.is_file() {
-            true => Ok(path),
-            false => Err(missing(format!("at {}", path.display()))),
+        return if path.is_file() {
+            Ok(path)
+        } else {
+            Err(missing(format!("at {}", path.display())))
         };
     }
     let path = std::env::var_os("PATH").unwrap_or_default();
@@ -280,13 +285,13 @@ impl Events<'_> {
                 let of = format!("event {}", reading.lines);
                 let version = event.protocol_version.as_deref();
                 let late = reading.ended.is_some();
-                let checked = self
-                    .provider
-                    .version(&of, version)
-                    .and_then(|()| match late {
-                        true => Err(self.provider.wrong(format!("{of} comes after the result"))),
-                        false => Ok(()),
-                    });
+                let checked = self.provider.version(&of, version).and_then(|()| {
+                    if late {
+                        Err(self.provider.wrong(&format!("{of} comes after the result")))
+                    } else {
+                        Ok(())
+                    }
+                });
                 if let Err(wrong) = checked {
                     reading.wrong.get_or_insert(wrong);
                     return None;
@@ -306,7 +311,7 @@ impl Events<'_> {
                 let number = reading.lines + 1;
                 let wrong = self
                     .provider
-                    .wrong(format!("event {number} is {:?}: {error}", head(&line)));
+                    .wrong(&format!("event {number} is {:?}: {error}", head(&line)));
                 reading.wrong.get_or_insert(wrong);
                 None
             }

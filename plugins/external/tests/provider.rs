@@ -90,6 +90,10 @@ impl Bench {
     }
 }
 
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "tests write `json!` in place"
+)]
 fn section(values: Value) -> Section {
     Section {
         values: values.as_object().cloned().unwrap(),

@@ -94,9 +94,10 @@ impl Verifier for Goss {
             let code = code::validate(&config, &bench.suites(), &test, &path);
             let status = bench.run(&code).await?;
             let results = report::cases(&bench.report(&path).await?).map_err(|error| {
-                let mut error = match status.success() {
-                    true => error,
-                    false => Error::action(format!("goss validate {test}: exit code {}", status.0)),
+                let mut error = if status.success() {
+                    error
+                } else {
+                    Error::action(format!("goss validate {test}: exit code {}", status.0))
                 };
                 error.exit_code = Some(status.0);
                 error

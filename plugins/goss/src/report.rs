@@ -32,10 +32,10 @@ pub(crate) fn cases(text: &str) -> Result<Vec<TestCase>> {
     let report: Report = serde_json::from_str(json)
         .map_err(|error| Error::action(format!("read Goss's report: {error}")))?;
     let outcomes = report.results.into_iter().flatten();
-    Ok(outcomes.map(case).collect())
+    Ok(outcomes.map(|it| case(&it)).collect())
 }
 
-fn case(outcome: Outcome) -> TestCase {
+fn case(outcome: &Outcome) -> TestCase {
     let name = format!(
         "{}: {}: {}",
         outcome.resource_type, outcome.resource_id, outcome.property

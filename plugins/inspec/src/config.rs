@@ -178,13 +178,15 @@ impl Config {
 /// `test/recipes` is looked into before `test/integration`.
 pub fn own(cx: &Context) -> Result<Found> {
     let recipes = cx.root.join("test/recipes");
-    let base = match recipes.is_dir() {
-        true => recipes.join(&cx.tests_name),
-        false => cx.tests(),
+    let base = if recipes.is_dir() {
+        recipes.join(&cx.tests_name)
+    } else {
+        cx.tests()
     };
-    let directory = match OTHERS.iter().any(|other| base.join(other).exists()) {
-        true => base.join("inspec"),
-        false => base,
+    let directory = if OTHERS.iter().any(|other| base.join(other).exists()) {
+        base.join("inspec")
+    } else {
+        base
     };
     tests_in(directory, "*.rb", |path| {
         path.ends_with(".rb") || path.ends_with("inspec.yml")

@@ -80,9 +80,10 @@ impl Verifier for Inspec {
     fn tests(&self, cx: &Context) -> Result<Tests> {
         let own = config::own(cx)?;
         let named = !cx.config::<Config>()?.inspec_tests.0.is_empty();
-        match named && own.files().is_empty() {
-            true => Ok(Tests::Settings),
-            false => Ok(own),
+        if named && own.files().is_empty() {
+            Ok(Tests::Settings)
+        } else {
+            Ok(own)
         }
     }
 
@@ -226,11 +227,10 @@ fn results(program: &str, status: ExitStatus, report: Result<String>) -> Result<
             format!("{program} exec: exit code {}", status.0),
         );
         error.exit_code = Some(status.0);
-        return Err(match NO_LICENCE.contains(&status.0) {
-            true => {
-                error.hint("Accept its licence: CHEF_LICENSE=accept-no-persist in the environment.")
-            }
-            false => error.hint("It ended before it had a result; what it said is above."),
+        return Err(if NO_LICENCE.contains(&status.0) {
+            error.hint("Accept its licence: CHEF_LICENSE=accept-no-persist in the environment.")
+        } else {
+            error.hint("It ended before it had a result; what it said is above.")
         });
     }
     let cases = report::cases(&report?)?;
@@ -246,7 +246,11 @@ mod tests {
 
     #[test]
     fn a_json_file_that_is_wished_for_is_the_one_that_is_read() {
-        let words = |list: &[&str]| list.iter().map(|word| word.to_string()).collect::<Vec<_>>();
+        let words = |list: &[&str]| {
+            list.iter()
+                .map(std::string::ToString::to_string)
+                .collect::<Vec<_>>()
+        };
         assert_eq!(
             reporters(words(&["cli", "junit:a.xml"]), "/r.json"),
             (

@@ -69,7 +69,7 @@ impl Verifier for Here {
         connection: &dyn Connection,
         state: &mut State,
     ) -> Result<Vec<TestCase>> {
-        self.0.verify(&Here::cx(cx), connection, state).await
+        self.0.verify(&Self::cx(cx), connection, state).await
     }
 }
 

@@ -99,13 +99,14 @@ async fn run(cx: &Context, state: &State, power: Power, line: &str) -> Result<()
         command.env("KITCHEN_INSTANCE_PORT", port.to_string());
     }
     let status = process::run(command, &Stdin::Empty, cx.output.as_ref()).await?;
-    match status.success() {
-        true => Ok(()),
-        false => Err(Error::machine(format!(
+    if status.success() {
+        Ok(())
+    } else {
+        Err(Error::machine(format!(
             "`power.{}`: exit code {}: {line}",
             word(power),
             status.0
-        ))),
+        )))
     }
 }
 
@@ -130,11 +131,14 @@ async fn reboot(cx: &Context, state: &State, limit: Duration) -> Result<()> {
     });
     let rebooted = rebooted.await;
     let last = last.into_inner().unwrap_or_else(PoisonError::into_inner);
-    rebooted.map_err(|error| match last.is_empty() {
-        true => error,
-        false => error.hint(format!(
-            "Last: {last}. `reboot_timeout` says how long to wait."
-        )),
+    rebooted.map_err(|error| {
+        if last.is_empty() {
+            error
+        } else {
+            error.hint(format!(
+                "Last: {last}. `reboot_timeout` says how long to wait."
+            ))
+        }
     })
 }
 

@@ -186,9 +186,10 @@ impl Settings {
             } => own.or(&self.power),
             _ => self.power.clone(),
         };
-        match self.hosts.is_empty() {
-            true => vec![self.power.clone()],
-            false => self.hosts.iter().map(own).collect(),
+        if self.hosts.is_empty() {
+            vec![self.power.clone()]
+        } else {
+            self.hosts.iter().map(own).collect()
         }
     }
 

@@ -76,17 +76,18 @@ async fn find(guest: &Guest<'_>, config: &Config) -> Result<()> {
     let Some(path) = guest.lacks(&program).await? else {
         return Ok(());
     };
-    let error = match config.require_puppet_collections {
-        true => Error::machine(format!(
+    let error = if config.require_puppet_collections {
+        Error::machine(format!(
             "find Puppet: there is no {program} on the instance"
         ))
         .hint(
             "For a Puppet that is not one of Puppet's collections set \
-             `require_puppet_collections: false`.",
-        ),
-        false => Error::machine(format!(
+         `require_puppet_collections: false`.",
+        )
+    } else {
+        Error::machine(format!(
             "find Puppet: there is no {program} on the instance's PATH ({path})"
-        )),
+        ))
     };
     Err(error.hint(
         "Set `require_puppet_repo: true` to have it installed from packages, or use an image that \

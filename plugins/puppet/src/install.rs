@@ -76,12 +76,11 @@ fn packages(config: &Config) -> String {
         ),
         None => String::new(),
     };
-    let hiera = match config.install_hiera {
-        true => {
-            let package = versioned(&config.hiera_package, config.hiera_version.as_ref()).0;
-            format!("&& packages_install {package}")
-        }
-        false => String::new(),
+    let hiera = if config.install_hiera {
+        let package = versioned(&config.hiera_package, config.hiera_version.as_ref()).0;
+        format!("&& packages_install {package}")
+    } else {
+        String::new()
     };
     let apt_repo = config.puppet_apt_repo.as_ref().map(|url| {
         format!(
@@ -110,21 +109,23 @@ fi; }}",
 }
 
 fn update(config: &Config) -> &'static str {
-    match config.update_package_repos {
-        true => "packages_update",
-        false => "true",
+    if config.update_package_repos {
+        "packages_update"
+    } else {
+        "true"
     }
 }
 
 /// Gems that Hiera wants.
 fn gems(config: &Config) -> String {
-    let gem = match config.require_puppet_collections {
-        true => quote(&format!(
+    let gem = if config.require_puppet_collections {
+        quote(&format!(
             "{}/puppet/bin/gem",
             config.puppet_coll_remote_path
         ))
-        .into_owned(),
-        false => "gem".into(),
+        .into_owned()
+    } else {
+        "gem".into()
     };
     let mut names = Vec::new();
     if config.hiera_eyaml || config.hiera_eyaml_gpg {

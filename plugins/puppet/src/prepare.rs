@@ -74,9 +74,10 @@ pub fn code(config: &Config, files: &Files, root: &str) -> String {
 
 /// Facter's own directories of external facts.
 fn facts(config: &Config, root: &str) -> Vec<String> {
-    let (prefix, mut places) = match config.puppet_no_sudo {
-        true => ("", vec!["~/.facter/facts.d"]),
-        false => ("as_root ", vec!["/etc/facter/facts.d"]),
+    let (prefix, mut places) = if config.puppet_no_sudo {
+        ("", vec!["~/.facter/facts.d"])
+    } else {
+        ("as_root ", vec!["/etc/facter/facts.d"])
     };
     if config.require_puppet_collections && !config.puppet_no_sudo {
         places = vec!["/etc/puppetlabs/facter/facts.d"];

@@ -207,17 +207,19 @@ pub struct WithoutEffect {
 impl Config {
     /// Where Puppet's own configuration is on the instance.
     pub fn puppet_dir(&self) -> &'static str {
-        match self.require_puppet_collections {
-            true => "/etc/puppetlabs/puppet",
-            false => "/etc/puppet",
+        if self.require_puppet_collections {
+            "/etc/puppetlabs/puppet"
+        } else {
+            "/etc/puppet"
         }
     }
 
     /// The program on the instance.
     pub fn program(&self) -> String {
-        match self.require_puppet_collections {
-            true => format!("{}/bin/puppet", self.puppet_coll_remote_path),
-            false => self.puppet_binary.clone(),
+        if self.require_puppet_collections {
+            format!("{}/bin/puppet", self.puppet_coll_remote_path)
+        } else {
+            self.puppet_binary.clone()
         }
     }
 

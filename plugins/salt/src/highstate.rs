@@ -40,9 +40,10 @@ impl Outcome {
     fn title(&self) -> String {
         let id = self.id.as_deref().unwrap_or_default();
         let name = text(&self.name);
-        match name.is_empty() || name == id {
-            true => format!("{} {id}", self.function),
-            false => format!("{} {id} ({name})", self.function),
+        if name.is_empty() || name == id {
+            format!("{} {id}", self.function)
+        } else {
+            format!("{} {id} ({name})", self.function)
         }
     }
 
@@ -124,9 +125,10 @@ impl Highstate {
     pub fn changes(&self) -> Changes {
         let changed = self.outcomes.iter().filter(|outcome| outcome.changed());
         let changed: Vec<String> = changed.map(Outcome::title).collect();
-        match changed.is_empty() {
-            true => Changes::Unchanged,
-            false => Changes::Changed(changed),
+        if changed.is_empty() {
+            Changes::Unchanged
+        } else {
+            Changes::Changed(changed)
         }
     }
 
@@ -193,7 +195,7 @@ mod tests {
 
     use super::*;
 
-    fn answer(minion: Value) -> Highstate {
+    fn answer(minion: &Value) -> Highstate {
         Highstate::parse(json!({"local": minion}).to_string().as_bytes()).unwrap()
     }
 
@@ -217,7 +219,7 @@ mod tests {
 
     #[test]
     fn failures_are_told_with_state_file_and_comment() {
-        let error = answer(mixed()).failure(2).unwrap();
+        let error = answer(&mixed()).failure(2).unwrap();
         let want = "1 of 3 states failed\n    cmd.run two (false) in a: Command \"false\" run";
         assert_eq!(error.message, want);
         assert_eq!(error.exit_code, Some(2));
@@ -230,23 +232,23 @@ mod tests {
             .as_object_mut()
             .unwrap()
             .shift_remove("cmd_|-two_|-false_|-run");
-        let highstate = answer(states.clone());
+        let highstate = answer(&states.clone());
         assert!(highstate.failure(0).is_none());
         let one = vec!["file.managed one (/tmp/one)".to_string()];
         assert_eq!(highstate.changes(), Changes::Changed(one));
         states["file_|-one_|-/tmp/one_|-managed"]["changes"] = json!({});
-        assert_eq!(answer(states).changes(), Changes::Unchanged);
+        assert_eq!(answer(&states).changes(), Changes::Unchanged);
     }
 
     #[test]
     fn states_that_cannot_be_read_are_told_in_salts_words() {
-        let highstate = answer(json!([
+        let highstate = answer(&json!([
             "Rendering SLS 'base:a' failed: did not find\n  line 3"
         ]));
         let want = "the states cannot be applied\n    \
                     Rendering SLS 'base:a' failed: did not find\n      line 3";
         assert_eq!(highstate.failure(1).unwrap().message, want);
-        let error = answer(json!("no such function")).failure(1).unwrap();
+        let error = answer(&json!("no such function")).failure(1).unwrap();
         assert!(error.message.ends_with("no such function"));
         assert!(Highstate::parse(b"not json").is_err());
     }
@@ -264,7 +266,7 @@ mod tests {
         let mut cx = Context::for_tests(identity, "/".into(), Section::default());
         let collect = Arc::new(Collect::default());
         cx.output = collect.clone();
-        answer(mixed()).show(&cx).await;
+        answer(&mixed()).show(&cx).await;
         drop(cx);
         let (out, _) = Arc::into_inner(collect).unwrap().into_parts();
         let want = "changed  file.managed one (/tmp/one)\n         File /tmp/one updated\n    diff:\n         \

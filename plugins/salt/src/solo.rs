@@ -74,9 +74,10 @@ pub async fn converge(cx: &Context, config: &Config, guest: &Guest<'_>) -> Resul
         }
     }
     let changes = answer(cx, guest, status, tail).await?;
-    Ok(match config.dry_run {
-        true => Changes::Unknown,
-        false => changes,
+    Ok(if config.dry_run {
+        Changes::Unknown
+    } else {
+        changes
     })
 }
 

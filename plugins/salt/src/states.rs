@@ -9,8 +9,7 @@ use banquet_sdk_tools::tool::{self, Stage};
 use serde_json::json;
 use shell_words::quote;
 
-use crate::minion::below;
-use crate::minion::yaml;
+use crate::minion::{below, yaml};
 use crate::settings::{Config, Directory, RemoteStates};
 
 /// Directories of a formula's Python code.
@@ -282,12 +281,11 @@ mod tests {
         let mut open = vec![place.path().to_path_buf()];
         while let Some(directory) = open.pop() {
             for path in entries(&directory)? {
-                match path.is_dir() {
-                    true => open.push(path),
-                    false => {
-                        let name = path.strip_prefix(place.path()).unwrap();
-                        names.push(name.display().to_string());
-                    }
+                if path.is_dir() {
+                    open.push(path);
+                } else {
+                    let name = path.strip_prefix(place.path()).unwrap();
+                    names.push(name.display().to_string());
                 }
             }
         }

@@ -68,9 +68,10 @@ impl<'de> Deserialize<'de> for Internet {
             }
 
             fn visit_bool<E: de::Error>(self, on: bool) -> Result<Internet, E> {
-                Ok(match on {
-                    true => Internet::On(Vec::new()),
-                    false => Internet::Off,
+                Ok(if on {
+                    Internet::On(Vec::new())
+                } else {
+                    Internet::Off
                 })
             }
 

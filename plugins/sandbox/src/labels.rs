@@ -10,7 +10,6 @@ use rustix::process::{Pid, PidfdFlags, pidfd_open};
 
 use crate::HELPER;
 use crate::wire::Process;
-use std::io::{Read, Write};
 
 /// The labels of a helper.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]

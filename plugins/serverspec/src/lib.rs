@@ -58,9 +58,10 @@ impl Verifier for Serverspec {
 
     fn tests(&self, cx: &Context) -> Result<Tests> {
         let config = Config::of(cx)?;
-        match config.custom().is_none() && config.own_tests() {
-            true => config::own(cx.tests().join(self.directory)),
-            false => Ok(Tests::Settings),
+        if config.custom().is_none() && config.own_tests() {
+            config::own(cx.tests().join(self.directory))
+        } else {
+            Ok(Tests::Settings)
         }
     }
 
@@ -76,9 +77,10 @@ impl Verifier for Serverspec {
         _state: &mut State,
     ) -> Result<()> {
         let (config, base) = (Config::of(cx)?, base(cx)?);
-        match config.remote_exec {
-            true => remote::install(cx, connection, &base, &config).await,
-            false => local::install(cx, &config).await,
+        if config.remote_exec {
+            remote::install(cx, connection, &base, &config).await
+        } else {
+            local::install(cx, &config).await
         }
     }
 
@@ -102,9 +104,10 @@ impl Verifier for Serverspec {
                 .await;
             return Ok(Vec::new());
         }
-        match config.remote_exec {
-            true => remote::run(cx, connection, &base, &config, &directory).await,
-            false => local::run(cx, &config, &directory, state).await,
+        if config.remote_exec {
+            remote::run(cx, connection, &base, &config, &directory).await
+        } else {
+            local::run(cx, &config, &directory, state).await
         }
     }
 

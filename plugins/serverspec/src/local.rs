@@ -7,8 +7,7 @@ use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::{cases, process, tool};
 use shell_words::quote;
 
-use crate::config::INSTALL;
-use crate::config::{Config, own, spec_opts};
+use crate::config::{Config, INSTALL, own, spec_opts};
 use crate::report::results;
 
 /// Runs the commands that install.
@@ -57,19 +56,18 @@ pub(crate) async fn run(
                 let path = configured.as_deref().unwrap_or(path);
                 path.display().to_string()
             };
-            match config.own_tests() {
-                true => {
-                    let files = own(directory.to_path_buf())?;
-                    let files: Vec<String> = files
-                        .files()
-                        .iter()
-                        .map(|file| file.display().to_string())
-                        .collect();
-                    let line = config.command(&looked_in(directory), &files, &shown);
-                    // For `require 'spec_helper'`.
-                    format!("{line} -I {}", quote(&directory.to_string_lossy()))
-                }
-                false => config.command(&looked_in(&cx.root), &config.patterns.0, &shown),
+            if config.own_tests() {
+                let files = own(directory.to_path_buf())?;
+                let files: Vec<String> = files
+                    .files()
+                    .iter()
+                    .map(|file| file.display().to_string())
+                    .collect();
+                let line = config.command(&looked_in(directory), &files, &shown);
+                // For `require 'spec_helper'`.
+                format!("{line} -I {}", quote(&directory.to_string_lossy()))
+            } else {
+                config.command(&looked_in(&cx.root), &config.patterns.0, &shown)
             }
         }
     };

@@ -7,8 +7,7 @@ use banquet_sdk_tools::on_machine::Bench;
 use banquet_sdk_tools::tool::Base;
 use shell_words::quote;
 
-use crate::config::INSTALL;
-use crate::config::{Config, spec_opts};
+use crate::config::{Config, INSTALL, spec_opts};
 use crate::report::results;
 
 /// Runs the commands that install.
@@ -101,9 +100,10 @@ fn code(config: &Config, work: &str, report: &str) -> String {
         .additional_serverspec_command
         .as_deref()
         .unwrap_or(":");
-    let after = match config.remove_default_path {
-        true => format!("as_root rm -rf {path}"),
-        false => ":".into(),
+    let after = if config.remove_default_path {
+        format!("as_root rm -rf {path}")
+    } else {
+        ":".into()
     };
     format!(
         "{before}\nas_root rm -f {report}\nmkdir -p {path} \"$(dirname {report})\" && cd {path} || exit\n\

@@ -1,10 +1,10 @@
 //! RSpec's JSON, read into cases.
 
-use crate::config::Config;
-use banquet_sdk::ExitStatus;
-use banquet_sdk::{CaseStatus, Error, Result, TestCase};
+use banquet_sdk::{CaseStatus, Error, ExitStatus, Result, TestCase};
 use banquet_sdk_tools::cases;
 use serde::Deserialize;
+
+use crate::config::Config;
 
 #[derive(Deserialize)]
 struct Report {
@@ -73,9 +73,10 @@ fn case(example: Example) -> TestCase {
             Status::Unfinished => true,
             Status::Passed | Status::Pending => false,
         },
-        name: match description.is_empty() {
-            true => example.id,
-            false => description.to_owned(),
+        name: if description.is_empty() {
+            example.id
+        } else {
+            description.to_owned()
         },
         status: match example.status {
             Status::Passed => CaseStatus::Passed,

@@ -56,13 +56,12 @@ pub fn leads_out(directory: &Path, root: &Path) -> std::io::Result<bool> {
         let entry = entry?;
         let path = entry.path();
         let kind = entry.file_type()?;
-        let out = match kind.is_symlink() {
-            true => {
-                let is_relative = std::fs::read_link(&path)?.is_relative();
-                let target = path.canonicalize();
-                is_relative && target.is_ok_and(|target| !target.starts_with(root))
-            }
-            false => kind.is_dir() && leads_out(&path, root)?,
+        let out = if kind.is_symlink() {
+            let is_relative = std::fs::read_link(&path)?.is_relative();
+            let target = path.canonicalize();
+            is_relative && target.is_ok_and(|target| !target.starts_with(root))
+        } else {
+            kind.is_dir() && leads_out(&path, root)?
         };
         if out {
             return Ok(true);

@@ -327,13 +327,15 @@ impl Run<'_> {
             Some(script) => first_line::of_copy(&script, &script.display().to_string()),
             None => Vec::new(),
         };
-        let why = match why.is_empty() {
-            true => first_line::on_machine(&command, self.connection, status).await,
-            false => why,
+        let why = if why.is_empty() {
+            first_line::on_machine(&command, self.connection, status).await
+        } else {
+            why
         };
-        match why.is_empty() {
-            true => self.failed(status, self.name()),
-            false => failed(self.name()).advised(why),
+        if why.is_empty() {
+            self.failed(status, self.name())
+        } else {
+            failed(self.name()).advised(why)
         }
     }
 

@@ -129,9 +129,10 @@ impl Verifier for Shell {
             Err(error) if passed => Err(error),
             // Nothing has given a verdict.
             _ if !passed && !status.answers() => {
-                let what = match status.not_started() {
-                    true => "could not be run",
-                    false => "was ended by a signal",
+                let what = if status.not_started() {
+                    "could not be run"
+                } else {
+                    "was ended by a signal"
                 };
                 let why = why(cx, connection, &config, status).await;
                 let mut error = Error::action(format!("`{name}` {what}: {why}"));
@@ -147,9 +148,10 @@ impl Verifier for Shell {
                 },
                 duration: Some(started.elapsed()),
                 broken: !passed && (config.tap || !config.junit.0.is_empty()),
-                message: match passed {
-                    true => None,
-                    false => Some(why(cx, connection, &config, status).await),
+                message: if passed {
+                    None
+                } else {
+                    Some(why(cx, connection, &config, status).await)
                 },
             }]),
         }
@@ -163,9 +165,10 @@ async fn why(
     config: &Config,
     status: ExitStatus,
 ) -> String {
-    let results = match config.remote_exec {
-        true => first_line::on_machine(&config.command, connection, status).await,
-        false => first_line::of_command(&config.command, &directory(cx, config), status),
+    let results = if config.remote_exec {
+        first_line::on_machine(&config.command, connection, status).await
+    } else {
+        first_line::of_command(&config.command, &directory(cx, config), status)
     };
     let code = format!("exit code {}", status.0);
     std::iter::once(code)

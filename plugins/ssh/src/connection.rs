@@ -13,8 +13,7 @@ use russh::client::Msg;
 use tokio::sync::{Mutex, OnceCell, OwnedSemaphorePermit, oneshot};
 use tokio::time::Instant;
 
-use crate::exec::Text;
-use crate::exec::{Input, Lines, Sink, run};
+use crate::exec::{Input, Lines, Sink, Text, run};
 use crate::failure::{Failure, Retry};
 use crate::route::plain;
 use crate::script::{Label, Script};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{ExitStatus, Line, Output, Result, Stream};
+use banquet_sdk::{Error, ExitStatus, Line, Output, Result, Stream};
 use banquet_sdk_tools::cleanup;
 use banquet_sdk_tools::process::LineSplitter;
 use bytes::Bytes;
@@ -13,8 +13,6 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use crate::script::{Filter, Script, kill};
 use crate::session::Session;
-use banquet_sdk::Error;
-use std::io::Read;
 
 /// What is kept of a tool's complaints, in bytes.
 const COMPLAINTS: usize = 4096;

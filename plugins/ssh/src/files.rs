@@ -10,8 +10,7 @@ use bytes::Bytes;
 use tokio::sync::mpsc;
 
 use crate::connection::SshConnection;
-use crate::exec::Text;
-use crate::exec::{Input, Sink};
+use crate::exec::{Input, Sink, Text};
 use crate::local::{self, Entry};
 use crate::script::quote;
 use crate::sent::{self, File, Files};
@@ -115,12 +114,11 @@ impl SshConnection {
         // The far side's word comes first: here only the pipe broke.
         check(status?, &what, &complaints)?;
         let hashes: BTreeMap<_, _> = packed?.into_iter().collect();
-        let message = match is_short {
-            true => String::from_utf8_lossy(&complaints.out).into_owned(),
-            false => {
-                let names: Vec<&str> = hashes.keys().map(String::as_str).collect();
-                self.look(&names, remote, "").await?
-            }
+        let message = if is_short {
+            String::from_utf8_lossy(&complaints.out).into_owned()
+        } else {
+            let names: Vec<&str> = hashes.keys().map(String::as_str).collect();
+            self.look(&names, remote, "").await?
         };
         Ok((hashes, records(&message)))
     }

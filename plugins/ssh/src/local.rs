@@ -211,6 +211,10 @@ pub(crate) fn hash(path: &Path) -> io::Result<String> {
 
 /// Writes a compressed archive of `entries` to `chunks`. Gives each file's hash as it was sent;
 /// a directory's is empty.
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "the stream ends when the sender is dropped"
+)]
 pub(crate) fn archive(
     entries: &[Entry],
     chunks: mpsc::Sender<Result<Bytes>>,

@@ -68,9 +68,10 @@ fn proxy_command(target: &Target, config: &Config, index: usize) -> Option<Strin
     if index > 0 {
         let before = arguments(target, config, index - 1);
         let hop = &target.hops[index];
-        let host = match hop.host.contains(':') {
-            true => format!("[{}]", hop.host),
-            false => hop.host.clone(),
+        let host = if hop.host.contains(':') {
+            format!("[{}]", hop.host)
+        } else {
+            hop.host.clone()
         };
         let mut words = vec![
             "ssh".to_owned(),

@@ -97,9 +97,10 @@ fn base64(bytes: &[u8]) -> String {
         let bits = u32::from_be_bytes([0, group[0], group[1], group[2]]);
         for at in 0..4 {
             let index = (bits >> (18 - 6 * at)) & 63;
-            text.push(match at <= chunk.len() {
-                true => char::from(LETTERS[index as usize]),
-                false => '=',
+            text.push(if at <= chunk.len() {
+                char::from(LETTERS[index as usize])
+            } else {
+                '='
             });
         }
     }

@@ -188,9 +188,10 @@ impl Filter {
     /// For standard error, which has the last mark only; nothing comes there on a terminal.
     pub fn err(mark: Mark, on_terminal: bool) -> Self {
         Self {
-            state: match on_terminal {
-                true => State::After,
-                false => State::Within,
+            state: if on_terminal {
+                State::After
+            } else {
+                State::Within
             },
             ..Self::out(mark)
         }

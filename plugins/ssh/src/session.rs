@@ -13,8 +13,7 @@ use tokio::time::Instant;
 
 use crate::auth;
 use crate::failure::Failure;
-use crate::host_key::Guard;
-use crate::host_key::{Seen, known_keys};
+use crate::host_key::{Guard, Seen, known_keys};
 use crate::route::{self, within};
 use crate::script::Login;
 use crate::target::{Hop, Target};
@@ -262,13 +261,14 @@ fn client_config(hop: &Hop, target: &Target, is_last: bool) -> client::Config {
             cipher::AES_192_CTR,
             cipher::AES_128_CTR,
         ]),
-        compression: match target.compression {
-            true => Cow::Borrowed(&[
+        compression: if target.compression {
+            Cow::Borrowed(&[
                 compression::ZLIB_LEGACY,
                 compression::ZLIB,
                 compression::NONE,
-            ]),
-            false => Cow::Borrowed(&[compression::NONE]),
+            ])
+        } else {
+            Cow::Borrowed(&[compression::NONE])
         },
         ..Preferred::default()
     };

@@ -39,9 +39,10 @@ impl Hosts {
         let others = cx.targets.iter().filter(|(suite, _)| *suite != own);
         for (suite, target) in others.chain(cx.targets.get_key_value(own)) {
             let instance = cx.peers.suite(suite).map(|peer| peer.instance.as_str());
-            let instance = match suite == own {
-                true => Some(cx.identity.instance.as_str()),
-                false => instance,
+            let instance = if suite == own {
+                Some(cx.identity.instance.as_str())
+            } else {
+                instance
             };
             hosts.add(suite, instance, target);
         }
@@ -123,13 +124,17 @@ impl Hosts {
         }
         self.specs.get(name).map(String::as_str).ok_or_else(|| {
             let known: Vec<&str> = self.specs.keys().map(String::as_str).collect();
-            let error = Error::config("/hosts", format!("{name} is no machine that Testinfra reaches"));
-            match known.is_empty() {
-                true => error.hint(
-                    "No machine has an SSH server or a container engine's address: run the tests on \
-                     the instance by `remote_exec: true`.",
-                ),
-                false => error.hint(format!("There are {}, and all.", known.join(", "))),
+            let error = Error::config(
+                "/hosts",
+                format!("{name} is no machine that Testinfra reaches"),
+            );
+            if known.is_empty() {
+                error.hint(
+                "No machine has an SSH server or a container engine's address: run the tests on \
+                 the instance by `remote_exec: true`.",
+            )
+            } else {
+                error.hint(format!("There are {}, and all.", known.join(", ")))
             }
         })
     }

@@ -85,28 +85,29 @@ impl Verifier for Testinfra {
                 .await;
             return Ok(Vec::new());
         }
-        match config.remote_exec {
-            true => remote::run(cx, connection, &base, &config, &tests).await,
-            false => local::run(cx, state, &base, &config, &tests).await,
+        if config.remote_exec {
+            remote::run(cx, connection, &base, &config, &tests).await
+        } else {
+            local::run(cx, state, &base, &config, &tests).await
         }
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let config: Config = cx.config()?;
-        match config.remote_exec {
-            true => Ok(Vec::new()),
-            false => local::doctor(cx, &config).await,
+        if config.remote_exec {
+            Ok(Vec::new())
+        } else {
+            local::doctor(cx, &config).await
         }
     }
 
     async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
         let (config, base) = (cx.config::<Config>()?, base(cx)?);
-        match config.remote_exec {
-            true => {
-                let bench = Bench::new(cx, connection, &base, &config.env_vars);
-                bench.doctor(config.program(), INSTALL).await
-            }
-            false => Ok(Vec::new()),
+        if config.remote_exec {
+            let bench = Bench::new(cx, connection, &base, &config.env_vars);
+            bench.doctor(config.program(), INSTALL).await
+        } else {
+            Ok(Vec::new())
         }
     }
 }

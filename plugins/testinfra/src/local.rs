@@ -8,8 +8,7 @@ use banquet_sdk_tools::{cases, process};
 use serde_json::json;
 use shell_words::quote;
 
-use crate::config::INSTALL;
-use crate::config::{Config, ignored};
+use crate::config::{Config, INSTALL, ignored};
 use crate::hosts::Hosts;
 use crate::report::results;
 

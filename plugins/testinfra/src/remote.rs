@@ -7,8 +7,7 @@ use banquet_sdk_tools::on_machine::Bench;
 use banquet_sdk_tools::tool::Base;
 use shell_words::quote;
 
-use crate::config::{Config, ignored};
-use crate::config::{INSTALL, TESTINFRA};
+use crate::config::{Config, INSTALL, TESTINFRA, ignored};
 use crate::report::results;
 
 /// Runs the tests.

@@ -1,6 +1,6 @@
 //! What `kitchen doctor` says: whether Vagrant and what the provider needs are there.
 
-use banquet_sdk::{Context, Error, Finding, Result};
+use banquet_sdk::{Context, Finding, Result};
 use banquet_sdk_tools::process;
 use tokio::process::Command;
 

@@ -6,11 +6,10 @@ use banquet_sdk::{
 };
 use banquet_sdk_tools::{links, weaker};
 
-use crate::command;
 use crate::environment::Hold;
 use crate::machine::{self, Place};
 use crate::settings::{Settings, Unneeded};
-use crate::{docker, doctor, down, orphans, up};
+use crate::{command, docker, doctor, down, orphans, up};
 
 /// Makes machines by the `vagrant` command line.
 #[derive(Clone, Copy, Debug, Default)]

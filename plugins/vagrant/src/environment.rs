@@ -54,7 +54,7 @@ impl Environment {
                     file.unlock()?;
                 }
                 Err(TryLockError::WouldBlock) => {}
-                Err(TryLockError::Error(error)) => return Err(self.failed("lock", error)),
+                Err(TryLockError::Error(error)) => return Err(self.failed("lock", &error)),
             }
             if hold == Hold::Shared && file.try_lock_shared().is_ok() && self.is_current(&file) {
                 return Ok(Held(file));
@@ -83,7 +83,7 @@ impl Environment {
             Err(error) if error.kind() == io::ErrorKind::NotFound => open(),
             other => other,
         }
-        .map_err(|error| self.failed("open the lock of", error))
+        .map_err(|error| self.failed("open the lock of", &error))
     }
 
     /// Whether the lock is still that of the directory, which its last holder may have removed.
@@ -104,7 +104,7 @@ impl Environment {
         }
     }
 
-    fn failed(&self, what: &str, error: io::Error) -> Error {
+    fn failed(&self, what: &str, error: &io::Error) -> Error {
         Error::machine(format!("{what} {}: {error}", self.root.display()))
     }
 
@@ -118,12 +118,12 @@ impl Environment {
         let entries = match fs::read_dir(self.root.join("machines")) {
             Ok(entries) => entries,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            Err(error) => return Err(self.failed("list the machines of", error)),
+            Err(error) => return Err(self.failed("list the machines of", &error)),
         };
         let mut records: Vec<Record> = Vec::new();
         for entry in entries {
             let path = entry
-                .map_err(|error| self.failed("list the machines of", error))?
+                .map_err(|error| self.failed("list the machines of", &error))?
                 .path();
             if path.extension().is_some_and(|it| it == "json") {
                 records.extend(read(&path)?);
@@ -180,7 +180,7 @@ impl Environment {
         remove_tree(&self.data(machine))?;
         match fs::remove_file(self.record_file(machine)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(self.failed("forget a machine of", error))
+                Err(self.failed("forget a machine of", &error))
             }
             _ => Ok(()),
         }

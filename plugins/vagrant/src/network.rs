@@ -1,9 +1,7 @@
 //! Addresses of the members of a cluster, chosen before anything boots.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::net::Ipv4Addr;
-use std::str::FromStr;
 
 use banquet_sdk::{Context, Error, Identity, Peer, Peers, Result};
 use serde::{Deserialize, Serialize};

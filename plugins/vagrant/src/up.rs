@@ -307,9 +307,10 @@ impl<'a> Making<'a> {
             .filter(|it| failed.is_none() || begun(it) == Some(&Came::Ended))
             .map(|it| it.machine.as_str())
             .collect();
-        let mut known = match up.is_empty() {
-            true => Default::default(),
-            false => logins(&self.vagrant(), &self.cx.plugins.transport, &up).await?,
+        let mut known = if up.is_empty() {
+            Default::default()
+        } else {
+            logins(&self.vagrant(), &self.cx.plugins.transport, &up).await?
         };
         let outcome = |record: &Record| {
             let machine = record.machine.as_str();

@@ -1,7 +1,9 @@
 //! The command line as people type it.
 
+use clap::{CommandFactory, Parser};
+
 use super::*;
-use clap::CommandFactory;
+use crate::cli::command::{Arguments, Command};
 
 fn parse(line: &str) -> Result<Arguments, clap::Error> {
     let words = line.split(' ').map(Into::into);

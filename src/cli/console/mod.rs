@@ -9,7 +9,7 @@ use std::sync::Arc;
 use banquet_core::matrix::{Cluster, Instance, Selection};
 use banquet_core::plan::title;
 use banquet_core::state::ClusterRecord;
-use clap::{Args, CommandFactory};
+use clap::Args;
 
 use super::args::{Common, Names};
 use super::error::CliError;
@@ -96,9 +96,10 @@ pub fn console(console: &Console, commands: clap::Command, run: Run) -> Result<E
             last = exit;
         }
     }
-    Ok(match reader.is_terminal() {
-        true => Exit::Success,
-        false => last,
+    Ok(if reader.is_terminal() {
+        Exit::Success
+    } else {
+        last
     })
 }
 
@@ -410,9 +411,10 @@ fn login(names: &[&str]) -> Result<Exit, CliError> {
         .arg("login")
         .args(names)
         .status();
-    Ok(match ended.map_err(failed)?.success() {
-        true => Exit::Success,
-        false => Exit::Verify,
+    Ok(if ended.map_err(failed)?.success() {
+        Exit::Success
+    } else {
+        Exit::Verify
     })
 }
 

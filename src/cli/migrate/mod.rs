@@ -142,8 +142,9 @@ fn scalar(text: &str) -> String {
         && text.chars().all(word)
         && !text.ends_with(' ')
         && !reserved.contains(&text.to_lowercase().as_str());
-    match plain {
-        true => text.into(),
-        false => serde_json::Value::from(text).to_string(),
+    if plain {
+        text.into()
+    } else {
+        serde_json::Value::from(text).to_string()
     }
 }

@@ -36,7 +36,7 @@ pub enum Step {
 impl Step {
     fn suite(&self) -> &str {
         match self {
-            Step::Plain(_, suite) | Step::Exec(suite, _) => suite,
+            Self::Plain(_, suite) | Self::Exec(suite, _) => suite,
         }
     }
 }
@@ -125,16 +125,12 @@ fn common_platforms(matrix: &Matrix, members: &[String]) -> Vec<String> {
 fn proposal(
     matrix: &Matrix,
     reason: String,
-    wanted: Option<Vec<String>>,
+    wanted: Option<&[String]>,
     steps: Vec<Step>,
 ) -> Option<Proposal> {
     let members = members(&steps);
     let mut common = common_platforms(matrix, &members);
-    common.retain(|platform| {
-        wanted
-            .as_ref()
-            .is_none_or(|wanted| wanted.contains(platform))
-    });
+    common.retain(|platform| wanted.is_none_or(|wanted| wanted.contains(platform)));
     (members.len() > 1 && !common.is_empty()).then(|| Proposal {
         name: String::new(),
         reasons: vec![reason],
@@ -164,11 +160,12 @@ fn scripted(script: &Script, matrix: &Matrix) -> Vec<Proposal> {
     let proposals = found.into_iter().filter_map(|(steps, platforms, lines)| {
         let (first, last) = (lines.iter().min()?, lines.iter().max()?);
         let path = &script.path;
-        let reason = match first == last {
-            true => format!("Line {first} of {path} runs these suites in order."),
-            false => format!("Lines {first} to {last} of {path} run these suites in order."),
+        let reason = if first == last {
+            format!("Line {first} of {path} runs these suites in order.")
+        } else {
+            format!("Lines {first} to {last} of {path} run these suites in order.")
         };
-        proposal(matrix, reason, Some(platforms), steps)
+        proposal(matrix, reason, Some(&platforms), steps)
     });
     proposals.collect()
 }

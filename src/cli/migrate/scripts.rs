@@ -73,9 +73,12 @@ pub fn read(root: &Path) -> Vec<Script> {
         let mut names: Vec<String> = names.filter(|name| name.ends_with(end)).collect();
         names.sort();
         let directory = Path::new(directory);
-        paths.extend(names.iter().map(|name| match directory == Path::new(".") {
-            true => name.into(),
-            false => directory.join(name),
+        paths.extend(names.iter().map(|name| {
+            if directory == Path::new(".") {
+                name.into()
+            } else {
+                directory.join(name)
+            }
         }));
     }
     let script = |path: PathBuf| {

@@ -2,7 +2,8 @@
 
 use std::io::Write;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 
 use banquet_core::matrix::Kind;
 use banquet_core::registry::Registry;
@@ -15,8 +16,7 @@ use clap::{Args, ValueEnum, ValueHint};
 use serde_json::Value;
 
 use super::super::mask;
-use super::known::KINDS;
-use super::known::registry;
+use super::known::{KINDS, registry};
 use crate::cli::error::{self, CliError};
 use crate::cli::exit::Exit;
 use crate::cli::runtime::runtime;
@@ -46,10 +46,10 @@ pub enum Which {
 impl From<Which> for Kind {
     fn from(which: Which) -> Self {
         match which {
-            Which::Driver => Kind::Driver,
-            Which::Transport => Kind::Transport,
-            Which::Provisioner => Kind::Provisioner,
-            Which::Verifier => Kind::Verifier,
+            Which::Driver => Self::Driver,
+            Which::Transport => Self::Transport,
+            Which::Provisioner => Self::Provisioner,
+            Which::Verifier => Self::Verifier,
         }
     }
 }
@@ -69,7 +69,7 @@ pub fn check(check: &Check) -> Result<Exit, CliError> {
         held: AtomicUsize::new(0),
         failed: AtomicUsize::new(0),
     };
-    let runtime = runtime::runtime()?;
+    let runtime = runtime()?;
     runtime.block_on(bench.check())?;
     let (held, failed) = (bench.held.load(Relaxed), bench.failed.load(Relaxed));
     writeln!(mask::out(), "{held} checks held, {failed} failed")?;

@@ -9,8 +9,7 @@ use clap::Args;
 use serde::Serialize;
 
 use super::super::mask;
-use super::known::KINDS;
-use super::known::registry;
+use super::known::{KINDS, registry};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 
@@ -43,13 +42,15 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
         .into_iter()
         .flat_map(|kind| rows(&registry, kind))
         .collect();
-    let text = match list.json {
-        true => serde_json::to_string_pretty(&rows).unwrap_or_default() + "\n",
-        false => table(&rows),
+    let text = if list.json {
+        serde_json::to_string_pretty(&rows).unwrap_or_default() + "\n"
+    } else {
+        table(&rows)
     };
-    let mut out = match list.json {
-        true => mask::json_out(),
-        false => mask::out(),
+    let mut out = if list.json {
+        mask::json_out()
+    } else {
+        mask::out()
     };
     out.write_all(text.as_bytes())?;
     Ok(Exit::Success)

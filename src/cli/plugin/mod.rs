@@ -5,8 +5,6 @@ mod known;
 mod list;
 mod new;
 
-use banquet_core::matrix::Kind;
-use banquet_core::registry::Registry;
 use clap::{Args, Subcommand};
 
 use super::error::CliError;

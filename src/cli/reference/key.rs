@@ -249,6 +249,10 @@ mod tests {
 
     use super::*;
 
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "tests write `json!` in place"
+    )]
     fn form(value: Value) -> String {
         let root = json!({"$defs": {"Pull": {"oneOf": [{"const": "always"}, {"const": "never"}]}}});
         listed(&forms(&root, &value))

@@ -4,9 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use super::step::{Entry, Names, Time};
 use schemars::JsonSchema;
 use serde_json::Value;
+
+use super::step::{Entry, Names, Time};
 
 /// A project of clusters and machines to test. <https://kitchen.ci> describes the keys that are
 /// Test Kitchen's; multisuites are Banquet's.

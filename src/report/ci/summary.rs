@@ -121,11 +121,10 @@ pub(super) fn clean(text: &str) -> String {
     let mut cleaned = String::with_capacity(text.len());
     for character in safe(&text.replace(['\n', '\r'], " "), false).chars() {
         let plain = character.is_alphanumeric() || matches!(character, ' ' | ',' | '-');
-        match plain || !character.is_ascii() {
-            true => cleaned.push(character),
-            false => {
-                let _ = write!(cleaned, "&#{};", u32::from(character));
-            }
+        if plain || !character.is_ascii() {
+            cleaned.push(character);
+        } else {
+            let _ = write!(cleaned, "&#{};", u32::from(character));
         }
     }
     cleaned

@@ -52,13 +52,12 @@ impl Plots {
             let at = clock.seconds(verdict::moment(sample.planned));
             // Within bounds: a hundredth lies between 0 and 1.
             let column = (clock.percent(at) / 100.0 * WIDTH as f64) as usize;
-            match sample.error.is_some() {
-                true => plot.lost[column] = true,
-                false => {
-                    let took = sample.took as f64 / 1000.0;
-                    let slow = plot.slowest[column].unwrap_or(0.0).max(took);
-                    plot.slowest[column] = Some(slow);
-                }
+            if sample.error.is_some() {
+                plot.lost[column] = true;
+            } else {
+                let took = sample.took as f64 / 1000.0;
+                let slow = plot.slowest[column].unwrap_or(0.0).max(took);
+                plot.slowest[column] = Some(slow);
             }
         }
     }

@@ -9,21 +9,17 @@ mod markup;
 mod steps;
 mod timeline;
 
-use std::fmt::{self, Display, Formatter, Write};
+use std::fmt::{self, Write};
 use std::io;
 use std::path::Path;
-use std::time::Duration;
 
 use banquet_core::record;
-use jiff::Timestamp;
 
 use super::progress::Progress;
 use super::renderer::Renderer;
 use super::replay::Replay;
-use super::text::{elapsed, minutes, safe};
 use super::verdict::{Ended, Verdict};
 use beats::Plots;
-use escaped::escaped;
 use log::{Gathered, Log};
 use markup::{Class, Clock, Safe, took};
 

@@ -127,9 +127,10 @@ fn row(
     clock: Clock,
 ) -> fmt::Result {
     let class = Class(part.result, part.flaky);
-    let number = match part.step.is_empty() {
-        true => String::new(),
-        false => format!("<span class=\"number\">{}</span> ", path(&part.step)),
+    let number = if part.step.is_empty() {
+        String::new()
+    } else {
+        format!("<span class=\"number\">{}</span> ", path(&part.step))
     };
     let depth = part.step.len().saturating_sub(1).max(least);
     let member = part.instance.as_deref().unwrap_or_default();

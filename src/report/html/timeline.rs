@@ -160,9 +160,10 @@ fn bar(page: &mut String, index: usize, part: &Part, row: usize, clock: Clock) -
     let at = clock.seconds(started);
     let left = clock.percent(at);
     let width = clock.percent(at + part.seconds) - left;
-    let number = match part.step.is_empty() {
-        true => String::new(),
-        false => format!("{} ", path(&part.step)),
+    let number = if part.step.is_empty() {
+        String::new()
+    } else {
+        format!("{} ", path(&part.step))
     };
     let class = Class(part.result, part.flaky);
     let title = format!(

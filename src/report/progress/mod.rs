@@ -7,20 +7,18 @@ mod subject;
 mod tails;
 
 use std::collections::HashMap;
-use std::hash::Hash;
 use std::time::Duration;
 
-use banquet_core::run::{Cause, Event, EventKind, Failure, Outcome, Place, Planned};
-use banquet_sdk::TestCase;
+use banquet_core::run::{Cause, Event, EventKind, Place};
 use jiff::Timestamp;
 
-pub use faults::{Fault, FaultsAndHeartbeats, Heartbeat};
-pub use running::{AllRunning, Running};
+pub use faults::{Fault, Heartbeat};
+pub use running::Running;
 use tails::Tails;
 
-use super::text::doing;
 use subject::indices;
-pub use subject::{Done, Failed, Subject, Test, Time};
+use subject::place_of;
+pub use subject::{Done, Failed, Subject, Test};
 
 /// All subjects of a run.
 #[derive(Clone, Debug, Default)]
@@ -176,26 +174,5 @@ impl Progress {
             EventKind::StepRetried { place, .. } => self.tails.release(place),
             _ => {}
         }
-    }
-}
-
-/// Where an event of one place happened.
-fn place_of(kind: &EventKind) -> Option<&Place> {
-    match kind {
-        EventKind::Warned { place, .. }
-        | EventKind::StepStarted { place, .. }
-        | EventKind::StepRetried { place, .. }
-        | EventKind::RoundFailed { place, .. }
-        | EventKind::StepFinished { place, .. }
-        | EventKind::ActionStarted { place, .. }
-        | EventKind::ActionRetried { place, .. }
-        | EventKind::ActionFinished { place, .. }
-        | EventKind::FaultSet { place, .. }
-        | EventKind::FaultHealed { place, .. }
-        | EventKind::HeartbeatSampled { place, .. }
-        | EventKind::HeartbeatFinished { place, .. }
-        | EventKind::TestFinished { place, .. }
-        | EventKind::Printed { place, .. } => Some(place),
-        _ => None,
     }
 }

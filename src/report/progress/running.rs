@@ -39,9 +39,10 @@ impl AllRunning {
 
     /// Adds what begins, whose number is larger than all before.
     pub fn add(&mut self, running: Running) {
-        let numbers = match running.step {
-            true => self.steps.entry(running.place.step.clone()).or_default(),
-            false => self.actions.entry(running.place.clone()).or_default(),
+        let numbers = if running.step {
+            self.steps.entry(running.place.step.clone()).or_default()
+        } else {
+            self.actions.entry(running.place.clone()).or_default()
         };
         numbers.push(running.number);
         self.all.insert(running.number, running);
@@ -65,9 +66,10 @@ impl AllRunning {
     /// Whether the step at `place` runs, or the action `what` there.
     pub fn has(&self, place: &Place, what: &str, step: bool) -> bool {
         let same = |it: &Running| it.place == *place && (step || it.what == what);
-        let numbers = match step {
-            true => self.steps.get(&place.step),
-            false => self.actions.get(place),
+        let numbers = if step {
+            self.steps.get(&place.step)
+        } else {
+            self.actions.get(place)
         };
         let mut running = numbers.into_iter().flatten();
         running.any(|number| self.all.get(number).is_some_and(same))

@@ -9,7 +9,6 @@ use banquet_sdk::TestCase;
 use jiff::Timestamp;
 
 use super::faults::FaultsAndHeartbeats;
-use super::place_of;
 use super::running::{AllRunning, Running};
 use crate::report::text::doing;
 
@@ -48,7 +47,7 @@ pub struct Subject {
     pub faults: FaultsAndHeartbeats,
     /// Paths of the steps of which a round has failed: what failed in it is reported, whatever later
     /// rounds do.
-    failed_rounds: Vec<Vec<usize>>,
+    pub(super) failed_rounds: Vec<Vec<usize>>,
     /// Actions outside of steps and steps that have begun.
     pub(super) begun: usize,
     /// Indices in `planned` and in `members`, and how many steps are in no block.
@@ -255,9 +254,10 @@ impl Subject {
 
     /// What goes on at `place`: the step, else the action of the instance.
     pub(super) fn part(&self, place: &Place) -> Option<&Running> {
-        match place.step.is_empty() {
-            false => self.running.step(&place.step),
-            true => self.running.action(place),
+        if !place.step.is_empty() {
+            self.running.step(&place.step)
+        } else {
+            self.running.action(place)
         }
     }
 
@@ -403,4 +403,25 @@ pub(super) fn indices<T: Eq + Hash>(all: impl Iterator<Item = T>) -> HashMap<T, 
         found.entry(one).or_insert(index);
     }
     found
+}
+
+/// Where an event of one place happened.
+pub(super) fn place_of(kind: &EventKind) -> Option<&Place> {
+    match kind {
+        EventKind::Warned { place, .. }
+        | EventKind::StepStarted { place, .. }
+        | EventKind::StepRetried { place, .. }
+        | EventKind::RoundFailed { place, .. }
+        | EventKind::StepFinished { place, .. }
+        | EventKind::ActionStarted { place, .. }
+        | EventKind::ActionRetried { place, .. }
+        | EventKind::ActionFinished { place, .. }
+        | EventKind::FaultSet { place, .. }
+        | EventKind::FaultHealed { place, .. }
+        | EventKind::HeartbeatSampled { place, .. }
+        | EventKind::HeartbeatFinished { place, .. }
+        | EventKind::TestFinished { place, .. }
+        | EventKind::Printed { place, .. } => Some(place),
+        _ => None,
+    }
 }

@@ -48,15 +48,17 @@ fn run(steps: &[Step], ends: usize, address: &str) -> SampleRun {
                 ),
             });
         }
-        let ended = match number == ends && ends < steps.len() {
-            true => Outcome::Failed(failure(Cause::Verify, address)),
-            false => Outcome::Passed,
+        let ended = if number == ends && ends < steps.len() {
+            Outcome::Failed(failure(Cause::Verify, address))
+        } else {
+            Outcome::Passed
         };
         sample.stepped(at(), title, 1, ended);
     }
-    let outcome = match ends < steps.len() {
-        true => Outcome::Failed(failure(Cause::Verify, address)),
-        false => Outcome::Passed,
+    let outcome = if ends < steps.len() {
+        Outcome::Failed(failure(Cause::Verify, address))
+    } else {
+        Outcome::Passed
     };
     sample.finished(web, outcome).over();
     sample

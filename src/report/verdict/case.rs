@@ -5,7 +5,7 @@ use std::iter::Sum;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::part::{Ended, Test};
+use super::part::Ended;
 
 /// A case as build servers follow it from run to run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]

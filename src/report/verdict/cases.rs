@@ -3,11 +3,8 @@
 //! an address, an id or a time is no part of it, so that a step that is inserted renames no other.
 
 use std::collections::{HashMap, HashSet};
-use std::iter::Sum;
 
 use banquet_core::run::{Cause, NO_TEST, Planned};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 use super::super::text::named;
 use super::Subject;
@@ -218,9 +215,10 @@ impl<'a> Known<'a> {
             troubled: bad
                 .flat_map(|step| (0..step.len()).map(|end| &step[..end]))
                 .collect(),
-            class: match platform.is_empty() {
-                true => suite,
-                false => format!("{suite}.{platform}"),
+            class: if platform.is_empty() {
+                suite
+            } else {
+                format!("{suite}.{platform}")
             },
         }
     }
@@ -257,9 +255,10 @@ impl<'a> Known<'a> {
     /// How a part ended by itself: a block that failed by a step in it has not.
     fn own_result(&self, part: &Part) -> Ended {
         let reported = part.block && self.troubled.contains(&part.step[..]);
-        match part.result >= Ended::Unfinished && reported {
-            true => Ended::Passed,
-            false => part.result,
+        if part.result >= Ended::Unfinished && reported {
+            Ended::Passed
+        } else {
+            part.result
         }
     }
 }

@@ -45,9 +45,10 @@ fn add(word: &str, kept: &mut String) {
         None => {
             for piece in bare.split_inclusive(['-', '_', '.', ':']) {
                 let core = piece.trim_end_matches(['-', '_', '.', ':']);
-                match is_id(core) {
-                    true => kept.extend(["ID", &piece[core.len()..]]),
-                    false => kept.push_str(piece),
+                if is_id(core) {
+                    kept.extend(["ID", &piece[core.len()..]]);
+                } else {
+                    kept.push_str(piece);
                 }
             }
         }

@@ -10,9 +10,8 @@ mod of;
 mod part;
 
 use std::collections::HashSet;
-use std::time::Duration;
 
-use banquet_core::run::{Cause, Failure, Outcome};
+use banquet_core::run::{Cause, Failure};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -21,8 +20,6 @@ pub use case::{Case, Counts, Kind};
 pub use cases::{OTHERS, UNTESTED};
 pub use faults::{Fault, Heartbeat, Outage, moment};
 
-use super::text::path;
-use part::seconds;
 pub use part::{Ended, Part, Test, duration};
 
 /// What came of a run.

@@ -128,9 +128,10 @@ impl Ended {
 impl Part {
     /// `2.1 wait web`: number and title of a step, else the action's word.
     pub fn headline(&self) -> String {
-        match self.step.is_empty() {
-            true => self.title.clone(),
-            false => format!("{} {}", path(&self.step), self.title),
+        if self.step.is_empty() {
+            self.title.clone()
+        } else {
+            format!("{} {}", path(&self.step), self.title)
         }
     }
 }

@@ -1,9 +1,8 @@
 //! The moment at which something is done to a running command.
 
-use std::fmt;
-use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
+use std::{fmt, io};
 
 use rand::RngExt;
 use rand::rngs::StdRng;

@@ -133,9 +133,10 @@ impl Game<'_> {
         let mut engine = engine.borrow_mut();
         let call = self.draw_call()?;
         let aim = Aim::draw(&mut self.dice, self.plan.driver, &self.config, &call);
-        let signal = match self.dice.random_bool(0.7) {
-            true => Signal::KILL,
-            false => Signal::TERM,
+        let signal = if self.dice.random_bool(0.7) {
+            Signal::KILL
+        } else {
+            Signal::TERM
         };
         let kill = self.dice.random_bool(0.5);
         let mut kitchen = self.start(call.arguments)?;

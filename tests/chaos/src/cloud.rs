@@ -80,12 +80,13 @@ impl Cloud {
         )?;
         let mut answer = String::new();
         stream.read_to_string(&mut answer)?;
-        match answer
+        if answer
             .split_once(' ')
             .is_some_and(|(_, rest)| rest.starts_with("200"))
         {
-            true => Ok(answer),
-            false => Err(std::io::Error::other(format!("{action}: {answer}"))),
+            Ok(answer)
+        } else {
+            Err(std::io::Error::other(format!("{action}: {answer}")))
         }
     }
 }

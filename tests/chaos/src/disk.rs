@@ -1,9 +1,8 @@
 //! A disk that fills.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{fs, io};
 
 use rand::RngExt;
 use rustix::process::Signal;
@@ -23,9 +22,10 @@ impl Disk {
             .args(["-t", "tmpfs", "-o", &format!("size={kib}k"), "tmpfs"])
             .arg(path)
             .status()?;
-        match mounted.success() {
-            true => Ok(Self(path.to_owned())),
-            false => Err(io::Error::other("a tmpfs cannot be mounted")),
+        if mounted.success() {
+            Ok(Self(path.to_owned()))
+        } else {
+            Err(io::Error::other("a tmpfs cannot be mounted"))
         }
     }
 

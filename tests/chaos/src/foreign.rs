@@ -1,10 +1,9 @@
 //! What is not the kitchen's, planted beside what is, under names that are alike: it must stay.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
+use std::{fs, io};
 
 use crate::config::{self, Config, IMAGE};
 use crate::look::Docker;

@@ -106,9 +106,10 @@ impl Kitchen {
         }
         let pid = i32::try_from(self.child.id()).ok().and_then(Pid::from_raw);
         let pid = pid.ok_or_else(|| io::Error::other("no process id"))?;
-        match group {
-            true => kill_process_group(pid, signal)?,
-            false => kill_process(pid, signal)?,
+        if group {
+            kill_process_group(pid, signal)?;
+        } else {
+            kill_process(pid, signal)?;
         }
         Ok(true)
     }

@@ -161,9 +161,10 @@ impl Game<'_> {
         }
         let mut lost = self.bystander.lost();
         lost.extend(self.worker.lost()?);
-        match lost.is_empty() {
-            true => Ok(()),
-            false => Err(Trouble::Lost(lost)),
+        if lost.is_empty() {
+            Ok(())
+        } else {
+            Err(Trouble::Lost(lost))
         }
     }
 
@@ -180,15 +181,12 @@ impl Game<'_> {
     /// there are.
     fn change(&mut self) -> Result<(), Trouble> {
         let create = self.worker.call("create");
-        match self.dice.random_bool(0.4) {
-            true => {
-                self.kill_call(&create)?;
-            }
-            false => {
-                self.run("create")?.succeeds()?;
-                self.hits += 1;
-                self.note()?;
-            }
+        if self.dice.random_bool(0.4) {
+            self.kill_call(&create)?;
+        } else {
+            self.run("create")?.succeeds()?;
+            self.hits += 1;
+            self.note()?;
         }
         let (config, name) = self.config.changed(&mut self.dice);
         self.say(name);

@@ -83,17 +83,17 @@ impl Chromium {
             complaints: Vec::new(),
             _dir: dir,
         };
-        let target = page.call("Target.createTarget", json!({"url": "about:blank"}));
+        let target = page.call("Target.createTarget", &json!({"url": "about:blank"}));
         let attach = json!({"targetId": target["targetId"], "flatten": true});
-        let session = page.call("Target.attachToTarget", attach);
+        let session = page.call("Target.attachToTarget", &attach);
         page.session = session["sessionId"].as_str().map(ToOwned::to_owned);
         for domain in ["Page", "Runtime", "Log", "Network"] {
-            page.call(&format!("{domain}.enable"), json!({}));
+            page.call(&format!("{domain}.enable"), &json!({}));
         }
         let off = json!({"value": !scripts});
-        page.call("Emulation.setScriptExecutionDisabled", off);
+        page.call("Emulation.setScriptExecutionDisabled", &off);
         let url = format!("file://{}", path.display());
-        page.call("Page.navigate", json!({"url": url}));
+        page.call("Page.navigate", &json!({"url": url}));
         page.wait("Page.loadEventFired");
         page
     }
@@ -102,7 +102,7 @@ impl Chromium {
     #[track_caller]
     pub fn eval(&mut self, expression: &str) -> Value {
         let asked = json!({"expression": expression, "returnByValue": true, "awaitPromise": true});
-        let mut answer = self.call("Runtime.evaluate", asked);
+        let mut answer = self.call("Runtime.evaluate", &asked);
         let failed = &answer["exceptionDetails"];
         assert!(failed.is_null(), "{expression}: {failed}");
         answer["result"]["value"].take()
@@ -119,12 +119,12 @@ impl Chromium {
         for kind in ["keyDown", "keyUp"] {
             let event =
                 json!({"type": kind, "key": key, "text": text, "windowsVirtualKeyCode": code});
-            self.call("Input.dispatchKeyEvent", event);
+            self.call("Input.dispatchKeyEvent", &event);
         }
     }
 
     #[track_caller]
-    fn call(&mut self, method: &str, params: Value) -> Value {
+    fn call(&mut self, method: &str, params: &Value) -> Value {
         self.number += 1;
         let mut message = json!({"id": self.number, "method": method, "params": params});
         if let Some(session) = &self.session {

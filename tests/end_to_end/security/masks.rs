@@ -98,9 +98,10 @@ fn says_nothing(what: &str, text: &str) {
 fn files(directory: &Path, into: &mut Vec<std::path::PathBuf>) {
     for entry in std::fs::read_dir(directory).expect("a directory") {
         let path = entry.expect("an entry").path();
-        match path.is_dir() {
-            true => files(&path, into),
-            false => into.push(path),
+        if path.is_dir() {
+            files(&path, into)
+        } else {
+            into.push(path)
         }
     }
 }

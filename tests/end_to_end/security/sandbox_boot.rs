@@ -50,9 +50,10 @@ fn boots_nowhere_else(place: &str, target: &dyn Fn(&str) -> String, ordinary: bo
             let packed = pack.arg(project.path().join(rootfs)).arg(".").status();
             assert!(packed.unwrap().success());
         }
-        let project = match ordinary {
-            true => project.as_ordinary_user(),
-            false => project,
+        let project = if ordinary {
+            project.as_ordinary_user()
+        } else {
+            project
         };
         let ran = project.kitchen("create");
         is_untouched(&outside);
@@ -104,9 +105,10 @@ fn plants_a_link(plant: &str, ordinary: bool) {
              command: \"{plant}\"\n  - reboot web\n"
         ),
     );
-    let project = match ordinary {
-        true => project.as_ordinary_user(),
-        false => project,
+    let project = if ordinary {
+        project.as_ordinary_user()
+    } else {
+        project
     };
     let ran = project.kitchen("test --destroy=never");
     is_untouched(&outside);

@@ -144,7 +144,9 @@ fn the_workstation_cannot_be_changed_from_a_sandbox() {
             let ran = inside(project, attack);
             assert_ne!(ran.code, Some(0), "{}", ran.transcript());
         };
-        attacks.iter().for_each(|attack| refused(attack));
+        for attack in attacks.iter() {
+            refused(attack);
+        }
         if ordinary {
             refused("mount -o remount,bind,rw /usr && touch /usr/kitchen-was-here");
             refused("mount -o remount,bind,rw /usr");

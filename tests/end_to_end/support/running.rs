@@ -132,7 +132,9 @@ impl Stream {
         match lines.recv_timeout(Duration::from_millis(20)) {
             Ok(line) => {
                 self.text.push_str(&line);
-                lines.try_iter().for_each(|line| self.text.push_str(&line));
+                for line in lines.try_iter() {
+                    self.text.push_str(&line);
+                }
                 true
             }
             Err(RecvTimeoutError::Timeout) => true,

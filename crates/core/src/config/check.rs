@@ -6,8 +6,7 @@ use banquet_sdk::names::is_harmful;
 use banquet_sdk::{Origin, Section};
 
 use super::legacy::{CHEF_DATA, CHEF_PATHS};
-use super::node::named_map;
-use super::node::{Map, Node};
+use super::node::{Map, Node, named_map};
 use super::problem::{Problem, Problems};
 use super::source::{Sources, Span};
 
@@ -39,17 +38,17 @@ pub enum Keys {
 impl Keys {
     fn level(self) -> &'static str {
         match self {
-            Keys::Top => "at the top level",
-            Keys::Platform => "of a platform",
-            Keys::Suite => "of a suite",
-            Keys::Multisuite => "of a multisuite",
+            Self::Top => "at the top level",
+            Self::Platform => "of a platform",
+            Self::Suite => "of a suite",
+            Self::Multisuite => "of a multisuite",
         }
     }
 
     /// The names of the keys.
     pub fn known(self) -> Vec<&'static str> {
         let own: &[&str] = match self {
-            Keys::Top => &[
+            Self::Top => &[
                 "platforms",
                 "suites",
                 "multisuites",
@@ -58,14 +57,14 @@ impl Keys {
                 "report",
                 "secrets",
             ],
-            Keys::Platform => &["name", "os_type", "shell_type"],
-            Keys::Suite => &["name", "includes", "excludes", "roles"],
-            Keys::Multisuite => return vec!["name", "includes", "excludes", "steps", "create"],
+            Self::Platform => &["name", "os_type", "shell_type"],
+            Self::Suite => &["name", "includes", "excludes", "roles"],
+            Self::Multisuite => return vec!["name", "includes", "excludes", "steps", "create"],
         };
         let mut known = [own, &ANYWHERE].concat();
         match self {
-            Keys::Platform => known.extend(CHEF_DATA),
-            Keys::Suite => known.extend(CHEF_DATA.iter().chain(&CHEF_PATHS)),
+            Self::Platform => known.extend(CHEF_DATA),
+            Self::Suite => known.extend(CHEF_DATA.iter().chain(&CHEF_PATHS)),
             _ => {}
         }
         known
@@ -207,10 +206,7 @@ fn sections(map: &Map, sources: &Sources, problems: &mut Problems) {
 }
 
 fn place_of(node: &Node, key: Span) -> Span {
-    match node.is_null() {
-        true => key,
-        false => node.span,
-    }
+    if node.is_null() { key } else { node.span }
 }
 
 /// The items of the list `key`, none where it is no list.

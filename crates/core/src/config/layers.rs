@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use super::files::{self, Files};
 use super::merge::merged;
-use super::node::named_map;
-use super::node::{Entry, Map, Node, Value};
+use super::node::{Entry, Map, Node, Value, named_map};
 use super::options::LoadOptions;
 use super::problem::{Problem, Problems};
 use super::source::{Source, Sources};

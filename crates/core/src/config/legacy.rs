@@ -2,8 +2,7 @@
 //! (data_munger.rb, LegacyConfigNormalizer).
 
 use super::merge::merged;
-use super::node::named_map;
-use super::node::{Entry, Map, Node, Value};
+use super::node::{Entry, Map, Node, Value, named_map};
 use super::problem::Problem;
 use super::source::Sources;
 

@@ -19,11 +19,7 @@ mod source;
 mod tests;
 mod yaml;
 
-use std::borrow::Cow;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-
-use banquet_erb::Environment;
 
 pub use check::{Keys, items, unknown_keys};
 pub use files::Files;

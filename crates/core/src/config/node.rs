@@ -1,11 +1,12 @@
 //! A tree of values that remember where they were written.
 
+use std::borrow::Cow;
+
 use banquet_sdk::Section;
 use indexmap::IndexMap;
 use serde_json::Value as Json;
 
 use super::source::{Sources, Span};
-use std::borrow::Cow;
 
 /// A value and its place.
 #[derive(Clone, Debug, Default)]
@@ -83,7 +84,7 @@ impl Node {
     }
 
     /// The list, where it is one.
-    pub fn as_list(&self) -> Option<&[Node]> {
+    pub fn as_list(&self) -> Option<&[Self]> {
         match &self.value {
             Value::List(list) => Some(list),
             _ => None,
@@ -104,7 +105,7 @@ impl Node {
     }
 
     /// The value of `key`, where this is a map that has it.
-    pub fn get(&self, key: &str) -> Option<&Node> {
+    pub fn get(&self, key: &str) -> Option<&Self> {
         self.as_map()?.get(key).map(|entry| &entry.node)
     }
 
@@ -127,7 +128,7 @@ impl Node {
     pub fn to_json(&self) -> Json {
         match &self.value {
             Value::Scalar(value) => value.clone(),
-            Value::List(list) => Json::Array(list.iter().map(Node::to_json).collect()),
+            Value::List(list) => Json::Array(list.iter().map(Self::to_json).collect()),
             Value::Map(map) => Json::Object(
                 map.iter()
                     .map(|(key, entry)| (key.clone(), entry.node.to_json()))

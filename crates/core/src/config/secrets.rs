@@ -1,13 +1,13 @@
 //! `secrets`: keys and variables whose values are never shown, beside those whose names tell it.
 
+use std::sync::Arc;
+
 use banquet_sdk_tools::Gather;
 use serde_json::{Map as Json, Value};
 
 use super::loaded::Config;
-use super::{Map, Node, Problem, Problems, Source};
-use std::sync::Arc;
-
 use super::source::Sources;
+use super::{Map, Node, Problem, Problems, Source};
 
 const KEY: &str = "secrets";
 

@@ -145,12 +145,11 @@ impl<'a> Reader<'a> {
             line: small(self.source.line(marker.line())),
             column: small(marker.col() + 1),
         };
-        let help = match self.tab_before(marker.line()) {
-            true => "YAML is indented with spaces: replace the tabs.",
-            false => {
-                "The text before this place may be the cause: look for a missing quote, \
-                      colon or bracket, or a wrong indentation."
-            }
+        let help = if self.tab_before(marker.line()) {
+            "YAML is indented with spaces: replace the tabs."
+        } else {
+            "The text before this place may be the cause: look for a missing quote, \
+                  colon or bracket, or a wrong indentation."
         };
         self.problem(
             format!("{} is not YAML: {}", self.source.shown, reason(error)),

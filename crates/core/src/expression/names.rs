@@ -77,9 +77,10 @@ impl Unknown {
         let known: Vec<&str> = known.into_iter().collect();
         let near = nearest(wrong, known.iter().copied());
         let near = near.map(|near| format!("Did you mean `{near}`? "));
-        let all = match known.is_empty() {
-            true => format!("There are no {what}."),
-            false => format!("The {what} are {}.", known.join(", ")),
+        let all = if known.is_empty() {
+            format!("There are no {what}.")
+        } else {
+            format!("The {what} are {}.", known.join(", "))
         };
         Self::new(reason, near.unwrap_or_default() + &all)
     }

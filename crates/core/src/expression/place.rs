@@ -12,9 +12,10 @@ pub fn exact(value: &Origin, expression: &str) -> Origin {
 fn found(text: &str, value: &Origin, expression: &str) -> Option<Origin> {
     let lines = text.lines().enumerate().skip(value.line.checked_sub(1)?);
     for (index, line) in lines {
-        let skipped = match index + 1 == value.line {
-            true => line.char_indices().nth(value.column.saturating_sub(1))?.0,
-            false => 0,
+        let skipped = if index + 1 == value.line {
+            line.char_indices().nth(value.column.saturating_sub(1))?.0
+        } else {
+            0
         };
         if let Some(at) = line[skipped..].find(expression) {
             return Some(Origin {

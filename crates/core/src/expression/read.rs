@@ -376,12 +376,13 @@ impl<'a> Reader<'a> {
     fn local(&self, name: &str) -> Result<(), Unknown> {
         const LOCALS: [&str; 4] = ["first", "index", "key", "last"];
         let loops = self.blocks.iter().any(|block| block.loops);
-        match loops && LOCALS.contains(&name.trim_start_matches("../")) {
-            true => Ok(()),
-            false => Err(Unknown::new(
+        if loops && LOCALS.contains(&name.trim_start_matches("../")) {
+            Ok(())
+        } else {
+            Err(Unknown::new(
                 format!("there is no `@{name}` here"),
                 "In `#each` there are `@first`, `@index` and `@last`.",
-            )),
+            ))
         }
     }
 

@@ -173,9 +173,10 @@ impl Facts {
         let shared = identity.instance.is_empty();
         // The project's own, whatever its instances: what is kept is so on purpose.
         if shared && identity.cluster.is_none() {
-            return match orphan.cache || noted {
-                true => Class::Cached,
-                false => Class::Superseded,
+            return if orphan.cache || noted {
+                Class::Cached
+            } else {
+                Class::Superseded
             };
         }
         let configured = match (&identity.cluster, shared) {
@@ -195,14 +196,16 @@ impl Facts {
         }
         if !configured {
             let mut names = [Some(&identity.instance), identity.cluster.as_ref()].into_iter();
-            return match names.any(|name| name.is_some_and(|it| self.elsewhere.contains(it))) {
-                true => Class::InUse,
-                false => Class::Unconfigured,
+            return if names.any(|name| name.is_some_and(|it| self.elsewhere.contains(it))) {
+                Class::InUse
+            } else {
+                Class::Unconfigured
             };
         }
-        match shared {
-            true => self.classify_shared(orphan, noted),
-            false => self.classify_own(orphan, noted),
+        if shared {
+            self.classify_shared(orphan, noted)
+        } else {
+            self.classify_own(orphan, noted)
         }
     }
 

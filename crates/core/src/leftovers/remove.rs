@@ -199,9 +199,10 @@ impl Grip {
     /// Lets go. Where something of a killed run remains, the next holder learns of it as well.
     fn let_go(self, remains: bool) {
         for lock in self.taken {
-            match remains {
-                true => lock.give_back(),
-                false => drop(lock),
+            if remains {
+                lock.give_back();
+            } else {
+                drop(lock);
             }
         }
     }

@@ -249,15 +249,17 @@ fn busser(settings: &Settings, windows: bool) -> Value {
     };
     let joined = |dir: &str, rest: &str| {
         let path = format!("{}/{rest}", dir.trim_end_matches('/'));
-        match windows {
-            true => path.replace('/', "\\"),
-            false => path.replace('\\', "/"),
+        if windows {
+            path.replace('/', "\\")
+        } else {
+            path.replace('\\', "/")
         }
     };
     let suffix = if windows { ".bat" } else { "" };
-    let ruby = match windows {
-        true => "$env:systemdrive\\opscode\\chef\\embedded\\bin".to_owned(),
-        false => joined(text("chef_omnibus_root"), "embedded/bin"),
+    let ruby = if windows {
+        "$env:systemdrive\\opscode\\chef\\embedded\\bin".to_owned()
+    } else {
+        joined(text("chef_omnibus_root"), "embedded/bin")
     };
     json!({
         "busser_bin": joined(text("root_path"), "bin/busser") + suffix,

@@ -48,9 +48,10 @@ impl Instance {
     /// driver is one of Test Kitchen's world, its default and not the transport that is used here.
     pub fn listed_transport(&self) -> &str {
         let ours = matches!(self.driver.name.as_str(), "exec" | "sandbox");
-        match self.transport.named || ours {
-            true => &self.transport.name,
-            false => Kind::Transport.default_name(&self.platform),
+        if self.transport.named || ours {
+            &self.transport.name
+        } else {
+            Kind::Transport.default_name(&self.platform)
         }
     }
 

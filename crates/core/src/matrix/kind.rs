@@ -24,10 +24,10 @@ impl Kind {
     /// The key of its section in the configuration.
     pub fn key(self) -> &'static str {
         match self {
-            Kind::Driver => "driver",
-            Kind::Transport => "transport",
-            Kind::Provisioner => "provisioner",
-            Kind::Verifier => "verifier",
+            Self::Driver => "driver",
+            Self::Transport => "transport",
+            Self::Provisioner => "provisioner",
+            Self::Verifier => "verifier",
         }
     }
 
@@ -35,20 +35,20 @@ impl Kind {
     /// (config.rb, `kitchen_config`).
     pub fn default_name(self, platform: &str) -> &'static str {
         match self {
-            Kind::Driver => "dummy",
-            Kind::Provisioner => "shell",
-            Kind::Verifier => "busser",
-            Kind::Transport if is_windows(platform) => "winrm",
-            Kind::Transport => "ssh",
+            Self::Driver => "dummy",
+            Self::Provisioner => "shell",
+            Self::Verifier => "busser",
+            Self::Transport if is_windows(platform) => "winrm",
+            Self::Transport => "ssh",
         }
     }
 
     /// Keys of a section that the kitchen itself sets, whatever the configuration says.
     pub(crate) fn kitchen_keys(self) -> &'static [&'static str] {
         match self {
-            Kind::Driver | Kind::Transport => &["kitchen_root", "test_base_path", "log_level"],
-            Kind::Provisioner => &["kitchen_root", "test_base_path", "debug"],
-            Kind::Verifier => &["kitchen_root", "test_base_path", "log_level", "debug"],
+            Self::Driver | Self::Transport => &["kitchen_root", "test_base_path", "log_level"],
+            Self::Provisioner => &["kitchen_root", "test_base_path", "debug"],
+            Self::Verifier => &["kitchen_root", "test_base_path", "log_level", "debug"],
         }
     }
 }

@@ -133,7 +133,7 @@ impl<'a> Levels<'a> {
     /// The section `node` as a map, which all that need it share.
     fn section(&mut self, at: (Kind, Level), node: &Node) -> Option<Arc<Map>> {
         let made = self.sections.entry(at).or_insert_with(|| {
-            let map = config::named_map(node, "name")?;
+            let map = config::node::named_map(node, "name")?;
             Some(Arc::new(map.into_owned()))
         });
         made.clone()

@@ -32,7 +32,7 @@ impl Instance {
     /// The instance as `step` sees it: the step's settings are put over those of the plugins that
     /// its action uses. A step that names another plugin brings all of its settings itself.
     #[must_use]
-    pub fn for_step(&self, step: &Step) -> Instance {
+    pub fn for_step(&self, step: &Step) -> Self {
         let mut instance = self.clone();
         let kinds = step.action.kind().form().plugins;
         for (at, kind) in kinds.iter().enumerate() {

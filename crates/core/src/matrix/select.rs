@@ -105,9 +105,9 @@ impl Matrix {
         &self,
         pattern: Option<&str>,
     ) -> Result<Vec<Arc<Instance>>, SelectError> {
-        let instances = Matrix {
+        let instances = Self {
             instances: self.instances.clone(),
-            ..Matrix::default()
+            ..Self::default()
         };
         Ok(instances.select(pattern)?.instances)
     }
@@ -123,9 +123,10 @@ impl Matrix {
     }
 
     fn all(&self) -> Selection {
-        let instances = match self.clusters.is_empty() {
-            true => self.instances.clone(),
-            false => Vec::new(),
+        let instances = if self.clusters.is_empty() {
+            self.instances.clone()
+        } else {
+            Vec::new()
         };
         Selection {
             clusters: self.clusters.clone(),

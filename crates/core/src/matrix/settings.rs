@@ -38,9 +38,10 @@ impl Layered {
                     }
                     _ => config::merge_entry(&mut merged.map, key, entry, sources)?,
                 }
-                match another {
-                    true => merged.foreign.insert(key.clone()),
-                    false => merged.foreign.remove(key),
+                if another {
+                    merged.foreign.insert(key.clone())
+                } else {
+                    merged.foreign.remove(key)
                 };
             }
         }
@@ -93,9 +94,10 @@ impl Settings {
     /// The section that `layered` makes. Levels that are at odds are reported now, all else is left for
     /// later.
     pub(super) fn new(layered: Layered, sources: &Sources) -> Result<Self, Problem> {
-        let merged = match layered.may_fail() {
-            true => OnceLock::from(layered.merged(sources)?),
-            false => OnceLock::new(),
+        let merged = if layered.may_fail() {
+            OnceLock::from(layered.merged(sources)?)
+        } else {
+            OnceLock::new()
         };
         Ok(Self(Arc::new(Lazy {
             section: OnceLock::new(),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Error, Origin, Power};
+use banquet_sdk::{Error, Power};
 use banquet_sdk_tools::lookup::look_up;
 use banquet_sdk_tools::settings::missing_of;
 
@@ -322,12 +322,11 @@ impl Planner<'_> {
 
 /// Notes what a plugin says of its settings, unless an expression may become something better.
 fn checked(kind: Kind, used: &PluginUse, error: Error, found: &mut Vec<Obstacle>) {
-    let open = match error.missing {
-        true => error.message.contains("{{"),
-        false => {
-            let mut values = used.section.values.values();
-            values.any(|value| value.to_string().contains("{{"))
-        }
+    let open = if error.missing {
+        error.message.contains("{{")
+    } else {
+        let mut values = used.section.values.values();
+        values.any(|value| value.to_string().contains("{{"))
     };
     let obstacle = Obstacle::of(kind, used, error);
     if !open && !found.contains(&obstacle) {

@@ -78,9 +78,12 @@ impl Planner<'_> {
             Power::Start | Power::Reboot | Power::Resume => None,
         };
         let cx = context(self.project, member, member.driver.section.shared(), "");
-        let lacks = |power| match driver.capabilities().power.contains(&power) {
-            true => driver.lacks_power(&cx, power).map(obstacle),
-            false => Some(cannot(driver, member, power)),
+        let lacks = |power| {
+            if driver.capabilities().power.contains(&power) {
+                driver.lacks_power(&cx, power).map(obstacle)
+            } else {
+                Some(cannot(driver, member, power))
+            }
         };
         lacks(power).or_else(|| {
             let mut obstacle = lacks(back?)?;
@@ -116,12 +119,11 @@ fn cannot(driver: &dyn Driver, member: &Instance, power: Power) -> Obstacle {
     };
     let instead = instead.iter().find(|other| can.power.contains(other));
     let instead = instead.map(|other| format!("; use {}", word(*other)));
-    let hint = match can.power.is_empty() {
-        true => "It has no power actions; `partition` cuts a member off all the same.".into(),
-        false => {
-            let can: Vec<_> = can.power.into_iter().map(word).collect();
-            format!("It can {}.", can.join(", "))
-        }
+    let hint = if can.power.is_empty() {
+        "It has no power actions; `partition` cuts a member off all the same.".into()
+    } else {
+        let can: Vec<_> = can.power.into_iter().map(word).collect();
+        format!("It can {}.", can.join(", "))
     };
     Obstacle {
         message: format!("driver {name} cannot {what}{}", instead.unwrap_or_default()),

@@ -80,7 +80,9 @@ impl Walk<'_> {
                     self.node(node);
                 }
                 self.gone.clone_from(&before);
-                steps.iter().for_each(|node| self.node(node));
+                for node in steps {
+                    self.node(node);
+                }
                 let created = changed(shape.children(), &Action::Create);
                 for step in changed(shape.children(), &Action::Destroy) {
                     let anew = created.iter().any(|other| other.suite == step.suite);
@@ -116,7 +118,7 @@ impl Walk<'_> {
             && acts
         {
             let message = format!("`{}` acts on {suite}, which {why}", step.text);
-            self.report(message, suite.clone(), step.origin.clone());
+            self.report(message, &suite.clone(), step.origin.clone());
             return;
         }
         let member = suite.and_then(|suite| self.cluster.member(suite));
@@ -158,12 +160,12 @@ impl Walk<'_> {
             if let Some(why) = self.gone.get(&suite) {
                 let message = format!("`{}` names `{expression}`, and {suite} {why}", step.text);
                 let at = at.map(|at| exact(at, &expression));
-                self.report(message, suite, at);
+                self.report(message, &suite, at);
             }
         }
     }
 
-    fn report(&mut self, message: String, suite: String, at: Option<Origin>) {
+    fn report(&mut self, message: String, suite: &str, at: Option<Origin>) {
         let obstacle = Obstacle {
             message,
             hints: vec![format!(

@@ -9,8 +9,7 @@ use banquet_sdk_tools::lookup::{HIDDEN, Lookup, RENAME, is_hidden, look_up, show
 
 use super::context;
 use super::planner::Planner;
-use super::task::{FoundTests, Verified};
-use super::task::{Item, Subject, Task};
+use super::task::{FoundTests, Item, Subject, Task, Verified};
 use crate::matrix::{Action, Instance, Step, each};
 
 /// Where the tests of a verify are looked for, and whether there must be any.
@@ -92,9 +91,10 @@ pub(super) fn wrong_tests_dir(
         (_, true) => format!("there is no directory {}", shown(&directory, root)),
         (_, false) => format!("`{name}` is no directory below {base}"),
     };
-    let hint = match hidden {
-        true => RENAME.to_owned(),
-        false => format!("Name a directory below {base}, or leave `tests_dir` out."),
+    let hint = if hidden {
+        RENAME.to_owned()
+    } else {
+        format!("Name a directory below {base}, or leave `tests_dir` out.")
     };
     let at = step.origin.as_ref().map(|at| format!(" ({at})"));
     let at = at.unwrap_or_default();
@@ -144,7 +144,7 @@ impl Planner<'_> {
             };
             let missing = lookup.is_vain() && sought.required && !sought.allow_empty;
             let requires = instance.verifier.section.values.get("require_tests");
-            if missing && requires.and_then(|it| it.as_bool()) != Some(false) {
+            if missing && requires.and_then(serde_json::Value::as_bool) != Some(false) {
                 let what = match &step {
                     Some(step) => format!("`{}`", step.text),
                     None => format!("`verify` of {}", instance.name),

@@ -24,11 +24,6 @@ mod task;
 mod tests;
 mod title;
 
-use std::collections::HashMap;
-use std::sync::Arc;
-
-use banquet_sdk::wording::commands;
-
 pub use chaos::{Strike, schedule};
 pub use context::{context, context_of};
 pub use expressions::{Misnamed, misnamed};
@@ -39,11 +34,7 @@ pub use obstacle::Obstacle;
 pub use render::render;
 pub use strays::{Strays, as_made, made_otherwise};
 pub use task::FoundTests;
-use task::Verified;
 
-use crate::matrix::{Action, Cluster, Condition, Instance, Matrix, Probe, Shape, Step, StepNode};
-use crate::registry::Registry;
-use crate::state::{Broken, Project};
 pub use planner::Planner;
 pub use request::{Command, DestroyPolicy, Error, Options};
 pub use task::{Item, Plan, Subject, Task};

@@ -28,9 +28,10 @@ impl Obstacle {
         let place = at.as_ref().map(|at| format!(" ({at})")).unwrap_or_default();
         let first = key.split('/').nth(1).unwrap_or_default();
         // A path that is missing says what it is by itself.
-        let setting = match error.missing || error.message.contains(first) {
-            true => String::new(),
-            false => format!("`{}`: ", key.trim_start_matches('/').replace('/', ".")),
+        let setting = if error.missing || error.message.contains(first) {
+            String::new()
+        } else {
+            format!("`{}`: ", key.trim_start_matches('/').replace('/', "."))
         };
         let (kind, name) = (kind.key(), &used.name);
         Self {

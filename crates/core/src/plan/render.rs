@@ -9,9 +9,8 @@ use serde_json::Value;
 
 use super::request::DestroyPolicy;
 use super::task::{Item, Plan, Task};
-use super::title::condition;
-use super::title::title;
-use crate::matrix::{Action, Condition, Instance, Kind, Shape, Step, StepNode, StepOptions};
+use super::title::{condition, title};
+use crate::matrix::{Action, Instance, Kind, Shape, Step, StepNode, StepOptions};
 
 /// Members, phases and steps; what each resolves to; where each configured value was written.
 /// Values of secrets are masked.
@@ -203,7 +202,9 @@ impl Printer<'_> {
         let member = member.map(|member| member.for_step(step));
         if step.is_fault() || matches!(step.action, Action::Heartbeat(_)) {
             let lines = super::fault::described(step, cluster.map(AsRef::as_ref));
-            lines.iter().for_each(|line| self.line(depth, line));
+            for line in &lines {
+                self.line(depth, line);
+            }
             return;
         }
         match (&step.action, member) {
@@ -220,7 +221,7 @@ impl Printer<'_> {
                 self.line(depth, format_args!("{}: {command}", member.name));
             }
             (Action::Run { command, .. }, _) => {
-                self.line(depth, format_args!("workstation: {command}"))
+                self.line(depth, format_args!("workstation: {command}"));
             }
             (
                 Action::Wait {
@@ -253,9 +254,10 @@ fn options(options: &StepOptions) -> String {
         lines.push(format!("timeout {}", time(timeout)));
     }
     if options.retries > 0 {
-        let wait = match options.retry_wait.is_zero() {
-            true => String::new(),
-            false => format!(" after {}", time(options.retry_wait)),
+        let wait = if options.retry_wait.is_zero() {
+            String::new()
+        } else {
+            format!(" after {}", time(options.retry_wait))
         };
         lines.push(format!("retries {}{wait}", options.retries));
     }
@@ -277,9 +279,10 @@ fn options(options: &StepOptions) -> String {
             lines.push(word.into());
         }
     }
-    match lines.is_empty() {
-        true => String::new(),
-        false => format!("  ({})", lines.join(", ")),
+    if lines.is_empty() {
+        String::new()
+    } else {
+        format!("  ({})", lines.join(", "))
     }
 }
 

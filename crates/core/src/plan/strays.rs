@@ -45,22 +45,20 @@ pub fn as_made(
 /// Why a command that does not remove the machine of `instance` must leave it alone, and what helps.
 pub fn made_otherwise(instance: &Instance, made: &Instance) -> (String, [String; 2]) {
     let name = &instance.name;
-    let (was, is) = match made.driver.name == instance.driver.name {
-        false => {
-            let driver = |it: &Instance| format!("driver {}", it.driver.name);
-            (driver(made), driver(instance))
-        }
-        true => {
-            let cluster = |it: &Instance| match &it.cluster {
-                Some(cluster) => format!("cluster {cluster}"),
-                None => "no cluster".into(),
-            };
-            (cluster(made), cluster(instance))
-        }
+    let (was, is) = if made.driver.name != instance.driver.name {
+        let driver = |it: &Instance| format!("driver {}", it.driver.name);
+        (driver(made), driver(instance))
+    } else {
+        let cluster = |it: &Instance| match &it.cluster {
+            Some(cluster) => format!("cluster {cluster}"),
+            None => "no cluster".into(),
+        };
+        (cluster(made), cluster(instance))
     };
-    let by = match made.driver.name == instance.driver.name {
-        false => "was made by",
-        true => "was made as a member of",
+    let by = if made.driver.name != instance.driver.name {
+        "was made by"
+    } else {
+        "was made as a member of"
     };
     (
         format!("{name} {by} {was}, and the configuration has {is} now"),
@@ -177,9 +175,10 @@ impl Strays {
         let member = |it: &Arc<Instance>| format!("{} ({})", it.name, it.driver.name);
         let clusters = self.clusters.iter().map(|cluster| {
             let members: Vec<String> = cluster.members.iter().map(member).collect();
-            match members.is_empty() {
-                true => format!("cluster {}", cluster.name),
-                false => format!("cluster {} with {}", cluster.name, members.join(", ")),
+            if members.is_empty() {
+                format!("cluster {}", cluster.name)
+            } else {
+                format!("cluster {} with {}", cluster.name, members.join(", "))
             }
         });
         let unknown = self.unknown.iter();

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::obstacle::Obstacle;
 use super::request::{Command, DestroyPolicy};
-use crate::matrix::{Action, Cluster, Instance, Step, StepNode};
+use crate::matrix::{Action, Cluster, Instance, StepNode};
 use crate::state::Broken;
 
 /// What is worked on.
@@ -19,23 +19,23 @@ pub enum Subject {
 impl Subject {
     pub fn name(&self) -> &str {
         match self {
-            Subject::Instance(instance) => &instance.name,
-            Subject::Cluster(cluster) => &cluster.name,
+            Self::Instance(instance) => &instance.name,
+            Self::Cluster(cluster) => &cluster.name,
         }
     }
 
     pub fn members(&self) -> &[Arc<Instance>] {
         match self {
-            Subject::Instance(instance) => std::slice::from_ref(instance),
-            Subject::Cluster(cluster) => &cluster.members,
+            Self::Instance(instance) => std::slice::from_ref(instance),
+            Self::Cluster(cluster) => &cluster.members,
         }
     }
 
     /// Under this name one process at a time works on it: an instance is held with its cluster.
     pub fn lock(&self) -> &str {
         match self {
-            Subject::Instance(instance) => instance.cluster.as_deref().unwrap_or(&instance.name),
-            Subject::Cluster(cluster) => &cluster.name,
+            Self::Instance(instance) => instance.cluster.as_deref().unwrap_or(&instance.name),
+            Self::Cluster(cluster) => &cluster.name,
         }
     }
 }

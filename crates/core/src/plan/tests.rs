@@ -6,8 +6,7 @@ use banquet_erb::Environment;
 
 use super::planner::Planner;
 use super::request::{Command, Options};
-use super::task::Item;
-use super::task::{Plan, Subject};
+use super::task::{Item, Plan, Subject};
 use super::{Facts, render};
 use crate::matrix::Matrix;
 use crate::matrix::tests::load;

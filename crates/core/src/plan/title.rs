@@ -3,7 +3,6 @@
 use banquet_sdk::wording::commands;
 
 use crate::matrix::{Action, Condition, Probe, Shape, Step, StepNode};
-use std::fmt::Write;
 
 /// So many steps of a block without a name stand for it.
 pub(super) const SHOWN: usize = 4;
@@ -69,7 +68,7 @@ pub(super) fn described(step: &Step, most: usize) -> String {
             condition: Condition::Command(command),
             ..
         } => brief(command, most),
-        Action::Wait { condition, .. } => condition(condition),
+        Action::Wait { condition, .. } => self::condition(condition),
         Action::Verify if most == CASE => step.options.tests_dir.clone().unwrap_or_default(),
         Action::Heartbeat(beat) if most == CASE => match &beat.probe {
             Probe::Http { url, .. } => url.clone(),
@@ -78,9 +77,10 @@ pub(super) fn described(step: &Step, most: usize) -> String {
         },
         _ => String::new(),
     };
-    match asked.is_empty() {
-        true => step.text.clone(),
-        false => format!("{} {asked}", step.text),
+    if asked.is_empty() {
+        step.text.clone()
+    } else {
+        format!("{} {asked}", step.text)
     }
 }
 
@@ -96,9 +96,10 @@ fn brief(command: &str, most: usize) -> String {
         }
         end += word.len();
     }
-    match end == line.len() {
-        true => line,
-        false => format!("{}…", line[..end].trim_end_matches([' ', ';'])),
+    if end == line.len() {
+        line
+    } else {
+        format!("{}…", line[..end].trim_end_matches([' ', ';']))
     }
 }
 

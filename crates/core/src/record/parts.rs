@@ -151,9 +151,10 @@ impl Read for Joined {
 pub fn open(path: &Path) -> io::Result<Box<dyn Read>> {
     let packed = path.extension().is_some_and(|end| end == "gz");
     let file = File::open(path)?;
-    Ok(match packed {
-        true => Box::new(MultiGzDecoder::new(BufReader::new(file))),
-        false => Box::new(file),
+    Ok(if packed {
+        Box::new(MultiGzDecoder::new(BufReader::new(file)))
+    } else {
+        Box::new(file)
     })
 }
 

@@ -116,10 +116,7 @@ impl Writer {
 
     /// Hands what must be there after a crash to the operating system, if there is any.
     pub fn secure(&mut self) -> io::Result<()> {
-        match self.urgent {
-            true => self.flush(),
-            false => Ok(()),
-        }
+        if self.urgent { self.flush() } else { Ok(()) }
     }
 
     /// Hands all that was written to the operating system.
@@ -152,9 +149,10 @@ impl Writer {
         line(event, &mut self.line)?;
         self.file.write_all(&self.line)?;
         self.length += self.line.len() as u64;
-        match self.length < parts::FULL {
-            true => Ok(()),
-            false => self.next_part(),
+        if self.length < parts::FULL {
+            Ok(())
+        } else {
+            self.next_part()
         }
     }
 

@@ -114,12 +114,13 @@ impl Handshakes {
     fn read(&self) -> Kept {
         let text = std::fs::read(self.file()).unwrap_or_default();
         let kept: Kept = serde_json::from_slice(&text).unwrap_or_default();
-        match kept.protocol == PROTOCOL {
-            true => kept,
-            false => Kept {
+        if kept.protocol == PROTOCOL {
+            kept
+        } else {
+            Kept {
                 protocol: PROTOCOL.into(),
                 ..Kept::default()
-            },
+            }
         }
     }
 }

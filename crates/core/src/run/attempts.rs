@@ -145,7 +145,7 @@ impl<'a> Tries<'a> {
         {
             round += 1;
             let title = match repeat.times {
-                Some(1) => self.title.to_owned(),
+                Some(1) => self.title.clone(),
                 Some(times) => format!("{} (round {round} of {times})", self.title),
                 None => format!("{} (round {round})", self.title),
             };

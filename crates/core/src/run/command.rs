@@ -105,7 +105,7 @@ pub(super) async fn run_step(
         })
         .map_err(|error| {
             let code = error.exit_code.map(ExitStatus);
-            let ended = code.is_some_and(|code| code.answers());
+            let ended = code.is_some_and(banquet_sdk::ExitStatus::answers);
             Failure::of(Cause::Verify, error).with_verdict(ended)
         })
 }

@@ -90,11 +90,12 @@ fn advised(error: Error, retry: &Retry, retries: u32) -> Error {
         let tries = retries + 1;
         return error.hint(format!("It was tried {tries} times (`max_retries`)."));
     }
-    match error.lost && retry.retry_on_exit_code.0.is_empty() {
-        true => error.hint(
+    if error.lost && retry.retry_on_exit_code.0.is_empty() {
+        error.hint(
             "If the converge reboots the machine, set `retry_on_exit_code` of the provisioner.",
-        ),
-        false => error,
+        )
+    } else {
+        error
     }
 }
 

@@ -48,7 +48,7 @@ fn item(item: &Item) -> String {
 fn planned(cluster: &Cluster) -> Vec<Planned> {
     let mut all = Vec::new();
     for (index, node) in cluster.steps.iter().enumerate() {
-        add(cluster, node, vec![index + 1], &mut all);
+        add(cluster, node, &[index + 1], &mut all);
     }
     let mut known = HashMap::new();
     for planned in &mut all {
@@ -62,14 +62,14 @@ fn planned(cluster: &Cluster) -> Vec<Planned> {
     all
 }
 
-fn add(cluster: &Cluster, node: &StepNode, step: Vec<usize>, all: &mut Vec<Planned>) {
+fn add(cluster: &Cluster, node: &StepNode, step: &[usize], all: &mut Vec<Planned>) {
     let (action, suite, checks) = match node {
         StepNode::Step(step) => (step.action.kind(), step.suite.as_ref(), step.checks()),
         StepNode::Block(block) => (block.shape.kind(), None, block.options.expect_failure),
     };
     let member = suite.and_then(|suite| cluster.member(suite));
     all.push(Planned {
-        step: step.clone(),
+        step: step.to_vec(),
         title: title(node),
         case: case(node),
         action,
@@ -78,9 +78,9 @@ fn add(cluster: &Cluster, node: &StepNode, step: Vec<usize>, all: &mut Vec<Plann
     });
     if let StepNode::Block(block) = node {
         for (index, inner) in block.shape.children().enumerate() {
-            let mut path = step.clone();
+            let mut path = step.to_vec();
             path.push(index + 1);
-            add(cluster, inner, path, all);
+            add(cluster, inner, &path, all);
         }
     }
 }

@@ -162,7 +162,7 @@ impl Dispatcher<'_> {
     async fn interruption(&self) {
         self.run.stop.soon.cancelled().await;
         self.run.sink.send(EventKind::Interrupted).await;
-        std::future::pending().await
+        std::future::pending::<()>().await;
     }
 
     async fn work(&self, subjects: &mut [Option<SubjectSummary>]) {
@@ -266,19 +266,18 @@ impl Dispatcher<'_> {
         }
         let command = self.run.command.word();
         // Runs wait for locks in the order of their names, or two would wait for each other.
-        let taken = match self.run.options.wait && name >= task.subject.lock() {
-            false => Lock::take(&kitchen, name, command, Some(&self.run.id)),
-            true => {
-                let notice = async |held: &crate::state::Error| {
-                    self.run
-                        .sink
-                        .warn(task.subject.name(), &format!("waiting: {held}"))
-                        .await;
-                };
-                let waiting = Lock::wait(&kitchen, name, command, Some(&self.run.id), notice);
-                let waited = self.run.stop.soon.run_until_cancelled(waiting).await;
-                waited.ok_or_else(Failure::interrupted)?
-            }
+        let taken = if !(self.run.options.wait && name >= task.subject.lock()) {
+            Lock::take(&kitchen, name, command, Some(&self.run.id))
+        } else {
+            let notice = async |held: &crate::state::Error| {
+                self.run
+                    .sink
+                    .warn(task.subject.name(), &format!("waiting: {held}"))
+                    .await;
+            };
+            let waiting = Lock::wait(&kitchen, name, command, Some(&self.run.id), notice);
+            let waited = self.run.stop.soon.run_until_cancelled(waiting).await;
+            waited.ok_or_else(Failure::interrupted)?
         };
         let lock = Arc::new(taken.map_err(Failure::from)?);
         locks.insert(name.into(), Arc::downgrade(&lock));

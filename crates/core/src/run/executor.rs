@@ -38,9 +38,10 @@ impl<'a> Executor<'a> {
     /// undone, or all is destroyed.
     pub async fn run(mut self) -> (Outcome, Vec<StepSummary>) {
         let (run, task) = (self.job.run, self.job.task);
-        let undone = match task.begins_anew() {
-            true => Ok(false),
-            false => undo_earlier(&self.job).await,
+        let undone = if task.begins_anew() {
+            Ok(false)
+        } else {
+            undo_earlier(&self.job).await
         };
         let heals = undone.is_ok();
         let mut ended = match undone {
@@ -101,9 +102,10 @@ impl<'a> Executor<'a> {
     }
 
     fn no_test(&self) -> Failure {
-        let why = match self.job.task.checks() {
-            true => "every one was skipped",
-            false => "nothing that it does verifies, runs a command, waits or asks a heartbeat",
+        let why = if self.job.task.checks() {
+            "every one was skipped"
+        } else {
+            "nothing that it does verifies, runs a command, waits or asks a heartbeat"
         };
         let name = self.job.task.subject.name();
         Failure::new(Cause::Verify, format!("{name}: no test was run: {why}"))

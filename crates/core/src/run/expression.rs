@@ -166,9 +166,10 @@ impl Expressions {
         let (reason, help) = match words.as_slice() {
             ["peers", suite, fact, ..] if *suite != "role" => {
                 let suite = suite.trim_matches(['[', ']']);
-                match self.made().living.iter().any(|living| living == suite) {
-                    true => (format!("`{suite}` has no {fact}"), not_reported(fact)),
-                    false => (format!("`{suite}` is not alive"), living),
+                if self.made().living.iter().any(|living| living == suite) {
+                    (format!("`{suite}` has no {fact}"), not_reported(fact))
+                } else {
+                    (format!("`{suite}` is not alive"), living)
                 }
             }
             ["instance" | "member", fact, ..] => {
@@ -188,9 +189,10 @@ impl Expressions {
 /// Which members can be named, for who names another.
 pub(super) fn living(names: &[impl AsRef<str>]) -> String {
     let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
-    match names.is_empty() {
-        true => "No member is alive.".into(),
-        false => format!("The living members are {}.", names.join(", ")),
+    if names.is_empty() {
+        "No member is alive.".into()
+    } else {
+        format!("The living members are {}.", names.join(", "))
     }
 }
 

@@ -125,7 +125,7 @@ impl From<crate::state::Error> for Failure {
 
 impl From<crate::registry::Unknown> for Failure {
     fn from(unknown: crate::registry::Unknown) -> Self {
-        Failure::new(Cause::Config, unknown.to_string()).hint(unknown.hint())
+        Self::new(Cause::Config, unknown.to_string()).hint(unknown.hint())
     }
 }
 

@@ -253,6 +253,10 @@ mod tests {
 
     use super::*;
 
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "tests write `json!` in place"
+    )]
     fn hook(written: Value) -> Result<Hook, String> {
         Hook::read(&written)
     }

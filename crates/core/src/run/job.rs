@@ -246,9 +246,10 @@ impl<'a> Job<'a> {
 
     /// What was ended because something beside it had failed did not fail itself.
     pub fn failed(&self, failure: Failure) -> Outcome {
-        match self.ended_with_others(&failure) {
-            true => Outcome::Skipped(BESIDE.into()),
-            false => Outcome::Failed(failure),
+        if self.ended_with_others(&failure) {
+            Outcome::Skipped(BESIDE.into())
+        } else {
+            Outcome::Failed(failure)
         }
     }
 }

@@ -24,22 +24,23 @@ pub(super) fn directory_of_own(kitchen: &Kitchen) -> io::Result<Option<PathBuf>>
     let own = still_there(program);
     let path = kitchen.environment.variable("PATH").unwrap_or_default();
     let found = std::env::split_paths(path).map(|directory| directory.join(NAME));
-    let found = found.filter(|file| file.is_file()).find_map(real);
-    if found.is_some() && found == real(own.clone()) {
+    let found = found.filter(|file| file.is_file()).find_map(|it| real(&it));
+    if found.is_some() && found == real(&own) {
         return Ok(None);
     }
     linked(&kitchen.project.kitchen(), &own).map(Some)
 }
 
-fn real(file: PathBuf) -> Option<PathBuf> {
+fn real(file: &Path) -> Option<PathBuf> {
     file.canonicalize().ok()
 }
 
 /// The running `program`: also where its file was replaced or removed since it started.
 fn still_there(program: &Path) -> PathBuf {
-    match cfg!(target_os = "linux") && !program.is_file() {
-        true => format!("/proc/{}/exe", std::process::id()).into(),
-        false => program.into(),
+    if cfg!(target_os = "linux") && !program.is_file() {
+        format!("/proc/{}/exe", std::process::id()).into()
+    } else {
+        program.into()
     }
 }
 
@@ -85,6 +86,6 @@ mod tests {
             .map(|entry| entry.expect("an entry").file_name())
             .collect();
         assert_eq!(entries, [NAME]);
-        assert_eq!(real(first.join(NAME)), real(binary));
+        assert_eq!(real(&first.join(NAME)), real(&binary));
     }
 }

@@ -129,12 +129,13 @@ impl Scope {
             return Failure::of(Cause::Timeout, error);
         };
         let (length, from) = (wording::time(limit.length), &limit.from);
-        let message = match elapsed >= limit.length.mul_f64(0.9) {
-            true => format!("{what} took longer than {length} ({from})"),
-            false => format!(
+        let message = if elapsed >= limit.length.mul_f64(0.9) {
+            format!("{what} took longer than {length} ({from})")
+        } else {
+            format!(
                 "{what} had not ended after {length} ({from}), of which it had {}",
                 wording::time(elapsed)
-            ),
+            )
         };
         Failure::new(Cause::Timeout, message)
     }

@@ -93,7 +93,7 @@ impl Wanted {
                     Ok(None) => return Ok(()),
                     Ok(Some(found)) => seen = found,
                     Err(error) if error.kind == ErrorKind::Machine => {
-                        seen = Seen::no(error.message)
+                        seen = Seen::no(error.message);
                     }
                     Err(error) => return Err(Failure::of(Cause::Verify, error)),
                 }

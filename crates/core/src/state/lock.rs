@@ -247,7 +247,7 @@ mod tests {
         let held = Lock::take(kitchen.path(), "web", "test", None).unwrap();
         let notice = std::cell::Cell::new(0);
         let waiting = Lock::wait(kitchen.path(), "web", "list", None, async |_| {
-            notice.set(notice.get() + 1)
+            notice.set(notice.get() + 1);
         });
         let letting_go = async {
             tokio::time::sleep(Duration::from_secs(5)).await;

@@ -12,10 +12,13 @@ impl Machine<'_> {
     /// What decides which code runs.
     pub(super) fn flow(&mut self, kind: &Kind) -> Eval {
         match kind {
-            Kind::If(condition, yes, no) => match self.eval(condition)?.truthy() {
-                true => self.eval(yes),
-                false => self.eval(no),
-            },
+            Kind::If(condition, yes, no) => {
+                if self.eval(condition)?.truthy() {
+                    self.eval(yes)
+                } else {
+                    self.eval(no)
+                }
+            }
             Kind::While {
                 condition,
                 ends_on,
@@ -147,9 +150,10 @@ impl Machine<'_> {
                 Err(_) => return Value::Nil,
             },
             Kind::Call(call) if call.receiver.is_none() => {
-                match methods::kernel::is_known(&call.name) {
-                    true => "method",
-                    false => return Value::Nil,
+                if methods::kernel::is_known(&call.name) {
+                    "method"
+                } else {
+                    return Value::Nil;
                 }
             }
             Kind::Sequence(nodes) if nodes.len() == 1 => return self.defined(&nodes[0]),

@@ -110,10 +110,13 @@ impl Machine<'_> {
             Kind::Local(name) => self.set_local(name, value),
             Kind::Instance(name) => store(&mut self.instances, name, value),
             Kind::Const(None, name) => store(&mut self.constants, name, value),
-            Kind::Global(name) => match methods::is_special_global(name) {
-                true => return beyond(format!("an assignment to `${name}`")),
-                false => store(&mut self.globals, name, value),
-            },
+            Kind::Global(name) => {
+                if methods::is_special_global(name) {
+                    return beyond(format!("an assignment to `${name}`"));
+                } else {
+                    store(&mut self.globals, name, value);
+                }
+            }
             Kind::Call(call) => {
                 let Some(receiver) = &call.receiver else {
                     return beyond("such an assignment");

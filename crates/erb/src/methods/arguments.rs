@@ -34,9 +34,10 @@ pub fn arity(args: &[Value], least: usize, most: usize) -> Eval<()> {
     if (least..=most).contains(&args.len()) {
         return Ok(());
     }
-    let expected = match least == most {
-        true => least.to_string(),
-        false => format!("{least}..{most}"),
+    let expected = if least == most {
+        least.to_string()
+    } else {
+        format!("{least}..{most}")
     };
     wrong_count(args.len(), &expected)
 }

@@ -189,9 +189,10 @@ pub fn call(machine: &mut Machine, name: &str, args: &[Value], block: Blk, bare:
 }
 
 fn require(library: &str) -> Eval {
-    match LIBRARIES.contains(&library) {
-        true => Ok(Value::Bool(true)),
-        false => beyond(format!("`require '{library}'`")),
+    if LIBRARIES.contains(&library) {
+        Ok(Value::Bool(true))
+    } else {
+        beyond(format!("`require '{library}'`"))
     }
 }
 

@@ -97,9 +97,10 @@ fn whole(number: f64) -> Eval {
     if number.is_nan() || number.is_infinite() {
         return raise("FloatDomainError", super::super::value::float(number));
     }
-    match number.abs() < 9.0e18 {
-        true => Ok(Value::Int(number as i64)),
-        false => beyond("a number this large"),
+    if number.abs() < 9.0e18 {
+        Ok(Value::Int(number as i64))
+    } else {
+        beyond("a number this large")
     }
 }
 

@@ -184,9 +184,10 @@ fn responds(machine: &mut Machine, value: &Value, name: &str) -> Eval<bool> {
         _ => false,
     };
     machine.charge(0)?;
-    match common || known {
-        true => Ok(true),
-        false => beyond(format!("`respond_to?` about `{name}`")),
+    if common || known {
+        Ok(true)
+    } else {
+        beyond(format!("`respond_to?` about `{name}`"))
     }
 }
 

@@ -38,13 +38,14 @@ pub fn call(
             let value = one(args)?;
             let strings =
                 matches!(range.0, Value::Str(_)) && ["include?", "member?"].contains(&name);
-            match strings {
-                true => Value::Bool(
+            if strings {
+                Value::Bool(
                     of_range(machine, range)?
                         .iter()
                         .any(|known| known.equals(value)),
-                ),
-                false => Value::Bool(covers(range, value)),
+                )
+            } else {
+                Value::Bool(covers(range, value))
             }
         }
         "first" | "begin" if args.is_empty() => range.0.clone(),

@@ -150,9 +150,10 @@ fn all(machine: &mut Machine, pattern: &Rc<Pattern>, text: &str) -> Eval<Vec<Fou
         machine.charge(text.len())?;
         list.push(found);
         // Nothing found moves on by a character.
-        start = match to > from {
-            true => to,
-            false => to + text[to..].chars().next().map_or(1, char::len_utf8),
+        start = if to > from {
+            to
+        } else {
+            to + text[to..].chars().next().map_or(1, char::len_utf8)
         };
     }
     Ok(list)
@@ -197,9 +198,10 @@ pub fn scan(machine: &mut Machine, text: &str, pattern: &Value, block: Blk) -> E
         let groups: Vec<Value> = (1..found.groups.len())
             .map(|group| Value::opt_str(found.group(group)))
             .collect();
-        let value = match groups.is_empty() {
-            true => Value::opt_str(found.group(0)),
-            false => machine.array(groups),
+        let value = if groups.is_empty() {
+            Value::opt_str(found.group(0))
+        } else {
+            machine.array(groups)
         };
         remember(machine, Some(found));
         match block {
@@ -223,9 +225,10 @@ pub fn replace(machine: &mut Machine, this: &str, every: bool, args: &[Value], b
         Value::Str(literal) => self::pattern(&Value::str(fancy_regex::escape(&literal.borrow())))?,
         other => self::pattern(other)?,
     };
-    let found = match every {
-        true => all(machine, &pattern, this)?,
-        false => search(machine, &pattern, this, 0)?.into_iter().collect(),
+    let found = if every {
+        all(machine, &pattern, this)?
+    } else {
+        search(machine, &pattern, this, 0)?.into_iter().collect()
     };
     let mut out = String::new();
     let mut last = 0;

@@ -99,12 +99,13 @@ impl Parser<'_> {
             let block = self.peek() == Some(b'&');
             self.pos += 1;
             let value = self.expression()?;
-            match block {
-                true => *block_arg = Some(value),
-                false => args.list.push(Node {
+            if block {
+                *block_arg = Some(value);
+            } else {
+                args.list.push(Node {
                     kind: Kind::Splat(Box::new(value)),
                     at,
-                }),
+                });
             }
             return Ok(());
         }

@@ -29,9 +29,10 @@ impl Parser<'_> {
     fn block_body(&mut self, close: &str, start: usize) -> Parse<Rc<Block>> {
         self.locals.push(Vec::new());
         self.skip_space();
-        let (params, first_only) = match self.eat("|") {
-            true => self.params("|")?,
-            false => (Vec::new(), false),
+        let (params, first_only) = if self.eat("|") {
+            self.params("|")?
+        } else {
+            (Vec::new(), false)
         };
         let block = self.block_rest(close, start, params)?;
         Ok(Rc::new(Block {

@@ -21,9 +21,10 @@ impl Parser<'_> {
         let start = self.pos;
         self.skip_terminators();
         let then = self.eat_word("then");
-        match then || self.pos > start && self.separated_since(start) {
-            true => Ok(()),
-            false => Err(self.unexpected()),
+        if then || self.pos > start && self.separated_since(start) {
+            Ok(())
+        } else {
+            Err(self.unexpected())
         }
     }
 
@@ -41,16 +42,18 @@ impl Parser<'_> {
             let kind = self.deeper(|parser| parser.if_expression(start, true))?;
             Box::new(Node { kind, at })
         } else {
-            let otherwise = match self.eat_word("else") {
-                true => Box::new(self.body(&["end"])?),
-                false => boxed(Kind::Nil, at),
+            let otherwise = if self.eat_word("else") {
+                Box::new(self.body(&["end"])?)
+            } else {
+                boxed(Kind::Nil, at)
             };
             self.expect_end(start, if expected { "if" } else { "unless" })?;
             otherwise
         };
-        Ok(match expected {
-            true => Kind::If(condition, body, otherwise),
-            false => Kind::If(condition, otherwise, body),
+        Ok(if expected {
+            Kind::If(condition, body, otherwise)
+        } else {
+            Kind::If(condition, otherwise, body)
         })
     }
 
@@ -70,12 +73,13 @@ impl Parser<'_> {
                 self.skip_lines();
                 let in_list = std::mem::replace(&mut self.in_list, true);
                 let at = self.pos;
-                let value = match self.eat("*") {
-                    true => Node {
+                let value = if self.eat("*") {
+                    Node {
                         kind: Kind::Splat(Box::new(self.expression()?)),
                         at,
-                    },
-                    false => self.expression()?,
+                    }
+                } else {
+                    self.expression()?
                 };
                 self.in_list = in_list;
                 values.push(value);
@@ -88,17 +92,19 @@ impl Parser<'_> {
             arms.push((values, self.body(&["when", "else", "end"])?));
         }
         if arms.is_empty() {
-            return Err(match self.at_word("in") {
-                true => self.beyond(self.pos, "pattern matching"),
-                false => self.unexpected(),
+            return Err(if self.at_word("in") {
+                self.beyond(self.pos, "pattern matching")
+            } else {
+                self.unexpected()
             });
         }
-        let otherwise = match self.eat_word("else") {
-            true => self.body(&["end"])?,
-            false => Node {
+        let otherwise = if self.eat_word("else") {
+            self.body(&["end"])?
+        } else {
+            Node {
                 kind: Kind::Nil,
                 at: self.pos,
-            },
+            }
         };
         self.expect_end(start, "case")?;
         Ok(Kind::Case(subject, arms, Box::new(otherwise)))
@@ -222,12 +228,11 @@ impl Parser<'_> {
     /// The value behind `break` or `next`.
     pub(super) fn jump_value(&mut self) -> Parse<Box<Node>> {
         let at = self.pos;
-        match self.at_command_argument() {
-            true => {
-                self.skip_space();
-                self.expression().map(Box::new)
-            }
-            false => Ok(boxed(Kind::Nil, at)),
+        if self.at_command_argument() {
+            self.skip_space();
+            self.expression().map(Box::new)
+        } else {
+            Ok(boxed(Kind::Nil, at))
         }
     }
 }

@@ -126,7 +126,7 @@ impl Parser<'_> {
             }
             _ => b'Q',
         };
-        let Some(open) = self.peek().filter(|open| open.is_ascii_punctuation()) else {
+        let Some(open) = self.peek().filter(u8::is_ascii_punctuation) else {
             return Err(self.unexpected());
         };
         self.pos += 1;

@@ -138,9 +138,10 @@ impl Parser<'_> {
     /// Counts a node that holds all that was read of its statement.
     fn link(&mut self) -> Parse<()> {
         self.links += 1;
-        match self.links > LINKS {
-            true => Err(self.beyond(self.pos, "code nested this deeply")),
-            false => Ok(()),
+        if self.links > LINKS {
+            Err(self.beyond(self.pos, "code nested this deeply"))
+        } else {
+            Ok(())
         }
     }
 

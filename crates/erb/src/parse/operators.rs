@@ -94,9 +94,10 @@ impl Parser<'_> {
             self.pos += if and { 3 } else { 2 };
             self.skip_lines();
             let (left_side, right) = (Box::new(left), Box::new(self.not_expression()?));
-            let kind = match and {
-                true => Kind::And(left_side, right),
-                false => Kind::Or(left_side, right),
+            let kind = if and {
+                Kind::And(left_side, right)
+            } else {
+                Kind::Or(left_side, right)
             };
             self.link()?;
             left = Node { kind, at };
@@ -169,9 +170,10 @@ impl Parser<'_> {
         let rest = self.eat("*");
         let node = self.primary_with_calls()?;
         let node = self.target(node)?;
-        Ok(match rest {
-            true => Target::Rest(node),
-            false => Target::One(node),
+        Ok(if rest {
+            Target::Rest(node)
+        } else {
+            Target::One(node)
         })
     }
 
@@ -201,9 +203,10 @@ impl Parser<'_> {
 
     fn range(&mut self) -> Parse<Node> {
         let at = self.pos;
-        let left = match self.rest().starts_with("..") {
-            true => None,
-            false => Some(Box::new(self.binary(0)?)),
+        let left = if self.rest().starts_with("..") {
+            None
+        } else {
+            Some(Box::new(self.binary(0)?))
         };
         self.skip_space();
         let excluded = self.rest().starts_with("...");
@@ -214,9 +217,10 @@ impl Parser<'_> {
         self.skip_space();
         let open =
             matches!(self.peek(), None | Some(b')' | b']' | b'\n' | b';')) || self.at_word("then");
-        let right = match open {
-            true => None,
-            false => Some(Box::new(self.binary(0)?)),
+        let right = if open {
+            None
+        } else {
+            Some(Box::new(self.binary(0)?))
         };
         Ok(Node {
             kind: Kind::Range(left, right, excluded),
@@ -402,9 +406,10 @@ impl Parser<'_> {
         self.skip_lines();
         let at = self.pos;
         let splat = self.peek() == Some(b'*');
-        let first = match splat {
-            true => self.splat()?,
-            false => self.expression()?,
+        let first = if splat {
+            self.splat()?
+        } else {
+            self.expression()?
         };
         self.skip_space();
         if !splat && (self.peek() != Some(b',') || self.in_list) {

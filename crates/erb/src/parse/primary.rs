@@ -78,12 +78,13 @@ impl Parser<'_> {
         };
         let constant =
             name.starts_with(|c: char| c.is_ascii_uppercase()) && self.peek() != Some(b'(');
-        match constant {
-            true => Ok(Node {
+        if constant {
+            Ok(Node {
                 kind: Kind::Const(Some(Box::new(node)), name.into()),
                 at,
-            }),
-            false => self.finish_call(Some(node), name.into(), at, false),
+            })
+        } else {
+            self.finish_call(Some(node), name.into(), at, false)
         }
     }
 

@@ -48,9 +48,10 @@ impl<'a> Parser<'a> {
     }
 
     pub(super) fn expect(&mut self, text: &str) -> Parse<()> {
-        match self.eat(text) {
-            true => Ok(()),
-            false => Err(self.unexpected()),
+        if self.eat(text) {
+            Ok(())
+        } else {
+            Err(self.unexpected())
         }
     }
 

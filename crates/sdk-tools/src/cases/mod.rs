@@ -55,9 +55,10 @@ pub fn keep(text: &mut String, line: &str) {
 
 /// What was kept. Fails where it is more than 64 MiB.
 pub fn kept(text: String) -> Result<String> {
-    match text.len() as u64 > LARGEST {
-        true => Err(Error::action("read what the tests printed: it is too long")),
-        false => Ok(text),
+    if text.len() as u64 > LARGEST {
+        Err(Error::action("read what the tests printed: it is too long"))
+    } else {
+        Ok(text)
     }
 }
 

@@ -1,6 +1,7 @@
 //! How a process of the workstation is started: in a group of its own, and bound to the life of this
 //! process.
 
+use std::ffi::OsString;
 use std::io;
 use std::sync::Arc;
 
@@ -12,7 +13,6 @@ use super::ends::Ends;
 use super::guard::Guarded;
 use crate::owner::Owner;
 use crate::scratch::Held;
-use std::ffi::OsString;
 
 /// A process that was started, and what binds it to this one.
 pub struct Started {

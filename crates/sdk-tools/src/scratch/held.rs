@@ -115,11 +115,12 @@ pub(super) fn elsewhere_prefix(id: &str) -> String {
 
 /// Fails where the directory of all is a link: what it leads to is none of ours.
 pub(super) fn is_no_link(place: &Path) -> io::Result<()> {
-    match std::fs::symlink_metadata(place)?.is_symlink() {
-        true => Err(io::Error::new(
+    if std::fs::symlink_metadata(place)?.is_symlink() {
+        Err(io::Error::new(
             ErrorKind::PermissionDenied,
             "it is a link; remove it",
-        )),
-        false => Ok(()),
+        ))
+    } else {
+        Ok(())
     }
 }

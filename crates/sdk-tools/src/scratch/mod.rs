@@ -36,9 +36,12 @@ impl Scratch {
     /// An empty one below `kitchen_dir` (`.kitchen`). Where the path has characters that tools take
     /// for separators, it is [outside](Self::outside).
     pub fn below(kitchen_dir: &Path) -> Result<Self> {
-        Self::made(kitchen_dir, |held| match is_plain(held.directory()) {
-            true => held::builder().tempdir_in(held.directory()),
-            false => held.elsewhere(&[std::env::temp_dir()]),
+        Self::made(kitchen_dir, |held| {
+            if is_plain(held.directory()) {
+                held::builder().tempdir_in(held.directory())
+            } else {
+                held.elsewhere(&[std::env::temp_dir()])
+            }
         })
     }
 
@@ -54,9 +57,10 @@ impl Scratch {
         const OWN: usize = 12;
         Self::made(kitchen_dir, |held| {
             let below = held.directory().as_os_str().len();
-            match below + OWN + longest <= LONGEST_SOCKET && is_plain(held.directory()) {
-                true => held::builder().tempdir_in(held.directory()),
-                false => held.elsewhere(&short_places()),
+            if below + OWN + longest <= LONGEST_SOCKET && is_plain(held.directory()) {
+                held::builder().tempdir_in(held.directory())
+            } else {
+                held.elsewhere(&short_places())
             }
         })
     }
@@ -100,9 +104,10 @@ fn is_plain(path: &Path) -> bool {
 fn short_places() -> Vec<PathBuf> {
     let running = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from);
     let running = running.filter(|it| it.is_absolute() && it.as_os_str().len() <= 32);
-    let usual = match cfg!(unix) {
-        true => PathBuf::from("/tmp"),
-        false => std::env::temp_dir(),
+    let usual = if cfg!(unix) {
+        PathBuf::from("/tmp")
+    } else {
+        std::env::temp_dir()
     };
     running.into_iter().chain([usual]).collect()
 }

@@ -30,9 +30,12 @@ pub(super) fn forms(value: &str) -> BTreeSet<String> {
 /// Base64 of the value wherever it stands in a longer text: what of the encoded text depends on
 /// the value alone, for each of the three ways in which it may lie in groups of three bytes.
 fn base64(value: &[u8], url_safe: bool) -> Vec<String> {
-    let encoded = |bytes: &[u8]| match url_safe {
-        true => URL_SAFE_NO_PAD.encode(bytes),
-        false => STANDARD_NO_PAD.encode(bytes),
+    let encoded = |bytes: &[u8]| {
+        if url_safe {
+            URL_SAFE_NO_PAD.encode(bytes)
+        } else {
+            STANDARD_NO_PAD.encode(bytes)
+        }
     };
     let mut found = Vec::new();
     for shift in 0..3 {
@@ -120,12 +123,11 @@ fn json(value: &str) -> Vec<String> {
     let ascii = |text: &str| {
         let mut found = String::new();
         for character in text.chars() {
-            match character.is_ascii() {
-                true => found.push(character),
-                false => {
-                    for unit in character.encode_utf16(&mut [0; 2]) {
-                        found.push_str(&format!("\\u{unit:04x}"));
-                    }
+            if character.is_ascii() {
+                found.push(character);
+            } else {
+                for unit in character.encode_utf16(&mut [0; 2]) {
+                    found.push_str(&format!("\\u{unit:04x}"));
                 }
             }
         }

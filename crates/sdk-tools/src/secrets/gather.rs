@@ -201,11 +201,15 @@ impl Gather {
     fn text(&mut self, text: &str, source: Source) {
         if text.contains("://") {
             let found: Vec<String> = addresses(text).collect();
-            found.iter().for_each(|value| self.add(value, source));
+            for value in &found {
+                self.add(value, source);
+            }
         }
         if text.contains('=') || text.contains("--") {
             let found: Vec<&str> = assignments(text).collect();
-            found.iter().for_each(|value| self.add(value, source));
+            for value in &found {
+                self.add(value, source);
+            }
         }
         if names::is_private_key(text) {
             self.add(text, source);

@@ -43,10 +43,11 @@ pub(super) struct Matcher {
 
 impl Matcher {
     pub fn new(patterns: Vec<(String, Around)>) -> Self {
-        let search = match patterns.is_empty() {
-            true => None,
+        let search = if patterns.is_empty() {
+            None
+        } else {
             // It fails only on more patterns than memory holds.
-            false => AhoCorasick::builder()
+            AhoCorasick::builder()
                 .match_kind(MatchKind::Standard)
                 .build(patterns.iter().map(|(text, _)| text))
                 .ok()
@@ -55,7 +56,7 @@ impl Matcher {
                         Sieve::new(patterns.iter().map(|(it, _)| it.as_bytes())),
                         search,
                     )
-                }),
+                })
         };
         let longest = patterns.iter().map(|(text, _)| text.len()).max();
         Self {

@@ -102,7 +102,7 @@ mod tests {
             before in "[a-d]{0,20}",
             behind in "[a-d]{0,20}",
         ) {
-            let sieve = Sieve::new(patterns.iter().map(|it| it.as_bytes()));
+            let sieve = Sieve::new(patterns.iter().map(std::string::String::as_bytes));
             let pattern = &patterns[which % patterns.len()];
             let text = format!("{before}{pattern}{behind}");
             prop_assert!(sieve.may_hold(text.as_bytes()));

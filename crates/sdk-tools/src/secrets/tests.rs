@@ -260,9 +260,12 @@ mod any {
         let percent = |value: &str| -> String {
             value
                 .bytes()
-                .map(|byte| match byte.is_ascii_alphanumeric() {
-                    true => char::from(byte).to_string(),
-                    false => format!("%{byte:02x}"),
+                .map(|byte| {
+                    if byte.is_ascii_alphanumeric() {
+                        char::from(byte).to_string()
+                    } else {
+                        format!("%{byte:02x}")
+                    }
                 })
                 .collect()
         };

@@ -142,7 +142,7 @@ impl<'a> Guest<'a> {
         self.must(&format!("prepare {}", self.root()), &code)
             .await?;
         let entries = stage.entries()?;
-        let entries: Vec<&Path> = entries.iter().map(|path| path.as_path()).collect();
+        let entries: Vec<&Path> = entries.iter().map(std::path::PathBuf::as_path).collect();
         self.connection.upload(&entries, self.root()).await
     }
 

@@ -79,12 +79,11 @@ pub fn on_path(program: &str) -> Option<PathBuf> {
 /// is installed.
 pub fn needs(program: &str, install: &str) -> Result<PathBuf> {
     on_path(program).ok_or_else(|| {
-        let place = match program.contains('/') {
-            true => String::new(),
-            false => {
-                let path = std::env::var("PATH").unwrap_or_default();
-                format!(": it is not in the PATH {path}")
-            }
+        let place = if program.contains('/') {
+            String::new()
+        } else {
+            let path = std::env::var("PATH").unwrap_or_default();
+            format!(": it is not in the PATH {path}")
         };
         Error::unsupported(format!("find {program} on the workstation{place}")).hint(install)
     })

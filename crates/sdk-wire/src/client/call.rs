@@ -283,9 +283,10 @@ impl Inheritance {
         let grace = limit(GRACE);
         let deadline = Instant::now() + grace;
         loop {
-            let event = match self.process.is_alive() {
-                true => tokio::time::timeout_at(deadline, events.recv()).await,
-                false => Ok(events.recv().await),
+            let event = if self.process.is_alive() {
+                tokio::time::timeout_at(deadline, events.recv()).await
+            } else {
+                Ok(events.recv().await)
             };
             match event {
                 Ok(Some((Event::Output(_), _))) => {}

@@ -95,7 +95,7 @@ impl Driver for Remote {
     async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
         let request = Request::Status(with_state(cx, state));
         let StatusResult { status } = self.0.call(cx, request, Uses::default()).await?;
-        Ok(status.into())
+        Ok(status)
     }
 
     async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
@@ -128,7 +128,7 @@ impl Driver for Remote {
         }
         let request = Request::Lacks(LacksParams {
             context: Box::new(cx.into()),
-            fault: fault.into(),
+            fault,
         });
         match self.0.question::<LacksResult>(cx, request) {
             Ok(answer) => answer.lacks.map(Into::into),

@@ -4,7 +4,6 @@ use banquet_sdk::{Context, Peers, State};
 
 use crate::convert;
 use crate::message::{Plain, WithConnection, WithPeers, WithState};
-use futures::StreamExt;
 
 /// Name of the connection that a call comes with.
 pub(super) const GIVEN: &str = "machine";

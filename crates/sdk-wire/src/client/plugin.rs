@@ -260,9 +260,10 @@ impl Drop for Lease {
         let Some(owner) = self.owner.take() else {
             return;
         };
-        match self.busy {
-            true => self.process.kill("what it was doing was cancelled"),
-            false => locked(&owner.idle).push(self.process.clone()),
+        if self.busy {
+            self.process.kill("what it was doing was cancelled");
+        } else {
+            locked(&owner.idle).push(self.process.clone());
         }
     }
 }

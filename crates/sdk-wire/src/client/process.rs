@@ -4,7 +4,8 @@ use std::collections::{HashMap, VecDeque};
 use std::path::PathBuf;
 use std::pin::pin;
 use std::process::{ExitStatus, Stdio};
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
@@ -284,7 +285,7 @@ impl Process {
                 self.endpoint.deliver(id, Event::Answer(answer), line.len());
             }
             Incoming::Request(id, method, params) => {
-                match typed::<PluginRequest>(&method, params) {
+                match typed::<PluginRequest>(&method, &params) {
                     Ok(request) => {
                         locked(&self.serving).insert(id, CancellationToken::new());
                         let call = request.call();

@@ -63,7 +63,7 @@ impl Transport for Remote {
         }
         let request = Request::Target(with_state(cx, state));
         let TargetResult { target } = self.0.question(cx, request)?;
-        Ok(target.into())
+        Ok(target)
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

@@ -20,9 +20,10 @@ impl Verifier for Remote {
     }
 
     fn tests(&self, cx: &Context) -> Result<Tests> {
-        match self.0.has(Method::Tests) {
-            true => self.0.question(cx, Request::Tests(plain(cx))),
-            false => Ok(Tests::Settings),
+        if self.0.has(Method::Tests) {
+            self.0.question(cx, Request::Tests(plain(cx)))
+        } else {
+            Ok(Tests::Settings)
         }
     }
 

@@ -1,14 +1,14 @@
 //! The connections of a transport that are open.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Connection, Discard};
 use tokio::task::JoinSet;
 
-use super::course::{Answer, other};
-use super::course::{Course, plain};
+use super::course::{Answer, Course, other, plain};
 use crate::endpoint::locked;
 use crate::message::{ConnectionId, ErrorObject, ExecOutput, ExecParams, Notification, Request};
 use crate::{connection, line};

@@ -13,9 +13,10 @@ use tokio_util::sync::CancellationToken;
 
 use crate::connection::Remote;
 use crate::endpoint::{Endpoint, json};
-use crate::message::{self, ConnectionId, ErrorObject, Nothing, Ours, PluginRequest, StateParams};
-use crate::message::{Capabilities, METHODS, Need, Request};
-use futures::FutureExt;
+use crate::message::{
+    self, Capabilities, ConnectionId, ErrorObject, METHODS, Need, Nothing, Ours, PluginRequest,
+    Request, StateParams,
+};
 
 /// A request under way.
 pub(super) struct Course {

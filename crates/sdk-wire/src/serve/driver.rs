@@ -5,8 +5,7 @@ use banquet_sdk::{Driver, Error, PluginInfo};
 use banquet_sdk_tools::links;
 use banquet_sdk_tools::settings::check;
 
-use super::course::{Answer, capable, other};
-use super::course::{Course, changed, done, plain};
+use super::course::{Answer, Course, capable, changed, done, other, plain};
 use crate::convert;
 use crate::message::{
     Capabilities, DiffResult, LacksResult, Method, Nothing, OrphansResult, PackageResult,
@@ -19,7 +18,7 @@ pub(super) fn info(driver: &dyn Driver) -> (PluginInfo, Capabilities) {
         power: can.power,
         names_resolve: can.names_resolve,
         workstation: can.workstation,
-        transport: can.transport.map(|it| it.into_owned()),
+        transport: can.transport.map(std::borrow::Cow::into_owned),
         ..capable("driver")
     };
     capabilities
@@ -92,12 +91,10 @@ async fn question(driver: &dyn Driver, course: Course, request: Request) -> Answ
         Request::Status(it) => {
             let (cx, state) = (course.cx(*it.context), course.state(it.state));
             let status = course.until_cancelled(driver.status(&cx, &state)).await;
-            plain(status.map(|status| StatusResult {
-                status: status.into(),
-            }))
+            plain(status.map(|status| StatusResult { status }))
         }
         Request::Lacks(it) => {
-            let lacks = driver.lacks(&course.cx(*it.context), it.fault.into());
+            let lacks = driver.lacks(&course.cx(*it.context), it.fault);
             plain(Ok(LacksResult {
                 lacks: lacks.map(Into::into),
             }))

@@ -252,7 +252,7 @@ impl Server {
 
     async fn answer(self: Arc<Self>, id: u64, method: String, params: Value) {
         let token = locked(&self.running).get(&id).cloned().unwrap_or_default();
-        let answer = match typed(&method, params) {
+        let answer = match typed(&method, &params) {
             Ok(request) => {
                 let course = Course::new(self.endpoint.clone(), id, token);
                 let work = AssertUnwindSafe(self.perform(course, request)).catch_unwind();

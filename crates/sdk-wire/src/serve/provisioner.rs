@@ -3,8 +3,7 @@
 use banquet_sdk::{PluginInfo, Provisioner};
 use banquet_sdk_tools::settings::check;
 
-use super::course::{Answer, capable, other};
-use super::course::{Course, changed, done, plain};
+use super::course::{Answer, Course, capable, changed, done, other, plain};
 use crate::convert;
 use crate::message::{Capabilities, ConvergeResult, Nothing, Request};
 

@@ -4,8 +4,7 @@ use banquet_sdk::{LoginCommand, PluginInfo, Transport};
 use banquet_sdk_tools::settings::check;
 
 use super::connections::Connections;
-use super::course::{Answer, capable};
-use super::course::{Course, plain};
+use super::course::{Answer, Course, capable, plain};
 use crate::convert;
 use crate::message::{Capabilities, ConnectionId, LoginResult, Nothing, Request, TargetResult};
 
@@ -42,9 +41,7 @@ pub(super) async fn answer(
         Request::Target(it) => {
             let cx = course.cx_of_transport(*it.context);
             let target = plugin.target(&cx, &course.state(it.state));
-            plain(target.map(|target| TargetResult {
-                target: (&target).into(),
-            }))
+            plain(target.map(|target| TargetResult { target }))
         }
         Request::TransportDoctor(it) => {
             let cx = course.cx_of_transport(*it.context);

@@ -279,6 +279,10 @@ mod tests {
         root
     }
 
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "tests write `json!` in place"
+    )]
     fn plan_of(root: &Path, section: serde_json::Value, instance: &str) -> Result<Plan> {
         let values = section.as_object().unwrap().clone();
         let identity = Identity {

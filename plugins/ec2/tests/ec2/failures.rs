@@ -243,9 +243,10 @@ async fn all_is_well() {
 async fn in_an_empty_environment() {
     let values: Value = serde_json::from_str(&std::env::var("VALUES").unwrap()).unwrap();
     let given = std::env::var("CREDENTIALS").is_ok();
-    let driver = match given {
-        true => driver(),
-        false => banquet_ec2::Ec2::default(),
+    let driver = if given {
+        driver()
+    } else {
+        banquet_ec2::Ec2::default()
     };
     let identity = banquet_sdk::Identity {
         project: "p".into(),
@@ -265,6 +266,10 @@ async fn in_an_empty_environment() {
     );
 }
 
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "tests write `json!` in place"
+)]
 fn without_variables(values: Value, credentials: bool) -> String {
     let home = tempfile::tempdir().unwrap();
     let mut command = Command::new(std::env::current_exe().unwrap());

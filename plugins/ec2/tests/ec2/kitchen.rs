@@ -31,9 +31,10 @@ fn kitchen(more: &str) -> Option<Kitchen> {
     let found = found.map_err(|error| error.to_string());
     let found = found.and_then(|said| {
         let text = String::from_utf8_lossy(&said.stdout).to_lowercase();
-        match text.contains("banquet") {
-            true => Ok(()),
-            false => Err(format!("another kitchen is on the PATH: {text}")),
+        if text.contains("banquet") {
+            Ok(())
+        } else {
+            Err(format!("another kitchen is on the PATH: {text}"))
         }
     });
     if !requires("kitchen", found) {

@@ -85,7 +85,9 @@ async fn a_spot_machine_is_one_and_there_is_a_way_out_where_there_is_none() {
     one.unwrap();
     two.unwrap();
     for machine in project.machines().await {
-        let market = machine.instance_lifecycle().map(|it| it.as_str());
+        let market = machine
+            .instance_lifecycle()
+            .map(aws_sdk_ec2::types::InstanceLifecycleType::as_str);
         let kind = machine.instance_type().unwrap().as_str();
         let is_spot = machine.instance_id() == spot.state.str("server_id");
         assert_eq!(market, is_spot.then_some("spot"), "{kind}");

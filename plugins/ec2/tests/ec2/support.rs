@@ -65,6 +65,10 @@ impl Cloud {
     }
 
     /// Settings that lead there, and do not wait long.
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "tests write `json!` in place"
+    )]
     pub fn settings(&self, values: Value) -> Value {
         let mut all = json!({
             "endpoint_url": self.fact("endpoint"), "region": self.fact("region"),
@@ -170,7 +174,7 @@ impl Project {
         let alive = Filter::builder().name("instance-state-name");
         let alive = ["pending", "running", "stopping", "stopped"]
             .into_iter()
-            .fold(alive, |filter, state| filter.values(state));
+            .fold(alive, aws_sdk_ec2::types::builders::FilterBuilder::values);
         let request = self.cloud.client().describe_instances();
         let answer = request
             .filters(project.build())

@@ -17,8 +17,7 @@ use rustix::process::{WaitOptions, waitpid};
 use rustix::thread::ThreadNameSpaceType;
 
 use super::failure::{Doing, Result, answer, refuse};
-use super::permit::PATIENCE;
-use super::permit::{self, Guard};
+use super::permit::{self, Guard, PATIENCE};
 use super::sys::{self, Fork};
 use super::{keep, nat};
 use crate::wire::{self, Answer, Target};
@@ -68,7 +67,7 @@ pub fn open(
         guard.connect(stream.peer_addr()?.ip(), sys::original_destination(stream)?)
     });
     accept(names.into(), move |stream| {
-        let server = server.filter(|_| guard.lets_out(stream.peer_addr().map(|peer| peer.ip())));
+        let server = server.filter(|_| guard.lets_out(&stream.peer_addr().map(|peer| peer.ip())));
         TcpStream::connect_timeout(&server.ok_or_else(permit::refused)?, PATIENCE)
     });
     answer_queries(queries.into(), server, guard);
@@ -120,7 +119,7 @@ fn answer_queries(inside: UdpSocket, server: Option<SocketAddr>, guard: &'static
                 continue;
             };
             let (inside, query) = (inside.clone(), query[..length].to_vec());
-            if let Some(server) = server.filter(|_| guard.lets_out(Ok(from.ip()))) {
+            if let Some(server) = server.filter(|_| guard.lets_out(&Ok(from.ip()))) {
                 busy.work(move || drop(resolve(&inside, &query, from, server)));
             }
         }

@@ -122,9 +122,10 @@ pub fn set_mode(file: impl AsFd, mode: u32) -> rustix::io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::fs;
     use std::os::unix::fs::symlink;
+
+    use super::*;
 
     #[test]
     fn no_link_leads_out_of_the_root() {

@@ -5,12 +5,12 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::net::{IpAddr, Ipv4Addr, SocketAddrV4, TcpStream};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use rustix::fs::{CWD, Mode, OFlags, openat};
 
 use super::netlink::Netlink;
 use crate::internet::{Permits, within};
-use std::time::Duration;
 
 /// How long the world may take to answer.
 pub const PATIENCE: Duration = Duration::from_secs(30);
@@ -35,8 +35,8 @@ impl Guard {
     }
 
     /// Whether the member may leave the group's network at all.
-    pub fn lets_out(&self, member: io::Result<IpAddr>) -> bool {
-        matches!(member, Ok(IpAddr::V4(member)) if self.permits().contains_key(&member))
+    pub fn lets_out(&self, member: &io::Result<IpAddr>) -> bool {
+        matches!(member, Ok(IpAddr::V4(member)) if self.permits().contains_key(member))
     }
 
     /// Connects `member` to `to`, if it may.
@@ -115,8 +115,9 @@ fn is_elsewhere(address: Ipv4Addr) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::net::SocketAddr;
+
+    use super::*;
 
     #[test]
     fn the_workstation_and_its_link_are_local_in_every_form() {
@@ -172,7 +173,7 @@ mod tests {
         let guard = Guard::new(path.clone(), (Ipv4Addr::new(10, 77, 0, 1), 16));
         let (member, other) = (Ipv4Addr::new(10, 77, 0, 2), Ipv4Addr::new(10, 77, 0, 3));
         let to = |text: &str| text.parse::<SocketAddrV4>().unwrap();
-        let lets_out = |member: Ipv4Addr| guard.lets_out(Ok(member.into()));
+        let lets_out = |member: Ipv4Addr| guard.lets_out(&Ok(member.into()));
         assert!(!lets_out(member));
         std::fs::write(
             &path,

@@ -46,6 +46,10 @@ pub fn new_proc() -> Result<OwnedFd> {
 }
 
 /// Mounts all of them below `root`.
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "the instance must not inherit `proc`"
+)]
 pub fn mount(root: &Root, proc: OwnedFd, own_users: bool) -> Result<()> {
     root.dir("tmp")?;
     mounts::attach(&proc, root.dir("proc")?).doing("mount /proc")?;

@@ -97,7 +97,7 @@ pub async fn answer(socket: &mut ReadHalf<'_>) -> Result<(Answer, Vec<OwnedFd>)>
     let mut body = vec![0; wire::frame_length(head)?];
     socket.read_exact(&mut body).await?;
     match serde_json::from_slice(&body).map_err(io::Error::from)? {
-        Answer::Failed { message, errno } => Err(doctor::explain(message, errno)),
+        Answer::Failed { message, errno } => Err(doctor::explain(&message, errno)),
         answer => Ok((answer, files)),
     }
 }

@@ -10,8 +10,8 @@ use crate::labels::new_id;
 const OTHERWISE: &str = "Or use `driver: docker`, or run the kitchen as root.";
 
 /// An error of a helper, with what to do about it where that can be known.
-pub fn explain(message: String, errno: Option<i32>) -> Error {
-    let error = Error::machine(message.clone());
+pub fn explain(message: &str, errno: Option<i32>) -> Error {
+    let error = Error::machine(message);
     if message.contains("nf_tables") {
         return error.hint("`internet: true` needs a kernel with nf_tables and its NAT.");
     }
@@ -105,9 +105,9 @@ mod tests {
 
     #[test]
     fn what_is_forbidden_is_explained_and_what_is_not_is_not() {
-        let forbidden = explain("make a user namespace: no".into(), Some(libc::EPERM));
+        let forbidden = explain("make a user namespace: no", Some(libc::EPERM));
         assert!(forbidden.hints.iter().any(|hint| hint.contains("docker")));
-        let missing = explain("enter /nowhere: no such file".into(), Some(libc::ENOENT));
+        let missing = explain("enter /nowhere: no such file", Some(libc::ENOENT));
         assert!(missing.hints.is_empty());
     }
 }

@@ -15,8 +15,7 @@ use rustix::process::Signal;
 use super::client::Helper;
 use super::group::{Group, Keeper, PREFIX};
 use super::{diff, doctor, hosts, image, keys, names, processes};
-use crate::labels::new_id;
-use crate::labels::{self, Labels, stat_of};
+use crate::labels::{self, Labels, new_id, stat_of};
 use crate::wire::{Boot, Request, Target};
 use crate::{Config, HELPER};
 

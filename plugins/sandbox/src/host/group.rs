@@ -14,8 +14,7 @@ use super::client::Helper;
 use super::{names, processes};
 use crate::Internet;
 use crate::internet::Permits;
-use crate::labels::Labels;
-use crate::labels::new_id;
+use crate::labels::{Labels, new_id};
 use crate::wire::{Answer, Request, Target};
 
 /// Length of the prefix of every group's network.

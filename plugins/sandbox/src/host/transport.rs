@@ -228,7 +228,7 @@ async fn stream(
     let answer = done.map_err(io::Error::other)?;
     match answer.map_err(|error| Error::machine(archive::explain(&error)))? {
         Some(Answer::Done) => Ok(()),
-        Some(Answer::Failed { message, errno }) => Err(doctor::explain(message, errno)),
+        Some(Answer::Failed { message, errno }) => Err(doctor::explain(&message, errno)),
         _ => Err(Error::machine("the helper process ended early")),
     }
 }

@@ -74,6 +74,10 @@ impl Project {
         self.machine_with(cluster, suite, serde_json::json!({}))
     }
 
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "tests write `json!` in place"
+    )]
     pub fn machine_with(
         &self,
         cluster: Option<&str>,

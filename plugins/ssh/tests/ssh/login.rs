@@ -242,10 +242,7 @@ impl server::Handler for Door {
 }
 
 fn verdict(right: bool) -> Auth {
-    match right {
-        true => Auth::Accept,
-        false => Auth::reject(),
-    }
+    if right { Auth::Accept } else { Auth::reject() }
 }
 
 #[tokio::test]

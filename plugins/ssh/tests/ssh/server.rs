@@ -94,7 +94,7 @@ impl Sshd {
     }
 
     /// Lets in whoever gets into `other`.
-    pub fn trust(&self, other: &Sshd) {
+    pub fn trust(&self, other: &Self) {
         fs::copy(other.path("id.pub"), self.path("authorized")).unwrap();
     }
 
@@ -145,6 +145,10 @@ fn missing() -> std::result::Result<(), String> {
     Ok(())
 }
 
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "tests write `json!` in place"
+)]
 pub fn merged(mut below: Value, over: Value) -> Value {
     let map = below.as_object_mut().unwrap();
     for (key, value) in over.as_object().unwrap() {

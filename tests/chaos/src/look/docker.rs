@@ -6,8 +6,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::found::Found;
-use super::found::Planted;
+use super::found::{Found, Planted};
 
 /// The `docker` command, with one engine.
 #[derive(Clone, Debug, Default)]
@@ -59,9 +58,10 @@ impl Docker {
         }
         let ran = command.args(arguments).output();
         let ran = ran.map_err(|error| format!("{line}: {error}"))?;
-        match ran.status.success() {
-            true => Ok(String::from_utf8_lossy(&ran.stdout).into_owned()),
-            false => Err(format!("{line}: {}", String::from_utf8_lossy(&ran.stderr))),
+        if ran.status.success() {
+            Ok(String::from_utf8_lossy(&ran.stdout).into_owned())
+        } else {
+            Err(format!("{line}: {}", String::from_utf8_lossy(&ran.stderr)))
         }
     }
 

@@ -1,8 +1,7 @@
 //! Files, mounts and links.
 
-use std::fs;
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 
 use super::found::Found;
 use crate::foreign::NEIGHBOUR;

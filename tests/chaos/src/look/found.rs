@@ -1,9 +1,8 @@
 //! Something that was left behind.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
-
-use std::collections::BTreeMap;
 
 /// Something that is there and should not be.
 #[derive(Clone, Debug, PartialEq, Eq)]

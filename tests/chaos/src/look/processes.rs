@@ -1,8 +1,7 @@
 //! Processes, by what is in their arguments, environment and working directory.
 
-use std::fs;
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 
 use super::found::Found;
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::super::fault::Fault;
 use super::super::fields::Fields;
 use super::super::kind::Kind;
-use super::super::step::{Action, Shape, Step, StepNode};
+use super::super::step::Action;
 use super::options::Incomplete;
 use super::{command, fault, wait};
 

@@ -15,9 +15,10 @@ impl Reader<'_> {
     /// `concurrent`, `steps`, or `during` beside `steps`.
     pub(super) fn block(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
         let keys = ["concurrent", "during", "steps"].map(|key| map.contains_key(key));
-        let own: &[&'static str] = match keys[0] {
-            true => &["concurrent"],
-            false => &["during", "steps"],
+        let own: &[&'static str] = if keys[0] {
+            &["concurrent"]
+        } else {
+            &["during", "steps"]
         };
         let kind = match keys {
             [true, false, false] => Kind::Concurrent(self.steps_at("concurrent", map, node)?),
@@ -93,7 +94,7 @@ impl Reader<'_> {
                 };
                 let is = match list {
                     Some(_) => "empty".into(),
-                    None => value.described().to_string(),
+                    None => value.described().clone(),
                 };
                 self.report(
                     format!("`{key}` must be a list of steps, and is {is}"),
@@ -163,9 +164,9 @@ impl Reader<'_> {
     /// The step for one suite, and what is waited for then.
     fn turn(&mut self, word: &str, suite: &str, inner: &Map, span: Span) -> Option<Parsed> {
         let mut own = inner.clone();
-        OF_ROLLING
-            .iter()
-            .for_each(|key| drop(own.shift_remove(*key)));
+        for key in &OF_ROLLING {
+            drop(own.shift_remove(*key));
+        }
         let value = &inner.get("step")?.node;
         let mut steps = vec![self.step(
             &format!("{word} {suite}"),

@@ -11,12 +11,13 @@ use super::options::{Incomplete, incomplete};
 pub(super) fn delay(fields: &mut Fields<'_, '_>) -> Result<Fault, Incomplete> {
     let by = fields.duration("by").unwrap_or_default();
     let jitter = fields.duration("jitter").unwrap_or_default();
-    match by.is_zero() {
-        false => Ok(Fault::Delay { by, jitter }),
-        true => Err(incomplete(
+    if !by.is_zero() {
+        Ok(Fault::Delay { by, jitter })
+    } else {
+        Err(incomplete(
             "`delay` says not by how much",
             "write `by: 100ms` below it",
-        )),
+        ))
     }
 }
 

@@ -2,8 +2,7 @@
 
 use banquet_sdk::Power;
 
-use super::actions::Effect;
-use super::fault;
+use super::actions::{ActionKind, Effect};
 use crate::matrix::fault::Fault;
 use crate::matrix::step::{Action, Shape, Step, StepNode};
 

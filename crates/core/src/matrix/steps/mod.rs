@@ -190,9 +190,10 @@ impl Reader<'_> {
         for (key, text, span) in strangers {
             let problem = Problem::error(format!("`{text}` in `{key}` names no platform"));
             let problem = problem.at(self.sources, span, "here");
-            let problem = match self.platforms.is_empty() {
-                true => problem.help("There are no platforms: add `platforms:`."),
-                false => problem.suggest(text, self.platforms.iter().copied()),
+            let problem = if self.platforms.is_empty() {
+                problem.help("There are no platforms: add `platforms:`.")
+            } else {
+                problem.suggest(text, self.platforms.iter().copied())
             };
             self.refused.push(problem);
         }

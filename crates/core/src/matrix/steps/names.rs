@@ -17,9 +17,10 @@ pub(super) fn meant<'a>(name: &str, members: &[&'a Instance]) -> Vec<&'a str> {
     if !exact.is_empty() {
         return exact;
     }
-    match is_pattern(name) {
-        true => suites(&|member| matches(name, &member.suite)),
-        false => suites(&|member| member.roles.iter().any(|role| role == name)),
+    if is_pattern(name) {
+        suites(&|member| matches(name, &member.suite))
+    } else {
+        suites(&|member| member.roles.iter().any(|role| role == name))
     }
 }
 

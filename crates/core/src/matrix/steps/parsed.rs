@@ -88,7 +88,7 @@ impl Parsed {
                 kind,
             } => (options, origin, kind),
         };
-        let mut all = |list: &[Parsed]| list.iter().filter_map(|it| it.on(cast)).collect();
+        let mut all = |list: &[Self]| list.iter().filter_map(|it| it.on(cast)).collect();
         let shape = match kind {
             Kind::Concurrent(steps) => Shape::Concurrent(all(steps)),
             Kind::Sequence(steps) => Shape::Sequence(all(steps)),
@@ -132,7 +132,7 @@ impl Parsed {
             }
             Body::Block { kind, .. } => kind,
         };
-        let mut all = |list: &'a [Parsed]| list.iter().for_each(|it| it.suites(platform, into));
+        let mut all = |list: &'a [Self]| list.iter().for_each(|it| it.suites(platform, into));
         match kind {
             Kind::Concurrent(steps) | Kind::Sequence(steps) => all(steps),
             Kind::During(beside, steps) => {

@@ -219,9 +219,10 @@ impl Reader<'_> {
         if self.suites.known.contains(name) {
             return Some(name.to_owned());
         }
-        let message = match name.is_empty() {
-            true => format!("the step `{action}` names no suite"),
-            false => format!("the step `{action} {name}` names no known suite"),
+        let message = if name.is_empty() {
+            format!("the step `{action}` names no suite")
+        } else {
+            format!("the step `{action} {name}` names no known suite")
         };
         let help = match nearest(name, self.suites.names.iter().copied()) {
             Some(near) if !name.is_empty() => format!("did you mean `{near}`?"),

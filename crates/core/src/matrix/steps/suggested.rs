@@ -21,14 +21,16 @@ pub(super) fn suggested(key: &str, value: Option<&str>) -> Option<String> {
     let Some(needs) = form.needs else {
         return Some(format!("- {step}"));
     };
-    let more = match form.keys.contains(&"command") && !command.is_empty() {
-        true => format!("command: {}", quoted(command)),
-        false => needs.to_owned(),
+    let more = if form.keys.contains(&"command") && !command.is_empty() {
+        format!("command: {}", quoted(command))
+    } else {
+        needs.to_owned()
     };
     let plain = |c: char| c.is_alphanumeric() || " -_*|".contains(c);
-    let step = match step.chars().all(plain) {
-        true => step,
-        false => quoted(&step),
+    let step = if step.chars().all(plain) {
+        step
+    } else {
+        quoted(&step)
     };
     Some(format!("- {{step: {step}, {more}}}"))
 }

@@ -34,12 +34,13 @@ fn condition(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Condition, Inco
         .filter(|key| fields.take(key).is_some())
         .collect();
     let [one] = given.as_slice() else {
-        let message = match given.is_empty() {
-            true => format!("`wait {suite}` says not for what"),
-            false => format!(
+        let message = if given.is_empty() {
+            format!("`wait {suite}` says not for what")
+        } else {
+            format!(
                 "`wait {suite}` has several conditions: {}",
                 given.join(", ")
-            ),
+            )
         };
         return Err(incomplete(
             message,

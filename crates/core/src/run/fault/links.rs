@@ -78,9 +78,10 @@ pub(in crate::run) async fn relink_all(job: &Job<'_>, scope: &Scope) -> Result<(
 
 /// The member's links become what the record says, where that is anything.
 pub(super) async fn relink(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
-    match member.missed_links.swap(false, Ordering::Relaxed) || is_cut_off(job, member) {
-        true => put(job, member, scope).await,
-        false => Ok(()),
+    if member.missed_links.swap(false, Ordering::Relaxed) || is_cut_off(job, member) {
+        put(job, member, scope).await
+    } else {
+        Ok(())
     }
 }
 
@@ -146,9 +147,10 @@ async fn links_of(job: &Job<'_>, member: &Member, broken: &[Broken]) -> Result<L
         let Some(address) = address_of(job, name).await? else {
             continue;
         };
-        match is_cut {
-            true => found.cut.push(address),
-            false => found.peers.push(address),
+        if is_cut {
+            found.cut.push(address);
+        } else {
+            found.peers.push(address);
         }
     }
     Ok(found)

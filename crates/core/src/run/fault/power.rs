@@ -115,9 +115,10 @@ async fn struck(
         report_healed(job, broken, started, scope).await;
     }
     let off = broken.iter().any(|it| it.what == Damage::Off);
-    match off && !job.ledger.all_heard() {
-        true => late_gossip(job, scope).await,
-        false => Ok(()),
+    if off && !job.ledger.all_heard() {
+        late_gossip(job, scope).await
+    } else {
+        Ok(())
     }
 }
 

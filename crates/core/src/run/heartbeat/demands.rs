@@ -50,9 +50,10 @@ pub(super) fn demands(
     if let (Some(most), Some(longest)) = (beat.max_outage, &longest)
         && Duration::from_micros(longest.lasted) > most
     {
-        return failure(match most.is_zero() {
-            true => "there may be no outage".into(),
-            false => format!("an outage may last {}", wording::time(most)),
+        return failure(if most.is_zero() {
+            "there may be no outage".into()
+        } else {
+            format!("an outage may last {}", wording::time(most))
         });
     }
     let p99 = Duration::from_micros(summary.p99);

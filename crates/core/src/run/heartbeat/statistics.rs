@@ -262,7 +262,7 @@ mod tests {
         #[test]
         fn quantiles_are_within_one_percent(mut values in proptest::collection::vec(0u64..100_000_000, 1..300)) {
             let mut quantiles = Quantiles::default();
-            values.iter().for_each(|value| quantiles.add(*value));
+            for value in &values { quantiles.add(*value); }
             values.sort_unstable();
             for share in [0.5, 0.9, 0.99, 1.0] {
                 let exact = values[((values.len() as f64) * share).ceil() as usize - 1];

@@ -183,9 +183,10 @@ fn leading_int(this: &str, args: &[Value]) -> Eval<i64> {
         }
         last = c;
     }
-    match kept.len() > sign.len() {
-        false => Ok(0),
-        true => i64::from_str_radix(&kept, radix).or_else(|_| beyond("a number this large")),
+    if kept.len() <= sign.len() {
+        Ok(0)
+    } else {
+        i64::from_str_radix(&kept, radix).or_else(|_| beyond("a number this large"))
     }
 }
 

@@ -64,13 +64,13 @@ pub fn call(this: &str, name: &str, args: &[Value]) -> Eval<String> {
     arity(args, 2, 2)?;
     let into = Set::new(&text(&args[1])?).chars;
     let changed = |c: char| {
-        let place = match set.negated {
-            true => usize::MAX,
-            false => set
-                .chars
+        let place = if set.negated {
+            usize::MAX
+        } else {
+            set.chars
                 .iter()
                 .position(|known| *known == c)
-                .unwrap_or(usize::MAX),
+                .unwrap_or(usize::MAX)
         };
         into.get(place).or(into.last()).copied()
     };

@@ -67,7 +67,7 @@ pub fn unpack<R: Read>(stream: R, into: &Path, rules: Rules) -> io::Result<(R, L
     loop {
         left.set(HEADERS);
         let Some(entry) = entries.next() else { break };
-        let mut entry = entry.map_err(explained)?;
+        let mut entry = entry.map_err(|it| explained(&it))?;
         left.set(u64::MAX);
         let path = entry.path()?.into_owned();
         let at = |error: io::Error| {
@@ -93,9 +93,10 @@ pub fn unpack<R: Read>(stream: R, into: &Path, rules: Rules) -> io::Result<(R, L
 pub fn unpack_all<R: Read>(stream: R, into: &Path, rules: Rules) -> io::Result<LeftOut> {
     let (stream, left_out) = unpack(stream, into, rules)?;
     let behind = io::copy(&mut stream.take(BEHIND + 1), &mut io::sink())?;
-    match behind > BEHIND {
-        true => Err(io::Error::other("the archive has no end")),
-        false => Ok(left_out),
+    if behind > BEHIND {
+        Err(io::Error::other("the archive has no end"))
+    } else {
+        Ok(left_out)
     }
 }
 
@@ -181,7 +182,7 @@ pub fn explain(error: &dyn std::error::Error) -> String {
     }
 }
 
-fn explained(error: io::Error) -> io::Error {
+fn explained(error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), explain(&error))
 }
 

@@ -73,9 +73,10 @@ impl Meta {
         let small = |id: io::Result<u64>| id.map(|id| u32::try_from(id).unwrap_or(u32::MAX - 1));
         Ok(Self {
             mode: mode & if rules.modes { 0o7777 } else { 0o755 },
-            owner: match rules.owners {
-                true => Some((small(header.uid())?, small(header.gid())?)),
-                false => None,
+            owner: if rules.owners {
+                Some((small(header.uid())?, small(header.gid())?))
+            } else {
+                None
             },
             modified: header.mtime()?,
         })
