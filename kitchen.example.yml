@@ -229,6 +229,7 @@ multisuites:
   - step: converge web2     # any other key holds for this action alone
     provisioner_config: {script: upgrade.sh}
     idempotent: false       # true: fails unless nothing was changed
+                            # {files: true, except: [/srv/data]}: compares the files to see that
   - step: exec web1
     command: uptime
     environment: {LANG: C}
