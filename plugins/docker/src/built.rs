@@ -8,10 +8,10 @@ use bollard::query_parameters::{
     ListContainersOptionsBuilder, ListImagesOptionsBuilder, RemoveImageOptionsBuilder,
 };
 
-use crate::engine::{Engine, SETTLE};
+use crate::engine::{Engine, until_nothing_new};
 use crate::errors::{Cause, cause};
 use crate::labels::{self, IMAGE_RECIPE, Origin};
-use crate::turn;
+use crate::{find, turn};
 
 /// An image that this program built, or was building when it was killed.
 #[derive(Debug)]
@@ -154,23 +154,27 @@ async fn remove_name(engine: &Engine, name: &str) -> Result<bool> {
     }
 }
 
-/// Waits until the project's images have been the same for [`SETTLE`]. The engine ends the current
-/// step of a build that was cut off, and that step leaves an image.
+/// Waits for the end of a build that was cut off: the engine ends its current step, which holds one
+/// image and may leave another.
 pub async fn settle(engine: &Engine, cx: &Context) -> Result<()> {
-    let ids = async || -> Result<HashSet<String>> {
+    let ids = || async {
         let images = list(engine).await?.into_iter();
         let own = images.filter(|it| it.origin.project == cx.identity.project);
         Ok(own.map(|it| it.id).collect())
     };
-    let mut before = ids().await?;
-    loop {
-        tokio::time::sleep(SETTLE).await;
-        let now = ids().await?;
-        if now.is_subset(&before) {
-            return Ok(());
-        }
-        before = now;
+    until_nothing_new(cx, ids).await
+}
+
+/// Whether the engine has begun a build from `origin` and has no finished image of it.
+pub async fn is_unfinished(engine: &Engine, origin: &Origin) -> Result<bool> {
+    let mut images = list(engine).await?;
+    images.retain(|it| it.family() == (&origin.project, &origin.source));
+    if images.is_empty() {
+        // The first step has a container before it has an image.
+        let steps = find::list(engine, labels::source_filter(origin)).await?;
+        return Ok(!steps.is_empty());
     }
+    Ok(images.iter().all(|it| it.tags.is_empty()))
 }
 
 /// Removes what was built from these origins, in whatever state the files were. What another container

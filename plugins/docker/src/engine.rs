@@ -1,6 +1,6 @@
 //! The connection to an engine, made once a process and endpoint.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -19,6 +19,8 @@ const ANSWER_TIMEOUT: u64 = 60;
 
 /// Longest wait for something that the engine is just doing.
 pub const SETTLE: Duration = Duration::from_secs(5);
+/// So often it is waited for again while more appears.
+const ROUNDS: usize = 6;
 
 /// State keys: how a transport finds the engine that a driver used.
 const HOST: &str = "docker_host";
@@ -170,6 +172,24 @@ impl Engine {
     pub fn doing<'a>(&'a self, doing: &'a str) -> impl Fn(bollard::errors::Error) -> Error + 'a {
         move |error| self.error(doing, error)
     }
+}
+
+/// Waits until `list` has shown nothing new for [`SETTLE`]: the engine ends what a killed kitchen had
+/// asked for. It leaves the caller half of its time, and gives up on a list that keeps growing.
+pub async fn until_nothing_new<L>(cx: &Context, list: impl Fn() -> L) -> Result<()>
+where
+    L: Future<Output = Result<HashSet<String>>>,
+{
+    let mut before = list().await?;
+    for _ in 0..ROUNDS {
+        tokio::time::sleep(cx.within(2 * SETTLE) / 2).await;
+        let now = list().await?;
+        if now.is_subset(&before) {
+            break;
+        }
+        before = now;
+    }
+    Ok(())
 }
 
 async fn connect(endpoint: &Endpoint, timeout: u64) -> Result<Docker> {

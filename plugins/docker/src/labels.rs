@@ -133,6 +133,14 @@ pub fn any_image_filter() -> HashMap<String, Vec<String>> {
     HashMap::from([("label".into(), vec![IMAGE_PROJECT.into()])])
 }
 
+/// A filter for lists of the engine: all that builds from the Dockerfile of `origin` have made.
+pub fn source_filter(origin: &Origin) -> HashMap<String, Vec<String>> {
+    filter(&[
+        (IMAGE_PROJECT, &origin.project),
+        (IMAGE_SOURCE, &origin.source),
+    ])
+}
+
 fn filter(labels: &[(&str, &str)]) -> HashMap<String, Vec<String>> {
     let labels = labels
         .iter()

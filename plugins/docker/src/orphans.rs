@@ -7,7 +7,7 @@ use banquet_sdk::{Context, Error, Identity, Orphan, Result};
 use bollard::query_parameters::{ListContainersOptionsBuilder, ListNetworksOptionsBuilder};
 
 use crate::built::{self, Built};
-use crate::engine::Engine;
+use crate::engine::{Engine, until_nothing_new};
 use crate::image::Images;
 use crate::settings::Settings;
 use crate::{build, labels, network, remove};
@@ -23,6 +23,15 @@ pub async fn list(
     settings: &Settings,
     plans: &Images,
 ) -> Result<Vec<Orphan>> {
+    if cx.after_crash {
+        let own = || async {
+            let (containers, networks) = tokio::try_join!(containers(engine), networks(engine))?;
+            let all = containers.into_iter().chain(networks);
+            let own = all.filter(|it| it.identity.project == cx.identity.project);
+            Ok(own.flat_map(|it| it.names).collect())
+        };
+        until_nothing_new(cx, own).await?;
+    }
     let (containers, networks, images) = tokio::try_join!(
         containers(engine),
         networks(engine),

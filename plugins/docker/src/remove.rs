@@ -30,7 +30,11 @@ pub async fn instance(
         network::remove_unused(engine, cx, name).await?;
     }
     let origins = to_remove(cx, settings, state);
-    if state.get(BUILT).is_some() && state.str(NAME).is_none() {
+    // The state says that a build has begun; where the state is lost, the engine does.
+    if let Some(origin) = origins.first()
+        && state.str(NAME).is_none()
+        && (state.get(BUILT).is_some() || built::is_unfinished(engine, origin).await?)
+    {
         built::settle(engine, cx).await?;
     }
     built::remove_of(engine, cx, &origins).await

@@ -74,7 +74,9 @@ impl Asked {
 
     /// What the driver lists of this project; at most `limit` long.
     pub async fn list(&self, limit: Duration) -> banquet_sdk::Result<Vec<Orphan>> {
-        let cx = self.context(&self.cx.identity, limit);
+        let mut cx = self.context(&self.cx.identity, limit);
+        // Without `.kitchen` nothing says whether a run was killed a moment ago.
+        cx.after_crash = !self.instances.is_empty() && !cx.kitchen_dir.exists();
         let what = format!("asking driver {} what there is", self.name);
         // A driver that heeds its deadline says what it waited for.
         let listing = tokio::time::timeout(limit + LAST_WORD, self.driver.orphans(&cx)).await;
