@@ -29,14 +29,17 @@ fn code_with_a_mistake_is_not_the_failure_that_was_expected() {
             11,
         ),
         ("steps: [{step: exec a, command: 'if true'}]", 10),
-        (
-            "concurrent: [{step: exec a, command: 'false'}, {step: run, command: nonesuch-tool}]",
-            10,
-        ),
     ] {
         let ran = step(&format!("{{{text}, expect_failure: true}}")).kitchen("test");
         ran.exits(code).complains("this is another failure");
     }
+}
+
+#[test]
+fn an_expected_failure_hides_no_other_one_beside_it() {
+    let both = "[{step: exec a, command: 'false'}, {step: run, command: nonesuch-tool}]";
+    let project = step(&format!("{{concurrent: {both}, expect_failure: true}}"));
+    project.kitchen("test").exits(10).complains("exit code 127");
 }
 
 /// A verify that must fail accepts the test `fails`, and none of `broken`.

@@ -324,18 +324,18 @@ fn hosts_go_back_without_the_commands_and_faults_of_a_killed_run() {
         .wait();
     let running = |name: &str| {
         hosts.each(&format!(
-            "cat /proc/[0-9]*/cmdline | tr '\\0' '\\n' | grep -cx {name} || :"
+            "cat /proc/[0-9]*/cmdline | tr '\\0' '\\n' | grep -cx '{name}' || :"
         ))
     };
-    assert_eq!(running("sleep"), ["1", "0", "0"]);
+    assert_eq!(running("[s]leep"), ["1", "0", "0"]);
     assert_ne!(hosts.each(OURS), ["0", "0", "0"]);
     std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
     project.kitchen("destroy").succeeds();
-    assert_eq!(running("sleep"), ["0", "0", "0"]);
+    assert_eq!(running("[s]leep"), ["0", "0", "0"]);
     assert_eq!(hosts.each(OURS), ["0", "0", "0"]);
     assert_eq!(
-        running("http.server"),
-        ["0", "1", "0"],
+        running("[h]ttp.server"),
+        ["0", "0", "1"],
         "a service is no command"
     );
 }

@@ -276,7 +276,7 @@ async fn find(guest: &Guest<'_>, config: &Config) -> Result<()> {
         Some(directory) => format!("in {directory} (`ansible_binary_path`)"),
         None => format!("on the instance's PATH ({path})"),
     };
-    Err(Error::machine(format!("find ansible-playbook: there is none {place}")).hint(
+    Err(Error::unsupported(format!("find ansible-playbook: there is none {place}")).hint(
         "Set `require_ansible_repo: true` (packages) or `require_pip3: true` to have it installed, \
          use an image that has it, or set `run_from: workstation`.",
     ))

@@ -544,7 +544,7 @@ async fn a_missing_program_is_named_with_where_it_was_sought() {
         ),
     ] {
         let error = bench.converge(plugin, values.clone()).await.unwrap_err();
-        assert_eq!(error.kind, ErrorKind::Machine);
+        assert_eq!(error.kind, ErrorKind::Unsupported);
         assert_eq!(error.message, message);
         assert_eq!(error.hints.len(), 1);
     }

@@ -103,7 +103,7 @@ async fn a_tool_that_is_missing_is_named_with_the_place_and_the_package() {
     let bench = bench.file("tests/a.bats", "@test 'a' { true; }\n");
     let values = json!({"tests": "tests", "bats": "no-such-bats"});
     let error = bench.verify(values.clone()).await.unwrap_err();
-    assert_eq!(error.kind, ErrorKind::Machine);
+    assert_eq!(error.kind, ErrorKind::Unsupported);
     assert!(
         error
             .message

@@ -33,7 +33,7 @@ enum Status {
     Failed,
     Pending,
     /// The example called `exit`.
-    #[serde(other)]
+    #[serde(rename = "")]
     Unfinished,
 }
 

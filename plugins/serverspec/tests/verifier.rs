@@ -179,7 +179,7 @@ async fn a_tool_that_is_missing_is_named() {
     for (remote_exec, place) in [(true, "the instance"), (false, "the workstation")] {
         let values = json!({"rspec_path": "/no/such", "remote_exec": remote_exec});
         let error = bench.verify(values.clone()).await.unwrap_err();
-        assert_eq!(error.kind, ErrorKind::Machine);
+        assert_eq!(error.kind, ErrorKind::Unsupported);
         let start = format!("find /no/such/rspec on {place}");
         assert!(error.message.starts_with(&start), "{error}");
         assert!(error.hints[0].contains("gem install serverspec"));

@@ -183,7 +183,7 @@ async fn a_tool_that_is_missing_is_named() {
     for (remote_exec, place) in [(true, "the instance"), (false, "the workstation")] {
         let values = json!({"pytest": "no-such-pytest -v", "remote_exec": remote_exec});
         let error = verify(&bench, values.clone()).await.unwrap_err();
-        assert_eq!(error.kind, ErrorKind::Machine);
+        assert_eq!(error.kind, ErrorKind::Unsupported);
         let start = format!("find no-such-pytest on {place}: it is not in ");
         assert!(error.message.starts_with(&start), "{error}");
         let (cx, connection) = (here(&bench, values), bench.connection().await);

@@ -141,11 +141,7 @@ async fn an_enforced_idempotency_fails_the_second_converge_that_changes_somethin
     let once = json!({"enforce_idempotency": true, "chef_options": "-z", "chef_output_format": "null",
         "chef_binary": bench.path("opt/bin/chef-client")});
     let error = bench.converge("dokken", once).await.unwrap_err();
-    assert!(
-        error.message.contains("cannot be told"),
-        "{}",
-        error.message
-    );
+    assert!(error.message.contains("is not known"), "{}", error.message);
 }
 
 #[tokio::test]

@@ -162,7 +162,16 @@ fn no_key_of_the_reader_is_missing_from_what_is_told() {
     let pattern = r#"(?:fields|inner)\s*\.\s*(?:take|text|command|flag|number|duration|pattern|words|inner)(?:::<\w+>)?\("([a-z_]+)"\)"#;
     let pattern = regex::Regex::new(pattern).expect("a pattern");
     let own = lines().flat_map(|form| form.keys);
-    let inner = ["exit_code", "contains", "matches", "url", "status", "body"];
+    let inner = [
+        "exit_code",
+        "contains",
+        "matches",
+        "url",
+        "status",
+        "body",
+        "files",
+        "except",
+    ];
     let of_heartbeat = ["from", "members"];
     let reported: BTreeSet<&str> = own
         .copied()

@@ -208,7 +208,7 @@ mod tests {
     fn questions_become_commands_of_a_member() {
         let to = target("http://lb:8080/x").unwrap();
         let tcp = asking(&to, None, Duration::from_millis(500));
-        assert!(tcp.contains("nc -z -w 1 'lb' 8080"), "{tcp}");
+        assert!(tcp.contains("nc -z -w 1 lb 8080"), "{tcp}");
         let http = Http {
             question: Question {
                 method: "HEAD".into(),
@@ -221,7 +221,7 @@ mod tests {
         let line = asking(&to, Some(&http), Duration::from_secs(2));
         for part in [
             "-m 2 --head",
-            "'http://lb:8080/x'",
+            " http://lb:8080/x",
             "= 204 ]",
             r"grep -qE '^it'\''s'",
         ] {
