@@ -295,9 +295,8 @@ impl Connection for SshConnection {
         };
         let mut lines = Lines::new(output);
         let (session, permit, channel) = self.channel().await?;
-        let mut script = Script::new(exec, &session.login());
         // Archives are no text: only commands of others run on a terminal.
-        script.on_terminal = self.target.request_pty;
+        let mut script = Script::with_terminal(exec, &session.login(), self.target.request_pty);
         self.label.attach(&mut script);
         let status = run(&session, channel, Some(permit), script, input, &mut lines).await;
         // What came before the connection was cut is worth reading, too.

@@ -53,6 +53,11 @@ impl Mark {
 impl Script {
     /// `exec` as the server's shell is to run it for a connection of `login`.
     pub fn new(exec: &Exec, login: &Login<'_>) -> Self {
+        Self::with_terminal(exec, login, false)
+    }
+
+    /// As [`Script::new`], on a terminal if `on_terminal`.
+    pub fn with_terminal(exec: &Exec, login: &Login<'_>, on_terminal: bool) -> Self {
         let mark = Mark::new();
         let Mark(token) = &mark;
         let password = login.sudo_password.filter(|_| login.user != "root");
@@ -73,6 +78,8 @@ impl Script {
         let script = match exec.user.as_deref().filter(|user| *user != login.user) {
             None => format!("{begin}{body}"),
             Some(user) => {
+                // `sudo` may read a terminal itself, and then loses the end of the input.
+                let begin = if on_terminal { begin + "cat | " } else { begin };
                 let user = quote(user);
                 let body = quote(&format!("printf ' %s' $$\n{body}"));
                 match (login.user, password) {
@@ -87,7 +94,7 @@ impl Script {
             line: line(&script),
             mark,
             input,
-            on_terminal: false,
+            on_terminal,
         }
     }
 }
