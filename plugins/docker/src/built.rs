@@ -10,7 +10,7 @@ use bollard::query_parameters::{
 
 use crate::engine::{Engine, until_nothing_new};
 use crate::errors::{Cause, cause};
-use crate::labels::{self, IMAGE_RECIPE, Origin};
+use crate::labels::{self, Origin};
 use crate::{find, turn};
 
 /// An image that this program built, or was building when it was killed.
@@ -105,11 +105,11 @@ fn named(image: &ImageSummary) -> Vec<String> {
         .collect()
 }
 
-/// Whether the last layer of the image is the one that our builds end with.
+/// Whether the last layer of the image is one of those that our builds end with.
 async fn is_unchanged(engine: &Engine, id: &str) -> bool {
     let history = engine.asked.image_history(id).await.unwrap_or_default();
     let last = history.first();
-    last.is_some_and(|layer| layer.created_by.contains(IMAGE_RECIPE))
+    last.is_some_and(|layer| labels::is_of_our_build(&layer.created_by))
 }
 
 /// Whether `tag` is a name that this program gives to images that it builds for `project`.

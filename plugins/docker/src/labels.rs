@@ -22,8 +22,8 @@ const ALL: [&str; 7] = [PROJECT, CLUSTER, INSTANCE, SUITE, PLATFORM, RUN, NAME];
 const IMAGE_PROJECT: &str = "org.banquet.image.project";
 const IMAGE_PLATFORM: &str = "org.banquet.image.platform";
 const IMAGE_SOURCE: &str = "org.banquet.image.source";
-/// On finished images alone; the layer that brings it is the last.
-pub const IMAGE_RECIPE: &str = "org.banquet.image.recipe";
+/// On finished images alone.
+const IMAGE_RECIPE: &str = "org.banquet.image.recipe";
 const ALL_OF_IMAGES: [&str; 4] = [IMAGE_PROJECT, IMAGE_PLATFORM, IMAGE_SOURCE, IMAGE_RECIPE];
 
 /// Longest name of a host, in bytes (RFC 1035).
@@ -104,6 +104,14 @@ pub fn of_image(origin: &Origin) -> HashMap<String, String> {
 pub fn of_stage(origin: &Origin) -> String {
     let (project, source) = (&origin.project, &origin.source);
     format!("LABEL {IMAGE_PROJECT}=\"{project}\" {IMAGE_SOURCE}=\"{source}\"")
+}
+
+/// Whether the `instruction` of a layer sets a label of our images. A build ends with one such layer
+/// for each label, in the order of their names.
+pub fn is_of_our_build(instruction: &str) -> bool {
+    ALL_OF_IMAGES
+        .iter()
+        .any(|label| instruction.contains(label))
 }
 
 /// Lines of a Dockerfile that empty every label: what is made from a saved container is not ours.
@@ -382,5 +390,13 @@ mod tests {
         ] {
             assert_eq!(default_image(platform), image);
         }
+    }
+
+    #[test]
+    fn a_build_may_end_with_any_of_its_labels() {
+        assert!(is_of_our_build(
+            "/bin/sh -c #(nop)  LABEL org.banquet.image.source=1393e42085bf78c4"
+        ));
+        assert!(!is_of_our_build("/bin/sh -c make install"));
     }
 }
