@@ -1,6 +1,7 @@
 //! What can be known to fail before anything is made: a `test` of everything is planned without a
 //! look at what there is, and what keeps it from running is reported with its place.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use banquet_core::config::{Config, Problem};
@@ -8,6 +9,7 @@ use banquet_core::matrix::{Cluster, Instance, Matrix};
 use banquet_core::plan::{Command, Facts, Obstacle, Options, Planner, Subject};
 use banquet_core::registry::Registry;
 use banquet_core::state::Project;
+use banquet_sdk::Section;
 
 /// What is described, and what is asked about it.
 pub struct Foresight<'a> {
@@ -27,7 +29,11 @@ impl Foresight<'_> {
     /// What is wrong with the settings of instances of no cluster, as errors, and paths that these
     /// name and that are missing, as warnings.
     pub fn of_instances(&self, instances: &[Arc<Instance>]) -> Vec<Problem> {
-        let subjects = instances.iter().cloned().map(Subject::Instance);
+        let mut seen = HashSet::new();
+        let new = instances
+            .iter()
+            .filter(|it| has_new_settings(it, &mut seen));
+        let subjects = new.cloned().map(Subject::Instance);
         self.problems(&Vec::from_iter(subjects), false)
     }
 
@@ -58,6 +64,24 @@ impl Foresight<'_> {
         }
         found
     }
+}
+
+/// Settings by their address, with the suite or platform that they are used for.
+type Seen<'a> = HashSet<(*const Section, &'a str)>;
+
+/// Whether `instance` has settings that no earlier one had. Forty suites on forty platforms share
+/// theirs, so eighty instances show all that is wrong.
+fn has_new_settings<'a>(instance: &'a Instance, seen: &mut Seen<'a>) -> bool {
+    let before = seen.len();
+    let (suite, platform) = (instance.suite.as_str(), instance.platform.as_str());
+    seen.extend([
+        (Arc::as_ptr(&instance.driver.section), platform),
+        (Arc::as_ptr(&instance.transport.section), platform),
+        (Arc::as_ptr(&instance.provisioner.section), suite),
+        (Arc::as_ptr(&instance.verifier.section), suite),
+    ]);
+    // Hooks run on some platforms only, and may make what is missing.
+    seen.len() > before || !instance.lifecycle.values.is_empty()
 }
 
 /// `problem`, which `obstacle` is, with its place and what to do.

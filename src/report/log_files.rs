@@ -150,8 +150,8 @@ impl LogFiles {
         }
         log.length += log.waiting.len() as u64;
         self.waiting = self.waiting.saturating_sub(log.waiting.len());
-        log.waiting.clear();
-        log.waiting.shrink_to(WAITING / 16);
+        // Of thousands of logs most are idle, and keep no buffer.
+        log.waiting = Vec::new();
         if log.length < parts::FULL {
             return Ok(());
         }

@@ -1,5 +1,6 @@
 //! Expressions that name nothing, checked before any machine is made.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use banquet_sdk::{Origin, Section};
@@ -38,7 +39,7 @@ pub fn misnamed(matrix: &Matrix) -> Vec<Misnamed> {
     // Values that suites of clusters share with an instance of none stop only the work on that.
     let mut alone = Search::default();
     for instance in matrix.instances.iter().filter(|it| it.cluster.is_none()) {
-        alone.instance(None, instance);
+        alone.instances(None, std::slice::from_ref(instance));
     }
     alone.found.retain(|it| !it.wrong.outside);
     search.found.extend(alone.found);
@@ -55,7 +56,9 @@ impl Planner<'_> {
         let mut search = Search::default();
         match &task.subject {
             Subject::Cluster(cluster) => search.cluster(cluster),
-            Subject::Instance(instance) => search.instance(task.cluster.as_deref(), instance),
+            Subject::Instance(_) => {
+                search.instances(task.cluster.as_deref(), task.subject.members())
+            }
         }
         found.extend(search.found.into_iter().map(|it| Obstacle {
             message: match it.at {
@@ -75,20 +78,20 @@ struct Search {
 
 impl Search {
     fn cluster(&mut self, cluster: &Cluster) {
-        for member in &cluster.members {
-            self.instance(Some(cluster), member);
-        }
+        self.instances(Some(cluster), &cluster.members);
         for node in &cluster.steps {
             each(node, &mut |step| self.step(cluster, step));
         }
     }
 
-    fn instance(&mut self, cluster: Option<&Cluster>, instance: &Instance) {
-        for kind in USERS {
-            let section = &instance.plugin(kind).section;
-            let rolling = cluster.is_some_and(|it| is_used_in_rolling_alone(it, instance, kind));
-            let names = Names::of(cluster, Some(instance), rolling);
-            self.section(section, &names);
+    fn instances(&mut self, cluster: Option<&Cluster>, instances: &[Arc<Instance>]) {
+        let only_rolling = cluster.map(only_rolling).unwrap_or_default();
+        for instance in instances {
+            for kind in USERS {
+                let rolling = only_rolling.get(&(instance.suite.clone(), kind)) == Some(&true);
+                let names = Names::of(cluster, Some(instance), rolling);
+                self.section(&instance.plugin(kind).section, &names);
+            }
         }
     }
 
@@ -143,19 +146,20 @@ impl Search {
     }
 }
 
-/// Whether every step that reads the settings of this plugin of `instance` is a turn of `rolling`,
+/// By suite and kind of plugin: whether every step that reads its settings is a turn of `rolling`,
 /// where `member` has a meaning.
-fn is_used_in_rolling_alone(cluster: &Cluster, instance: &Instance, kind: Kind) -> bool {
-    let mut uses = Vec::new();
+type OnlyRolling = HashMap<(String, Kind), bool>;
+
+fn only_rolling(cluster: &Cluster) -> OnlyRolling {
+    let mut found = OnlyRolling::new();
     for node in &cluster.steps {
         each(node, &mut |step| {
-            let reads = step.action.kind().user_code() == Some(kind);
-            if reads && step.suite.as_deref() == Some(&instance.suite) {
-                uses.push(step.rolling);
+            if let Some(key) = step.suite.clone().zip(step.action.kind().user_code()) {
+                *found.entry(key).or_insert(true) &= step.rolling;
             }
         });
     }
-    !uses.is_empty() && uses.into_iter().all(|rolling| rolling)
+    found
 }
 
 /// The texts of an action that may hold expressions.
