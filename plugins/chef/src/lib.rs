@@ -1,8 +1,8 @@
 //! Provisioners for Chef and Cinc, under all the names that kitchen files use for them.
 //!
-//! [`flavour`] tells the names apart, [`sandbox`] puts together on the workstation what the client
-//! reads ([`cookbooks`] of every kind, `client.rb`, data), [`install`] brings the client,
-//! [`provisioner`] runs it and reads what it changed, [`nodes`] tells the members of a cluster of each
+//! `flavour` tells the names apart, `sandbox` puts together on the workstation what the client
+//! reads (`cookbooks` of every kind, `client.rb`, data), `install` brings the client,
+//! `provisioner` runs it and reads what it changed, `nodes` tells the members of a cluster of each
 //! other.
 
 mod changes;

@@ -1,7 +1,7 @@
 //! Provisioner `external`: the work is done by a program of the user's, which speaks Test Kitchen's
 //! external provider protocol 1.0 (schemas/external-provider-protocol.v1.openapi.yaml).
 //!
-//! [`request`] is what the program is given, [`answer`] what it says, [`provider`] runs it.
+//! `request` is what the program is given, `answer` what it says, `provider` runs it.
 
 mod answer;
 mod config;

@@ -1,6 +1,6 @@
 //! Verifiers `inspec` and `cinc_auditor`: InSpec on the workstation against the instance, each
-//! result of a control a case. A [`config`] becomes words and options, a [`target`] says where to,
-//! the [`report`] becomes cases.
+//! result of a control a case. A `config` becomes words and options, a `target` says where to,
+//! the `report` becomes cases.
 
 mod config;
 mod report;

@@ -1,5 +1,5 @@
 //! Verifier `serverspec`: RSpec on the instance, or on the workstation over SSH; each example is a
-//! case. A [`config`] becomes a command line, the [`report`] that it writes becomes cases.
+//! case. A `config` becomes a command line, the `report` that it writes becomes cases.
 
 mod config;
 mod local;

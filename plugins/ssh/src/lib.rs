@@ -1,7 +1,7 @@
 //! Transport `ssh`: one connection an instance, kept for every command, upload and port.
 //!
 //! Speaks SSH itself (russh); the system's `ssh` is started for `kitchen login` only. Settings
-//! become a [`target`], a target becomes a [`session`], and a [`connection`] keeps it.
+//! become a `target`, a target becomes a `session`, and a `connection` keeps it.
 
 mod auth;
 mod config;

@@ -1,5 +1,5 @@
 //! Verifier `testinfra`: pytest with pytest-testinfra, on the workstation against the machines, or
-//! on the instance; each test is a case. [`hosts`] says where the machines are.
+//! on the instance; each test is a case. `hosts` says where the machines are.
 
 mod config;
 mod hosts;

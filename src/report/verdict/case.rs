@@ -24,7 +24,7 @@ pub struct Case {
     pub seconds: f64,
     /// Whether it passed only when it was tried again.
     pub flaky: bool,
-    /// [`Part::number`] of what it is of; several where one case stands for all members, none where
+    /// `Part::number` of what it is of; several where one case stands for all members, none where
     /// it is of the subject as a whole.
     pub parts: Vec<usize>,
     /// Index in the subject's `tests`: of a test, or of what says that a verify found none.

@@ -144,7 +144,7 @@ fn the_workstation_cannot_be_changed_from_a_sandbox() {
             let ran = inside(project, attack);
             assert_ne!(ran.code, Some(0), "{}", ran.transcript());
         };
-        for attack in attacks.iter() {
+        for attack in &attacks {
             refused(attack);
         }
         if ordinary {

@@ -57,7 +57,7 @@ impl Planner<'_> {
         match &task.subject {
             Subject::Cluster(cluster) => search.cluster(cluster),
             Subject::Instance(_) => {
-                search.instances(task.cluster.as_deref(), task.subject.members())
+                search.instances(task.cluster.as_deref(), task.subject.members());
             }
         }
         found.extend(search.found.into_iter().map(|it| Obstacle {

@@ -20,7 +20,7 @@ pub struct Planner<'a> {
 
 impl Planner<'_> {
     /// What `command` will do to `subjects`. What keeps a task from running is in its
-    /// [`Task::obstacles`]; the plan can be printed nevertheless.
+    /// `Task::obstacles`; the plan can be printed nevertheless.
     pub fn plan(
         &self,
         subjects: &[Subject],
