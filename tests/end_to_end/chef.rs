@@ -288,7 +288,7 @@ fn a_tool_that_is_missing_is_told_by_doctor_before_a_converge_needs_it() {
             .prints(install);
         project
             .kitchen("converge")
-            .exits(20)
+            .exits(3)
             .complains(&missing)
             .complains(install);
     }

@@ -37,7 +37,7 @@ impl Tool {
 
     fn missing(&self, what: &str, path: &str) -> Error {
         let names = self.names.join(", ");
-        Error::machine(format!("{what}: there is no {names} on the PATH ({path})"))
+        Error::unsupported(format!("{what}: there is no {names} on the PATH ({path})"))
             .hint(self.install)
     }
 }

@@ -77,7 +77,7 @@ async fn find(guest: &Guest<'_>, config: &Config) -> Result<()> {
         return Ok(());
     };
     let error = if config.require_puppet_collections {
-        Error::machine(format!(
+        Error::unsupported(format!(
             "find Puppet: there is no {program} on the instance"
         ))
         .hint(
@@ -85,7 +85,7 @@ async fn find(guest: &Guest<'_>, config: &Config) -> Result<()> {
          `require_puppet_collections: false`.",
         )
     } else {
-        Error::machine(format!(
+        Error::unsupported(format!(
             "find Puppet: there is no {program} on the instance's PATH ({path})"
         ))
     };

@@ -158,7 +158,7 @@ async fn a_missing_puppet_or_manifest_is_told() {
     assert_eq!(error.key.as_deref(), Some("/manifest"));
     let values = own(json!({"puppet_binary": "no-such-puppet"}));
     let error = machine.converge(&Puppet, values).await.unwrap_err();
-    assert_eq!(error.kind, ErrorKind::Machine);
+    assert_eq!(error.kind, ErrorKind::Unsupported);
     let start = "find Puppet: there is no no-such-puppet on the instance's PATH (/";
     assert!(error.message.starts_with(start), "{error}");
     for key in ["puppet_noop", "puppet_apply_command"] {

@@ -157,7 +157,7 @@ async fn find(cx: &Context, guest: &Guest<'_>, config: &Config) -> Result<()> {
     let found = found.trim();
     if let Some(path) = found.strip_prefix("none in ") {
         let message = format!("find Salt: there is no {program} on the instance's PATH ({path})");
-        return Err(Error::machine(message).hint(
+        return Err(Error::unsupported(message).hint(
             "Set `salt_install` to have it installed (bootstrap, pip, apt, yum, distrib), use an \
              image that has it, or say where it is with `salt_call_command`.",
         ));

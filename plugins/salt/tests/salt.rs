@@ -136,7 +136,7 @@ async fn a_missing_salt_and_another_version_are_told() {
     };
     let missing = with("salt_call_command", json!("no-such-salt-call"));
     let error = machine.converge(&Salt, missing).await.unwrap_err();
-    assert_eq!(error.kind, ErrorKind::Machine);
+    assert_eq!(error.kind, ErrorKind::Unsupported);
     let start = "find Salt: there is no no-such-salt-call on the instance's PATH (/";
     assert!(error.message.starts_with(start), "{error}");
     let error = machine
