@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use crate::measure::{Table, pair, time};
-use crate::project::Project;
+use crate::project::{Project, kitchen};
 
 /// Ten suites on ten platforms, and the same as ten clusters.
 pub fn measure(table: &mut Table, runs: usize) {
@@ -60,7 +60,7 @@ fn complete(table: &mut Table, runs: usize) {
     let project = Project::new(&format!("platforms:\n{platforms}suites:\n{suites}"));
     // As the script of `kitchen completions bash` asks.
     let ask = || {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kitchen"));
+        let mut command = kitchen();
         command
             .current_dir(project.path())
             .args(["--", "kitchen", "login", "s1"])

@@ -34,7 +34,7 @@ impl Project {
 
     /// The kitchen in it.
     pub fn kitchen(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kitchen"));
+        let mut command = kitchen();
         command.arg("-C").arg(self.path()).args(arguments);
         command
     }
@@ -45,4 +45,10 @@ impl Drop for Project {
         // What a failed measurement left; nothing is there otherwise.
         let _ = self.kitchen(&["destroy"]).output();
     }
+}
+
+/// The program that is measured: the one that Cargo built, unless `BANQUET_KITCHEN` names another.
+pub fn kitchen() -> Command {
+    let named = std::env::var_os("BANQUET_KITCHEN");
+    Command::new(named.unwrap_or_else(|| env!("CARGO_BIN_EXE_kitchen").into()))
 }
