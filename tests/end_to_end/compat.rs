@@ -481,23 +481,3 @@ fn drivers_are_given_as_to_test_kitchen() {
         );
     }
 }
-
-#[test]
-fn the_loader_shows_what_was_merged_before_old_forms_are_moved() {
-    let project = Project::new()
-        .file(
-            "kitchen.yml",
-            "driver_plugin: dummy\nplatforms: [{name: 12}]\nsuites: [{name: 1, run_list: [x]}]\n",
-        )
-        .file("kitchen.local.yml", "driver_config: {sleep: 0}\n");
-    let ran = project.kitchen("diagnose --loader").succeeds();
-    let tree: serde_json::Value = serde_saphyr::from_str(&ran.out).expect("YAML");
-    let combined = &tree["loader"]["combined_config"]["raw_data"];
-    let expected = serde_json::json!({
-        "driver_plugin": "dummy", "platforms": [{"name": 12}],
-        "suites": [{"name": 1, "run_list": ["x"]}], "driver_config": {"sleep": 0},
-    });
-    assert_eq!(combined, &expected);
-    assert_eq!(tree["kitchen_version"], "4.1.0");
-    assert!(tree["instances"]["1-12"].is_object());
-}

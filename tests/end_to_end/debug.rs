@@ -1,4 +1,4 @@
-//! What plugins do, for users (`-l debug`) and for developers (`KITCHEN_LOG`).
+//! Looks inside, for users (`-l debug`, `diagnose --loader`) and for developers (`KITCHEN_LOG`).
 
 use crate::support::Project;
 
@@ -47,4 +47,24 @@ fn traces_are_those_of_the_crates_that_are_named() {
         .complains("checkpoint")
         .prints_no("invalid log level");
     assert!(!ran.err.contains("process ended"), "{}", ran.err);
+}
+
+#[test]
+fn the_loader_shows_what_was_merged_before_old_forms_are_moved() {
+    let project = Project::new()
+        .file(
+            "kitchen.yml",
+            "driver_plugin: dummy\nplatforms: [{name: 12}]\nsuites: [{name: 1, run_list: [x]}]\n",
+        )
+        .file("kitchen.local.yml", "driver_config: {sleep: 0}\n");
+    let ran = project.kitchen("diagnose --loader").succeeds();
+    let tree: serde_json::Value = serde_saphyr::from_str(&ran.out).expect("YAML");
+    let combined = &tree["loader"]["combined_config"]["raw_data"];
+    let expected = serde_json::json!({
+        "driver_plugin": "dummy", "platforms": [{"name": 12}],
+        "suites": [{"name": 1, "run_list": ["x"]}], "driver_config": {"sleep": 0},
+    });
+    assert_eq!(combined, &expected);
+    assert_eq!(tree["kitchen_version"], "4.1.0");
+    assert!(tree["instances"]["1-12"].is_object());
 }
