@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use tokio_util::task::TaskTracker;
 
-use crate::scratch::Held;
+use crate::scratch::held::Held;
 
 tokio::task_local! {
     static CURRENT: Owner;

@@ -201,7 +201,7 @@ mod tests {
         let mut machine = start(dir.path(), "--vm");
         let mut other = start(Path::new("/elsewhere"), "--machine-readable");
         // A zombie has no environment: it counts as gone.
-        end_leftovers(&crate::machine::tests::cx(Section::default()), dir.path())
+        end_leftovers(&crate::for_tests::cx(Section::default()), dir.path())
             .await
             .unwrap();
         assert!(!left.wait().unwrap().success());

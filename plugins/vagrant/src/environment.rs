@@ -228,7 +228,7 @@ mod tests {
     use banquet_sdk::Section;
 
     use super::*;
-    use crate::machine::tests::cx;
+    use crate::for_tests::cx;
 
     fn environment() -> (tempfile::TempDir, Environment) {
         let dir = tempfile::tempdir().unwrap();

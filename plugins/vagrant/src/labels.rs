@@ -92,7 +92,7 @@ pub fn identity(labels: &HashMap<String, String>) -> Option<Identity> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::machine::tests::in_cluster;
+    use crate::for_tests::in_cluster;
 
     #[test]
     fn labels_tell_whose_it_is() {

@@ -15,6 +15,8 @@ mod down;
 mod driver;
 mod environment;
 mod errors;
+#[cfg(test)]
+mod for_tests;
 mod labels;
 mod machine;
 mod network;

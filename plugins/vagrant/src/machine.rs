@@ -113,30 +113,11 @@ pub fn forget(state: &mut State) -> Result<()> {
 }
 
 #[cfg(test)]
-pub mod tests {
-    use banquet_sdk::{Identity, Section};
+mod tests {
+    use banquet_sdk::Section;
 
     use super::*;
-
-    /// A context of an instance by itself.
-    pub fn cx(section: Section) -> Context {
-        let identity = Identity {
-            project: "p1".into(),
-            cluster: None,
-            instance: "web-linux".into(),
-            suite: "web".into(),
-            platform: "linux".into(),
-            run: "r1".into(),
-        };
-        Context::for_tests(identity, "/project".into(), section)
-    }
-
-    /// A context of a member of a cluster.
-    pub fn in_cluster(section: Section) -> Context {
-        let mut cx = cx(section);
-        cx.identity.cluster = Some("shop-linux".into());
-        cx
-    }
+    use crate::for_tests::{cx, in_cluster};
 
     #[test]
     fn an_instance_is_where_test_kitchen_has_it_and_members_are_together() {

@@ -167,7 +167,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::machine::tests::{cx, in_cluster};
+    use crate::for_tests::{cx, in_cluster};
 
     fn chosen(values: serde_json::Value) -> Option<Network> {
         let cx = in_cluster(section(values));

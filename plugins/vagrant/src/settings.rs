@@ -281,7 +281,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::machine::tests::cx;
+    use crate::for_tests::cx;
 
     fn of(values: Value) -> Result<Settings> {
         Settings::of(&cx(section(values)))

@@ -2,7 +2,7 @@
 //! read it. A process that is killed leaves it behind; the lock beside it says so, and [`remove_left`]
 //! removes it.
 
-mod held;
+pub(crate) mod held;
 mod remove_left;
 
 use std::path::{Path, PathBuf};
