@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs::{File, TryLockError};
 use std::io::{ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use banquet_sdk_tools::outside::file::{open, regular};
 use banquet_sdk_tools::private;
@@ -16,6 +16,9 @@ const LONGEST: u64 = 64 * 1024;
 
 /// How often a waiting process asks again: the lock of a file cannot be awaited.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
+
+/// Longest wait for a lock whose holder has ended.
+const INHERITED: Duration = Duration::from_secs(2);
 
 /// Held until it is dropped or the process ends, however it ends.
 #[derive(Debug)]
@@ -41,8 +44,29 @@ pub enum Found {
 
 impl Lock {
     /// Takes the lock `name` in directory `kitchen` (`.kitchen`) for `command` of run `run`, or tells
-    /// who has it.
+    /// who has it. Blocks for a moment if that process has ended: one that it was just starting
+    /// shares the lock until its own program runs.
     pub fn take(
+        kitchen: &Path,
+        name: &str,
+        command: &str,
+        run: Option<&str>,
+    ) -> Result<Self, Error> {
+        let end = Instant::now() + INHERITED;
+        loop {
+            match Self::take_now(kitchen, name, command, run) {
+                Err(Error::Held {
+                    holder: Some(holder),
+                    ..
+                }) if has_ended(holder.pid) && Instant::now() < end => {
+                    std::thread::sleep(ASK_AGAIN)
+                }
+                taken => return taken,
+            }
+        }
+    }
+
+    fn take_now(
         kitchen: &Path,
         name: &str,
         command: &str,
@@ -106,7 +130,7 @@ impl Lock {
     ) -> Result<Self, Error> {
         let mut waiting = Some(waiting);
         loop {
-            match Self::take(kitchen, name, command, run) {
+            match Self::take_now(kitchen, name, command, run) {
                 Err(held @ Error::Held { .. }) => {
                     if let Some(waiting) = waiting.take() {
                         waiting(&held).await;
@@ -184,6 +208,18 @@ fn holder(file: &mut File) -> Option<Holder> {
     let mut text = String::new();
     file.take(LONGEST).read_to_string(&mut text).ok()?;
     serde_json::from_str(&text).ok()
+}
+
+#[cfg(unix)]
+fn has_ended(pid: u32) -> bool {
+    use rustix::process::{Pid, test_kill_process};
+    let pid = i32::try_from(pid).ok().and_then(Pid::from_raw);
+    pid.is_some_and(|pid| test_kill_process(pid) == Err(rustix::io::Errno::SRCH))
+}
+
+#[cfg(not(unix))]
+fn has_ended(_: u32) -> bool {
+    false
 }
 
 #[cfg(test)]
@@ -267,5 +303,22 @@ mod tests {
         let error = Lock::take(&file, "web", "test", None).unwrap_err();
         assert!(matches!(error, Error::Unwritable { .. }), "{error}");
         assert!(error.to_string().contains("file"), "{error}");
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_lock_that_outlives_its_holder_is_waited_for_within_a_limit() {
+        let kitchen = tempfile::tempdir().unwrap();
+        let mut held = Lock::take(kitchen.path(), "web", "test", None).unwrap();
+        let ended = Holder {
+            pid: i32::MAX.cast_unsigned(),
+            command: "test".into(),
+            since: String::new(),
+            run: None,
+        };
+        note(&mut held.file, &ended).unwrap();
+        let started = Instant::now();
+        Lock::take(kitchen.path(), "web", "destroy", None).unwrap_err();
+        assert!(started.elapsed() >= INHERITED);
     }
 }
