@@ -49,13 +49,13 @@ impl Findings {
     fn look(&mut self, options: &LoadOptions) {
         let (config, problems) = config::survey(options);
         mask::learn_broken(&problems);
-        for problem in problems.into_iter() {
+        for problem in problems {
             self.add(problem);
         }
         let Some(config) = config else { return };
         mask::learn(&config);
         let mistakes = hooks(&config);
-        for problem in mistakes.into_iter() {
+        for problem in mistakes {
             self.add(problem);
         }
         let registry = crate::registry::of_project(&options.root);
@@ -99,7 +99,7 @@ impl Findings {
         found.extend(foresight.of_instances(&alone));
         let known: Vec<String> = self.problems.iter().map(|it| it.message.clone()).collect();
         found.retain(|problem| !known.contains(&problem.message));
-        for problem in found.into_iter() {
+        for problem in found {
             self.add(problem);
         }
     }

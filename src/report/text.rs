@@ -73,7 +73,8 @@ pub fn path(step: &[usize]) -> String {
 /// sequences are taken out, of what was overwritten (`10%\r20%`) the last stays. With `colours`,
 /// colour sequences stay and are closed at the end.
 pub fn safe(line: &str, colours: bool) -> Cow<'_, str> {
-    if !line.chars().any(unsafe_character) {
+    let is_printable = |byte| matches!(byte, b' '..=b'~');
+    if line.bytes().all(is_printable) || !line.chars().any(unsafe_character) {
         return Cow::Borrowed(line);
     }
     let line = line.trim_end_matches('\r');

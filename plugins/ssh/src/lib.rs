@@ -21,7 +21,7 @@ mod ssh_config;
 mod target;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use banquet_sdk::{
     Connection, Context, LocalPath, LoginCommand, PluginInfo, Result, SshTarget, State, Transport,
@@ -76,8 +76,10 @@ const WEAKER: [Weaker; 2] = [
 ];
 
 /// Names of the transport's keys; values in a state under one of them win.
-fn keys() -> Vec<String> {
-    info().keys()
+fn keys() -> &'static [String] {
+    // A constant that takes long to derive from the schema.
+    static KEYS: LazyLock<Vec<String>> = LazyLock::new(|| info().keys());
+    &KEYS
 }
 
 #[async_trait]
@@ -87,18 +89,18 @@ impl Transport for Ssh {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        Config::of(cx, &State::in_memory(), &keys()).map(drop)
+        Config::of(cx, &State::in_memory(), keys()).map(drop)
     }
 
     async fn connect(&self, cx: &Context, state: &State) -> Result<Box<dyn Connection>> {
-        let config = Config::of(cx, state, &keys())?;
+        let config = Config::of(cx, state, keys())?;
         let target = Target::new(cx, &config)?;
         let connection = SshConnection::ready(cx, target, self.slot(cx)).await?;
         Ok(Box::new(connection))
     }
 
     fn target(&self, cx: &Context, state: &State) -> Result<banquet_sdk::Target> {
-        let config = Config::of(cx, state, &keys())?;
+        let config = Config::of(cx, state, keys())?;
         let target = Target::new(cx, &config)?;
         let hop = target.last();
         let credentials = &hop.credentials;
@@ -115,7 +117,7 @@ impl Transport for Ssh {
     }
 
     async fn login(&self, cx: &Context, state: &State) -> Result<LoginCommand> {
-        let config = Config::of(cx, state, &keys())?;
+        let config = Config::of(cx, state, keys())?;
         Ok(login::command(&Target::new(cx, &config)?, &config))
     }
 }

@@ -44,15 +44,12 @@ struct Said {
     who: String,
     level: &'static str,
     text: String,
+    lines: usize,
 }
 
 impl Said {
-    fn lines(&self) -> usize {
-        self.text.bytes().filter(|byte| *byte == b'\n').count() + 1
-    }
-
     fn cost(&self) -> usize {
-        self.text.len() + self.lines() * (self.who.len() + COST)
+        self.text.len() + self.lines * (self.who.len() + COST)
     }
 }
 
@@ -98,6 +95,7 @@ impl Gathered {
             who: safe(who, false).replace('\t', " "),
             level,
             text: text.into(),
+            lines: text.split('\n').count(),
         };
         let cost = said.cost();
         if self.bytes_last == 0 && self.bytes_first + cost <= FIRST {
@@ -111,7 +109,7 @@ impl Gathered {
             && let Some(gone) = self.last.pop_front()
         {
             self.bytes_last -= gone.cost();
-            self.left_out += gone.lines();
+            self.left_out += gone.lines;
         }
     }
 
