@@ -369,7 +369,7 @@ mod tests {
         let keys = crate::keys();
         let mut state = State::in_memory();
         state.set("hostname", "web");
-        Target::new(&cx, &Config::of(&cx, &state, &keys)?)
+        Target::new(&cx, &Config::of(&cx, &state, keys)?)
     }
 
     fn names(target: &Target) -> Vec<String> {

@@ -16,6 +16,7 @@ use super::member::Member;
 use super::scope::Scope;
 use super::work::Work;
 use crate::matrix::{Action, Instance, Kind, limits};
+use crate::plan::Command;
 use crate::state::{ClusterRecord, Maker, StateFile};
 
 pub(super) async fn destroy(
@@ -123,7 +124,9 @@ pub(super) async fn dissolve(job: &Job<'_>, scope: &Scope) -> Result<(), Failure
             continue;
         }
         let work = Work::of(Action::Destroy, instance, job.task);
-        let cx = removal(job, &work, &State::in_memory(), scope).await?;
+        let mut cx = removal(job, &work, &State::in_memory(), scope).await?;
+        // Who destroys what `.kitchen` does not know may have killed a run and removed its files.
+        cx.after_crash |= job.is_first && job.run.command == Command::Destroy;
         let dissolving = destroying(job, &cx, &instance.driver.name, driver.dissolve(&cx));
         scope.limit("dissolving the cluster", dissolving).await?;
         if let Some(former) = former {

@@ -239,7 +239,7 @@ impl Dispatcher<'_> {
             Ok(lock) => lock,
             Err(failure) => return (Outcome::Failed(failure), Vec::new()),
         };
-        let job = match Job::open(&self.run, task, lock.killed.is_some()).await {
+        let job = match Job::open(&self.run, task, &lock).await {
             Ok(job) => job,
             Err(failure) => return (Outcome::Failed(failure), Vec::new()),
         };

@@ -16,7 +16,7 @@ use super::scope::Scope;
 use crate::expression::Names;
 use crate::matrix::{Action, Instance, Step};
 use crate::plan::{self, Item, Task, made_otherwise};
-use crate::state::{Damage, Error};
+use crate::state::{Damage, Error, Lock};
 
 /// Why something was ended that did not fail itself.
 pub(super) const BESIDE: &str = "ended with what ran beside it";
@@ -27,6 +27,8 @@ pub(super) struct Job<'a> {
     pub task: &'a Task,
     /// Whether the last command on the subject was killed.
     pub after_crash: bool,
+    /// Whether `.kitchen` knows of no earlier command on the subject.
+    pub is_first: bool,
     /// Machines of the subject's cluster, else the instance alone.
     pub members: Members,
     /// Those whose machines were not made as the configuration has them now, as they were made.
@@ -63,11 +65,7 @@ fn everybody(task: &Task) -> (Vec<&Arc<Instance>>, Vec<Arc<Instance>>) {
 impl<'a> Job<'a> {
     /// Reads the states. One that cannot be read is moved aside where the work begins with
     /// destroying, which finds the machine by its labels.
-    pub async fn open(
-        run: &'a Run<'a>,
-        task: &'a Task,
-        after_crash: bool,
-    ) -> Result<Self, Failure> {
+    pub async fn open(run: &'a Run<'a>, task: &'a Task, lock: &Lock) -> Result<Self, Failure> {
         let project = &run.kitchen.project;
         let destroys = matches!(
             task.items.first(),
@@ -111,7 +109,8 @@ impl<'a> Job<'a> {
         let job = Self {
             run,
             task,
-            after_crash,
+            after_crash: lock.killed.is_some(),
+            is_first: lock.is_new,
             members: Members::new(members, cluster.is_some()),
             made_otherwise: otherwise,
             ledger: Ledger::open(&project.kitchen(), cluster, &run.id, destroys)?,

@@ -27,6 +27,8 @@ pub struct Lock {
     /// The last holder, if it ended without letting go: it was killed, and what it had asked an
     /// engine for may still come.
     pub killed: Option<Holder>,
+    /// Whether nobody took it before, or `.kitchen` was lost since.
+    pub is_new: bool,
     /// What the file holds once it is let go.
     remains: Option<Holder>,
 }
@@ -59,7 +61,7 @@ impl Lock {
                     holder: Some(holder),
                     ..
                 }) if has_ended(holder.pid) && Instant::now() < end => {
-                    std::thread::sleep(ASK_AGAIN)
+                    std::thread::sleep(ASK_AGAIN);
                 }
                 taken => return taken,
             }
@@ -78,6 +80,7 @@ impl Lock {
                 .and_then(|()| private::directory(directory))
                 .map_err(|error| Error::unwritable(kitchen, error))?;
         }
+        let is_new = !path.exists();
         let mut options = private::options();
         options.read(true).write(true).create(true).truncate(false);
         #[cfg(unix)]
@@ -109,6 +112,7 @@ impl Lock {
                 Ok(Self {
                     file,
                     killed,
+                    is_new,
                     remains: None,
                 })
             }
