@@ -42,10 +42,11 @@ fn sigterm_with_destroy_passing_leaves_the_members() {
 
 #[test]
 fn a_second_ctrl_c_ends_the_cleanup_too() {
+    // The kitchen prints the commands too, so they do not have the words that they print.
     let project = Project::new().file(
         "kitchen.yml",
-        "driver:\n  name: exec\n  pre_create_command: touch made; echo creating; sleep 600\n  \
-         reset_command: if [ -e made ]; then echo resetting; sleep 600; fi\n\
+        "driver:\n  name: exec\n  pre_create_command: touch made; echo crea''ting; sleep 600\n  \
+         reset_command: if [ -e made ]; then echo reset''ting; sleep 600; fi\n\
          verifier: dummy\nplatforms: [{name: host}]\nsuites: [{name: a}]\n",
     );
     let ran = project
