@@ -35,7 +35,7 @@ pub async fn check_driver(subject: &Subject, report: Report<'_>) {
         })
         .await;
     checks
-        .check("gossip makes nothing", gossip_makes_nothing(subject))
+        .check("gossip makes no machine", gossip_makes_no_machine(subject))
         .await;
     checks
         .check("a created machine runs", created_runs(subject))
@@ -88,7 +88,7 @@ pub async fn check_driver(subject: &Subject, report: Report<'_>) {
         .await;
 }
 
-async fn gossip_makes_nothing(subject: &Subject) -> Outcome {
+async fn gossip_makes_no_machine(subject: &Subject) -> Outcome {
     let mut machine = subject.machine_of(&unique(), Some("pair"), "one");
     let peers = peers_of(&[&machine], subject);
     let report = subject
@@ -96,7 +96,16 @@ async fn gossip_makes_nothing(subject: &Subject) -> Outcome {
         .gossip(&machine.cx, &peers, &mut machine.state)
         .await;
     report.during("gossip")?;
-    machine.expect_gone("after gossip").await
+    machine
+        .expect_status(Status::Absent, "after gossip")
+        .await?;
+    machine.destroy().await?;
+    subject
+        .driver
+        .dissolve(&machine.cx)
+        .await
+        .during("dissolve")?;
+    machine.expect_gone("after gossip and destroy").await
 }
 
 async fn created_runs(subject: &Subject) -> Outcome {

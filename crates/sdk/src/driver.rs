@@ -134,7 +134,8 @@ pub trait Driver: Send + Sync {
     }
 
     /// Before any member exists: hears of all members and may note in `state` what `create` needs
-    /// (network, address, host name). Makes nothing.
+    /// (network, address, host name). Makes no machine. It may reserve an address,
+    /// which [`Driver::destroy`] gives back.
     async fn gossip(&self, _cx: &Context, _peers: &Peers, _state: &mut State) -> Result<()> {
         Ok(())
     }
