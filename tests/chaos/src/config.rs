@@ -41,7 +41,7 @@ impl Config {
     pub fn new(driver: Driver, section: String, token: &str) -> Self {
         let members: &[&str] = match driver {
             Driver::Sandbox | Driver::Docker => &["a", "b", "c"],
-            Driver::Vagrant | Driver::Ec2 => &["a", "b"],
+            Driver::Vagrant | Driver::Ec2 | Driver::Openstack => &["a", "b"],
         };
         Self {
             driver: section,
@@ -189,6 +189,9 @@ pub fn section(driver: Driver, dice: &mut StdRng, token: &str, endpoint: Option<
             "{{name: vagrant, provider: docker, customize: {{image: '{VAGRANT_IMAGE}'}}, \
              ssh: {{insert_key: false}}}}"
         ),
+        Driver::Openstack => {
+            "{name: openstack, image_ref: debian-12, floating_ip_pool: public}".into()
+        }
         Driver::Ec2 => format!(
             "{{name: ec2, endpoint_url: '{}', region: eu-west-1, interface: private, \
              retryable_sleep: 0.2, retryable_tries: 300, consistency_wait: 2}}\n\

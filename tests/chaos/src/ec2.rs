@@ -7,16 +7,14 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::Value;
 
-use crate::look::Found;
-
 /// It goes when this does: its input ends then.
-pub struct Cloud {
+pub struct Ec2 {
     process: Child,
     /// Where it answers, `http://ADDRESS:PORT`.
     pub endpoint: String,
 }
 
-impl Cloud {
+impl Ec2 {
     /// Starts it, with the Python that `BANQUET_MOTO` names.
     pub fn start() -> Result<Self, String> {
         let script =
@@ -45,7 +43,7 @@ impl Cloud {
     }
 
     /// Machines that are not gone, groups and keys that have `token` in their tags.
-    pub fn named(&self, token: &str) -> Result<Vec<Found>, String> {
+    pub fn named(&self, token: &str) -> Result<Vec<String>, String> {
         let mut found = Vec::new();
         for (action, item, alive) in [
             ("DescribeInstances", "<instanceId>", true),
@@ -58,7 +56,7 @@ impl Cloud {
                 let is_gone = alive && part.contains("<name>terminated</name>");
                 if part.contains(token) && !is_gone {
                     let id = part.split('<').next().unwrap_or_default();
-                    found.push(Found::Cloud(format!("{action}: {id}")));
+                    found.push(format!("{action}: {id}"));
                 }
             }
         }
@@ -91,7 +89,7 @@ impl Cloud {
     }
 }
 
-impl Drop for Cloud {
+impl Drop for Ec2 {
     fn drop(&mut self) {
         drop(self.process.stdin.take());
         let _ = self.process.wait();

@@ -13,11 +13,13 @@ mod cloud;
 pub mod command;
 mod config;
 mod disk;
+mod ec2;
 mod engine;
 mod figures;
 mod foreign;
 mod kitchen;
 mod look;
+mod openstack;
 mod place;
 mod plan;
 mod play;
@@ -26,6 +28,7 @@ mod trouble;
 mod worker;
 
 pub use figures::{Failure, Figures};
+pub use openstack::OpenStack;
 pub use plan::{Driver, Kind, Plan, Round};
 
 /// Plays every round of `plan`; failures are also printed to standard error as they come.

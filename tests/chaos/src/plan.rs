@@ -17,6 +17,8 @@ pub enum Driver {
     Vagrant,
     /// EC2, played by `plugins/ec2/tests/moto/cloud.py`.
     Ec2,
+    /// A real OpenStack, from `fixtures/openstack-cluster/cloud`.
+    Openstack,
 }
 
 /// What is done to the kitchen.
@@ -62,6 +64,7 @@ impl fmt::Display for Driver {
             Self::Docker => "docker",
             Self::Vagrant => "vagrant",
             Self::Ec2 => "ec2",
+            Self::Openstack => "openstack",
         })
     }
 }

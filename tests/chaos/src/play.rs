@@ -26,7 +26,10 @@ pub fn play(plan: &Plan) -> Result<Figures, String> {
     }
     fs::create_dir_all(&plan.directory).map_err(|error| error.to_string())?;
     let cloud = match plan.driver {
-        Driver::Ec2 => Some(Arc::new(Cloud::start()?)),
+        Driver::Ec2 => Some(Arc::new(Cloud::Ec2(crate::ec2::Ec2::start()?))),
+        Driver::Openstack => Some(Arc::new(Cloud::OpenStack(
+            crate::openstack::OpenStack::start()?,
+        ))),
         _ => None,
     };
     let figures = Mutex::new(Figures::default());

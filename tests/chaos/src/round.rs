@@ -58,7 +58,7 @@ pub fn play(plan: &Plan, worker: &Worker, round: Round, place: Place) -> io::Res
         plan.driver,
         &mut dice,
         &worker.token,
-        worker.cloud.as_ref().map(|it| &*it.endpoint),
+        worker.cloud.as_ref().map(|it| it.endpoint()),
     );
     let config = Config::new(plan.driver, section, &worker.token);
     let bystander = Bystander::plant(&place, &worker.token)?;

@@ -38,8 +38,10 @@ pub struct Worker {
     pub engine: Option<RefCell<Engine>>,
     /// What was planted in the engine.
     pub foreign: Planted,
-    /// The stand-in for EC2.
+    /// The cloud that machines are made in, if the driver has one.
     pub cloud: Option<Arc<Cloud>>,
+    /// What another project with the same names has in that cloud.
+    in_cloud: Vec<Found>,
     stranger: Stranger,
     usual: BTreeMap<&'static str, Duration>,
     /// Leftovers that were told already.
@@ -62,11 +64,11 @@ impl Worker {
             plan.driver,
             &mut plan.dice(FIRST),
             &token,
-            cloud.as_ref().map(|it| &*it.endpoint),
+            cloud.as_ref().map(|it| it.endpoint()),
         );
         let config = Config::new(plan.driver, section, &token);
         let docker = match (&engine, plan.driver) {
-            (_, Driver::Sandbox | Driver::Ec2) => None,
+            (_, Driver::Sandbox | Driver::Ec2 | Driver::Openstack) => None,
             (Some(engine), _) => Some(engine.docker()),
             (None, _) => Some(Docker::default()),
         };
@@ -77,11 +79,8 @@ impl Worker {
         if let Some(host) = docker.as_ref().and_then(|docker| docker.host.clone()) {
             variables.push(("DOCKER_HOST".to_owned(), host));
         }
-        if cloud.is_some() {
-            for name in ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"] {
-                variables.push((name.into(), "test".into()));
-            }
-        }
+        let credentials = cloud.iter().flat_map(|it| it.variables());
+        variables.extend(credentials.map(|(name, value)| (name.into(), value.into())));
         let directory = plan.directory.join(format!("stranger-{number}"));
         std::fs::create_dir_all(&directory).map_err(|error| error.to_string())?;
         let stranger = Stranger::plant(&directory, &config).map_err(|error| error.to_string())?;
@@ -90,18 +89,20 @@ impl Worker {
             limit: match plan.driver {
                 Driver::Sandbox => Duration::from_secs(60),
                 Driver::Docker => Duration::from_secs(120),
-                Driver::Vagrant | Driver::Ec2 => Duration::from_secs(600),
+                Driver::Vagrant | Driver::Ec2 | Driver::Openstack => Duration::from_secs(600),
             },
             docker,
             engine: engine.map(RefCell::new),
             foreign: foreign.transpose()?.unwrap_or_default(),
             cloud,
+            in_cloud: Vec::new(),
             stranger,
             usual: BTreeMap::new(),
             reported: RefCell::default(),
             token,
         };
         worker.measure(plan, &config)?;
+        worker.plant_in_cloud(plan, &config, directory.join("twin"))?;
         Ok(worker)
     }
 
@@ -124,6 +125,25 @@ impl Worker {
         std::fs::remove_dir_all(place.root()).map_err(text)
     }
 
+    /// Creates the instance without a cluster from another directory. It ends with the cloud.
+    fn plant_in_cloud(
+        &mut self,
+        plan: &Plan,
+        config: &Config,
+        directory: std::path::PathBuf,
+    ) -> Result<(), String> {
+        let Some(cloud) = &self.cloud else {
+            return Ok(());
+        };
+        let created = Place::new(directory).and_then(|place| {
+            place.configure(&config.text())?;
+            Kitchen::start(&plan.kitchen, &place, &self.variables, "create alone")?.end(self.limit)
+        });
+        created.map_err(|error| error.to_string())?.succeeds()?;
+        self.in_cloud = cloud.named(&self.token)?;
+        Ok(())
+    }
+
     /// One of the commands that are measured.
     pub fn call(&self, arguments: &'static str) -> Call {
         Call {
@@ -144,7 +164,7 @@ impl Worker {
             found.extend(cloud.named(&self.token)?);
         }
         let reported = self.reported.borrow();
-        found.retain(|it| !reported.contains(it));
+        found.retain(|it| !reported.contains(it) && !self.in_cloud.contains(it));
         Ok(found)
     }
 
@@ -154,6 +174,15 @@ impl Worker {
             Some(docker) => foreign::lost_in_docker(docker, &self.foreign)?,
             None => Vec::new(),
         };
+        if let Some(cloud) = &self.cloud {
+            let now = cloud.named(&self.token)?;
+            lost.extend(
+                self.in_cloud
+                    .iter()
+                    .filter(|it| !now.contains(it))
+                    .map(ToString::to_string),
+            );
+        }
         if !self.stranger.runs() {
             lost.push("a process with the labels of another project".into());
         }

@@ -13,7 +13,7 @@ pub enum Found {
     Docker(&'static str, String, String),
     /// A file, a directory, a mount or a link, and why it should not be there.
     Path(PathBuf, &'static str),
-    /// A thing of the stand-in for EC2.
+    /// A resource of a cloud.
     Cloud(String),
 }
 
