@@ -63,6 +63,8 @@ pub fn builtin() -> Registry {
     for chef in banquet_chef::Chef::all() {
         registry.add_provisioner(chef);
     }
+    #[cfg(feature = "openstack")]
+    registry.add_driver(banquet_openstack::OpenStack::default());
     #[cfg(feature = "proxy")]
     registry.add_driver(banquet_proxy::Proxy);
     #[cfg(feature = "vagrant")]

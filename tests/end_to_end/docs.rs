@@ -298,12 +298,13 @@ fn no_line_of_prose_stands_twice_on_a_page() {
 /// (`.ci/readme-commands`); code that is not run says what it is.
 #[test]
 fn every_block_says_what_it_is() {
-    const KNOWN: [&str; 16] = [
+    const KNOWN: [&str; 17] = [
         "sh",
         "yaml",
         "yaml github",
         "yaml gitlab",
         "yaml ansible",
+        "yaml openstack",
         "json",
         "groovy",
         "puppet",

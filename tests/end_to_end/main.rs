@@ -39,6 +39,7 @@ mod left_in_force;
 mod messages;
 mod missing;
 mod one_check;
+mod openstack;
 mod over_ssh;
 mod plugin_pages;
 mod plugins;

@@ -57,6 +57,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("ec2-1", "an account of AWS"),
     ("goss-1", "Goss"),
     ("inspec-1", "InSpec, and a profile from the internet"),
+    ("openstack-1", "a cloud: openstack.rs runs it"),
     ("process-1", "etcd on the workstation"),
     ("proxy-3", "hosts that ipmitool can switch"),
     ("sandbox-2", "a workstation with the address 192.168.7.5"),
@@ -64,7 +65,7 @@ const NOT_RUN: &[(&str, &str)] = &[
 ];
 
 /// The texts of the blocks of a page in one language.
-fn blocks(page: &Path, language: &str) -> Vec<String> {
+pub fn blocks(page: &Path, language: &str) -> Vec<String> {
     let all = split(&text(page)).0.into_iter();
     let found = all.filter(|block| block.info == language);
     found.map(|block| block.text).collect()

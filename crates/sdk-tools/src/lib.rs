@@ -5,10 +5,14 @@
 
 pub mod cases;
 pub mod cleanup;
+#[cfg(feature = "cloud")]
+pub mod cloud;
 pub mod escapes;
 #[cfg(unix)]
 mod family;
 pub mod first_line;
+#[cfg(feature = "http")]
+pub mod http;
 pub mod links;
 pub mod lookup;
 pub mod on_machine;

@@ -158,6 +158,16 @@ impl Context {
         transport.connect(&cx, state).await
     }
 
+    /// The value of `key` in the settings of the transport, which wins over what a driver guesses.
+    pub fn transport_setting(&self, key: &str) -> Option<&serde_json::Value> {
+        self.transport
+            .as_ref()?
+            .1
+            .values
+            .get(key)
+            .filter(|value| !value.is_null())
+    }
+
     /// Where the instance is, for a tool that reaches it by itself.
     pub fn target(&self) -> Target {
         let own = self.targets.get(&self.identity.suite);

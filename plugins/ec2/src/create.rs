@@ -2,17 +2,17 @@
 
 use aws_sdk_ec2::types::InstanceStateName;
 use banquet_sdk::{Context, Error, Residue, Result, State};
+use banquet_sdk_tools::cloud::key::KeyPair;
 use tokio::sync::Mutex;
 
 use crate::client::{Account, ENDPOINT, REGION};
 use crate::images::{self, Chosen};
-use crate::key::{self, KeyPair};
 use crate::launch::{self, Launch, Launched};
 use crate::machine::{self, ID, TOKEN};
 use crate::network::{self, Place};
 use crate::settings::Settings;
 use crate::tags::Owner;
-use crate::{group, request};
+use crate::{group, key, request};
 
 /// The value of `aws_ssh_key_id` that means no key pair.
 const NO_KEY: &str = "_disable";
@@ -79,7 +79,10 @@ impl Creation<'_> {
         let places = network::places(self.account, self.settings).await?;
         let user_data = request::user_data(cx, self.settings).await?;
         let temporary = match self.settings.aws_ssh_key_id {
-            None => Some(key::prepare(cx, self.owner, self.settings.aws_ssh_key_type).await?),
+            None => Some(
+                KeyPair::prepare(cx, self.owner.shared_name(), self.settings.aws_ssh_key_type)
+                    .await?,
+            ),
             Some(_) => None,
         };
         let token = self.note(state, &image, temporary.as_ref())?;
@@ -111,12 +114,8 @@ impl Creation<'_> {
             state.set(key::NAME, key.name.clone());
             state.set("ssh_key", key.file.display().to_string());
         }
-        let chosen = self.cx.transport.as_ref().is_some_and(|(_, section)| {
-            let user = section.values.get("username");
-            user.is_some_and(|user| !user.is_null())
-        });
-        if let (false, Some(platform)) = (chosen, &image.platform) {
-            state.set("username", platform.username());
+        if let (None, Some(platform)) = (self.cx.transport_setting("username"), &image.platform) {
+            state.set("username", crate::platform::username(platform));
         }
         // One that was noted before may have been used: then the same request gets the same machine.
         let token = state.str(TOKEN).map(String::from);
@@ -135,7 +134,7 @@ impl Creation<'_> {
         token: &str,
     ) -> Result<Launched> {
         if let Some(key) = temporary {
-            key.import(self.account, self.owner).await?;
+            key::import(key, self.account, self.owner).await?;
         }
         let named = self.settings.aws_ssh_key_id.as_deref();
         let launch = Launch {

@@ -2,10 +2,10 @@
 
 use aws_sdk_ec2::types::{Image, ImageState};
 use banquet_sdk::{Error, Result};
+use banquet_sdk_tools::cloud::platform::{Family, Platform};
 
 use crate::client::Account;
 use crate::errors::{Cause, Refusal};
-use crate::platform::{Family, Platform};
 use crate::settings::Settings;
 use crate::tags::filter;
 
@@ -88,7 +88,7 @@ async fn named(account: &Account, id: &str) -> Result<Chosen> {
 async fn search(account: &Account, settings: &Settings, platform: &str) -> Result<Chosen> {
     let search: Vec<(String, Vec<String>)> = if settings.image_search.is_empty() {
         let known = Platform::of_name(platform).ok_or_else(|| unknown(platform))?;
-        let search = known.search().into_iter();
+        let search = crate::platform::search(&known).into_iter();
         search.map(|(key, values)| (key.into(), values)).collect()
     } else {
         let texts = |values: &[banquet_sdk::lenient::Text]| {

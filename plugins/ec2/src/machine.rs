@@ -2,9 +2,9 @@
 
 use aws_sdk_ec2::types::{Filter, Instance, InstanceStateName};
 use banquet_sdk::{Context, Error, Result, State, Status};
+use banquet_sdk_tools::cloud;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD as BASE64;
-use tokio::time::{Instant, sleep};
 
 use crate::client::Account;
 use crate::errors::{Cause, Refusal};
@@ -17,9 +17,6 @@ pub const TOKEN: &str = "ec2_client_token";
 
 /// State key, as kitchen-ec2's.
 pub const ID: &str = "server_id";
-
-/// So many of the console's last lines are shown of a machine that died.
-const CONSOLE_LINES: usize = 20;
 
 /// The machine `id`; none where EC2 does not know it.
 pub async fn find(account: &Account, id: &str) -> Result<Option<Instance>> {
@@ -143,11 +140,7 @@ async fn show_console(account: &Account, cx: &Context, id: &str) {
     let Ok(answer) = asked.await else { return };
     let text = answer.output().unwrap_or_default();
     let text = BASE64.decode(text).unwrap_or_default();
-    let text = String::from_utf8_lossy(&text);
-    let lines: Vec<&str> = text.lines().collect();
-    for line in &lines[lines.len().saturating_sub(CONSOLE_LINES)..] {
-        cx.note(format!("console of {id}: {line}")).await;
-    }
+    cloud::show_console(cx, id, &String::from_utf8_lossy(&text)).await;
 }
 
 /// Where the kitchen connects: what the section wants, else the first that there is.
@@ -237,11 +230,8 @@ pub async fn remove_all(
         )
     };
     if is_unheard_of(account, cx, owner, state).await? {
-        let wait = settings.consistency_wait.0;
-        let until = Instant::now() + cx.within(wait);
-        while tagged().await?.is_empty() && Instant::now() < until {
-            sleep(settings.retryable_sleep.0.min(wait)).await;
-        }
+        let any = || async { Ok(tagged().await?.pop()) };
+        cloud::appears(cx, settings.consistency_wait.0, any).await?;
     }
     remove(account, cx, settings, tagged).await
 }

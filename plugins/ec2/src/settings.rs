@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::cloud::key::KeyType;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::values::{
-    BlockDevice, GroupFilter, Interface, KeyType, License, MetadataOptions, Placement, Shutdown,
-    TagFilter, Tenancy,
+    BlockDevice, GroupFilter, Interface, License, MetadataOptions, Placement, Shutdown, TagFilter,
+    Tenancy,
 };
 
 /// Settings of the driver `ec2`.

@@ -4,18 +4,7 @@ use std::collections::BTreeMap;
 
 use aws_sdk_ec2::types::{Filter, ResourceType, Tag, TagSpecification};
 use banquet_sdk::Identity;
-use banquet_sdk::names::Claim;
-
-/// The tag that all have; by it they are listed.
-pub const PROJECT: &str = "org.banquet.project";
-const CLUSTER: &str = "org.banquet.cluster";
-const INSTANCE: &str = "org.banquet.instance";
-const SUITE: &str = "org.banquet.suite";
-const PLATFORM: &str = "org.banquet.platform";
-const RUN: &str = "org.banquet.run";
-
-/// Longest value of a tag, in characters.
-const LONGEST: usize = 256;
+use banquet_sdk_tools::cloud::labels::{self, CLUSTER, INSTANCE, PROJECT};
 
 /// Whose the resources of a call are.
 #[derive(Clone, Debug)]
@@ -27,31 +16,13 @@ impl Owner {
         let identity = &self.0;
         let mut tags = BTreeMap::from([("Name".to_owned(), identity.instance.clone())]);
         tags.extend(users.clone());
-        tags.extend(self.of_shared());
-        for (key, value) in [
-            (INSTANCE, &identity.instance),
-            (SUITE, &identity.suite),
-            (PLATFORM, &identity.platform),
-        ] {
-            tags.insert(key.into(), cut(value));
-        }
+        tags.extend(labels::of(identity));
         tags
     }
 
     /// Tags of what the members of a cluster share; of an instance without one its own.
     pub fn of_shared(&self) -> BTreeMap<String, String> {
-        let identity = &self.0;
-        let (group, name) = match &identity.cluster {
-            Some(cluster) => (CLUSTER, cluster),
-            None => (INSTANCE, &identity.instance),
-        };
-        [
-            (PROJECT, &identity.project),
-            (RUN, &identity.run),
-            (group, name),
-        ]
-        .map(|(key, value)| (key.to_owned(), cut(value)))
-        .into()
+        labels::of(&labels::shared(&self.0))
     }
 
     /// Filters for the machines of this project and instance, of any run.
@@ -74,14 +45,14 @@ impl Owner {
 
     fn filters(&self, key: &str, value: &str) -> Vec<Filter> {
         [(PROJECT, self.0.project.as_str()), (key, value)]
-            .map(|(key, value)| filter(&format!("tag:{key}"), [cut(value)]))
+            .map(|(key, value)| filter(&format!("tag:{key}"), [value]))
             .into()
     }
 
     /// Whether a machine's tags say that it was made for this instance. Its id may come from a state
     /// that somebody wrote by hand.
     pub fn owns(&self, tags: &[Tag]) -> bool {
-        let is = |key, value: &str| get(tags, key).is_some_and(|found| found == cut(value));
+        let is = |key, value: &str| get(tags, key).is_some_and(|found| found == value);
         is(PROJECT, &self.0.project) && is(INSTANCE, &self.0.instance)
     }
 
@@ -102,16 +73,7 @@ impl Owner {
 /// Whose a resource is; none where the tags are not this program's, or hold what it never writes:
 /// whoever shares the account may tag a machine.
 pub fn identity(tags: &[Tag]) -> Option<Identity> {
-    let of = |key| get(tags, key).unwrap_or_default().to_owned();
-    let claim = Claim {
-        project: get(tags, PROJECT)?.to_owned(),
-        cluster: get(tags, CLUSTER).map(Into::into),
-        instance: of(INSTANCE),
-        suite: of(SUITE),
-        platform: of(PLATFORM),
-        run: of(RUN),
-    };
-    claim.identity().ok()
+    labels::owner(|key| get(tags, key))
 }
 
 /// A filter of EC2's lists.
@@ -137,10 +99,6 @@ pub fn specification(kind: ResourceType, tags: &BTreeMap<String, String>) -> Tag
 
 fn get<'a>(tags: &'a [Tag], key: &str) -> Option<&'a str> {
     tags.iter().find(|tag| tag.key() == Some(key))?.value()
-}
-
-fn cut(value: &str) -> String {
-    value.chars().take(LONGEST).collect()
 }
 
 #[cfg(test)]

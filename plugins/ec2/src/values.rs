@@ -43,17 +43,6 @@ pub enum Interface {
     Id,
 }
 
-/// Kind of the temporary key pair.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum KeyType {
-    /// Short and quick.
-    #[default]
-    Ed25519,
-    /// 2048 bits, for Windows and for systems before OpenSSH 6.5.
-    Rsa,
-}
-
 /// What happens to a machine that switches itself off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]

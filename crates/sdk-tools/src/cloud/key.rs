@@ -1,0 +1,122 @@
+//! The temporary key pair of a run. The workstation makes it, so its private half never travels.
+
+use std::io::{ErrorKind, Write};
+use std::path::{Path, PathBuf};
+
+use banquet_sdk::{Context, Error, Result};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use ssh_key::private::{Ed25519Keypair, RsaKeypair};
+use ssh_key::{LineEnding, PrivateKey};
+
+/// Kind of the temporary key pair.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum KeyType {
+    /// Short and quick.
+    #[default]
+    Ed25519,
+    /// 2048 bits, for Windows and for systems before OpenSSH 6.5.
+    Rsa,
+}
+
+/// A key pair that the cloud may not know yet.
+#[derive(Debug)]
+pub struct KeyPair {
+    /// Its name in the cloud.
+    pub name: String,
+    /// The file with the private key, which only its owner can read.
+    pub file: PathBuf,
+    /// The public key as a line of `authorized_keys`.
+    pub public: String,
+    /// Whether this call made it. Then a pair of the same name in the cloud is another one.
+    pub fresh: bool,
+}
+
+impl KeyPair {
+    /// Reads the key, or makes it. Members do this at the same time, and the first file counts.
+    pub async fn prepare(cx: &Context, name: String, kind: KeyType) -> Result<Self> {
+        let file = file(cx, &name)?;
+        let made = tokio::task::spawn_blocking(move || {
+            let fresh = !file.exists() && generate(&file, kind)?;
+            let key = PrivateKey::read_openssh_file(&file).map_err(broken)?;
+            let public = key.public_key().to_openssh().map_err(broken)?;
+            Ok(Self {
+                name,
+                file,
+                public,
+                fresh,
+            })
+        });
+        made.await
+            .map_err(broken)?
+            .map_err(|error: Error| error.while_doing("make a key pair"))
+    }
+}
+
+/// The file of the private key `name`. Fails if the name, which may come from the cloud, is a path.
+pub fn file(cx: &Context, name: &str) -> Result<PathBuf> {
+    let name = banquet_sdk::names::InstanceName::parse(name).map_err(broken)?;
+    Ok(cx
+        .cluster_dir()
+        .unwrap_or_else(|| cx.work_dir())
+        .join(format!("{name}.pem")))
+}
+
+/// Removes the private key `name` from the workstation, if it is there.
+pub fn forget(cx: &Context, name: &str) -> Result<()> {
+    match file(cx, name).map(std::fs::remove_file) {
+        Ok(Err(error)) if error.kind() != ErrorKind::NotFound => {
+            Err(Error::from(error).while_doing("remove the private key"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Returns false if another member has written the file first.
+fn generate(file: &Path, kind: KeyType) -> Result<bool> {
+    let key: PrivateKey = match kind {
+        KeyType::Ed25519 => Ed25519Keypair::random(&mut rand::rng()).into(),
+        KeyType::Rsa => RsaKeypair::random(&mut rand::rng(), 2048)
+            .map_err(broken)?
+            .into(),
+    };
+    let directory = file.parent().unwrap_or(file);
+    crate::private::directory(directory)?;
+    let mut written = tempfile::NamedTempFile::new_in(directory)?;
+    written.write_all(key.to_openssh(LineEnding::LF).map_err(broken)?.as_bytes())?;
+    written.as_file().sync_all()?;
+    match written.persist_noclobber(file) {
+        Ok(_) => Ok(true),
+        Err(error) if error.error.kind() == ErrorKind::AlreadyExists => Ok(false),
+        Err(error) => Err(error.error.into()),
+    }
+}
+
+fn broken(error: impl std::fmt::Display) -> Error {
+    Error::machine(error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use banquet_sdk::{Identity, Section};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn members_get_the_same_key_and_no_name_leads_elsewhere() {
+        let root = tempfile::tempdir().unwrap();
+        let cx = Context::for_tests(
+            Identity::for_tests(),
+            root.path().into(),
+            Section::default(),
+        );
+        let prepare = || KeyPair::prepare(&cx, "pair".into(), KeyType::Ed25519);
+        let (one, two) = tokio::try_join!(prepare(), prepare()).unwrap();
+        assert_eq!((&one.public, one.fresh), (&two.public, !two.fresh));
+        forget(&cx, "./pair").unwrap();
+        assert!(one.file.exists());
+        forget(&cx, "pair").unwrap();
+        assert!(!one.file.exists());
+    }
+}

@@ -1,0 +1,319 @@
+//! Who logs in where: from the section, above clouds.yaml or the variables `OS_*`.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use banquet_sdk::lenient::Text;
+use banquet_sdk::{Error, Result, Section};
+use banquet_sdk_tools::http::Tls;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+#[derive(Deserialize, JsonSchema)]
+#[expect(
+    dead_code,
+    reason = "it checks and documents keys, which are then read by their names"
+)]
+pub struct Keys {
+    /// The entry of clouds.yaml; default: `OS_CLOUD`.
+    cloud: Option<Text>,
+    /// The same as `cloud`.
+    openstack_cloud: Option<Text>,
+    /// The address of keystone.
+    openstack_auth_url: Option<Text>,
+    /// The name of the user.
+    openstack_username: Option<Text>,
+    /// The id of the user, in place of the name.
+    openstack_userid: Option<Text>,
+    /// The password of the user.
+    openstack_api_key: Option<Text>,
+    /// The name of the project.
+    openstack_project_name: Option<Text>,
+    /// The same as `openstack_project_name`.
+    openstack_tenant: Option<Text>,
+    /// The id of the project, in place of the name.
+    openstack_project_id: Option<Text>,
+    /// The domain of the user and of the project; default: the one with the id `default`.
+    openstack_domain_name: Option<Text>,
+    /// The id of that domain.
+    openstack_domain_id: Option<Text>,
+    /// The domain of the user.
+    openstack_user_domain: Option<Text>,
+    /// The id of the domain of the user.
+    openstack_user_domain_id: Option<Text>,
+    /// The domain of the project.
+    openstack_project_domain: Option<Text>,
+    /// The id of the domain of the project.
+    openstack_project_domain_id: Option<Text>,
+    /// An application credential, in place of user and project.
+    openstack_application_credential_id: Option<Text>,
+    /// The secret of the application credential.
+    openstack_application_credential_secret: Option<Text>,
+    /// The region; needed if there are several.
+    openstack_region: Option<Text>,
+    /// Which addresses of the catalogue are used: `public` (default), `internal` or `admin`.
+    openstack_interface: Option<Text>,
+    /// The same as `openstack_interface`.
+    openstack_endpoint_type: Option<Text>,
+    /// Without effect: the version is 3.
+    openstack_identity_api_version: Option<Text>,
+    /// A file with the trusted certificate authorities; default: the system's.
+    ssl_ca_file: Option<Text>,
+    /// Whether any certificate is accepted.
+    disable_ssl_validation: Option<bool>,
+}
+
+/// Values by their names in clouds.yaml (`auth_url`). Has secrets, and therefore no `Debug`.
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+pub struct Credentials(BTreeMap<String, String>);
+
+impl Credentials {
+    /// `root` is the directory of the project.
+    pub fn find(
+        section: &Section,
+        root: &Path,
+        variables: &BTreeMap<String, String>,
+    ) -> Result<Self> {
+        let mut own = Self::default();
+        for (key, value) in &section.values {
+            if matches!(
+                key.as_str(),
+                "cloud" | "ssl_ca_file" | "disable_ssl_validation"
+            ) || key.starts_with("openstack_")
+            {
+                own.set(key.trim_start_matches("openstack_"), value);
+            }
+        }
+        let mut all = Self::default();
+        for (name, value) in variables {
+            if let Some(key) = name.strip_prefix("OS_") {
+                all.set(&key.to_lowercase(), &json!(value));
+            }
+        }
+        // The password of one cloud must not go to another one.
+        if let Some(cloud) = own.get("cloud").or(all.get("cloud")) {
+            all = Self::of_cloud(cloud, root, variables)?;
+        }
+        for (name, replaced) in [
+            ("username", "user_id"),
+            ("username", "application_credential_id"),
+            ("project_name", "project_id"),
+        ] {
+            if own.get(name).is_some() {
+                all.0.remove(replaced);
+            }
+        }
+        all.0.extend(own.0);
+        Ok(all)
+    }
+
+    fn of_cloud(cloud: &str, root: &Path, variables: &BTreeMap<String, String>) -> Result<Self> {
+        let path = |name| variables.get(name).map(PathBuf::from);
+        let config = path("XDG_CONFIG_HOME").or_else(|| Some(path("HOME")?.join(".config")));
+        let places = [
+            Some(root.into()),
+            config.map(|it| it.join("openstack")),
+            Some("/etc/openstack".into()),
+        ];
+        let mut all = Self::default();
+        for (stem, variable) in [
+            ("clouds", "OS_CLIENT_CONFIG_FILE"),
+            ("secure", "OS_CLIENT_SECURE_FILE"),
+        ] {
+            let mut usual = places
+                .iter()
+                .flatten()
+                .flat_map(|it| ["yaml", "yml"].map(|end| it.join(stem).with_extension(end)));
+            let Some(file) = path(variable).or_else(|| usual.find(|it| it.is_file())) else {
+                continue;
+            };
+            let wrong = |why: String| Error::config("/cloud", format!("{}: {why}", file.display()));
+            let text = std::fs::read_to_string(&file).map_err(|error| wrong(error.to_string()))?;
+            // The parser's own message quotes the file, which has passwords.
+            let clouds: Value = serde_saphyr::from_str(&text).map_err(|error| {
+                wrong(format!(
+                    "line {} is not valid YAML",
+                    error.location().map_or(1, |it| it.line())
+                ))
+            })?;
+            let entry = &clouds["clouds"][cloud];
+            for (key, value) in [entry, &entry["auth"]]
+                .into_iter()
+                .filter_map(Value::as_object)
+                .flatten()
+            {
+                all.set(key, value);
+            }
+        }
+        if all.0.is_empty() {
+            return Err(Error::config("/cloud", format!("no clouds.yaml has the cloud {cloud:?}"))
+                .hint("The first file counts: OS_CLIENT_CONFIG_FILE, in the project, in ~/.config/openstack, in /etc/openstack."));
+        }
+        Ok(all)
+    }
+
+    fn set(&mut self, key: &str, value: &Value) {
+        let key = match key {
+            "api_key" => "password",
+            "userid" => "user_id",
+            "tenant" | "tenant_name" => "project_name",
+            "tenant_id" => "project_id",
+            "user_domain" => "user_domain_name",
+            "project_domain" => "project_domain_name",
+            "region" => "region_name",
+            "endpoint_type" => "interface",
+            "ssl_ca_file" => "cacert",
+            "disable_ssl_validation" => "insecure",
+            key => key,
+        };
+        if let Ok(Text(text)) = Text::deserialize(value)
+            && !text.is_empty()
+        {
+            self.0.insert(key.into(), text);
+        }
+    }
+
+    pub fn get(&self, key: &str) -> Option<&str> {
+        self.0.get(key).map(String::as_str)
+    }
+
+    fn need(&self, key: &str) -> Result<&str> {
+        self.get(key).ok_or_else(|| {
+            Error::config("/name", format!("the credentials of OpenStack have no {key}"))
+                .hint(format!("Name an entry of clouds.yaml with `cloud` or OS_CLOUD, or set OS_{} and the other variables of your openrc file.", key.to_uppercase()))
+        })
+    }
+
+    /// The URL that issues tokens.
+    pub fn login_url(&self) -> Result<String> {
+        let ends = ["/", "/tokens", "/auth", "/v3", "/v2.0"];
+        let base = ends
+            .into_iter()
+            .fold(self.need("auth_url")?, str::trim_end_matches);
+        Ok(format!("{base}/v3/auth/tokens"))
+    }
+
+    /// The body of the request for a token.
+    pub fn login(&self) -> Result<Value> {
+        if let Some(id) = self.get("application_credential_id") {
+            // It has its own project: keystone refuses a scope.
+            let credential =
+                json!({"id": id, "secret": self.need("application_credential_secret")?});
+            return Ok(
+                json!({"auth": {"identity": {"methods": ["application_credential"], "application_credential": credential}}}),
+            );
+        }
+        let mut user = self.reference("user", "username")?;
+        user["password"] = self.need("password")?.into();
+        let identity = json!({"methods": ["password"], "password": {"user": user}});
+        let project = self.reference("project", "project_name")?;
+        Ok(json!({"auth": {"identity": identity, "scope": {"project": project}}}))
+    }
+
+    /// A user or a project, by its id or by its name and domain.
+    fn reference(&self, kind: &str, name: &str) -> Result<Value> {
+        if let Some(id) = self.get(&format!("{kind}_id")) {
+            return Ok(json!({"id": id}));
+        }
+        let domain = |key: &str| {
+            ["id", "name"]
+                .into_iter()
+                .find_map(|by| Some(json!({by: self.get(&format!("{key}_{by}"))?})))
+        };
+        let domain = domain(&format!("{kind}_domain")).or_else(|| domain("domain"));
+        Ok(json!({"name": self.need(name)?, "domain": domain.unwrap_or(json!({"id": "default"}))}))
+    }
+
+    pub fn tls(&self, root: &Path) -> Tls {
+        let file = |key| self.get(key).map(|path| root.join(path));
+        let mut tls = Tls::default();
+        tls.insecure = self.get("insecure") == Some("true") || self.get("verify") == Some("false");
+        tls.authorities = file("cacert");
+        tls.client = file("cert").zip(file("key"));
+        tls
+    }
+
+    /// `text` without the secrets: keystone quotes a request that it cannot read.
+    pub fn mask(&self, text: String) -> String {
+        let secrets = ["password", "application_credential_secret"]
+            .into_iter()
+            .filter_map(|key| self.get(key));
+        secrets.fold(text, |text, secret| text.replace(secret, "******"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn find(section: Value, files: &[(&str, &str)]) -> Result<Credentials> {
+        let root = tempfile::tempdir().unwrap();
+        for (name, text) in files {
+            std::fs::write(root.path().join(name), text).unwrap();
+        }
+        let variables = [
+            ("OS_AUTH_URL", "http://a/v3/"),
+            ("OS_USERNAME", "me"),
+            ("OS_PASSWORD", "pw"),
+            ("OS_PROJECT_ID", "1"),
+        ];
+        let variables = variables.map(|(name, value)| (name.into(), value.into()));
+        Credentials::find(
+            &banquet_sdk_testing::settings(section),
+            root.path(),
+            &variables.into(),
+        )
+    }
+
+    #[test]
+    fn the_section_wins_over_variables() {
+        let found = find(
+            json!({"openstack_tenant": "mine", "openstack_domain_name": "d"}),
+            &[],
+        )
+        .unwrap();
+        assert_eq!(found.login_url().unwrap(), "http://a/v3/auth/tokens");
+        assert_eq!(
+            found.login().unwrap()["auth"]["scope"]["project"],
+            json!({"name": "mine", "domain": {"name": "d"}})
+        );
+    }
+
+    #[test]
+    fn a_named_cloud_has_both_files_and_no_variables() {
+        let clouds = (
+            "clouds.yaml",
+            "clouds: {b: {auth: {auth_url: 'http://b', username: u, project_id: 2}}}",
+        );
+        let secure = ("secure.yaml", "clouds: {b: {auth: {password: other}}}");
+        assert_eq!(
+            find(json!({"cloud": "b"}), &[clouds, secure])
+                .unwrap()
+                .get("password"),
+            Some("other")
+        );
+        let error = find(json!({"cloud": "b"}), &[clouds])
+            .unwrap()
+            .login()
+            .unwrap_err();
+        assert!(error.message.ends_with("no password"), "{error}");
+        assert!(find(json!({"cloud": "c"}), &[clouds]).is_err());
+    }
+
+    #[test]
+    fn a_broken_file_is_not_quoted() {
+        let error = find(
+            json!({"cloud": "b"}),
+            &[("clouds.yaml", "a: b\npassword: hush: x")],
+        )
+        .err()
+        .unwrap();
+        assert!(
+            error
+                .message
+                .ends_with("clouds.yaml: line 2 is not valid YAML"),
+            "{error}"
+        );
+    }
+}

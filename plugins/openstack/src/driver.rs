@@ -1,0 +1,188 @@
+//! The calls of the contract.
+
+use banquet_sdk::{
+    Capabilities, Context, Driver, Error, Finding, LocalPath, Orphan, Peers, PluginInfo, Power,
+    Result, State, Status, Weaker, async_trait,
+};
+use banquet_sdk_tools::weaker;
+use futures::future::try_join_all;
+
+use crate::api::{Api, Clouds};
+use crate::resource::{KINDS, Resource};
+use crate::settings::Settings;
+use crate::{create, credentials, doctor, mark, remove, server};
+
+/// Key of the state: the project and the region of the instance.
+const SCOPE: &str = "openstack_scope";
+const ANSWER: &str = "an answer of OpenStack";
+
+const WEAKER: [Weaker; 2] = [
+    Weaker {
+        at: "/disable_ssl_validation",
+        when: weaker::is_on,
+        means: "any server that answers gets the credentials",
+        instead: "Name the certificate authority in `ssl_ca_file`.",
+    },
+    Weaker {
+        at: "/security_group_cidr_ip",
+        when: weaker::is_whole_internet,
+        means: "the whole Internet reaches the port of the transport",
+        instead: "Name the addresses of your own network.",
+    },
+];
+
+/// Creates servers of OpenStack. It keeps only tokens, and answers that the members of a run share.
+#[derive(Default)]
+pub struct OpenStack(Clouds);
+
+impl OpenStack {
+    /// The cloud of an instance. With other credentials, `destroy` would find nothing and forget the server.
+    async fn open<'a>(&self, cx: &'a Context, state: &mut State) -> Result<Api<'a>> {
+        let api = self.0.open(cx).await?;
+        let now = cx.bounded(ANSWER, api.scope()).await?;
+        if let Some(before) = state.str(SCOPE).filter(|it| *it != now) {
+            return Err(Error::config(
+                "/name",
+                format!("the instance is in {before}, but the credentials are for {now}"),
+            )
+            .hint("Use the credentials with which it was created."));
+        }
+        state.set(SCOPE, now);
+        Ok(api)
+    }
+}
+
+#[async_trait]
+impl Driver for OpenStack {
+    fn info(&self) -> PluginInfo {
+        PluginInfo::of::<Settings>("openstack", "servers of OpenStack, through its API")
+            .with::<credentials::Keys>()
+            .paths(["/user_data", "/ssl_ca_file"].map(LocalPath::file))
+            .private_keys(&["/private_key_path"])
+            .weaker(&WEAKER)
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            // Nova has no power cut: it always asks the server to shut down first.
+            power: Power::ALL
+                .into_iter()
+                .filter(|it| *it != Power::Kill)
+                .collect(),
+            transport: Some("ssh".into()),
+            ..Capabilities::default()
+        }
+    }
+
+    fn check(&self, cx: &Context) -> Result<()> {
+        mark::check(&cx.identity)?;
+        Settings::of(cx)?.check(cx)
+    }
+
+    async fn gossip(&self, cx: &Context, _: &Peers, state: &mut State) -> Result<()> {
+        let api = self.open(cx, state).await?;
+        let prepared = cx
+            .bounded("creating the ports", create::prepare(&api, state))
+            .await;
+        prepared.and(state.checkpoint())
+    }
+
+    async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
+        let api = self.open(cx, state).await?;
+        cx.bounded("creating the server", create::create(&api, state))
+            .await
+    }
+
+    async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
+        let known = state.get(SCOPE).is_some();
+        if let (false, Some(id)) = (known, state.str(create::ID)) {
+            return Err(Error::machine(format!("the server {id} was not created by this program"))
+                .hint("Destroy it with Test Kitchen, or delete the server and its state file in .kitchen."));
+        }
+        let api = self.open(cx, &mut state.clone()).await?;
+        cx.bounded("removing the server", remove::instance(&api, state, known))
+            .await?;
+        let mut rest = state.values().clone();
+        let own = [
+            create::ID,
+            "hostname",
+            "address",
+            "port",
+            "username",
+            "password",
+            "ssh_key",
+        ];
+        rest.retain(|key, _| !key.starts_with("openstack_") && !own.contains(&key.as_str()));
+        state.replace(rest);
+        state.checkpoint()
+    }
+
+    async fn dissolve(&self, cx: &Context) -> Result<()> {
+        if cx.identity.cluster.is_none() {
+            return Ok(());
+        }
+        cx.bounded(
+            "removing what the members shared",
+            remove::cluster(&self.0.open(cx).await?),
+        )
+        .await
+    }
+
+    async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
+        let api = self.open(cx, &mut state.clone()).await?;
+        cx.bounded(ANSWER, server::find(&api))
+            .await?
+            .as_ref()
+            .map_or(Ok(Status::Absent), server::status)
+    }
+
+    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+        cx.bounded(
+            "switching the server",
+            server::switch(&self.open(cx, state).await?, power),
+        )
+        .await
+    }
+
+    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
+        cx.bounded(
+            "saving the image",
+            server::package(&self.open(cx, state).await?),
+        )
+        .await
+    }
+
+    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
+        let examined = cx
+            .bounded(ANSWER, async {
+                doctor::examine(&self.0.open(cx).await?).await
+            })
+            .await;
+        Ok(examined.unwrap_or_else(|error| vec![error.into()]))
+    }
+
+    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
+        let api = self.0.open(cx).await?;
+        // `gc` also asks the drivers that the project does not use.
+        if cx.section.values.is_empty() && !api.has_credentials() {
+            return Ok(Vec::new());
+        }
+        let all = cx
+            .bounded(
+                ANSWER,
+                try_join_all(KINDS.map(|kind| kind.of_project(&api, None))),
+            )
+            .await?;
+        Ok(all.iter().flatten().map(Resource::orphan).collect())
+    }
+
+    async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
+        let api = self.0.open(cx).await?;
+        cx.bounded(
+            &format!("removing the {}", orphan.resource),
+            remove::orphan(&api, orphan),
+        )
+        .await?;
+        Ok(true)
+    }
+}
