@@ -1,7 +1,8 @@
 //! What the performance claims stand on: each figure beside a floor or a peer of the same run.
 //!
 //! `cargo bench` prints the tables of docs/performance.md; `cargo bench -- --smoke` runs each
-//! measurement once. Docker's are left out, and named, where no engine runs.
+//! measurement once. `cargo bench -- docker list` runs only these groups.
+//! Docker's are left out, and named, where no engine runs.
 
 #[path = "../../tests/end_to_end/chromium/mod.rs"]
 mod chromium;
@@ -12,6 +13,8 @@ mod faults;
 mod large;
 mod list;
 mod measure;
+#[cfg(unix)]
+mod openstack;
 mod project;
 mod report;
 mod sandbox;
@@ -22,12 +25,25 @@ fn main() {
     let smoke = std::env::args().any(|argument| argument == "--smoke");
     let runs = if smoke { 1 } else { 11 };
     let mut table = Table::default();
-    list::measure(&mut table, runs);
-    report::record(&mut table, runs);
-    report::much(&mut table);
-    report::page(&mut table, runs.min(5));
-    dummy::measure(&mut table, runs.min(5));
-    if cfg!(target_os = "linux") {
+    let named: Vec<_> = std::env::args()
+        .skip(1)
+        .filter(|it| !it.starts_with('-'))
+        .collect();
+    let wanted = |group: &str| named.is_empty() || named.contains(&group.into());
+    if wanted("list") {
+        list::measure(&mut table, runs);
+    }
+    if wanted("record") {
+        report::record(&mut table, runs);
+    }
+    if wanted("report") {
+        report::much(&mut table);
+        report::page(&mut table, runs.min(5));
+    }
+    if wanted("dummy") {
+        dummy::measure(&mut table, runs.min(5));
+    }
+    if cfg!(target_os = "linux") && wanted("sandbox") {
         sandbox::measure(&mut table, runs.min(7));
         sandbox::large(&mut table);
         faults::measure(
@@ -39,13 +55,17 @@ fn main() {
         );
         faults::heartbeat(&mut table, runs.min(3));
     }
-    match docker::available() {
-        Ok(()) => {
-            docker::measure(&mut table, runs.min(7));
-            let driver = format!("{{name: docker, image: '{}', pull: never}}", docker::IMAGE);
-            faults::measure(&mut table, &driver, "Docker", &faults::DOCKER, runs.min(7));
-        }
-        Err(reason) => println!("Docker is not measured: {reason}"),
+    let has_docker = docker::available()
+        .inspect_err(|reason| println!("Docker is not measured: {reason}"))
+        .is_ok();
+    if has_docker && wanted("docker") {
+        docker::measure(&mut table, runs.min(7));
+        let driver = format!("{{name: docker, image: '{}', pull: never}}", docker::IMAGE);
+        faults::measure(&mut table, &driver, "Docker", &faults::DOCKER, runs.min(7));
+    }
+    #[cfg(unix)]
+    if has_docker && wanted("openstack") {
+        openstack::measure(&mut table, runs.min(3));
     }
     println!("{table}");
     if !smoke && !table.broken.is_empty() {
