@@ -153,7 +153,7 @@ fn every_block_of_yaml_is_valid() {
                     }
                 },
                 // Of other programs.
-                "yaml github" | "yaml gitlab" | "yaml ansible" => {
+                "yaml github" | "yaml gitlab" | "yaml ansible" | "yaml openstack" => {
                     let read: Result<Value, _> = serde_saphyr::from_str(&block.text);
                     if let Err(error) = read {
                         wrong.push(format!("{place}: {error}"));

@@ -43,7 +43,7 @@ fn dependencies(folder: &Path) -> Vec<(bool, String)> {
         let is_one = section.ends_with("dependencies]");
         if let Some(name) = line.strip_prefix("banquet-").filter(|_| is_one) {
             let name = name.split(['.', ' ', '=']).next().unwrap_or_default();
-            let place = ["crates", "plugins"].into_iter().find(|place| {
+            let place = ["crates", "plugins", "tests"].into_iter().find(|place| {
                 let folder = root().join(place).join(name);
                 folder.is_dir()
             });
