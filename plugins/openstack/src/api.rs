@@ -8,7 +8,7 @@ use banquet_sdk::{Context, Error, ErrorKind, Result};
 use banquet_sdk_tools::cloud::back_off;
 use banquet_sdk_tools::http::{Bytes, Link, Method, Request, Response, Tls, Uri, excerpt};
 use serde_json::Value;
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::{Mutex, MutexGuard, Semaphore};
 use tokio::time::Instant;
 
 use crate::credentials::Credentials;
@@ -44,6 +44,7 @@ struct Cloud {
     token: Mutex<Option<Arc<Token>>>,
     cache: Mutex<HashMap<String, Cached>>,
     requests: Semaphore,
+    borrowing: Mutex<()>,
 }
 
 struct Token {
@@ -78,6 +79,7 @@ impl Clouds {
                 tls: credentials.tls(&cx.root),
                 credentials,
                 token: Mutex::default(),
+                borrowing: Mutex::default(),
                 cache: Mutex::default(),
                 requests: Semaphore::new(REQUESTS_AT_ONCE),
             })
@@ -153,6 +155,11 @@ impl Api<'_> {
             Some((asked, value)) if Some(*asked) >= since => Ok(value.clone()),
             _ => Ok(entry.insert((Instant::now(), work.await?.into())).1.clone()),
         }
+    }
+
+    /// Held while a free floating IP is chosen and attached, so that no two members take the same.
+    pub async fn turn_to_borrow(&self) -> MutexGuard<'_, ()> {
+        self.cloud.borrowing.lock().await
     }
 
     /// Drops the shared results whose key contains `part`.

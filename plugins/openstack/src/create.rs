@@ -217,21 +217,8 @@ async fn server_group(api: &Api<'_>, state: &mut State) -> Result<Option<Value>>
         return Ok(None);
     };
     let name = mark::of(&SERVER_GROUP.owner(api));
-    let finding = async {
-        match SERVER_GROUP
-            .of_instance(api)
-            .await?
-            .into_iter()
-            .find(|it| it.facts["policy"] == json!(policy))
-        {
-            Some(found) => Ok(found.facts),
-            None => {
-                SERVER_GROUP
-                    .create(api, state, json!({"name": name, "policy": policy}))
-                    .await
-            }
-        }
-    };
+    let fields = json!({"name": name, "policy": policy});
+    let finding = SERVER_GROUP.find_or_create(api, state, "policy", fields);
     let id = api
         .shared(&format!("{} {name}", json!(policy)), None, finding)
         .await?["id"]

@@ -3,7 +3,6 @@
 use banquet_sdk::{Error, Result, State};
 use banquet_sdk_tools::http::Method;
 use serde_json::{Value, json};
-use tokio::time::Instant;
 
 use crate::api::{Api, NEUTRON, items, text};
 use crate::resource::{FLOATING_IP, PORT, SECURITY_GROUP};
@@ -68,16 +67,7 @@ fn addresses<'a>(
 /// The id of the group of the cluster, with the rules that this member needs.
 async fn security_group(api: &Api<'_>, state: &mut State) -> Result<Value> {
     let name = mark::name(&SECURITY_GROUP.owner(api));
-    let finding = async {
-        match SECURITY_GROUP.of_instance(api).await?.pop() {
-            Some(found) => Ok(found.facts),
-            None => {
-                SECURITY_GROUP
-                    .create(api, state, json!({"name": name}))
-                    .await
-            }
-        }
-    };
+    let finding = SECURITY_GROUP.find_or_create(api, state, "name", json!({"name": name}));
     let id = api
         .shared(&format!("security group {name}"), None, finding)
         .await?["id"]
@@ -135,23 +125,19 @@ fn rules(api: &Api<'_>, group: &Value) -> Value {
             .into(),
         );
     }
-    let ports = match settings
-        .port
-        .as_ref()
-        .map(|it| json!(it))
-        .or_else(|| api.cx.transport_setting("port").cloned())
-    {
-        Some(port) => json!([port]),
-
-        None => json!([22]),
+    let port = match (&settings.port, api.cx.transport_setting("port")) {
+        (Some(port), _) => json!(port),
+        (_, Some(port)) => port.clone(),
+        _ => json!(22),
     };
     for range in ranges {
-        let open = |port| json!({"protocol": "tcp", "port_range_min": port, "port_range_max": port, "remote_ip_prefix": range});
-        rules.extend(
-            items(&ports)
-                .iter()
-                .map(|port| rule(range.contains(':'), open(port))),
-        );
+        let open = json!({
+            "protocol": "tcp",
+            "port_range_min": port,
+            "port_range_max": port,
+            "remote_ip_prefix": range,
+        });
+        rules.push(rule(range.contains(':'), open));
     }
     rules.into()
 }
@@ -191,31 +177,14 @@ async fn floating_ip(api: &Api<'_>, state: &mut State) -> Result<Option<Value>> 
             crate::api::escaped(text(&pool["id"]))
         ),
         (_, Some(pool)) => {
-            let own = FLOATING_IP
-                .of_instance(api)
-                .await?
-                .into_iter()
-                .find(|it| it.facts["port_id"] == port);
-            return match own {
-                Some(own) => Ok(Some(own.facts)),
-                None => FLOATING_IP
-                    .create(
-                        api,
-                        state,
-                        json!({"floating_network_id": pool["id"], "port_id": port}),
-                    )
-                    .await
-                    .map(Some),
-            };
+            let fields = json!({"floating_network_id": pool["id"], "port_id": port});
+            let own = FLOATING_IP.find_or_create(api, state, "port_id", fields);
+            return own.await.map(Some);
         }
         _ => return Ok(None),
     };
-    // No result is new enough, so the members take turns and each gets its own.
-    let never = Instant::now() + api.settings.patience();
-    let borrowed = api
-        .shared("borrowing", Some(never), borrow(api, &query, &port))
-        .await?;
-    Ok(Some(Value::clone(&borrowed)))
+    let _turn = api.turn_to_borrow().await;
+    borrow(api, &query, &port).await.map(Some)
 }
 
 /// Attaches an existing floating IP. It becomes free again when the port is removed.

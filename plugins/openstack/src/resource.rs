@@ -164,6 +164,21 @@ impl Kind {
             .collect())
     }
 
+    /// A resource of the instance that has the value of `fields` under `key`, or else a new one.
+    pub async fn find_or_create(
+        self,
+        api: &Api<'_>,
+        state: &mut State,
+        key: &str,
+        fields: Value,
+    ) -> Result<Value> {
+        let mut existing = self.of_instance(api).await?.into_iter();
+        match existing.find(|it| it.facts[key] == fields[key]) {
+            Some(found) => Ok(found.facts),
+            None => self.create(api, state, fields).await,
+        }
+    }
+
     /// Creates a resource, after the state has the intent. Returns what the API says about it.
     pub async fn create(
         self,
