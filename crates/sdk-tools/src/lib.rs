@@ -7,6 +7,7 @@ pub mod cases;
 pub mod cleanup;
 #[cfg(feature = "cloud")]
 pub mod cloud;
+pub mod container;
 pub mod escapes;
 #[cfg(unix)]
 mod family;

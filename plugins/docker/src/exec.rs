@@ -9,6 +9,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Exec, ExitStatus, Line, Output, Result, Stdin, Stream};
+use banquet_sdk_tools::container::WATCH;
 use banquet_sdk_tools::process;
 use bollard::container::LogOutput;
 use bollard::exec::{CreateExecOptions, StartExecOptions, StartExecResults};
@@ -18,24 +19,11 @@ use tokio::io::{AsyncWrite, AsyncWriteExt};
 use crate::engine::{ASK_AGAIN, Engine};
 use crate::errors::{Cause, cause};
 
-/// Runs `$2` with the first `$1` bytes of the standard input. Plain shell, for images that have
-/// busybox alone. The watcher spares what made itself a session of its own: those are daemons that
-/// mean to outlive the command.
+/// Runs `$2` with the first `$1` bytes of the standard input, behind [`WATCH`].
 const WRAPPER: &str = r#"
 exec 3<&0 </dev/null
-watch() {
-    # Not on the call: a shell keeps what a call's redirection replaces, and so the pipe, open.
-    exec <&3 3<&- >/dev/null 2>&1
-    while read -r _; do :; done
-    kill -0 $$ || exit
-    for stat in /proc/[0-9]*/stat; do
-        read -r pid rest <"$stat" && set -- ${rest##*) } &&
-            [ "$4" = $$ ] && [ "$3" != $$ ] && kill -9 "$pid"
-    done
-    kill -9 0
-}
 if [ "$1" = 0 ]; then
-    watch &
+    watch kill -0 $$ &
     sh -c "$2" 3<&-
     code=$?
     exec 2>/dev/null
@@ -43,7 +31,7 @@ if [ "$1" = 0 ]; then
     wait $!
     exit $code
 fi
-{ head -c "$1" <&3; watch & } | sh -c "$2" 3<&-
+{ head -c "$1" <&3; watch kill -0 $$ & } | sh -c "$2" 3<&-
 "#;
 
 /// Time without output after which the engine is asked whether the command has ended: one that
@@ -234,7 +222,7 @@ pub async fn run(
     let words = [
         "sh",
         "-c",
-        WRAPPER,
+        &[WATCH, WRAPPER].concat(),
         "sh",
         &bytes.len().to_string(),
         &exec.command,

@@ -5,7 +5,8 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, ExitStatus, Result};
-use banquet_sdk_tools::outside::archive::{LeftOut, Rules, unpack_all};
+use banquet_sdk_tools::container::archive::{self, PACK, UNPACK, split, unpacked, unpacking_ended};
+use banquet_sdk_tools::outside::archive::LeftOut;
 use bollard::container::LogOutput;
 use bollard::query_parameters::{
     DownloadFromContainerOptionsBuilder, UploadToContainerOptionsBuilder,
@@ -15,19 +16,13 @@ use tokio::io::{AsyncWriteExt, DuplexStream};
 use tokio::task::JoinHandle;
 use tokio_util::io::{ReaderStream, SyncIoBridge};
 
-use crate::archive::{self, Keep};
 use crate::engine::Engine;
 use crate::exec::{Place, Running, lost};
 
-/// How much of an archive is in memory at once, in bytes.
-const BUFFER: usize = 256 * 1024;
 /// What is kept of a tool's complaints, in bytes: it may complain without end.
 const COMPLAINTS: usize = 64 * 1024;
 /// What a shell answers where a program is missing.
 const NOT_FOUND: ExitStatus = ExitStatus(127);
-
-const UNPACK: &str = r#"mkdir -p -- "$1" && cd -- "$1" && exec tar xopf -"#;
-const PACK: &str = r#"cd -- "$1" && exec tar cf - "$2""#;
 
 /// Copies `locals` into directory `remote`.
 pub async fn upload(
@@ -79,28 +74,10 @@ fn result(doing: &str, status: ExitStatus, said: &[u8]) -> Result<()> {
 /// Packs `locals` on a thread of its own; the other end of the pipe is read as they are packed.
 /// Ends early when that end is dropped.
 fn packed(locals: &[&Path]) -> (DuplexStream, JoinHandle<std::io::Result<()>>) {
-    let (near, far) = tokio::io::duplex(BUFFER);
+    let (near, far) = tokio::io::duplex(archive::BUFFER);
     let locals: Vec<PathBuf> = locals.iter().map(|path| path.to_path_buf()).collect();
     let bridge = SyncIoBridge::new(near);
-    let packing = tokio::task::spawn_blocking(move || {
-        let mut archive = tar::Builder::new(std::io::BufWriter::with_capacity(64 * 1024, bridge));
-        for path in &locals {
-            let full = match path.file_name() {
-                Some(_) => path.clone(),
-                None => path.canonicalize()?,
-            };
-            let name = full.file_name().map(PathBuf::from).unwrap_or_default();
-            archive::append_all(&mut archive, &full, &name, Keep::Times).map_err(|error| {
-                std::io::Error::new(error.kind(), format!("{}: {error}", path.display()))
-            })?;
-        }
-        let mut writer = archive.into_inner()?;
-        std::io::Write::flush(&mut writer)?;
-        writer
-            .into_inner()
-            .map_err(std::io::IntoInnerError::into_error)?
-            .shutdown()
-    });
+    let packing = tokio::task::spawn_blocking(move || archive::pack(&locals, bridge)?.shutdown());
     (far, packing)
 }
 
@@ -163,15 +140,6 @@ async fn put(engine: &Engine, container: &str, locals: &[&Path], remote: &str) -
     packing_ended(packing).await
 }
 
-/// Unpacks what is written into the pipe, on a thread of its own.
-fn unpacked(local: &Path) -> (DuplexStream, JoinHandle<std::io::Result<LeftOut>>) {
-    let (near, far) = tokio::io::duplex(BUFFER);
-    let bridge = SyncIoBridge::new(near);
-    let local = local.to_path_buf();
-    let unpacking = tokio::task::spawn_blocking(move || unpack_all(bridge, &local, Rules::HOME));
-    (far, unpacking)
-}
-
 async fn receive(
     engine: &Engine,
     container: &str,
@@ -211,17 +179,6 @@ async fn receive(
     }
 }
 
-async fn unpacking_ended(
-    unpacking: JoinHandle<std::io::Result<LeftOut>>,
-    local: &Path,
-) -> Result<LeftOut> {
-    let unpacked = unpacking
-        .await
-        .map_err(|error| Error::machine(error.to_string()))?;
-    unpacked
-        .map_err(|error| Error::from(error).while_doing(format!("write to {}", local.display())))
-}
-
 async fn get(engine: &Engine, container: &str, remote: &str, local: &Path) -> Result<LeftOut> {
     let doing = format!("download {remote}");
     let (mut pipe, unpacking) = unpacked(local);
@@ -242,17 +199,6 @@ async fn get(engine: &Engine, container: &str, remote: &str, local: &Path) -> Re
     unpacking_ended(unpacking, local).await
 }
 
-/// Directory and name of a path of a container; the name never looks like an option.
-fn split(remote: &str) -> (&str, String) {
-    let path = remote.trim_end_matches('/');
-    match path.rsplit_once('/') {
-        _ if path.is_empty() => ("/", ".".into()),
-        Some(("", name)) => ("/", format!("./{name}")),
-        Some((directory, name)) => (directory, format!("./{name}")),
-        None => (".", format!("./{path}")),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -262,18 +208,5 @@ mod tests {
         let mut said = Vec::new();
         (0..1000).for_each(|_| complain(&mut said, &[b'x'; 1000]));
         assert_eq!(said.len(), COMPLAINTS);
-    }
-
-    #[test]
-    fn paths_are_split() {
-        for (path, directory, name) in [
-            ("/var/log/x", "/var/log", "./x"),
-            ("/x/", "/", "./x"),
-            ("/", "/", "."),
-            ("x", ".", "./x"),
-            ("/a/-rf", "/a", "./-rf"),
-        ] {
-            assert_eq!(split(path), (directory, name.to_owned()), "{path}");
-        }
     }
 }

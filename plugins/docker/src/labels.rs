@@ -256,23 +256,6 @@ pub fn aliases(identity: &Identity, host_name: &str, more: &[String]) -> Vec<Str
     names
 }
 
-/// The image that stands for a platform's name, by kitchen-docker's rule: `ubuntu-22.04` is
-/// `ubuntu:22.04`, `centos-7.9` is `centos:centos7`.
-pub fn default_image(platform: &str) -> String {
-    let mut parts = platform.split('-');
-    let name = parts.next().unwrap_or(platform);
-    match parts.next() {
-        Some(release) if name == "centos" => {
-            format!(
-                "centos:centos{}",
-                release.split('.').next().unwrap_or(release)
-            )
-        }
-        Some(release) => format!("{name}:{release}"),
-        None => name.to_owned(),
-    }
-}
-
 /// Under this name a project's images are built, with the project as lower case letters and digits.
 pub fn repository(project: &str) -> String {
     let clean = project.chars().filter(char::is_ascii_alphanumeric);
@@ -379,17 +362,6 @@ mod tests {
             aliases(&someone(), "db.local", &["web1".into(), "cache".into()]),
             ["web1", "web1-centos-7", "db.local", "db", "cache"]
         );
-    }
-
-    #[test]
-    fn images_of_platforms() {
-        for (platform, image) in [
-            ("ubuntu-22.04", "ubuntu:22.04"),
-            ("centos-7.9", "centos:centos7"),
-            ("debian", "debian"),
-        ] {
-            assert_eq!(default_image(platform), image);
-        }
     }
 
     #[test]

@@ -4,7 +4,6 @@
 //! call the engine, `settings` reads the section, `container`, `image`, `build`, `built` and `network` hold what is
 //! made, `namespace` enters a container's network, `exec` and `files` are the transport; `errors` alone knows what engines answer.
 
-mod archive;
 mod boot;
 mod build;
 mod built;

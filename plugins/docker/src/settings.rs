@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::{Text, Texts};
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::container::default_image;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
@@ -329,7 +330,7 @@ impl Settings {
         let image = self
             .image
             .clone()
-            .unwrap_or_else(|| labels::default_image(platform));
+            .unwrap_or_else(|| default_image(platform));
         match &self.docker_registry {
             Some(registry) => format!("{}/{image}", registry.trim_end_matches('/')),
             None => image,

@@ -9,6 +9,7 @@ use banquet_sdk::{
     Connection, ContainerTarget, Context, Error, LoginCommand, PluginInfo, Result, State, Status,
     Target, Transport, async_trait,
 };
+use banquet_sdk_tools::container::LOGIN;
 use bollard::query_parameters::LogsOptionsBuilder;
 use futures::StreamExt;
 use schemars::JsonSchema;
@@ -26,8 +27,6 @@ use crate::values::Variables;
 
 /// Longest wait for a container to run, in seconds, where the section says nothing.
 const CONNECTION_TIMEOUT: u64 = 60;
-/// A login shell: bash where there is one.
-const SHELL: &str = "command -v bash >/dev/null && exec bash -l; exec sh -l";
 
 /// Settings of the transport `docker`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -157,7 +156,7 @@ impl Transport for DockerTransport {
         if let Some(user) = &settings.username {
             command.args(["-u", user]);
         }
-        command.args([&container, "sh", "-c", SHELL]);
+        command.args([&container, "sh", "-c", LOGIN]);
         Ok(LoginCommand(command))
     }
 

@@ -13,13 +13,13 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use banquet_sdk::{Context, Error, Line, Result, Stream};
+use banquet_sdk_tools::container::archive::{self, Keep};
 use banquet_sdk_tools::process;
 use bollard::query_parameters::{BuildImageOptions, BuildImageOptionsBuilder};
 use futures::StreamExt;
 use serde_json::json;
 use tokio_util::io::ReaderStream;
 
-use crate::archive::{self, Keep};
 use crate::credentials;
 use crate::endpoint::Surroundings;
 use crate::engine::Engine;
