@@ -197,6 +197,7 @@ impl From<&Links> for wire::Links {
                 jitter: delay.jitter.as_secs_f64(),
             }),
             drop: links.drop,
+            filters: links.filters.clone(),
         }
     }
 }
@@ -211,7 +212,7 @@ impl From<wire::Links> for Links {
                 jitter: seconds(delay.jitter),
             }),
             drop: links.drop,
-            filters: Vec::new(),
+            filters: links.filters,
         }
     }
 }

@@ -37,7 +37,7 @@ pub struct Links {
 }
 
 /// A fault of some of the packets of a machine.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Filter {
     /// This percentage of the packets that come from the address is lost.

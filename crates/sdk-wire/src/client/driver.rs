@@ -11,9 +11,10 @@ use super::call::Uses;
 use super::params::{plain, with_peers, with_state};
 use super::plugin::Plugin;
 use crate::message::{
-    DiffResult, Done, FindingsResult, ImageVersionResult, LacksParams, LacksResult, LinksParams,
-    Method, Nothing, OrphansResult, PackageResult, PowerParams, PrefixResult, ReclaimParams,
-    ReclaimResult, Request, SnapshotParams, SnapshotResult, StatusResult,
+    DiffResult, Done, FindingsResult, ImageVersionResult, LacksParams, LacksPowerParams,
+    LacksResult, LinksParams, Method, Nothing, OrphansResult, PackageResult, PowerParams,
+    PrefixResult, ReclaimParams, ReclaimResult, Request, SnapshotParams, SnapshotResult,
+    StatusResult,
 };
 
 pub(super) struct Remote(pub Arc<Plugin>);
@@ -26,6 +27,17 @@ impl Remote {
         };
         let Done { .. } = self.0.call(cx, request, uses).await?;
         Ok(())
+    }
+
+    /// The answer to a question of what speaks against a fault. Nothing does, if it has no `method`.
+    fn lack(&self, cx: &Context, method: Method, request: Request) -> Option<Error> {
+        if !self.0.has(method) {
+            return None;
+        }
+        match self.0.question::<LacksResult>(cx, request) {
+            Ok(answer) => answer.lacks.map(Into::into),
+            Err(error) => Some(error),
+        }
     }
 
     fn cannot(&self, what: &str) -> Error {
@@ -123,28 +135,27 @@ impl Driver for Remote {
         self.change(cx, state, request).await.map(|()| true)
     }
 
+    fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {
+        let context = Box::new(cx.into());
+        let request = Request::LacksPower(LacksPowerParams { context, power });
+        self.lack(cx, Method::LacksPower, request)
+    }
+
     fn lacks(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
-        // The protocol has no filters. The kitchen sets them in the same way as it drops packets.
         let fault = match fault {
+            LinkFault::Filter if self.0.hello().is_ok_and(|it| it.capabilities.filters) => fault,
             LinkFault::Filter if self.0.has(Method::Links) => {
                 return Some(Error::unsupported(
-                    "a plugin that sets links by itself can only cut, delay and drop",
+                    "this plugin sets links by itself, and can only cut, delay and drop",
                 ));
             }
+            // The kitchen sets filters in the same way as it drops packets.
             LinkFault::Filter => LinkFault::Drop,
             other => other,
         };
-        if !self.0.has(Method::Lacks) {
-            return None;
-        }
-        let request = Request::Lacks(LacksParams {
-            context: Box::new(cx.into()),
-            fault,
-        });
-        match self.0.question::<LacksResult>(cx, request) {
-            Ok(answer) => answer.lacks.map(Into::into),
-            Err(error) => Some(error),
-        }
+        let context = Box::new(cx.into());
+        let request = Request::Lacks(LacksParams { context, fault });
+        self.lack(cx, Method::Lacks, request)
     }
 
     async fn network(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {

@@ -142,6 +142,8 @@ pub struct Capabilities {
     pub power: Vec<Power>,
     /// A driver's members resolve each other's names without hosts entries.
     pub names_resolve: bool,
+    /// A driver sets `links.filters` too; goes with method `driver/links`.
+    pub filters: bool,
     /// How a driver saves disks; goes with method `driver/snapshot`.
     pub snapshots: banquet_sdk::Snapshots,
     /// A driver's machine is the workstation itself: none of its files are the kitchen's to write.

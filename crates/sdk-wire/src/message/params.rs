@@ -98,6 +98,8 @@ pub struct Links {
     pub delay: Option<Delay>,
     /// So many of a hundred packets from and to the peers are lost.
     pub drop: Option<f64>,
+    /// Faults of one peer or one kind of packet. Only a plugin with the capability `filters` gets any.
+    pub filters: Vec<banquet_sdk::Filter>,
 }
 
 /// How late packets are.
@@ -116,6 +118,15 @@ pub struct LacksParams {
     pub context: Box<Context>,
     /// The fault that a plan asks for.
     pub fault: LinkFault,
+}
+
+/// Parameters of `driver/lacks_power`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct LacksPowerParams {
+    /// All that is known.
+    pub context: Box<Context>,
+    /// The action that a plan asks for.
+    pub power: Power,
 }
 
 /// A request of a plugin belongs to one of the kitchen's.

@@ -7,8 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use super::handshake::{Initialize, Initialized};
 use super::params::{
-    ConnectionId, DialParams, DownloadParams, ExecParams, LacksParams, LinksParams, Nothing, Plain,
-    PowerParams, SnapshotParams, UploadParams, WithConnection, WithPeers, WithState,
+    ConnectionId, DialParams, DownloadParams, ExecParams, LacksParams, LacksPowerParams,
+    LinksParams, Nothing, Plain, PowerParams, SnapshotParams, UploadParams, WithConnection,
+    WithPeers, WithState,
 };
 use super::results::{
     ConvergeResult, DialResult, DiffResult, Done, ExecResult, FindingsResult, ImageVersionResult,
@@ -86,6 +87,8 @@ requests! {
     Required "driver/status": Status(WithState) -> StatusResult;
     /// Switches the machine.
     Optional "driver/power": Power(PowerParams) -> Done;
+    /// A question: what speaks against a power action with these settings.
+    Optional "driver/lacks_power": LacksPower(LacksPowerParams) -> LacksResult;
     /// Sets network faults; by default a script on the machine does it.
     Optional "driver/links": Links(LinksParams) -> Done;
     /// A question: what speaks against a network fault.

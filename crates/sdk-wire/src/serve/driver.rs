@@ -17,6 +17,7 @@ pub(super) fn info(driver: &dyn Driver) -> (PluginInfo, Capabilities) {
     let mut capabilities = Capabilities {
         power: can.power,
         names_resolve: can.names_resolve,
+        filters: true,
         snapshots: can.snapshots,
         workstation: can.workstation,
         transport: can.transport.map(std::borrow::Cow::into_owned),
@@ -76,6 +77,11 @@ pub(super) async fn answer(driver: &dyn Driver, course: Course, request: Request
     }
 }
 
+fn lack(reason: Option<Error>) -> Answer {
+    let lacks = reason.map(Into::into);
+    plain(Ok(LacksResult { lacks }))
+}
+
 /// What changes no state.
 async fn question(driver: &dyn Driver, course: Course, request: Request) -> Answer {
     match request {
@@ -94,12 +100,8 @@ async fn question(driver: &dyn Driver, course: Course, request: Request) -> Answ
             let status = course.until_cancelled(driver.status(&cx, &state)).await;
             plain(status.map(|status| StatusResult { status }))
         }
-        Request::Lacks(it) => {
-            let lacks = driver.lacks(&course.cx(*it.context), it.fault);
-            plain(Ok(LacksResult {
-                lacks: lacks.map(Into::into),
-            }))
-        }
+        Request::Lacks(it) => lack(driver.lacks(&course.cx(*it.context), it.fault)),
+        Request::LacksPower(it) => lack(driver.lacks_power(&course.cx(*it.context), it.power)),
         Request::Network(it) => {
             let (cx, state) = (course.cx(*it.context), course.state(it.state));
             let prefix = course.until_cancelled(driver.network(&cx, &state)).await;
