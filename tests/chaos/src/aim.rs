@@ -134,6 +134,8 @@ impl Call {
                     ("Waiting for machine", 2),
                 ]);
             }
+            Driver::Kubernetes if self.makes => lines.extend([("creating pod ", 3); 6]),
+            Driver::Kubernetes => lines.extend([("deleting pod ", 3); 3]),
             Driver::Openstack if self.makes => lines.extend([("creating the ", 8); 6]),
             Driver::Openstack => lines.push(("removing the ", 8)),
             _ => {}

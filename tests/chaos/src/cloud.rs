@@ -1,12 +1,14 @@
 //! The cloud in which a driver makes its machines.
 
 use crate::ec2::Ec2;
+use crate::kubernetes::Kubernetes;
 use crate::look::Found;
 use crate::openstack::OpenStack;
 
 pub enum Cloud {
     Ec2(Ec2),
     OpenStack(OpenStack),
+    Kubernetes(Kubernetes),
 }
 
 impl Cloud {
@@ -14,6 +16,7 @@ impl Cloud {
         match self {
             Self::Ec2(cloud) => &cloud.endpoint,
             Self::OpenStack(cloud) => &cloud.url,
+            Self::Kubernetes(cloud) => &cloud.kubeconfig,
         }
     }
 
@@ -25,6 +28,7 @@ impl Cloud {
                 ("AWS_SECRET_ACCESS_KEY", "test"),
             ],
             Self::OpenStack(cloud) => cloud.variables().into(),
+            Self::Kubernetes(cloud) => cloud.variables().into(),
         }
     }
 
@@ -33,6 +37,7 @@ impl Cloud {
         let found = match self {
             Self::Ec2(cloud) => cloud.named(token),
             Self::OpenStack(cloud) => cloud.named(token),
+            Self::Kubernetes(cloud) => cloud.named(token),
         };
         Ok(found?.into_iter().map(Found::Cloud).collect())
     }

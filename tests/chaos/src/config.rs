@@ -41,7 +41,7 @@ impl Config {
     pub fn new(driver: Driver, section: String, token: &str) -> Self {
         let members: &[&str] = match driver {
             Driver::Sandbox | Driver::Docker => &["a", "b", "c"],
-            Driver::Vagrant | Driver::Ec2 | Driver::Openstack => &["a", "b"],
+            Driver::Vagrant | Driver::Ec2 | Driver::Openstack | Driver::Kubernetes => &["a", "b"],
         };
         Self {
             driver: section,
@@ -191,6 +191,11 @@ pub fn section(driver: Driver, dice: &mut StdRng, token: &str, endpoint: Option<
         ),
         Driver::Openstack => {
             "{name: openstack, image_ref: debian-12, floating_ip_pool: public}".into()
+        }
+        Driver::Kubernetes => {
+            // Deleting a namespace takes ten seconds.
+            let own = dice.random_ratio(1, 8);
+            format!("{{name: kubernetes, image: '{IMAGE}', create_namespace: {own}}}")
         }
         Driver::Ec2 => format!(
             "{{name: ec2, endpoint_url: '{}', region: eu-west-1, interface: private, \

@@ -18,6 +18,7 @@ mod engine;
 mod figures;
 mod foreign;
 mod kitchen;
+mod kubernetes;
 mod look;
 mod openstack;
 mod place;
@@ -28,6 +29,7 @@ mod trouble;
 mod worker;
 
 pub use figures::{Failure, Figures};
+pub use kubernetes::Kubernetes;
 pub use openstack::OpenStack;
 pub use plan::{Driver, Kind, Plan, Round};
 

@@ -19,6 +19,8 @@ pub enum Driver {
     Ec2,
     /// A real OpenStack, from `fixtures/openstack-cluster/cloud`.
     Openstack,
+    /// A real Kubernetes, from `fixtures/kubernetes/cluster`.
+    Kubernetes,
 }
 
 /// What is done to the kitchen.
@@ -69,6 +71,7 @@ impl fmt::Display for Driver {
             Self::Vagrant => "vagrant",
             Self::Ec2 => "ec2",
             Self::Openstack => "openstack",
+            Self::Kubernetes => "kubernetes",
         })
     }
 }

@@ -30,6 +30,9 @@ pub fn play(plan: &Plan) -> Result<Figures, String> {
         Driver::Openstack => Some(Arc::new(Cloud::OpenStack(
             crate::openstack::OpenStack::start()?,
         ))),
+        Driver::Kubernetes => Some(Arc::new(Cloud::Kubernetes(
+            crate::kubernetes::Kubernetes::start(&plan.kitchen, &[("IMAGES", "busybox")])?,
+        ))),
         _ => None,
     };
     let figures = Mutex::new(Figures::default());

@@ -68,7 +68,7 @@ impl Worker {
         );
         let config = Config::new(plan.driver, section, &token);
         let docker = match (&engine, plan.driver) {
-            (_, Driver::Sandbox | Driver::Ec2 | Driver::Openstack) => None,
+            (_, Driver::Sandbox | Driver::Ec2 | Driver::Openstack | Driver::Kubernetes) => None,
             (Some(engine), _) => Some(engine.docker()),
             (None, _) => Some(Docker::default()),
         };
@@ -88,7 +88,7 @@ impl Worker {
             variables,
             limit: match plan.driver {
                 Driver::Sandbox => Duration::from_secs(60),
-                Driver::Docker => Duration::from_secs(120),
+                Driver::Docker | Driver::Kubernetes => Duration::from_secs(120),
                 Driver::Vagrant | Driver::Ec2 | Driver::Openstack => Duration::from_secs(600),
             },
             docker,
@@ -141,6 +141,12 @@ impl Worker {
         });
         created.map_err(|error| error.to_string())?.succeeds()?;
         self.in_cloud = cloud.named(&self.token)?;
+        if plan.driver == Driver::Kubernetes {
+            // Its nodes are on this machine, so the processes of that pod are seen here.
+            let processes = look::processes(&self.token, &[self.stranger.pid()]);
+            self.in_cloud
+                .extend(processes.map_err(|error| error.to_string())?);
+        }
         Ok(())
     }
 
@@ -179,7 +185,7 @@ impl Worker {
             lost.extend(
                 self.in_cloud
                     .iter()
-                    .filter(|it| !now.contains(it))
+                    .filter(|it| matches!(it, Found::Cloud(_)) && !now.contains(it))
                     .map(ToString::to_string),
             );
         }

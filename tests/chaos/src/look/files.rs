@@ -9,7 +9,7 @@ use crate::place::Place;
 
 /// What stays in `.kitchen` on purpose: what was said, what was locked, who we are. The other
 /// directories stay empty.
-const KEPT: [&str; 5] = ["logs", "runs", "bin", "locks", "project"];
+const KEPT: [&str; 6] = ["logs", "runs", "bin", "locks", "project", "plugins.json"];
 
 /// Files of a place that outlived their machines; `ours` in `.kitchen` were made by the harness.
 pub fn files(place: &Place, ours: &[&str]) -> io::Result<Vec<Found>> {

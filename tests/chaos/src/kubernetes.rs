@@ -1,0 +1,108 @@
+//! A real Kubernetes, which `fixtures/kubernetes/cluster` runs. `kubectl` asks it what it has.
+
+use std::io::{BufRead, BufReader, Write};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+const SCRIPT: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../../fixtures/kubernetes/cluster"
+);
+
+/// The cluster ends when this is dropped, or when the process ends.
+pub struct Kubernetes {
+    process: Child,
+    /// Path of the administrator's kubeconfig.
+    pub kubeconfig: String,
+    /// A PATH with `kubectl` and the executables of the plugin.
+    path: String,
+}
+
+impl Kubernetes {
+    /// Whether `fixtures/kubernetes/cluster install` has run; else what to do.
+    pub fn is_installed() -> Result<(), String> {
+        programs().map(drop)
+    }
+
+    /// Returns when the nodes are ready. The executables of the plugin are beside `kitchen`, and
+    /// `variables` are for the script.
+    pub fn start(kitchen: &Path, variables: &[(&str, &str)]) -> Result<Self, String> {
+        let (programs, beside) = (programs()?, kitchen.with_file_name(""));
+        let usual = std::env::var("PATH").unwrap_or_default();
+        let mut command = Command::new(SCRIPT);
+        command.arg("serve").envs(variables.iter().copied());
+        let started = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let mut it = Self {
+            process: started.map_err(|error| format!("{SCRIPT}: {error}"))?,
+            kubeconfig: String::new(),
+            path: format!("{}:{programs}:{usual}", beside.display()),
+        };
+        it.kubeconfig = it.answer().ok_or("Kubernetes has not started")?;
+        Ok(it)
+    }
+
+    /// The variables with which the administrator uses it.
+    pub fn variables(&self) -> [(&str, &str); 2] {
+        [("KUBECONFIG", &self.kubeconfig), ("PATH", &self.path)]
+    }
+
+    /// Gives the script an order, such as `kill node2`, and returns when it is done.
+    pub fn order(&mut self, order: &str) -> Result<(), String> {
+        let sent = self
+            .process
+            .stdin
+            .as_mut()
+            .and_then(|it| writeln!(it, "{order}").ok());
+        sent.and_then(|()| self.answer())
+            .map(drop)
+            .ok_or(format!("{order}: no answer"))
+    }
+
+    /// What a line of the shell prints, in which `kubectl` is the administrator's.
+    pub fn shell(&self, line: &str) -> Result<String, String> {
+        output(
+            Command::new("sh")
+                .args(["-ec", line])
+                .envs(self.variables()),
+        )
+    }
+
+    /// The objects that have `token` in their names or labels.
+    pub fn named(&self, token: &str) -> Result<Vec<String>, String> {
+        let each = r#"{range .items[*]}{.kind} {.metadata.name} {.metadata.labels}{"\n"}{end}"#;
+        let all = self.shell(&format!(
+            "kubectl get pods,pvc,namespaces -A -o 'jsonpath={each}'"
+        ))?;
+        Ok(all
+            .lines()
+            .filter(|it| it.contains(token))
+            .map(String::from)
+            .collect())
+    }
+
+    fn answer(&mut self) -> Option<String> {
+        BufReader::new(self.process.stdout.as_mut()?)
+            .lines()
+            .next()?
+            .ok()
+    }
+}
+
+impl Drop for Kubernetes {
+    fn drop(&mut self) {
+        // This closes its input first.
+        let _ = self.process.wait();
+    }
+}
+
+fn programs() -> Result<String, String> {
+    output(Command::new(SCRIPT).arg("programs"))
+}
+
+fn output(command: &mut Command) -> Result<String, String> {
+    let ended = command.output().map_err(|error| error.to_string())?;
+    if !ended.status.success() {
+        return Err(String::from_utf8_lossy(&ended.stderr).into());
+    }
+    Ok(String::from_utf8_lossy(&ended.stdout).trim().into())
+}
