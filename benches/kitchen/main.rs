@@ -19,6 +19,7 @@ mod project;
 mod report;
 mod reuse;
 mod sandbox;
+mod simulated;
 #[path = "../../tests/end_to_end/windows/stand_in.rs"]
 mod stand_in;
 #[cfg(feature = "winrm")]
@@ -48,6 +49,9 @@ fn main() {
     }
     if wanted("dummy") {
         dummy::measure(&mut table, runs.min(5));
+    }
+    if wanted("simulated") {
+        simulated::measure(&mut table, if smoke { &[100] } else { &[1000, 10_000] });
     }
     if cfg!(target_os = "linux") && wanted("sandbox") {
         sandbox::measure(&mut table, runs.min(7));

@@ -1,0 +1,21 @@
+//! Large clusters on a simulated engine: dummies that answer as slowly as pods of Kubernetes.
+
+use crate::measure::{Table, pair, time};
+use crate::project::Project;
+
+/// Seconds that a pod takes to start or to vanish, and that a command in it takes.
+const PLUGINS: &str = "driver: {name: dummy, sleep: 1.8}\ntransport: {name: dummy, sleep: 0.08}\n\
+    provisioner: {name: shell, command: 'true'}\nverifier: dummy";
+
+/// The engine has no limit, so what a large cluster takes longer than one member is the kitchen's.
+pub fn measure(table: &mut Table, sizes: &[usize]) {
+    let test = |members| {
+        let project = Project::cluster(PLUGINS, members, "converge {}");
+        time(&mut project.kitchen(&["test", "--destroy=always"]))
+    };
+    for &size in sizes {
+        let found = pair(1, || test(size), || test(1));
+        let what = format!("{size} members on a simulated Kubernetes, whole `test`");
+        table.compared(&what, &found, "one member");
+    }
+}
