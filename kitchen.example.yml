@@ -11,7 +11,7 @@ kitchen:
   destroy_timeout: 15m      # of a driver that destroys a machine; default: 15m
 
 driver:
-  name: sandbox             # sandbox, docker, vagrant, openstack, proxy, exec, dummy
+  name: sandbox             # sandbox, docker, vagrant, openstack, kubernetes, proxy, exec, dummy
 
 transport:
   name: sandbox             # not needed: each driver here brings its own

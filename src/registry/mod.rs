@@ -52,6 +52,12 @@ pub fn builtin() -> Registry {
     }
     #[cfg(feature = "ec2")]
     registry.add_driver(banquet_ec2::Ec2::default());
+    #[cfg(feature = "kubernetes")]
+    {
+        let driver = banquet_kubernetes::Kubernetes::default();
+        registry.add_transport(driver.transport());
+        registry.add_driver(driver);
+    }
     #[cfg(feature = "ssh")]
     {
         let ssh: Arc<dyn banquet_sdk::Transport> = Arc::new(banquet_ssh::Ssh::default());

@@ -145,7 +145,7 @@ fn every_block_of_yaml_is_valid() {
                     Err(why) => wrong.push(format!("{place}: {why}")),
                     Ok(text) => {
                         // Executables, which are not in the default build.
-                        let outside = ["ec2", "make", "process", "pyunit"];
+                        let outside = ["ec2", "kubernetes", "make", "process", "pyunit"];
                         let of = |name: &&str| page.starts_with(Path::new("plugins").join(name));
                         let missing = outside.iter().any(of);
                         let project = Project::new().file("kitchen.yml", &text);
@@ -156,8 +156,9 @@ fn every_block_of_yaml_is_valid() {
                     }
                 },
                 // Of other programs.
-                "yaml github" | "yaml gitlab" | "yaml ansible" | "yaml openstack" => {
-                    let read: Result<Value, _> = serde_saphyr::from_str(&block.text);
+                "yaml github" | "yaml gitlab" | "yaml ansible" | "yaml openstack"
+                | "yaml kubernetes" => {
+                    let read: Result<Vec<Value>, _> = serde_saphyr::from_multiple(&block.text);
                     if let Err(error) = read {
                         wrong.push(format!("{place}: {error}"));
                     }

@@ -1,0 +1,13 @@
+//! The driver: creates, switches and deletes pods, with their claims and namespaces.
+
+mod create;
+mod doctor;
+mod manifest;
+mod member;
+mod names;
+mod plugin;
+mod power;
+mod remove;
+mod settings;
+
+pub use plugin::Kubernetes;

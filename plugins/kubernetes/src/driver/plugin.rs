@@ -1,0 +1,176 @@
+//! The driver as the contract has it.
+
+use banquet_sdk::{
+    Capabilities, Context, Driver, Error, Finding, LinkFault, LocalPath, Orphan, PluginInfo, Power,
+    Result, State, Status, Weaker, async_trait,
+};
+use banquet_sdk_tools::weaker::is_on;
+use serde_json::Value;
+
+use super::member::Member;
+use super::settings::Settings;
+use super::{create, doctor, manifest, power, remove};
+use crate::api::{Kind, Object, Servers};
+use crate::keys;
+use crate::pod::Phase;
+use crate::transport::KubernetesTransport;
+
+const WEAKER: [Weaker; 1] = [Weaker {
+    at: "/privileged",
+    when: is_on,
+    means: "a member is root on its node",
+    instead: "Name what the member needs in `cap_add`.",
+}];
+
+/// Creates pods. It keeps only its connections: all else is in the state and in labels.
+#[derive(Clone, Default)]
+pub struct Kubernetes {
+    servers: Servers,
+}
+
+impl Kubernetes {
+    /// The transport of the same name, which shares the connections of this driver.
+    pub fn transport(&self) -> KubernetesTransport {
+        KubernetesTransport {
+            servers: self.servers.clone(),
+        }
+    }
+
+    async fn member<'a>(&self, cx: &'a Context, state: &State) -> Result<Member<'a>> {
+        Member::open(&self.servers, cx, state).await
+    }
+
+    /// Adopts a pod that runs. Any other one may have old settings, and is replaced.
+    async fn adopt_or_create(&self, cx: &Context, state: &mut State) -> Result<()> {
+        if state.str(keys::POD).is_some() {
+            let member = self.member(cx, state).await?;
+            if let Some((pod, found)) = member.pod(state).await?
+                && matches!(pod.phase(Some(&found)), Phase::Running)
+            {
+                if member.connection(&pod).status().await? != Status::Running {
+                    power::switch(&member, state, Power::Start).await?;
+                }
+                return create::start(&member, &pod, found, state).await;
+            }
+            remove::check_server(&member, state).await?;
+            remove::pods(&member, state).await?;
+        }
+        if state.str(keys::CLAIM).is_none() {
+            remove::forget(state, &keys::OF_INSTANCE)?;
+        }
+        create::create(&self.member(cx, state).await?, state).await
+    }
+}
+
+/// The manifest that the settings give, for questions of the plan.
+fn planned(cx: &Context) -> Result<Value> {
+    manifest::pod(cx, &Settings::of(cx)?, &Kind::Pod.named("", ""), None)
+}
+
+#[async_trait]
+impl Driver for Kubernetes {
+    fn info(&self) -> PluginInfo {
+        PluginInfo::of::<Settings>("kubernetes", "pods of Kubernetes")
+            .weaker(&WEAKER)
+            .paths([LocalPath::file("/pod_template")])
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            power: Power::ALL.into(),
+            transport: Some("kubernetes".into()),
+            ..Capabilities::default()
+        }
+    }
+
+    fn check(&self, cx: &Context) -> Result<()> {
+        cx.needs_posix("driver kubernetes")?;
+        planned(cx).map(drop)
+    }
+
+    async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
+        cx.bounded("creating the pod", self.adopt_or_create(cx, state))
+            .await
+    }
+
+    async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
+        let work = async { remove::instance(&self.member(cx, state).await?, state).await };
+        cx.bounded("deleting the pod", work).await
+    }
+
+    async fn dissolve(&self, cx: &Context) -> Result<()> {
+        if !Settings::of(cx)?.create_namespace {
+            return Ok(());
+        }
+        let member = self.member(cx, &State::in_memory()).await?;
+        cx.bounded("deleting the namespace", remove::namespace(&member))
+            .await
+    }
+
+    async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
+        let work = async { self.member(cx, state).await?.status(state).await };
+        cx.bounded("asking for the pod", work).await
+    }
+
+    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+        let member = self.member(cx, state).await?;
+        cx.bounded("switching the pod", power::switch(&member, state, power))
+            .await
+    }
+
+    fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {
+        power::lacks(&Settings::of(cx).ok()?, power)
+    }
+
+    fn lacks(&self, cx: &Context, _fault: LinkFault) -> Option<Error> {
+        (!manifest::has_capability(&planned(cx).ok()?, "NET_ADMIN")).then(|| {
+            Error::unsupported("the pod may not change its network")
+                .hint("Set `cap_add: NET_ADMIN` on the driver, and use an image with nft.")
+        })
+    }
+
+    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
+        let found = async { doctor::findings(&self.member(cx, &State::in_memory()).await?).await };
+        Ok(found.await.unwrap_or_else(|error| vec![error.into()]))
+    }
+
+    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
+        remove::orphans(&self.member(cx, &State::in_memory()).await?).await
+    }
+
+    async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
+        let unknown =
+            || Error::machine(format!("{:?} is no object of the driver", orphan.resource));
+        let object = Object::parse(&orphan.resource).ok_or_else(unknown)?;
+        let member = self.member(cx, &State::in_memory()).await?;
+        remove::one(&member, &object, &orphan.identity)
+            .await
+            .map(|()| true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use banquet_sdk::Transport;
+
+    use super::*;
+
+    #[test]
+    fn the_page_has_every_key_with_its_meaning() {
+        let driver = Kubernetes::default();
+        for info in [driver.info(), driver.transport().info()] {
+            let schema = info.schema().to_value();
+            for (key, about) in schema["properties"].as_object().unwrap() {
+                let (begin, meaning) = (
+                    format!("| `{key}` |"),
+                    about["description"].as_str().unwrap(),
+                );
+                let mut rows = include_str!("../../README.md").lines();
+                assert!(
+                    rows.any(|it| it.starts_with(&begin) && it.contains(meaning)),
+                    "{key}"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! One pod: what its status means, and commands, files and ports in it.
+
+mod connection;
+mod exec;
+mod handle;
+mod marker;
+mod phase;
+
+pub use connection::ToPod;
+pub use exec::{OFF, PAUSED, quoted};
+pub use handle::Pod;
+pub use phase::{Phase, is_on_lost_node};
