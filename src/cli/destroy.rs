@@ -1,4 +1,4 @@
-//! `kitchen destroy`.
+//! `kitchen destroy`: removes machines, and with `--snapshots` their snapshots.
 
 use banquet_core::plan::Command;
 use clap::Args;

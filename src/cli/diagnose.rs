@@ -222,17 +222,17 @@ mod tests {
     #[test]
     fn secrets_are_masked_at_any_depth_but_for_those_that_the_file_shows() {
         let tree = json!({"driver": {"password": "x1", "list": [{"api_token": "y1"}], "user": "z"},
-            "transport": {"password": "told1", "ssh_key": "~/.ssh/id", "token": ""},
+            "transport": {"password": "plain1", "ssh_key": "~/.ssh/id", "token": ""},
             "url": "redis://u:pw12@h", "pin_token": 4711});
         let mut gather = Gather::default();
         gather.tree(&tree);
-        gather.retain(|value| !"password: told1".contains(value));
-        let mut tree = named(tree, "password: told1");
+        gather.retain(|value| !"password: plain1".contains(value));
+        let mut tree = named(tree, "password: plain1");
         Secrets::of(gather).mask_value(&mut tree);
         assert_eq!(
             tree,
             json!({"driver": {"password": "******", "list": [{"api_token": "******"}], "user": "z"},
-                "transport": {"password": "told1", "ssh_key": "~/.ssh/id", "token": ""},
+                "transport": {"password": "plain1", "ssh_key": "~/.ssh/id", "token": ""},
                 "url": "redis://u:******@h", "pin_token": "******"})
         );
     }

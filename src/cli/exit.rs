@@ -1,4 +1,4 @@
-//! Exit codes.
+//! The exit codes of docs/exit-codes.md.
 
 use banquet_core::run::Cause;
 

@@ -158,7 +158,7 @@ const KITCHEN: [&str; 2] = ["kitchen.yml", ".kitchen.yml"];
 /// Writes files below `root`.
 struct Generator {
     root: PathBuf,
-    /// What happened to which path, in Thor's words.
+    /// What happened to which path, in Test Kitchen's words.
     report: Vec<(&'static str, String)>,
 }
 

@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_is_thors() {
+    fn the_table_is_that_of_test_kitchen() {
         let rows = [
             row("default-ubuntu-2204", None, None),
             row("web-a", Some("setup"), Some("Kitchen::ActionFailed\nmore")),

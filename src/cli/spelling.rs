@@ -55,7 +55,7 @@ pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
             rewritten.push(joined);
             continue;
         }
-        // Thor takes further names behind this one, and none at all.
+        // Test Kitchen takes further names behind this one, and none at all.
         if let Some(name) = text.strip_prefix("--driver=") {
             rewritten.extend(["--driver".into(), name.into()]);
             continue;
@@ -127,7 +127,7 @@ fn switch(text: &str, next: Option<&str>) -> (Option<String>, bool) {
     (written, taken)
 }
 
-/// A yes or no in Thor's spelling.
+/// A yes or no in Test Kitchen's spelling.
 fn truth(text: &str) -> Option<bool> {
     match text {
         "true" | "TRUE" | "t" | "T" => Some(true),
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn switches_as_thor_takes_them() {
+    fn switches_as_test_kitchen_takes_them() {
         assert_eq!(
             rewrite("kitchen list --no-color"),
             "kitchen list --color=false"

@@ -1,4 +1,4 @@
-//! Tables as Thor prints them: columns two spaces apart, nothing behind the last.
+//! Tables as Test Kitchen prints them: columns two spaces apart, nothing behind the last.
 
 use std::io::{self, Write};
 

@@ -13,7 +13,7 @@ use super::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration};
 /// So many of what took longest are named, if they took a second or more.
 const SLOWEST: usize = 3;
 
-/// Letters of an id that tell runs apart.
+/// Number of letters that are shown of the id of a run.
 pub const SHORT: usize = 8;
 
 /// Where all that was said can be read.

@@ -176,7 +176,7 @@ impl Logs {
     }
 }
 
-/// Tells moments; most are in the same second as the one before.
+/// Formats times; most are in the same second as the one before.
 #[derive(Debug, Default)]
 struct Clock {
     second: i64,

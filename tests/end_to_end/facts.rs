@@ -152,7 +152,7 @@ fn an_expression_of_a_suite_is_refused_before_a_machine_is_made() {
 fn an_instance_of_no_cluster_is_refused_where_its_values_ask_for_peers() {
     let text = format!(
         "{}suites: [{{name: a}}, {{name: alone}}]\nmultisuites:\n- name: one\n  steps: [verify a]\n",
-        DUMMIES.replace("'true'", "'echo {{peers.a.hostname}} > told'")
+        DUMMIES.replace("'true'", "'echo {{peers.a.hostname}} > said'")
     );
     let project = Project::new().file("kitchen.yml", &text);
     project.kitchen("validate --strict").succeeds();
@@ -162,7 +162,7 @@ fn an_instance_of_no_cluster_is_refused_where_its_values_ask_for_peers() {
         .complains("`{{peers.a.hostname}}`: the instance belongs to no cluster");
     assert!(!project.has("journal"), "a machine was made");
     project.kitchen("test").succeeds();
-    assert_eq!(project.read("told"), "a-host\n");
+    assert_eq!(project.read("said"), "a-host\n");
 }
 
 #[test]

@@ -75,13 +75,13 @@ fn a_failure_leaves_out_what_follows_but_not_finally() {
 #[test]
 fn local_hooks_know_the_instance_and_have_their_own_variables_and_directory() {
     let hooks = "  post_create:\n  \
-                 - local: env | grep -E '^(KITCHEN_(INSTANCE|SUITE|PLATFORM)_|MINE|NONE|FLAG)' | sort > told\n    \
+                 - local: env | grep -E '^(KITCHEN_(INSTANCE|SUITE|PLATFORM)_|MINE|NONE|FLAG)' | sort > said\n    \
                  environment: {MINE: 5, NONE: ~, FLAG: true}\n    cwd: deep/er\n  \
                  - local: pwd > where\n";
     let project = project("{name: p-1.2}", hooks).file("deep/er/file", "");
     project.kitchen("create").succeeds();
     assert_eq!(
-        project.read("deep/er/told"),
+        project.read("deep/er/said"),
         "FLAG=true\nKITCHEN_INSTANCE_HOSTNAME=localhost\nKITCHEN_INSTANCE_NAME=s-p-12\nKITCHEN_PLATFORM_NAME=p-1.2\n\
          KITCHEN_SUITE_NAME=s\nMINE=5\nNONE=\n"
     );

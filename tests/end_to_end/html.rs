@@ -175,7 +175,7 @@ fn the_page_asks_for_nothing_else() {
 
 /// A run in which a member is frozen under a heartbeat, which is lost from soon after on: what was
 /// asked before the fault must not be overtaken by it on a busy machine.
-fn under_fire() -> (Project, PathBuf) {
+fn with_faults() -> (Project, PathBuf) {
     let project = Project::new();
     let down = project.path().join("down");
     let down = down.display();
@@ -198,7 +198,7 @@ fn heartbeats_are_plotted_with_their_outage_and_the_fault_before_it() {
     if !needed() {
         return;
     }
-    let (_project, path) = under_fire();
+    let (_project, path) = with_faults();
     let mut page = Chromium::open(&path, true);
     let edges = "((element) => { const box = element.getBoundingClientRect();
         return [box.left, box.right, box.height]; })";
@@ -236,7 +236,7 @@ fn keys_alone_lead_from_a_bar_to_its_step() {
     if !needed() {
         return;
     }
-    let (_project, path) = under_fire();
+    let (_project, path) = with_faults();
     let mut page = Chromium::open(&path, true);
     page.eval("document.querySelector('.scroll').focus()");
     page.press("Tab");

@@ -59,7 +59,7 @@ fn what_it_had_started_ends_with_it_though_all_notes_are_lost() {
     let output = transcript
         .split("pids ")
         .nth(1)
-        .expect("it tells its processes");
+        .expect("it prints its processes");
     let pids: Vec<&str> = output.split_whitespace().take(3).collect();
     assert_eq!(pids.len(), 3, "{transcript}");
     std::fs::remove_dir_all(project.path().join(".kitchen")).expect("all notes");
@@ -83,7 +83,7 @@ suites: [{name: web}]
     let output = transcript
         .split("server ")
         .nth(1)
-        .expect("it tells its process");
+        .expect("it prints its process");
     let server = output
         .split_whitespace()
         .next()

@@ -176,7 +176,7 @@ fn list_shows_the_transport_that_reaches_the_machine() {
 }
 
 #[test]
-fn diagnose_tells_every_setting_with_its_default_for_every_plugin() {
+fn diagnose_shows_every_setting_with_its_default_for_every_plugin() {
     let project = Project::new().env("KITCHEN_TOKEN", "secret123").file(
         "kitchen.yml",
         &DOCKER.replace("secret123", "<%= ENV['KITCHEN_TOKEN'] %>"),

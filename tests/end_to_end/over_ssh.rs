@@ -119,7 +119,7 @@ fn sudo_gets_its_password_for_peers_scripts_and_commands() {
     without
         .kitchen("create")
         .exits(20)
-        .complains("tell the member of its peers")
+        .complains("write the list of peers on the member")
         .complains("`sudo_password`");
 }
 

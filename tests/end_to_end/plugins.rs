@@ -314,12 +314,12 @@ read -r line
 case $line in *'"$/cancelRequest"'*'"id":1'*) : > obeyed ;; esac
 echo '{"jsonrpc": "2.0", "id": 1, "error": {"code": -32800, "message": "cancelled"}}'
 read -r line
-case $line in *'"shutdown"'*) : > told ;; esac
+case $line in *'"shutdown"'*) : > said ;; esac
 echo '{"jsonrpc": "2.0", "id": 2, "result": {}}'
 "#;
     let project = concurrent(obeys);
     project.kitchen("verify").exits(21);
-    assert!(project.has("obeyed") && project.has("told"));
+    assert!(project.has("obeyed") && project.has("said"));
 }
 
 #[test]

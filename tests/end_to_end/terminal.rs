@@ -106,7 +106,7 @@ fn ctrl_c_leaves_no_line_of_the_live_view_behind() {
 }
 
 /// A member that is frozen while a heartbeat asks and a converge goes on without end.
-const FIRE: &str = "\
+const FAULTS: &str = "\
 driver: dummy\ntransport: dummy\nverifier: dummy\nprovisioner: dummy
 platforms: [{name: a-platform}]\nsuites: [{name: database}, {name: web}]
 multisuites:
@@ -140,7 +140,7 @@ fn the_live_view_shows_faults_and_heartbeats_on_wide_and_narrow_terminals() {
         (100, " sent, 0 lost, ", "  database  converging  "),
         (40, "  0/", "  database  converging  "),
     ] {
-        let project = Project::new().file("kitchen.yml", FIRE);
+        let project = Project::new().file("kitchen.yml", FAULTS);
         let ended = project
             .terminal_of(columns, "test")
             .until("in force: pause web")

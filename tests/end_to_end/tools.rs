@@ -23,7 +23,7 @@ fn ansible_converges_a_cluster_from_the_workstation() {
     let says = [
         "TASK [db : greeting]",
         "PLAY RECAP",
-        "changed: web : configuration with the address of the database; web : tell",
+        "changed: web : configuration with the address of the database; web : announce",
         "Step 4 of 4: converge web",
         "changed=0",
     ];

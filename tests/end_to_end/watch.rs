@@ -1,4 +1,4 @@
-//! `kitchen watch`.
+//! `kitchen watch` tests again after a change, and only what the change concerns.
 #![cfg(target_os = "linux")]
 
 use crate::support::{Project, needs};

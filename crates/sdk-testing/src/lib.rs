@@ -1,7 +1,7 @@
 //! The suite that every plugin runs in its own tests: named checks of what the contract promises.
 //! [`driver`], [`connection`], [`provisioner`] and [`verifier`] each take a subject, print every
-//! check, and panic at the end with all that failed; [`check_driver`] and its like tell every check
-//! instead; [`requires`] skips what a machine cannot run.
+//! check, and panic at the end with all that failed; [`check_driver`] and similar functions report
+//! every check instead; [`requires`] skips what a machine cannot run.
 
 #![warn(missing_docs)]
 

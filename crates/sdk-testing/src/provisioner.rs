@@ -84,7 +84,7 @@ async fn twice(subject: &ProvisionerSubject<'_>) -> Outcome {
         expect(
             unknown != reports,
             format_args!(
-                "changes to be told where reports_changes is Ok and only there; \
+                "changes to be reported where reports_changes is Ok and only there; \
                  it is {reports}, the {converge} converge reported {:?}",
                 converged.changes
             ),

@@ -64,8 +64,8 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
             let _ = std::fs::remove_file(&beside);
         }
         done = written.and_then(|()| std::fs::rename(&beside, path));
-        let is_swept = |error: &io::Error| error.kind() == io::ErrorKind::NotFound;
-        if !done.as_ref().is_err_and(is_swept) {
+        let is_removed = |error: &io::Error| error.kind() == io::ErrorKind::NotFound;
+        if !done.as_ref().is_err_and(is_removed) {
             break;
         }
     }

@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_told_apart() {
+    fn each_kind_of_message_is_recognised() {
         let of = |line: &str| read(line.as_bytes()).unwrap();
         assert!(matches!(
             of("{\"jsonrpc\": \"2.0\", \"method\": \"to/come\"}"),

@@ -148,7 +148,7 @@ pub struct Claim {
     /// Name of the suite, which is the name of the member in its cluster.
     #[serde(default)]
     pub suite: String,
-    /// Name of the platform.
+    /// The platform of the instance (`centos-7`).
     #[serde(default)]
     pub platform: String,
     /// Id of the run that asks, or that created the machine.
@@ -219,9 +219,9 @@ pub struct Identity {
     pub cluster: Option<String>,
     /// Name of the instance (`web1-centos-7`).
     pub instance: String,
-    /// Name of the suite.
+    /// The suite of the instance (`web1`).
     pub suite: String,
-    /// Name of the platform.
+    /// The platform of the instance (`centos-7`).
     pub platform: String,
     /// Id of the run that made it, unique in the world.
     pub run: String,

@@ -19,7 +19,7 @@ pub struct Peer {
     pub instance: String,
     /// Name of the platform (`centos-7`).
     pub platform: String,
-    /// Name of the driver.
+    /// The driver that created the member (`docker`).
     pub driver: String,
     /// Address under which the other members reach it.
     pub address: Option<String>,

@@ -71,12 +71,12 @@ pub async fn converge(cx: &Context, config: &Config, mut guest: Guest<'_>) -> Re
     Ok(changes)
 }
 
-/// The judgement of `idempotency_test`.
+/// Fails `idempotency_test` if the second run changed something.
 pub async fn unchanged(cx: &Context, config: &Config, changes: Changes) -> Result<()> {
     let message = match changes {
         Changes::Unchanged => return Ok(()),
         Changes::Changed(tasks) => format!("the second run changed: {}", tasks.join("; ")),
-        Changes::Unknown => "the second run did not tell what it changed".into(),
+        Changes::Unknown => "the second run did not report what it changed".into(),
     };
     if config.fail_non_idempotent {
         return Err(Error::action(format!("idempotency_test: {message}")));

@@ -1,9 +1,9 @@
 //! Provisioners for Chef and Cinc, under all the names that kitchen files use for them.
 //!
-//! `flavour` tells the names apart, `sandbox` puts together on the workstation what the client
+//! `flavour` distinguishes the names, `sandbox` puts together on the workstation what the client
 //! reads (`cookbooks` of every kind, `client.rb`, data), `install` brings the client,
-//! `provisioner` runs it and reads what it changed, `nodes` tells the members of a cluster of each
-//! other.
+//! `provisioner` runs it and reads what it changed, `nodes` gives each member of a cluster the
+//! others.
 
 mod changes;
 mod code;

@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn the_dead_are_told_apart() {
+    fn destroyed_members_are_recognised() {
         let root = tempfile::tempdir().unwrap();
         let mut web = cx(root.path(), "web", json!({}));
         introduce(

@@ -39,10 +39,11 @@ impl Provisioner for Chef {
 
     fn reports_changes(&self, _cx: &Context) -> Result<()> {
         match self.0.kind {
-            Kind::Apply => Err(
-                Error::config("/name", "chef-apply does not tell what it changed")
-                    .hint("Put the recipe into a cookbook and use the provisioner chef_infra."),
-            ),
+            Kind::Apply => Err(Error::config(
+                "/name",
+                "chef-apply does not report what it changed",
+            )
+            .hint("Put the recipe into a cookbook and use the provisioner chef_infra.")),
             _ => Ok(()),
         }
     }

@@ -190,7 +190,7 @@ mod tests {
         assert_eq!(
             member.host_name("web-centos-7"),
             "web-centos-7",
-            "names tell members apart"
+            "members have different names"
         );
         let own = settings(&cx(
             None,

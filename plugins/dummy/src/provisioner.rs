@@ -58,7 +58,7 @@ impl Provisioner for Dummy {
     fn reports_changes(&self, cx: &Context) -> Result<()> {
         match cx.config::<Config>()?.changes() {
             Changes::Unknown => Err(Error::unsupported(
-                "provisioner dummy does not tell what it changed",
+                "provisioner dummy does not report what it changed",
             )
             .hint("Set `changed` or `changes` in its settings.")),
             _ => Ok(()),

@@ -61,7 +61,7 @@ pub struct Settings {
     pub iam_profile_name: Option<String>,
     /// What the machine runs at its first boot: a text, or a file of the project.
     pub user_data: Option<String>,
-    /// The service that tells a machine about itself.
+    /// The service from which a machine reads its own metadata.
     pub metadata_options: Option<MetadataOptions>,
     /// Further tags of machine and volumes.
     pub tags: BTreeMap<String, Option<Text>>,

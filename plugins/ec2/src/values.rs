@@ -138,7 +138,7 @@ impl Volume {
     }
 }
 
-/// The service that tells a machine about itself.
+/// The service from which a machine reads its own metadata.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MetadataOptions {

@@ -29,7 +29,7 @@ pub async fn copy_into(sources: Vec<PathBuf>, target: PathBuf) -> Result<()> {
         .unwrap_or_else(|error| Err(Error::machine(format!("copy files: {error}"))))
 }
 
-/// Tells the copying thread that nobody waits for it.
+/// Signals the copying thread that nobody waits for it.
 #[derive(Default)]
 struct Dropped(Arc<AtomicBool>);
 

@@ -10,7 +10,7 @@ use crate::environment::Environment;
 /// State key: what providers have noted, by their names.
 pub(crate) const PROVIDERS: &str = "providers";
 
-/// Version of the protocol.
+/// The version that `capabilities` of a provider must name.
 pub const VERSION: &str = "1.0";
 
 /// What `provider` is asked to do with the instance.

@@ -247,7 +247,7 @@ async fn reporters_have_the_platform_and_the_suite_in_their_paths() {
 }
 
 #[tokio::test]
-async fn what_keeps_inspec_from_judging_is_reported() {
+async fn what_keeps_inspec_from_testing_is_reported() {
     let Some(bench) = bench() else { return };
     let bench = bench.file("test/integration/web/a_test.rb", "");
     let bench = bench.file("no-licence", "");

@@ -159,7 +159,7 @@ async fn boot(cx: &Context, state: &State) -> Result<String> {
     )))
 }
 
-/// Tells the host to reboot; that the connection breaks is a good sign.
+/// Runs the command that reboots the host. A lost connection is no error.
 async fn go_down(cx: &Context, state: &State) -> Result<()> {
     let said = Collect::default();
     let exec = cx.shell().reboot();

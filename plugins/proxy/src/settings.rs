@@ -128,7 +128,7 @@ impl Host {
         }
     }
 
-    /// The host with its port, where it has one: tells two forwarded ports of one address apart.
+    /// The host with its port, where it has one: so two forwarded ports of one address differ.
     pub fn id(&self) -> String {
         match self {
             Self::Full {

@@ -47,7 +47,7 @@ impl Provisioner for Puppet {
             (_, true) => "puppet_noop",
             (false, false) => return Ok(()),
         };
-        let message = format!("with `{key}` Puppet does not tell whether anything was changed");
+        let message = format!("with `{key}` Puppet does not report whether anything was changed");
         Err(Error::config(format!("/{key}"), message))
     }
 

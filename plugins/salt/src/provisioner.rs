@@ -47,7 +47,8 @@ impl Provisioner for Salt {
             (true, true) => ("dry_run", "true"),
             (true, false) => return Ok(()),
         };
-        let message = format!("with `{key}: {value}` nothing tells whether anything was changed");
+        let message =
+            format!("with `{key}: {value}` Salt does not report whether anything was changed");
         Err(Error::config(format!("/{key}"), message))
     }
 

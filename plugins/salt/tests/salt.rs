@@ -204,8 +204,8 @@ async fn commands_run_before_and_a_failure_of_theirs_is_one() {
     assert_eq!(printed, "first\nsecond\ninit.sls\n");
     assert!(machine.root().join("fetched").exists());
     for name in ["pre_salt_command", "init_environment"] {
-        values[name] = json!("echo told; exit 7");
+        values[name] = json!("echo said; exit 7");
         let error = machine.converge(&Salt, values.clone()).await.unwrap_err();
-        assert_eq!(error.message, format!("{name}: exit code 7\n    told"));
+        assert_eq!(error.message, format!("{name}: exit code 7\n    said"));
     }
 }

@@ -115,8 +115,8 @@ async fn modules_name_machines_and_tests_have_their_peers() {
             "def test_peers(peers): assert sorted(peers) == ['db', 'web']\n",
         )
         .file(
-            &format!("{TESTS}/test_told.py"),
-            "import os\ndef test_told(host): assert os.environ['KITCHEN_HOSTNAME'] == 'h'\n",
+            &format!("{TESTS}/test_host.py"),
+            "import os\ndef test_host(host): assert os.environ['KITCHEN_HOSTNAME'] == 'h'\n",
         );
     let mut state = State::in_memory();
     state.set("hostname", "h");

@@ -16,7 +16,7 @@ def say(**message):
 
 
 def note(text):
-    """Tells the user what is being done."""
+    """Shows the user what the plugin is doing."""
     say(method="output", params={"call": current, "stream": "note", "text": text})
 
 

@@ -110,7 +110,7 @@ ask() {
 }
 # of_answer POINTER: a value of the answer.
 of_answer() { (message=$answer; get "$1"); }
-# refused WHAT: whether the kitchen answered with an error; then it is told.
+# refused WHAT: whether the kitchen answered with an error; if so, it reports the error.
 refused() {
     why=$(of_answer /error/message)
     [ -n "$why" ] && fail "$1: $why" '"kind":"machine"'
@@ -124,7 +124,8 @@ on_machine() {
 }
 # wrong KEY WHAT: the error of a setting.
 wrong() { fail "$2" "\"kind\":\"config\",\"key\":\"/$1\""; }
-# are_texts KEY...: whether these settings are texts, and no lists or maps; else it is told.
+# are_texts KEY...: whether these settings are texts, and no lists or maps; otherwise it reports an
+# error.
 are_texts() {
     for key in "$@"; do
         if [ -n "$(names "/params/context/settings/$key")" ]; then

@@ -32,8 +32,8 @@ def converge(context, state, connection):
     code = done["exit_code"]
     if code != 0:
         raise Failure(f"{command}: exit code {code}", kind="action", exit_code=code)
-    # What was changed, a line each; none where it cannot be told. With "provisioner/reports_changes"
-    # among the methods it must always be told, and steps may be `idempotent`.
+    # One line for each change, or None if they are unknown. With "provisioner/reports_changes"
+    # among the methods they must always be known, and steps may be `idempotent`.
     return {"changes": None}
 
 

@@ -12,8 +12,8 @@ converge() {
     command=$(get /params/context/settings/command true)
     on_machine "$command" show || return
     if [ "$code" = 0 ]; then
-        # What was changed, a line each; null where it cannot be told. With "provisioner/reports_changes"
-        # among the methods of the capabilities it must always be told.
+        # One line for each change, or null if they are unknown. With "provisioner/reports_changes"
+        # among the methods of the capabilities they must always be known.
         result '{"changes":null}'
     else
         fail "$command: exit code $code" "\"kind\":\"action\",\"exit_code\":$code"

@@ -1,4 +1,4 @@
-//! Real stores.
+//! Faults and workloads against real databases and queues.
 
 use super::trio::TEST;
 use crate::support::{Project, needs};

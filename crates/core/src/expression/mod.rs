@@ -1,4 +1,4 @@
-//! Expressions in the user's values: `{{peers.db.address}}`. `split` tells ours from the double
+//! Expressions in the user's values: `{{peers.db.address}}`. `split` separates ours from the double
 //! braces of other tools, [`Names`] says what can be named at a place, [`read`] checks a text
 //! against it and makes the template that a run renders. Pure data; called by the plan and the run.
 

@@ -17,7 +17,7 @@ pub struct Cluster {
     pub name: String,
     /// Name of the multisuite.
     pub multisuite: String,
-    /// Name of the platform.
+    /// The platform of the instance (`centos-7`).
     pub platform: String,
     /// The members, one a suite, in the order in which the steps first name them.
     pub members: Vec<Arc<Instance>>,

@@ -42,9 +42,9 @@ pub struct Service {
 pub struct Instance {
     /// `<suite>-<platform>` by Test Kitchen's name rules.
     pub name: String,
-    /// Name of the suite.
+    /// The suite of the instance (`web1`).
     pub suite: String,
-    /// Name of the platform.
+    /// The platform of the instance (`centos-7`).
     pub platform: String,
     /// What kind of system the platform is.
     pub platform_type: Platform,

@@ -1,4 +1,4 @@
-//! What the kitchen tells a plugin, and the user's commands, with every call.
+//! What the kitchen passes to a plugin, and to the user's commands, with every call.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use super::workstation;
 use crate::matrix::{Instance, Kind};
 use crate::plan;
 
-/// The variable that tells the user's commands which directory's tests are run.
+/// The variable in which the user's commands find the name of the test directory.
 pub(super) const TESTS_NAME: &str = "KITCHEN_TESTS_NAME";
 
 /// What a plugin of the instance is given.

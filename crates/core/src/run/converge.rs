@@ -110,9 +110,9 @@ fn unchanged(changes: &Changes) -> Result<(), Failure> {
         )),
         Changes::Unknown => Err(Failure::new(
             Cause::Converge,
-            "the provisioner did not tell whether the converge changed anything",
+            "the provisioner did not report whether the converge changed anything",
         )
-        .hint("Scripts tell by writing a line for each change to the file $KITCHEN_CHANGES; an empty file says that nothing was changed.")
+        .hint("Scripts report this by writing a line for each change to the file $KITCHEN_CHANGES; an empty file says that nothing was changed.")
         .hint("Or let the kitchen compare the files: `idempotent: {files: true}`.")),
     }
 }

@@ -68,7 +68,7 @@ pub struct Failure {
     pub verdict: bool,
 }
 
-/// The causes that exit codes tell apart.
+/// The causes of a failure. Each has its own exit code.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]

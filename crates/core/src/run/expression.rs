@@ -197,7 +197,7 @@ pub(super) fn living(names: &[impl AsRef<str>]) -> String {
 }
 
 fn not_reported(fact: &str) -> String {
-    format!("The machine's driver does not tell its {fact}, or the machine is not made yet.")
+    format!("The machine's driver does not report its {fact}, or the machine is not made yet.")
 }
 
 fn failure(wrong: Wrong, at: Option<&Origin>) -> Failure {

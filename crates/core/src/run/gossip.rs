@@ -80,7 +80,7 @@ pub(super) async fn late_gossip(job: &Job<'_>, scope: &Scope) -> Result<(), Fail
     Ok(job.ledger.set_all_heard(silent.is_empty())?)
 }
 
-/// Asks a member whose driver does not tell it what it calls itself. One that does not answer
+/// Asks a member for its host name, if the driver reports none. One that does not answer
 /// has no host name.
 async fn learn_host_name(job: &Job<'_>, member: &Member, scope: &Scope) {
     let mut state = member.state();
@@ -139,7 +139,7 @@ async fn inform(
     as_phase(job, ActionKind::LateGossip, instance, scope, phase).await
 }
 
-/// Tells a member that was off of its peers again: a container begins with a new hosts file.
+/// Writes the peers again on a member that was off: a container begins with a new hosts file.
 pub(super) async fn remind(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
     let capabilities = job.driver_of(member)?.capabilities();
     if capabilities.names_resolve || capabilities.workstation {

@@ -18,7 +18,7 @@ use super::scope::Scope;
 use super::work::Work;
 use crate::matrix::{Action, Filter, Instance, Kind};
 
-/// The variable that tells hooks where the machine is; empty before it is known.
+/// The variable with the address of the machine, for hooks; empty before it is known.
 const HOST_NAME: &str = "KITCHEN_INSTANCE_HOSTNAME";
 
 /// One hook, as written; a string is a local command.

@@ -27,7 +27,7 @@ pub(super) struct Known {
     pub peers: Arc<Peers>,
     /// Indices of the peers by suite.
     by_suite: HashMap<String, usize>,
-    /// Variables that tell commands of all peers.
+    /// Variables with the facts of all peers, for commands.
     pub environment: Arc<BTreeMap<String, String>>,
     /// Where each member is, by suite, for tools that connect by themselves.
     pub targets: Arc<BTreeMap<String, Target>>,
@@ -175,7 +175,7 @@ mod tests {
         assert!(members.known().peer("web").is_none());
         assert!(
             known.peer("web").is_some(),
-            "who asked before keeps what it was told"
+            "who asked before keeps the old answer"
         );
     }
 

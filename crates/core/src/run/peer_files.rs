@@ -51,7 +51,7 @@ impl<'a> PeerFiles<'a> {
         let said = Collect::default();
         let status = connection.exec(exec, &said).await?;
         status
-            .into_result("tell the member of its peers")
+            .into_result("write the list of peers on the member")
             .map_err(|error: Error| match shell {
                 Shell::Posix => error.hint(NEEDS_ROOT),
                 Shell::PowerShell => error.hint(said.into_parts().1.trim()),

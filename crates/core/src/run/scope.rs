@@ -24,7 +24,7 @@ pub(super) struct Scope {
     pub cancel: CancellationToken,
     /// Where it runs beside other steps: says that these have ended.
     pub enough: Option<Enough>,
-    /// Where it is a fault beside other steps: tells them that it is in force.
+    /// For a fault beside other steps: signals them that the fault is in force.
     pub in_force: Option<CancellationToken>,
     /// Where it must fail, or is in a block that must: looks at its output.
     pub mistake: Option<Mistake>,

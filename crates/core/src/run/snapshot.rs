@@ -146,7 +146,7 @@ pub(super) async fn restore_step(job: &Job<'_>, name: &str, scope: &Scope) -> Re
     start_all(job, scope).await
 }
 
-/// Replaces the machines, and tells them of each other. No hook runs.
+/// Replaces the machines, and gives each its peers. No hook runs.
 pub(super) async fn restore(
     job: &Job<'_>,
     snapshot: &Snapshot,

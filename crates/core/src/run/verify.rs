@@ -107,7 +107,7 @@ async fn untested(
     let in_file = keys.require_tests.unwrap_or(work.tests.required);
     if !work.tests.allow_empty && (options.require_tests || in_file) {
         let failure = Failure::new(Cause::Verify, message).hint(
-            "`kitchen plan` tells where each step looks. `allow_empty: true` on the step, or \
+            "`kitchen plan` shows where each step looks. `allow_empty: true` on the step, or \
                  `verifier: {require_tests: false}`, lets it pass as skipped.",
         );
         return Err(failure);

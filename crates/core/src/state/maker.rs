@@ -11,11 +11,11 @@ const KEY: &str = "made_by";
 /// What a state notes of the making of its machine: enough to remove it without a configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Maker {
-    /// Name of the driver.
+    /// The driver that created the member (`docker`).
     pub driver: String,
-    /// Name of the suite.
+    /// The suite of the instance (`web1`).
     pub suite: String,
-    /// Name of the platform.
+    /// The platform of the instance (`centos-7`).
     pub platform: String,
     /// Name of the cluster that the machine is a member of.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -153,8 +153,8 @@ fn named(parts: &[&[u8]]) -> String {
     hash.to_hex()[..16].to_owned()
 }
 
-/// What tells this workstation from others: in a container its host name alone may, on a machine
-/// made from an image its id alone.
+/// What distinguishes this workstation from others: in a container its host name alone may, on a
+/// machine made from an image its id alone.
 fn workstation(environment: &Environment) -> [String; 2] {
     let id = std::fs::read_to_string("/etc/machine-id").unwrap_or_default();
     [host_name(environment), id.trim().to_owned()]

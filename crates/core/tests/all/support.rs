@@ -69,7 +69,7 @@ impl Project {
         self.run_until(command, |_| false).await
     }
 
-    /// As [`run`](Self::run), and tells the run to stop when `is_enough` of an event.
+    /// As [`run`](Self::run), and stops the run when `is_enough` of an event.
     pub async fn run_until(&self, command: Command, is_enough: impl Fn(&EventKind) -> bool) -> Ran {
         let session = self.open();
         let selection = session.matrix().select(None).unwrap();

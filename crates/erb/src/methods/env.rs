@@ -1,4 +1,4 @@
-//! `ENV`.
+//! Methods of Ruby's `ENV`.
 
 use super::super::machine::{Blk, Machine};
 use super::super::stop::{Eval, raise};

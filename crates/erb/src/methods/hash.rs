@@ -1,4 +1,4 @@
-//! Maps.
+//! Methods of Ruby's `Hash`.
 
 use std::cell::RefCell;
 use std::rc::Rc;

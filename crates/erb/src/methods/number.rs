@@ -1,4 +1,4 @@
-//! Numbers.
+//! Methods of Ruby's `Integer` and `Float`.
 
 use super::super::machine::{Blk, Machine};
 use super::super::stop::{Eval, beyond, raise};

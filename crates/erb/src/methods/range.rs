@@ -1,4 +1,4 @@
-//! Ranges.
+//! Methods of Ruby's `Range`.
 
 use std::rc::Rc;
 

@@ -1,5 +1,6 @@
-//! Ruby's grammar, as far as kitchen files need it: a program becomes a tree. What is beyond is
-//! told apart from what is wrong, so that Ruby itself can be asked. Called by the module's root.
+//! Ruby's grammar, as far as kitchen files need it: a program becomes a tree. Unsupported code and
+//! wrong code give different errors, so that Ruby itself can run the first kind. Called by the
+//! module's root.
 
 mod args;
 mod blocks;

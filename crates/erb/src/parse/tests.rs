@@ -1,7 +1,7 @@
 use super::parse;
 
 #[test]
-fn what_is_wrong_is_told_apart_from_what_is_beyond() {
+fn wrong_code_and_unsupported_code_give_different_errors() {
     for (source, message, beyond) in [
         ("if x; 1", "`if` without `end`", false),
         ("[1, 2", "`[` without `]`", false),

@@ -20,7 +20,7 @@ use super::launch::{Answers, Launcher, begin, blocking, transfer};
 const FRAME: usize = 2 << 20;
 
 /// Does [`Connection::upload`](banquet_sdk::Connection::upload). Links are followed, and modes are not
-/// kept. Fails on names that Windows cannot store or tell apart.
+/// kept. Fails on names that Windows cannot store or distinguish.
 pub async fn upload(launcher: &dyn Launcher, locals: &[&Path], remote: &str) -> Result<()> {
     let locals: Vec<PathBuf> = locals.iter().map(PathBuf::from).collect();
     let sending = async {

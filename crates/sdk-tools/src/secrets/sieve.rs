@@ -1,9 +1,9 @@
-//! Tells most lines that hold no secret without searching them: a few steps a line, in the way of Wu
-//! and Manber.
+//! Recognises most lines that hold no secret without searching them: a few steps a line, in the way
+//! of Wu and Manber.
 
 /// Bytes that are looked at in one step.
 const BLOCK: usize = 3;
-/// Patterns are told apart by at most so many of their first bytes.
+/// Patterns are distinguished by at most so many of their first bytes.
 const WINDOW: usize = 8;
 const SIZE: usize = 1 << 16;
 

@@ -25,7 +25,7 @@ impl Provisioner for Remote {
         if !self.0.has(method) {
             let name = &self.0.program.name;
             return Err(Error::unsupported(format!(
-                "provisioner {name} does not tell what a converge changes"
+                "provisioner {name} does not report what a converge changes"
             ))
             .hint(format!("Its plugin announces no method {}.", method.name())));
         }

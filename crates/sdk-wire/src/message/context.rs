@@ -18,9 +18,9 @@ pub struct Identity {
     pub cluster: Option<String>,
     /// Name of the instance.
     pub instance: String,
-    /// Name of the suite.
+    /// The suite of the instance (`web1`).
     pub suite: String,
-    /// Name of the platform.
+    /// The platform of the instance (`centos-7`).
     pub platform: String,
     /// Id of the run that made it, unique in the world.
     pub run: String,
@@ -89,13 +89,13 @@ pub struct Platform {
 /// A member of a cluster.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Peer {
-    /// Name of the suite.
+    /// The suite of the instance (`web1`).
     pub suite: String,
     /// Name of the instance.
     pub instance: String,
-    /// Name of the platform.
+    /// The platform of the instance (`centos-7`).
     pub platform: String,
-    /// Name of the driver.
+    /// The driver that created the member (`docker`).
     pub driver: String,
     /// Address under which the others reach it, where known.
     #[serde(default)]

@@ -269,8 +269,8 @@ async fn a_playbook_without_a_play_for_the_instance_fails() {
         // Without `hosts` it is reported.
         let values = json!({"playbook": "site.yml"});
         bench.converge(plugin, values).await.unwrap();
-        let told = "no play was for this instance. Set `hosts`";
-        assert!(bench.printed().contains(told));
+        let hint = "no play was for this instance. Set `hosts`";
+        assert!(bench.printed().contains(hint));
         // A play of which the tags leave nothing is for the instance all the same.
         let values = json!({"playbook": "tagged.yml", "hosts": "web_servers", "tags": "y"});
         bench.converge(plugin, values).await.unwrap();

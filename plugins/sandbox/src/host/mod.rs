@@ -1,7 +1,7 @@
 //! The kitchen's side: `driver` and `transport` are the plugin, `client` starts helpers and talks
-//! to them, `group` is what the members of a cluster share, `image` unpacks root directories, `hosts` and `names` tell instances the
-//! names of others,
-//! `doctor` explains what the kernel forbids, `processes` ends, stops and finds processes.
+//! to them, `group` is what the members of a cluster share, `image` unpacks root directories,
+//! `hosts` and `names` give instances the names of others, `doctor` explains what the kernel
+//! forbids, `processes` ends, stops and finds processes.
 
 mod client;
 mod diff;

@@ -260,7 +260,7 @@ impl Cut {
         self.shared.cut.notify_waiters();
     }
 
-    /// Lets nothing through any more, and tells nobody.
+    /// Lets nothing through any more, without closing the connection.
     pub fn freeze(&self) {
         self.shared.freeze.notify_waiters();
     }
