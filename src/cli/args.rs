@@ -71,6 +71,9 @@ pub struct Common {
     /// Make warnings about the configuration errors
     #[arg(long)]
     pub strict: bool,
+    /// The value of `-C`, which suggested commands repeat.
+    #[arg(from_global)]
+    pub directory: Option<PathBuf>,
 }
 
 impl Common {

@@ -112,7 +112,6 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         return help::version();
     }
     if let Some(directory) = &arguments.directory {
-        show::DIRECTORY.get_or_init(|| directory.clone());
         std::env::set_current_dir(directory).map_err(|error| {
             CliError::usage(
                 format!("go to {}: {error}", directory.display()),

@@ -31,6 +31,9 @@ pub struct Report {
     /// Write to FILE instead of standard output
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
+    /// The value of `-C`, which suggested commands repeat.
+    #[arg(from_global)]
+    pub directory: Option<PathBuf>,
 }
 
 #[derive(Args, Clone, Debug)]
@@ -54,7 +57,7 @@ pub fn report(report: &Report) -> Result<Exit, CliError> {
         CliError::usage(error.to_string(), ["`kitchen runs` lists what there is."])
     })?;
     let mut replay = read(&entry)?;
-    replay.program = program();
+    replay.program = program(report.directory.as_deref());
     remark(&entry, &replay);
     let failed = |error: io::Error| match error.kind() {
         io::ErrorKind::BrokenPipe => CliError::from(error),

@@ -3,7 +3,6 @@
 
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -47,7 +46,7 @@ pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
         runs: None,
         files: Vec::new(),
         columns: terminal.then(|| usize::from(console::Term::stdout().size().1)),
-        program: program(),
+        program: program(common.directory.as_deref()),
         ci: ci::Options {
             server,
             summary: summary(server),
@@ -56,13 +55,10 @@ pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
     }
 }
 
-/// The value of `-C`. It belongs to the process, as the working directory does.
-pub static DIRECTORY: OnceLock<PathBuf> = OnceLock::new();
-
 /// How the kitchen was called, with the directory that it works in (`kitchen -C web`): commands
 /// that are recommended work where this one was given.
-pub fn program() -> String {
-    match DIRECTORY.get() {
+pub fn program(directory: Option<&Path>) -> String {
+    match directory {
         Some(directory) => format!(
             "kitchen -C {}",
             shell_words::quote(&directory.to_string_lossy())

@@ -24,6 +24,16 @@ fn the_first_command_passes_on_the_embedded_driver() {
 }
 
 #[test]
+fn a_suggested_command_names_the_directory_as_it_was_given() {
+    let config = "driver: dummy\nprovisioner: {name: dummy, fail: true}\n\
+                  platforms: [{name: p}]\nsuites: [{name: a}]\n";
+    let project = Project::new().file("web/kitchen.yml", config);
+    let again = "Run again: kitchen -C web ";
+    project.kitchen("-C web test").exits(11).prints(again);
+    project.kitchen("report -C web").succeeds().prints(again);
+}
+
+#[test]
 fn the_first_command_passes_for_an_ordinary_user() {
     if !needs("ordinary-user") {
         return;

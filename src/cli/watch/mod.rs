@@ -194,6 +194,7 @@ impl Loop<'_> {
             color,
             test_base_path,
             strict,
+            directory: _,
         } = &self.watch.common;
         let mut command = Command::new(std::env::current_exe()?);
         command
