@@ -18,7 +18,7 @@ pub const ALL: usize = 9999;
 /// Which clusters and instances.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Names {
-    /// Clusters first, then instances: exact name, else regular expression; `all`; none: all
+    /// Clusters or instances, each as a name or a regular expression [default: all]
     #[arg(value_name = "NAME|REGEXP|all", add = ArgValueCompleter::new(complete::names))]
     pub names: Vec<String>,
 }
@@ -43,7 +43,7 @@ pub struct Common {
         value_name = "LEVEL"
     )]
     pub log_level: Option<String>,
-    /// Start log files anew: true or false [default: true]
+    /// Empty the log files first: true or false [default: true]
     #[arg(
         long,
         env = "KITCHEN_LOG_OVERWRITE",
@@ -55,7 +55,7 @@ pub struct Common {
         default_missing_value = "true"
     )]
     pub log_overwrite: Option<bool>,
-    /// Colours, also where output is no terminal (`--no-color`: none)
+    /// Use colours even if the output is no terminal; `--no-color` uses none
     #[arg(
         long,
         value_name = "BOOL",
@@ -65,10 +65,10 @@ pub struct Common {
         hide_possible_values = true
     )]
     pub color: Option<bool>,
-    /// Where the tests are [default: test/integration]
+    /// Directory of the tests [default: test/integration]
     #[arg(short, long, value_name = "DIR")]
     pub test_base_path: Option<PathBuf>,
-    /// Make warnings about the configuration errors
+    /// Treat warnings about the configuration as errors
     #[arg(long)]
     pub strict: bool,
     /// The value of `-C`, which suggested commands repeat.
@@ -109,7 +109,7 @@ pub struct Act {
 #[derive(Args, Clone, Debug)]
 pub struct Verify {
     // Before the options of `act`, which have headings.
-    /// Fail where there are no tests, instead of warning
+    /// Fail if there are no tests, instead of warning
     #[arg(long)]
     pub require_tests: bool,
     /// As other commands that change machines.
@@ -120,7 +120,7 @@ pub struct Verify {
 /// How much at once, and when to stop.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Pace {
-    /// Up to N clusters or instances at once; without N: all
+    /// Work on up to N clusters or instances at once, or on all without N
     #[arg(
         short,
         long,
@@ -136,13 +136,13 @@ pub struct Pace {
     /// Stop everything at the first failure
     #[arg(short, long)]
     pub fail_fast: bool,
-    /// Let `any:`, `half:` and their like choose as in the run that printed N
+    /// Let `any:`, `half:` and so on choose the same members as in the run that printed N
     #[arg(long, value_name = "N")]
     pub seed: Option<u32>,
-    /// Tell everything, as `-l debug`, and let tools of provisioners and verifiers do so
+    /// As `-l debug`, and the tools of provisioners and verifiers print details too
     #[arg(short = 'D', long)]
     pub debug: bool,
-    /// Wait where another process works on the same cluster or instance
+    /// Wait if another process works on the same cluster or instance
     #[arg(long)]
     pub wait: bool,
     #[command(flatten)]
@@ -156,10 +156,10 @@ pub struct Pace {
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Reports")]
 pub struct Reporting {
-    /// Say nothing but what failed, and the summary, at the end
+    /// Print only failures and the summary, at the end
     #[arg(long, conflicts_with_all = ["verbose", "format"])]
     pub quiet: bool,
-    /// Tell everything, as `-l debug`
+    /// Print details, as `-l debug` does
     #[arg(long)]
     pub verbose: bool,
     /// json: each event as a line of JSON, as in the record, for programs
@@ -168,7 +168,7 @@ pub struct Reporting {
     /// Write a JUnit report to FILE
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub junit: Option<PathBuf>,
-    /// Write an HTML report to FILE, which needs nothing else
+    /// Write an HTML report to FILE, as one page
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub html: Option<PathBuf>,
 }
@@ -193,7 +193,7 @@ impl Pace {
 /// When `test` destroys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Destroy {
-    /// Where all steps passed.
+    /// If all steps passed.
     Passing,
     /// In any case.
     Always,
@@ -218,7 +218,7 @@ pub struct Test {
     /// When to destroy afterwards
     #[arg(short, long, value_name = "WHEN", default_value = "passing")]
     pub destroy: Destroy,
-    /// Fail where a verify finds no tests, instead of warning
+    /// Fail if a verify finds no tests, instead of warning
     #[arg(long)]
     pub require_tests: bool,
     #[command(flatten)]
@@ -226,7 +226,7 @@ pub struct Test {
     /// Find the fewest faults of `chaos` with which the test still fails
     #[arg(long, conflicts_with_all = ["from", "resume", "failed", "no_recreate", "destroy", "junit", "html"])]
     pub shrink: bool,
-    /// Write a configuration where there is none
+    /// Write a configuration if there is none
     #[arg(long, hide = true)]
     pub auto_init: bool,
     #[command(flatten)]
@@ -248,16 +248,16 @@ pub struct Part {
     /// Begin at the step that failed last time
     #[arg(long)]
     pub resume: bool,
-    /// Keep the machines that are there
+    /// Keep existing machines
     #[arg(long)]
     pub no_recreate: bool,
     /// Run only the step that failed last time, and keep the machines
     #[arg(long, conflicts_with_all = ["from", "until", "resume"])]
     pub failed: bool,
-    /// Do nothing again that is still valid
+    /// Skip the steps whose inputs have not changed
     #[arg(long, overrides_with = "no_reuse", conflicts_with_all = ["from", "resume", "no_recreate", "failed"])]
     pub reuse: bool,
-    /// Do everything, although the configuration says `reuse`
+    /// Run all steps, even if the configuration has `reuse`
     #[arg(long)]
     pub no_reuse: bool,
 }

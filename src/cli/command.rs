@@ -25,10 +25,10 @@ Run tests:
   converge   Configure them
   setup      Prepare them for their tests
   verify     Run their tests
-  destroy    Remove them and all that was made for them
+  destroy    Remove them and what was created for them
   gc         Remove what killed runs have left behind
 
-Look:
+Inspect:
   list       List clusters and instances, with their last step
   plan       Show what a command would do; change nothing
   diagnose   Show the configuration with all its defaults
@@ -41,9 +41,9 @@ On machines:
   login      Open a shell
   exec       Run a command
   snapshot   Save the disks of a cluster
-  restore    Bring them back
+  restore    Bring a cluster back to a snapshot
   package    Save one machine as an image
-  heal       Undo what an interrupted run broke
+  heal       Undo the faults of an interrupted run
   console    Go through the steps one by one
 
 Configuration:
@@ -51,7 +51,7 @@ Configuration:
   validate   Find its mistakes
   migrate    Propose improvements for a file of Test Kitchen
   schema     Print a JSON Schema for editors
-  plugin     List the plugins, or check one
+  plugin     List, check or write plugins
 
 For shells:
   completions, man
@@ -61,7 +61,7 @@ For shells:
 Options:
 {options}{after-help}";
 
-/// Tests whole clusters as easily as one machine; takes Test Kitchen's files and commands.
+/// Tests clusters as easily as one machine. Reads the files of Test Kitchen.
 #[derive(Debug, Parser)]
 #[command(
     name = "kitchen",
@@ -98,22 +98,22 @@ pub struct Arguments {
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// What there is, and how far it has come
+    /// List clusters and instances, with their last step
     ///
-    /// With multisuites the clusters, else the instances.
+    /// Lists the clusters if there are multisuites, otherwise the instances.
     #[command(visible_alias = "status", after_long_help = examples::LIST)]
     List(super::list::List),
-    /// The configuration as it was understood, as YAML
+    /// Show the configuration with all its defaults, as YAML
     #[command(after_long_help = examples::DIAGNOSE)]
     Diagnose(super::diagnose::Diagnose),
-    /// Make the machines
+    /// Create the machines
     ///
-    /// A cluster: gossip, create, late gossip on all members. An instance: as in Test Kitchen.
+    /// The members of a cluster are created at the same time, and learn each other's addresses.
     #[command(after_long_help = examples::ACT)]
     Create(Act),
-    /// Configure the machines; makes them first where needed
+    /// Configure the machines, and create them first if necessary
     ///
-    /// A cluster: all converge steps in order, and the wait steps before them.
+    /// On a cluster, this runs all converge steps in order, and the wait steps before them.
     #[command(after_long_help = examples::ACT)]
     Converge(Act),
     /// Prepare the machines for their tests
@@ -121,11 +121,11 @@ pub enum Command {
     Setup(Act),
     /// Run the tests
     ///
-    /// A cluster: all verify steps in order; never converges. An instance: converges first where
-    /// needed, as in Test Kitchen.
+    /// On a cluster, this runs all verify steps in order, and never converges. An instance outside
+    /// of clusters is converged first if necessary, as in Test Kitchen.
     #[command(after_long_help = examples::ACT)]
     Verify(Verify),
-    /// Remove the machines and all that was made for them
+    /// Remove the machines and what was created for them
     #[command(after_long_help = examples::ACT)]
     Destroy(super::destroy::Destroy),
     /// Destroy, create, run all steps, destroy again
@@ -143,70 +143,71 @@ pub enum Command {
     Snapshot(super::snapshot::Snapshot),
     /// Bring a cluster or an instance back to a snapshot, also after `destroy`
     Restore(super::snapshot::Named),
-    /// What earlier runs of this project left behind, by the labels in every driver; `--yes` removes it
+    /// List what earlier runs of this project left behind; `--yes` removes it
     ///
-    /// That is: what a killed run made, what no state knows, and what the configuration does not
-    /// have any more. Never what bears no label of this project, nor what another process works on.
+    /// It finds machines, networks and images by their labels: those of a killed run, those that no
+    /// state knows, and those that the configuration no longer has. It never touches what belongs
+    /// to another project, or what another process uses.
     #[command(after_long_help = examples::GC)]
     Gc(super::gc::Gc),
-    /// Undo what an interrupted run broke: machines off or frozen, networks cut
+    /// Undo the faults of an interrupted run: start and resume machines, and heal the network
     Heal(Act),
-    /// What a command would do, step by step; changes nothing
+    /// Show what a command would do, step by step; change nothing
     #[command(after_long_help = examples::PLAN)]
     Plan(super::plan::Plan),
-    /// The plugins that there are, and whether one does what it must
+    /// List the plugins, check one, or write a new one
     Plugin(super::plugin::Plugin),
     /// Open a shell on one instance
     #[command(after_long_help = examples::LOGIN)]
     Login(Named),
-    /// Run a command on instances, or on every living member of a cluster
+    /// Run a command on instances, or on every existing member of a cluster
     #[command(after_long_help = examples::EXEC)]
     Exec(super::exec::Exec),
     /// Save an instance as an image
     Package(Named),
-    /// Whether everything is there that the plugins need
+    /// Check that the plugins have the tools and services that they need
     #[command(after_long_help = examples::DOCTOR)]
     Doctor(super::doctor::Doctor),
     /// Print the version
     Version,
-    /// Help on a command, on a plugin, on `steps`, or on `exit-codes`
+    /// Explain a command, a plugin, `steps` or `exit-codes`
     Help(super::help::Help),
-    /// Start a project here: kitchen.yml and what belongs to it; overwrites nothing
+    /// Start a project here: write kitchen.yml; never overwrite a file
     #[command(after_long_help = examples::INIT)]
     Init(super::init::Init),
-    /// Everything that is wrong with the configuration
+    /// Find all mistakes in the configuration
     ///
     /// With `--strict`, warnings are errors as well.
     #[command(after_long_help = examples::VALIDATE)]
     Validate(super::validate::Validate),
-    /// What instances said, from their structured logs
+    /// Show the output of instances, from their logs
     #[command(after_long_help = examples::LOGS)]
     Logs(super::logs::Logs),
-    /// What could be better in a project that was written for Test Kitchen; changes nothing
+    /// Propose improvements for a project of Test Kitchen; change nothing
     ///
-    /// Prints what this program warns about, and multisuites in place of suites that are run in
-    /// order by hand.
+    /// Prints the warnings about the configuration. If scripts of the project run suites in order,
+    /// it proposes a multisuite for them.
     #[command(after_long_help = examples::MIGRATE)]
     Migrate(super::migrate::Migrate),
-    /// A prompt over clusters and instances, to go through them step by step
+    /// Open a prompt that runs the steps one by one
     #[command(after_long_help = examples::CONSOLE)]
     Console(super::console::Console),
-    /// A run that was recorded, shown again
+    /// Show an earlier run
     ///
-    /// For people, or as JUnit, JSON, TAP or HTML. Needs no configuration: the record is enough.
+    /// The report can be text, JUnit, JSON, TAP or HTML. It needs only the record of the run.
     #[command(after_long_help = examples::REPORT)]
     Report(super::report::Report),
-    /// Which runs were recorded
+    /// List earlier runs
     Runs(super::report::List),
-    /// What a shell must know to complete commands, options and names
+    /// Print the script with which a shell completes commands, options and names
     ///
     /// bash: `source <(kitchen completions bash)` in ~/.bashrc; zsh: the same in ~/.zshrc; fish:
     /// `kitchen completions fish > ~/.config/fish/completions/kitchen.fish`; PowerShell:
     /// `kitchen completions powershell | Out-String | Invoke-Expression` in $PROFILE.
     Completions(super::complete::Completions),
-    /// Pages for `man`
+    /// Write the manual pages
     Man(super::man::Man),
-    /// What files may hold, as JSON Schema
+    /// Print the JSON Schema of kitchen.yml, records, reports or the plugin protocol
     Schema(super::schema::Print),
     /// Test Kitchen's joke.
     #[command(hide = true)]

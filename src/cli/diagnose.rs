@@ -33,7 +33,7 @@ pub struct Diagnose {
     /// The instances [default: true]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", hide_possible_values = true)]
     pub instances: Option<bool>,
-    /// All of it
+    /// The instances, the files and the plugins
     #[arg(short, long)]
     pub all: bool,
     #[command(flatten)]

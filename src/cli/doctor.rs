@@ -25,7 +25,7 @@ pub struct Doctor {
     /// Which; without `--all` the first one, as in Test Kitchen.
     #[command(flatten)]
     pub names: Names,
-    /// All of them instead of the first
+    /// Check all clusters and instances, not only the first
     #[arg(short, long)]
     pub all: bool,
     /// Longest time for a plugin to answer
@@ -39,6 +39,7 @@ pub struct Doctor {
 pub fn doctor(doctor: &Doctor) -> Result<Exit, CliError> {
     let loaded = Loaded::read(&doctor.common)?;
     let mut selection = loaded.choose(&doctor.names)?;
+    let selected = members(&selection).len();
     if !doctor.all && doctor.names.names.is_empty() {
         selection.clusters.truncate(1);
         let instances = usize::from(selection.clusters.is_empty());
@@ -47,6 +48,8 @@ pub fn doctor(doctor: &Doctor) -> Result<Exit, CliError> {
     let runtime = runtime()?;
     let mut out = mask::out();
     writeln!(out, "-----> The doctor is in")?;
+    let instances = members(&selection);
+    writeln!(out, "       {}", scope(&instances, selected))?;
     let mut healthy = true;
     let mut asked = HashSet::new();
     let mut print = |found: Vec<(String, Finding)>| {
@@ -60,7 +63,7 @@ pub fn doctor(doctor: &Doctor) -> Result<Exit, CliError> {
         io::Result::Ok(())
     };
     print(heal::found(&loaded, &selection))?;
-    for instance in members(&selection) {
+    for instance in instances {
         print(runtime.block_on(examine(&loaded, &instance, doctor.timeout, &mut asked))?)?;
     }
     if healthy {
@@ -68,6 +71,20 @@ pub fn doctor(doctor: &Doctor) -> Result<Exit, CliError> {
         return Ok(Exit::Success);
     }
     Ok(Exit::Problem)
+}
+
+/// Says which instances are checked, and how to check the rest of the `selected` ones.
+fn scope(instances: &[Arc<Instance>], selected: usize) -> String {
+    let names = match instances {
+        [only] => only.name.clone(),
+        _ => format!("{} instances", instances.len()),
+    };
+    let checking = format!("Checking the driver, transport, provisioner and verifier of {names}.");
+    if instances.len() < selected {
+        format!("{checking}\n       `kitchen doctor --all` checks all {selected} instances.")
+    } else {
+        checking
+    }
 }
 
 /// What is wrong with one instance; plugins with settings that were asked already are not asked

@@ -27,14 +27,13 @@ pub struct Gc {
     /// Remove what is listed
     #[arg(short, long)]
     pub yes: bool,
-    /// Only what is older: 90m, 6h, 2d
+    /// Only what is older than this: 90m, 6h, 2d
     #[arg(long, value_name = "DURATION", value_parser = parse)]
     pub older_than: Option<Duration>,
-    /// Also what instances use that exist, as far as nobody works on them, and what is kept to be
-    /// used again
+    /// Also the machines that states know, unless a process uses them, and built images
     #[arg(short, long)]
     pub all: bool,
-    /// As JSON, also what is still in use
+    /// Print JSON, which also lists what is still in use
     #[arg(short, long)]
     pub json: bool,
     /// Longest time for a driver to list or remove something

@@ -14,17 +14,17 @@ use super::streams;
 
 #[derive(Args, Clone, Debug)]
 pub struct Init {
-    /// Drivers, the first is written to kitchen.yml; with or without `kitchen-` in front [default:
+    /// The driver, with or without `kitchen-` in front. Of several, the first is used [default:
     /// kitchen-vagrant, and sandbox with --cluster]
     #[arg(short = 'D', long, value_name = "NAME", num_args = 1..)]
     pub driver: Vec<String>,
-    /// Begin with a cluster of two machines that passes at once
+    /// Write a cluster of two machines whose test passes at once
     #[arg(long)]
     pub cluster: bool,
     /// Provisioner of the new configuration
     #[arg(short = 'P', long, value_name = "NAME", default_value = "shell")]
     pub provisioner: String,
-    /// Write a Gemfile where there is none
+    /// Write a Gemfile if there is none
     #[arg(long)]
     pub create_gemfile: bool,
 }
@@ -56,27 +56,13 @@ end
 
 const SCHEMA: &str = "# yaml-language-server: $schema=.kitchen/schema.json\n---\n";
 
-/// Two machines, and what happens to them. It needs a shell alone.
-const CLUSTER: &str = r#"# Each suite is one machine. `kitchen test` creates both, runs the steps below, and destroys both.
-suites:
-  - name: server
-    provisioner:
-      name: shell
-      command: mkdir -p /srv && echo hello > /srv/page
-  - name: client
-    verifier:
-      name: shell
-      remote_exec: true
-      command: getent hosts server   # members know each other by name
+/// The suites and steps of `--cluster`. Its machines need only a shell.
+const CLUSTER: &str = include_str!("skeletons/cluster.yml");
 
-multisuites:
-  - name: hello
-    steps:
-      - converge server
-      - step: wait server
-        file: /srv/page
-      - verify client
-"#;
+/// What a new user can do with that cluster.
+const NEXT: &str = "\
+Run `kitchen test` to create the cluster, test it and destroy it.
+`kitchen plan` prints its steps, and `kitchen help steps` lists all that you can write.";
 
 /// Platforms for a new project. A sandbox is the workstation's own system.
 fn platforms(driver: &str) -> &'static [&'static str] {
@@ -115,6 +101,10 @@ pub fn init(init: &Init) -> Result<Exit, CliError> {
                 "\u{1b}[1;34m{status:>12}\u{1b}[0m  {path}"
             )?,
         }
+    }
+    let is_new = |(status, path): &(_, String)| *status == "create" && path == "kitchen.yml";
+    if init.cluster && generator.report.iter().any(is_new) {
+        writeln!(streams::stdout(), "{NEXT}")?;
     }
     if done? {
         writeln!(
@@ -223,7 +213,7 @@ impl Generator {
         }
         Ok(format!(
             "\
-{SCHEMA}# What `kitchen test` makes and tests: every suite below on every platform below.
+{SCHEMA}# `kitchen test` creates and tests one instance for each suite on each platform.
 # `kitchen list` shows the instances, `kitchen validate` finds mistakes.
 
 driver:

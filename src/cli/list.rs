@@ -29,16 +29,16 @@ pub struct List {
     pub instances: Option<bool>,
     #[command(flatten)]
     pub split: Split,
-    /// Names only, one a line
+    /// Print only the names, one per line
     #[arg(short, long)]
     pub bare: bool,
     /// Print JSON, for programs
     #[arg(short, long)]
     pub json: bool,
-    /// Also what the drivers say of the machines now
+    /// Also ask the drivers for the status of the machines
     #[arg(long)]
     pub live: bool,
-    /// As `--live`, and whether the machines can be reached
+    /// As `--live`, and check that the machines can be reached
     #[arg(long)]
     pub probe: bool,
     /// Longest time for a driver or a transport to answer, with --live and --probe

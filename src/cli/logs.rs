@@ -47,7 +47,7 @@ pub struct Logs {
     /// text: the messages; ndjson: the events as they were written
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     pub format: String,
-    /// Go on as more is written
+    /// Keep printing new output
     #[arg(short, long)]
     pub follow: bool,
     #[command(flatten)]

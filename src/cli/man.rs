@@ -10,7 +10,7 @@ use super::exit::Exit;
 
 #[derive(Args, Clone, Debug)]
 pub struct Man {
-    /// Where the pages are written; it is made
+    /// Directory for the pages; it is created if necessary
     #[arg(value_name = "DIR")]
     pub into: PathBuf,
 }
@@ -20,13 +20,13 @@ const FILES: &str = "\
 .SH FILES
 .TP
 kitchen.local.yml, kitchen.yml, ~/.kitchen/config.yml
-The configuration; what an earlier one says wins. `kitchen help steps` and `kitchen help PLUGIN` tell
-what may be written.
+The configuration. A file in this list wins over those after it. `kitchen help steps` and
+`kitchen help PLUGIN` list the keys.
 .TP
 \\&.kitchen/
 States, logs and records of runs.
 .SH EXIT STATUS
-0 where all went well; `kitchen help exit\\-codes` tells the others.
+0 for success. `kitchen help exit\\-codes` lists the other codes.
 ";
 
 /// Writes the pages.

@@ -16,10 +16,11 @@ use crate::report::verdict::Verdict;
 /// Which part of what is selected.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Split {
-    /// Only part N of M; each cluster and instance is in exactly one part
+    /// Run only part N of M; each cluster and instance is in exactly one part
     #[arg(long, value_name = "N/M")]
     pub partition: Option<Part>,
-    /// Make parts that take about as long, by a report of an earlier run (`kitchen report -f json`)
+    /// Make parts of about the same duration, from the report of an earlier run
+    /// (`kitchen report -f json`)
     #[arg(long, value_name = "FILE", requires = "partition", value_hint = ValueHint::FilePath)]
     pub partition_times: Option<PathBuf>,
 }

@@ -28,7 +28,7 @@ pub enum Snapshot {
     List {
         #[command(flatten)]
         names: Names,
-        /// As JSON
+        /// Print JSON, for programs
         #[arg(short, long)]
         json: bool,
         #[command(flatten)]
@@ -62,7 +62,7 @@ pub struct Named {
     /// The name of the snapshot, after that of a cluster or instance [default: all]
     #[arg(value_name = "[CLUSTER] NAME", required = true, num_args = 1..=2)]
     words: Vec<String>,
-    /// Wait where another process works on the same cluster or instance
+    /// Wait if another process works on the same cluster or instance
     #[arg(long)]
     wait: bool,
     #[command(flatten)]

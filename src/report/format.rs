@@ -23,7 +23,7 @@ pub enum Format {
     Json,
     /// The Test Anything Protocol
     Tap,
-    /// One page that needs nothing else, for people
+    /// One HTML page, for people
     Html,
 }
 

@@ -458,7 +458,9 @@ fn a_new_cluster_passes_at_once() {
         return;
     }
     let project = Project::new();
-    project.kitchen("init --cluster").succeeds();
+    let init = || project.kitchen("init --cluster").succeeds();
+    init().prints("Run `kitchen test`");
+    init().prints_no("Run `kitchen test`");
     project.kitchen("validate --strict").succeeds();
     project
         .kitchen("test")

@@ -34,6 +34,17 @@ fn a_suggested_command_names_the_directory_as_it_was_given() {
 }
 
 #[test]
+fn doctor_says_which_instances_it_leaves_out() {
+    let config = "driver: dummy\nprovisioner: dummy\nverifier: dummy\n\
+                  platforms: [{name: p}]\nsuites: [{name: a}, {name: b}]\n";
+    let project = Project::new().file("kitchen.yml", config);
+    let first = project.kitchen("doctor").succeeds();
+    first.prints_in_order(&["verifier of a-p.", "--all` checks all 2 instances."]);
+    let all = project.kitchen("doctor --all").succeeds();
+    all.prints("verifier of 2 instances.").prints_no("--all");
+}
+
+#[test]
 fn the_first_command_passes_for_an_ordinary_user() {
     if !needs("ordinary-user") {
         return;

@@ -21,7 +21,7 @@ use reader::Reader;
 
 #[derive(Args, Clone, Debug)]
 pub struct Console {
-    /// What to work on; another one with `use NAME`
+    /// The cluster or instance to work on; `use NAME` selects another
     #[arg(value_name = "NAME|REGEXP")]
     pub name: Option<String>,
     #[command(flatten)]

@@ -25,10 +25,10 @@ use crate::cli::runtime::runtime;
 pub struct Check {
     /// The plugin's name in the configuration
     pub name: String,
-    /// Which, where several kinds have the name
+    /// The kind of the plugin, if several kinds have this name
     #[arg(long, value_enum)]
     pub kind: Option<Which>,
-    /// Settings to check with, as YAML, in place of those that the plugin brings
+    /// Settings to check with, as YAML, in place of the plugin's own examples
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub examples: Option<PathBuf>,
 }

@@ -20,11 +20,11 @@ pub struct Plugin {
 /// What is done about plugins.
 #[derive(Clone, Debug, Subcommand)]
 pub enum What {
-    /// All plugins: built in, beside the project, and on the PATH
+    /// List all plugins: built in, beside the project, and on the PATH
     List(list::List),
-    /// Whether a plugin does what it must: the conformance suite, in a temporary directory
+    /// Run the conformance suite against a plugin, in a temporary directory
     Check(check::Check),
-    /// A working skeleton, in kitchen-plugins/ beside the configuration
+    /// Write a small plugin that works, into kitchen-plugins/ beside the configuration
     New(new::New),
 }
 

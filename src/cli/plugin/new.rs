@@ -14,12 +14,12 @@ use crate::cli::streams;
 
 #[derive(Args, Clone, Debug)]
 pub struct New {
-    /// What it will be
+    /// The kind of the plugin
     #[arg(value_enum)]
     pub kind: Which,
     /// Its name in the configuration: letters, digits, - and _
     pub name: String,
-    /// What it is written in
+    /// The language of the plugin
     #[arg(short, long, value_enum, default_value = "python")]
     pub language: Language,
 }
