@@ -17,7 +17,7 @@ const QUOTED: usize = 200;
 pub enum Incoming {
     /// Wants an answer.
     Request(u64, String, Value),
-    /// Wants none.
+    /// A message that needs no answer.
     Notification(Notification),
     /// A notification that this version does not know.
     Unknown,

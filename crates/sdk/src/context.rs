@@ -94,16 +94,16 @@ impl Mask for Shown {
 /// Everything a call needs besides the state. Cheap to clone.
 #[derive(Clone)]
 pub struct Context {
-    /// Whose call it is.
+    /// The project, cluster, instance and run of this call.
     pub identity: Identity,
     /// The plugins of the instance.
     pub plugins: Plugins,
-    /// What kind of system it is.
+    /// The operating system and the shell of the instance.
     pub platform: Platform,
     /// The plugin's settings with their origins.
     pub section: Arc<Section>,
-    /// Whether the last command on the instance was killed: what it had asked an engine for may
-    /// still come, even where the state knows nothing of it.
+    /// Whether the last command on the instance was killed. A resource that it requested may still
+    /// appear, even if the state does not have it.
     pub after_crash: bool,
     /// The settings of the instance's provisioner, for a driver that brings what it needs.
     pub provisioner: Arc<Section>,
@@ -115,11 +115,12 @@ pub struct Context {
     pub kitchen_dir: PathBuf,
     /// Absolute path of the directory with the tests (`test_base_path`).
     pub test_dir: PathBuf,
-    /// Name of the directory below `test_dir` whose tests are run: of `tests_names` the first that
-    /// holds a test for the verifier ([`Verifier::tests`](crate::Verifier::tests)).
+    /// Name of the directory below `test_dir` whose tests are run: the first of `tests_names` that
+    /// has a test for the verifier ([`Verifier::tests`](crate::Verifier::tests)).
     pub tests_name: String,
-    /// Names of the directories below `test_dir` that may hold tests, the one that is preferred
-    /// first: of an instance its suite's, in a cluster those of the step and the multisuite before.
+    /// Names of the directories below `test_dir` that may have tests, the preferred one first: the
+    /// names of the step, the multisuite and the suite. Outside of clusters, only that of the
+    /// suite.
     pub tests_names: Vec<String>,
     /// Variables for every process of the user's: instance, suite, platform, peers.
     pub environment: Environment,

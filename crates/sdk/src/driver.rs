@@ -1,4 +1,4 @@
-//! Makes machines.
+//! The contract of a driver, which creates, switches and removes machines.
 
 use std::borrow::Cow;
 
@@ -19,7 +19,7 @@ pub struct Capabilities {
     pub power: Vec<Power>,
     /// Members resolve each other's names without hosts entries.
     pub names_resolve: bool,
-    /// The machine is the workstation: none of its files are the kitchen's to write.
+    /// The machine is the workstation: the kitchen must not write its files, such as `/etc/hosts`.
     pub workstation: bool,
     /// Transport that reaches this driver's machines where the configuration names none.
     pub transport: Option<Cow<'static, str>>,
@@ -29,7 +29,7 @@ pub struct Capabilities {
     pub snapshots: Snapshots,
 }
 
-/// What a machine can be known.
+/// A change of the power of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Power {
@@ -37,9 +37,9 @@ pub enum Power {
     Stop,
     /// A machine that is off starts.
     Start,
-    /// The power cut.
+    /// The machine loses its power, without a shutdown.
     Kill,
-    /// Off and on.
+    /// The machine shuts down and starts again.
     Reboot,
     /// All processes of the machine stop where they are.
     Pause,
@@ -48,7 +48,7 @@ pub enum Power {
 }
 
 impl Power {
-    /// All there is.
+    /// All power actions.
     pub const ALL: [Self; 6] = [
         Self::Stop,
         Self::Start,
@@ -63,28 +63,28 @@ impl Power {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Status {
-    /// There is none.
+    /// The machine does not exist.
     Absent,
     /// The machine is on and not paused.
     Running,
-    /// It is there and off.
+    /// The machine exists, and is off.
     Stopped,
-    /// It is there and frozen.
+    /// The machine exists, and is paused.
     Paused,
 }
 
 /// A resource that bears this program's labels.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Orphan {
-    /// Whose it was. The instance is empty for what the members of a cluster share.
+    /// The owner of the resource. The instance is empty for what the members of a cluster share.
     pub identity: Identity,
     /// The driver's name for it, for people (`container 3f2a…`).
     pub resource: String,
     /// Seconds since it was made, where known.
     #[serde(default)]
     pub age: Option<u64>,
-    /// Its ids and names of which the state of its instance holds one as a value (`container_id`)
-    /// as long as it is in use; none where states do not say it.
+    /// Ids and names of the resource. While it is in use, the state of its instance has one of them
+    /// as a value (`container_id`). Empty if states do not name such a resource.
     #[serde(default)]
     pub names: Vec<String>,
     /// Whether it is kept on purpose after its instance was destroyed, to be used again (an image
@@ -124,19 +124,19 @@ impl Orphan {
 /// [`Driver::destroy`] does not find.
 #[async_trait]
 pub trait Driver: Send + Sync {
-    /// Name and keys.
+    /// The name of the plugin, and the keys of its settings.
     fn info(&self) -> PluginInfo;
 
-    /// What it can do.
+    /// The optional features that the driver has.
     fn capabilities(&self) -> Capabilities;
 
-    /// What keeps machines from being made, checked before anything runs: settings that are wrong. What
-    /// the plugin's type and [`PluginInfo::paths`] say has been looked at. Asks no machine.
+    /// Checks the settings before anything runs. The kitchen has already checked their types and
+    /// [`PluginInfo::paths`]. It must not contact a machine.
     fn check(&self, _cx: &Context) -> Result<()> {
         Ok(())
     }
 
-    /// Before any member exists: hears of all members and may note in `state` what `create` needs
+    /// Learns all members before any of them exists. It may store in `state` what `create` needs
     /// (network, address, host name). Makes no machine. It may reserve an address,
     /// which [`Driver::destroy`] gives back.
     async fn gossip(&self, _cx: &Context, _peers: &Peers, _state: &mut State) -> Result<()> {
@@ -148,17 +148,18 @@ pub trait Driver: Send + Sync {
     /// connects) and `address` (where peers connect), where they are known.
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()>;
 
-    /// Once all members are reachable: hears of all members with their real addresses.
+    /// Learns the real addresses of all members, once they are reachable.
     async fn late_gossip(&self, _cx: &Context, _peers: &Peers, _state: &mut State) -> Result<()> {
         Ok(())
     }
 
-    /// Removes what the state or the labels say is ours. Gone already is success. With an empty
-    /// state the labels of `cx.identity` (project and instance; any run) decide.
+    /// Removes the resources that the state or the labels give to this instance. A missing resource
+    /// is no error. With an empty state the labels of `cx.identity` (project and instance; any run)
+    /// decide.
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()>;
 
     /// Removes what the members of `cx.identity.cluster` shared (a network), after the last one
-    /// was destroyed. Gone already is success.
+    /// was destroyed. A missing resource is no error.
     async fn dissolve(&self, _cx: &Context) -> Result<()> {
         Ok(())
     }
@@ -175,33 +176,32 @@ pub trait Driver: Send + Sync {
         )))
     }
 
-    /// Why its machines cannot be switched so with these settings, though
-    /// [`Capabilities::power`] has it; none where nothing speaks against it.
+    /// The reason why these settings prevent the action, although [`Capabilities::power`] has it.
+    /// None if the action is possible.
     fn lacks_power(&self, _cx: &Context, _power: Power) -> Option<Error> {
         None
     }
 
-    /// Puts the machine's links to its peers into the state `wanted`, in place of what an earlier
-    /// call put there. The way of the kitchen to the machine stays open. False where the driver has
-    /// no way of its own: then a script does it, behind [`Driver::network`] or on the machine.
+    /// Replaces the network faults of the machine by `wanted`. The kitchen must still reach the
+    /// machine. Returns false if the driver leaves this to the kitchen, which then runs a script
+    /// behind [`Driver::network`] or on the machine.
     async fn links(&self, _cx: &Context, _state: &mut State, _wanted: &Links) -> Result<bool> {
         Ok(false)
     }
 
-    /// Why the links of its machines cannot have this fault, as far as that is known before
-    /// they exist; none where nothing speaks against it.
+    /// The reason why this network fault is impossible, if that is known before the machines exist.
     fn lacks(&self, _cx: &Context, _fault: LinkFault) -> Option<Error> {
         None
     }
 
     /// Words to put before a command of the workstation so that it runs in the network of the
-    /// machine itself and may change it; none where only the machine can.
+    /// machine itself and may change it; none if only commands on the machine can do that.
     async fn network(&self, _cx: &Context, _state: &State) -> Result<Option<Vec<String>>> {
         Ok(None)
     }
 
     /// Words to put before a command of the workstation so that it reaches the members' addresses;
-    /// empty where it does anyway.
+    /// empty if it reaches them directly.
     async fn local_prefix(&self, _cx: &Context, _state: &State) -> Result<Vec<String>> {
         Ok(Vec::new())
     }
@@ -261,8 +261,8 @@ pub trait Driver: Send + Sync {
     }
 
     /// Removes one thing that [`Driver::orphans`] listed, where its labels still say that it is
-    /// what was listed, and nothing else of its instance; gone already is success. False where the
-    /// driver can only destroy an instance as a whole.
+    /// what was listed, and nothing else of its instance. A missing resource is no error. Returns
+    /// false if the driver can only destroy an instance as a whole.
     async fn reclaim(&self, _cx: &Context, _orphan: &Orphan) -> Result<bool> {
         Ok(false)
     }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Iter;
 use std::sync::Arc;
 
-/// Variables for processes. Those that report all members of a cluster are as many as the members:
-/// every call shares them, and has its own above them, so that a call costs what is its own.
+/// Variables for processes. All calls share the variables that describe the members of a cluster,
+/// and each call has its own above them. So the cost of a call does not grow with the cluster.
 #[derive(Clone, Debug, Default)]
 pub struct Environment {
     shared: Arc<BTreeMap<String, String>>,
@@ -43,7 +43,7 @@ impl Environment {
         }
     }
 
-    /// All of it as a map of its own.
+    /// Copies all variables into a map.
     pub fn to_map(&self) -> BTreeMap<String, String> {
         let mut all = BTreeMap::clone(&self.shared);
         all.extend(self.own.clone());

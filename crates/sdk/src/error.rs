@@ -10,7 +10,7 @@ use crate::wording;
 /// Shorthand for the result of every call of a plugin.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// Who can mend it; the kitchen chooses the exit code by it.
+/// The cause of an error. It decides the exit code of the kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ErrorKind {
@@ -38,7 +38,7 @@ pub enum Residue {
     Nothing,
     /// These resources may exist; each is in the state or carries this project's labels.
     Resources(Vec<String>),
-    /// It cannot be known.
+    /// The plugin does not know what remains.
     Unknown,
 }
 
@@ -46,7 +46,7 @@ pub enum Residue {
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Error {
-    /// Who can mend it.
+    /// The cause, which decides the exit code.
     pub kind: ErrorKind,
     /// What went wrong, lower case, no full stop, without the instance's name.
     pub message: String,
@@ -58,9 +58,9 @@ pub struct Error {
     pub residue: Residue,
     /// Exit code of the user's command, where one ran and failed.
     pub exit_code: Option<i32>,
-    /// Whether the connection broke while something was done, which may have been done or not.
+    /// Whether the connection broke during the call. The command may or may not have run.
     pub lost: bool,
-    /// Whether a path of the workstation is missing, which something that runs before may make.
+    /// Whether a path of the workstation is missing, which an earlier step may still create.
     pub missing: bool,
 }
 
@@ -135,7 +135,7 @@ impl Error {
         self
     }
 
-    /// With these sentences behind what it says to do.
+    /// Adds several hints.
     #[must_use]
     pub fn advised(mut self, hints: Vec<String>) -> Self {
         self.hints.extend(hints);

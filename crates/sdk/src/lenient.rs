@@ -8,7 +8,7 @@ use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-/// A time in seconds, from a number (`1.5`) or its text (`"1.5"`); nothing is no time.
+/// A time in seconds, from a number (`1.5`) or its text (`"1.5"`). An empty value is zero.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Seconds(pub Duration);
 
@@ -92,7 +92,7 @@ impl From<List<Text>> for Texts {
     }
 }
 
-/// A list; a single value is a list of one, nothing is an empty one.
+/// A list; a single value is a list of one, and no value is an empty list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct List<T>(pub Vec<T>);
 

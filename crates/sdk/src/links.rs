@@ -20,7 +20,7 @@ pub enum LinkFault {
     Filter,
 }
 
-/// All that is wrong with a machine's links. The default is that nothing is.
+/// All network faults of a machine. The default has none.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Links {
@@ -28,9 +28,9 @@ pub struct Links {
     pub cut: Vec<IpAddr>,
     /// Addresses which `delay` and `drop` concern.
     pub peers: Vec<IpAddr>,
-    /// What is sent to the peers leaves so much later.
+    /// The delay of packets to the peers.
     pub delay: Option<Delay>,
-    /// So many of a hundred packets from and to the peers are lost.
+    /// The percentage of packets from and to the peers that is lost.
     pub drop: Option<f64>,
     /// Faults that concern one peer, or one kind of packet.
     pub filters: Vec<Filter>,
@@ -59,14 +59,14 @@ pub enum Filter {
 /// How late packets are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delay {
-    /// By so much.
+    /// The mean delay of a packet.
     pub by: Duration,
-    /// More or less so much.
+    /// How much the delay varies, in both directions.
     pub jitter: Duration,
 }
 
 impl Links {
-    /// Whether nothing is wrong.
+    /// Whether the machine has no network fault.
     pub fn are_whole(&self) -> bool {
         self.cut.is_empty()
             && self.filters.is_empty()

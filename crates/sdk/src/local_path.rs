@@ -44,7 +44,7 @@ pub struct When {
     pub at: Cow<'static, str>,
     /// Value that the other setting must have.
     pub is: bool,
-    /// Its value where it is not written.
+    /// The default of the other setting.
     pub default: bool,
 }
 
@@ -78,14 +78,15 @@ impl LocalPath {
         }
     }
 
-    /// From the directory that the setting at `within` names.
+    /// Makes the path relative to the directory that the setting at `within` names.
     #[must_use]
     pub fn within(self, within: &'static str) -> Self {
         let within = Some(Cow::Borrowed(within));
         Self { within, ..self }
     }
 
-    /// Read only where the setting at `at`, which is `default` where it is not written, is `is`.
+    /// Checks the path only if the setting at `at` has the value `is`. That setting defaults to
+    /// `default`.
     #[must_use]
     pub fn when(self, at: &'static str, is: bool, default: bool) -> Self {
         let at = Cow::Borrowed(at);

@@ -205,7 +205,7 @@ impl TryFrom<Claim> for Identity {
     }
 }
 
-/// Whose resource something is. Every resource that a driver makes bears all of it, as labels,
+/// The owner of a resource. Every resource that a driver makes bears all of it, as labels,
 /// tags or arguments, so that it can be found when the state is lost.
 ///
 /// Read from a file or a message it is checked as [`Claim::identity`](crate::names::Claim::identity)
@@ -228,7 +228,7 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Of an instance of no cluster, for tests to which its names are all the same.
+    /// An instance outside of clusters, for tests in which the names do not matter.
     pub fn for_tests() -> Self {
         Self {
             project: "p".into(),

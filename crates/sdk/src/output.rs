@@ -12,7 +12,7 @@ pub enum Stream {
     Out,
     /// The standard error of the command.
     Err,
-    /// A word of the plugin itself about what it is doing ("building the image").
+    /// A message of the plugin itself about what it is doing ("building the image").
     Note,
     /// A detail of what the plugin does, shown only with `-l debug`.
     Debug,
@@ -21,7 +21,7 @@ pub enum Stream {
 /// One line of output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// Where it came from.
+    /// The stream that the line came from.
     pub stream: Stream,
     /// The line without its end; bytes that are not UTF-8 are replaced. At most
     /// 64 KiB: a longer line comes in pieces.
@@ -62,7 +62,7 @@ impl dyn Output + '_ {
         }
     }
 
-    /// Takes a word of the plugin itself.
+    /// Takes a message of the plugin itself.
     pub async fn note(&self, text: impl Into<String> + Send) {
         self.line(Line {
             stream: Stream::Note,

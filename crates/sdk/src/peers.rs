@@ -64,7 +64,7 @@ impl Peers {
         self.0.iter().find(|peer| peer.suite == suite)
     }
 
-    /// All that is known of each, by suite: the form in which configuration tools get it.
+    /// The facts of each member, by suite: the form in which configuration tools get it.
     pub fn by_suite(&self) -> Map<String, Value> {
         let peers = self.0.iter();
         peers

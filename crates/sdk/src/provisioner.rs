@@ -1,4 +1,4 @@
-//! Converges machines.
+//! The contract of a provisioner, which configures a machine.
 
 use std::path::PathBuf;
 
@@ -26,15 +26,14 @@ pub struct Converged {
 /// Runs a configuration tool on a machine, or from the workstation against it.
 #[async_trait]
 pub trait Provisioner: Send + Sync {
-    /// Name and keys.
+    /// The name of the plugin, and the keys of its settings.
     fn info(&self) -> PluginInfo;
 
     /// Whether [`Converged::changes`] can ever be other than unknown with these settings; a plan
-    /// with `idempotent` is refused where not. The error says why and what to set.
+    /// with `idempotent` is refused otherwise. The error says why and what to set.
     fn reports_changes(&self, cx: &Context) -> Result<()>;
 
-    /// What keeps a converge from being run, checked before anything runs: settings that are wrong, files
-    /// that are not there. Asks no machine.
+    /// Checks the settings and their files before anything runs. It must not contact a machine.
     fn check(&self, _cx: &Context) -> Result<()> {
         Ok(())
     }
@@ -46,13 +45,14 @@ pub trait Provisioner: Send + Sync {
         Ok(None)
     }
 
-    /// When a converge is done again; by default as the section says.
+    /// The rules for repeating a converge. By default they are read from the settings.
     fn retry(&self, cx: &Context) -> Result<Retry> {
         cx.config()
     }
 
-    /// As the member of a cluster, once all members are reachable and again whenever one was made or
-    /// removed: may leave what the others' converges must know in [`Context::cluster_dir`].
+    /// Runs for a member of a cluster when all members are reachable, and again after one is
+    /// created or removed. It may store facts for the converges of the others in
+    /// [`Context::cluster_dir`].
     async fn introduce(&self, _cx: &Context, _state: &mut State) -> Result<()> {
         Ok(())
     }

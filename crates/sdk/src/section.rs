@@ -111,7 +111,7 @@ pub struct Weaker {
     pub at: &'static str,
     /// Whether the value that is written is a weak one.
     pub when: fn(&Value) -> bool,
-    /// What it lets happen, a clause: "any machine that answers is believed".
+    /// The risk, as a clause: "any machine that answers is believed".
     pub means: &'static str,
     /// What to do, a sentence.
     pub instead: &'static str,
@@ -155,13 +155,13 @@ impl PluginInfo {
         }
     }
 
-    /// With settings that can protect less than what is usual.
+    /// Declares the settings that can protect less than usual.
     #[must_use]
     pub fn weaker(self, weaker: &'static [Weaker]) -> Self {
         Self { weaker, ..self }
     }
 
-    /// With the pointers of settings that name files with private keys.
+    /// Declares the settings that name files with private keys.
     #[must_use]
     pub fn private_keys(self, private_keys: &'static [&'static str]) -> Self {
         Self {
@@ -170,14 +170,14 @@ impl PluginInfo {
         }
     }
 
-    /// With settings that name something of the workstation.
+    /// Declares the settings that name paths of the workstation.
     #[must_use]
     pub fn paths(mut self, paths: impl IntoIterator<Item = LocalPath>) -> Self {
         self.paths.extend(paths);
         self
     }
 
-    /// With another default of `key` than the type that several plugins share.
+    /// Sets the default of `key`, if it differs from that of a type that several plugins share.
     #[must_use]
     pub fn default_of(self, key: &'static str, value: impl Into<Value>) -> Self {
         let (own, value) = (self.schema, value.into());
@@ -210,7 +210,7 @@ impl PluginInfo {
         }
     }
 
-    /// With the keys of a `T` as well: several plugins have them, or the kitchen itself reads them.
+    /// Adds the keys of a `T`: several plugins have them, or the kitchen itself reads them.
     #[must_use]
     pub fn with<T: schemars::JsonSchema + DeserializeOwned>(mut self) -> Self {
         self.fits.push(|section| section.parse::<T>().map(drop));
@@ -230,7 +230,7 @@ impl PluginInfo {
         }
     }
 
-    /// Without these keys, which are other plugins' with the same configuration type.
+    /// Removes keys that belong to other plugins with the same type of settings.
     #[must_use]
     pub fn without(self, keys: Vec<&'static str>) -> Self {
         let own = self.schema;

@@ -7,7 +7,8 @@ use serde_json::{Map, Value};
 
 use crate::Result;
 
-/// Puts a state where it survives a crash. The kitchen's writes `.kitchen/<instance>.yml`.
+/// Stores a state so that it survives a crash. The store of the kitchen writes
+/// `.kitchen/<instance>.yml`.
 pub trait StateStore: Send + Sync {
     /// Returns once the whole of `values` is on disk.
     fn save(&self, values: &Map<String, Value>) -> Result<()>;

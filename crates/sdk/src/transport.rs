@@ -1,4 +1,4 @@
-//! Reaches machines.
+//! The contract of a transport, which runs commands on a machine and copies files.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -37,14 +37,14 @@ pub struct Exec {
     pub command: String,
     /// Variables to set.
     pub environment: BTreeMap<String, String>,
-    /// What it reads.
+    /// The standard input of the command.
     pub stdin: Stdin,
     /// Run as this user; none: as the connection's own.
     pub user: Option<String>,
 }
 
 impl Exec {
-    /// A command without more.
+    /// A command without variables and input, for the user of the connection.
     pub fn new(command: impl Into<String>) -> Self {
         Self {
             command: command.into(),
@@ -52,7 +52,7 @@ impl Exec {
         }
     }
 
-    /// With these variables.
+    /// Adds variables to the command.
     #[must_use]
     pub fn env<'a>(
         mut self,
@@ -64,7 +64,7 @@ impl Exec {
         self
     }
 
-    /// With this input.
+    /// Sets the standard input of the command.
     #[must_use]
     pub fn stdin(mut self, bytes: impl Into<Vec<u8>>) -> Self {
         self.stdin = Stdin::bytes(bytes);
@@ -77,22 +77,23 @@ impl Exec {
 pub struct ExitStatus(pub i32);
 
 impl ExitStatus {
-    /// Whether it was 0.
+    /// Whether the exit code is 0.
     pub fn success(self) -> bool {
         self.0 == 0
     }
 
-    /// Whether a shell says by it that it found no such command (127) or could not start it (126).
+    /// Whether a shell did not find the command (127) or could not start it (126).
     pub fn not_started(self) -> bool {
         matches!(self.0, 126 | 127)
     }
 
-    /// Whether the command itself said how it ended: it was started, and no signal ended it.
+    /// Whether the exit code is the command's own: it was started, and no signal ended it.
     pub fn answers(self) -> bool {
         !self.not_started() && !(129..=192).contains(&self.0)
     }
 
-    /// An error of the user's code unless it was 0. `what` names the command, for people.
+    /// An error of the user's code, unless the exit code is 0. `what` names the command, for
+    /// people.
     pub fn into_result(self, what: &str) -> Result<()> {
         if self.success() {
             return Ok(());
@@ -110,11 +111,11 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Dialed for T {}
 /// Makes connections to machines.
 #[async_trait]
 pub trait Transport: Send + Sync {
-    /// Name and keys.
+    /// The name of the plugin, and the keys of its settings.
     fn info(&self) -> PluginInfo;
 
-    /// What keeps machines from being reached, checked before anything runs: settings that are wrong.
-    /// What the plugin's type and [`PluginInfo::paths`] say has been looked at. Asks no machine.
+    /// Checks the settings before anything runs. The kitchen has already checked their types and
+    /// [`PluginInfo::paths`]. It must not contact a machine.
     fn check(&self, _cx: &Context) -> Result<()> {
         Ok(())
     }
@@ -151,8 +152,8 @@ pub trait Connection: Send + Sync {
     async fn exec(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus>;
 
     /// Copies files and directories of the workstation into directory `remote`, which is made;
-    /// modes are kept, a directory arrives under its own name. What the machine has already in
-    /// the same form need not be sent.
+    /// modes are kept, a directory arrives under its own name. Unchanged files need not be sent
+    /// again.
     async fn upload(&self, locals: &[&Path], remote: &str) -> Result<()>;
 
     /// Copies a file or directory of the machine into directory `local` of the workstation, which

@@ -1,4 +1,4 @@
-//! Tests machines.
+//! The contract of a verifier, which runs the tests of a machine.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,26 +13,26 @@ use crate::{Connection, Context, PluginInfo, Result, State, async_trait};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum CaseStatus {
-    /// What the test asks for is so.
+    /// The test ran, and its checks hold.
     Passed,
-    /// It did not.
+    /// A check of the test does not hold, or the test is broken.
     Failed,
-    /// It was not run.
+    /// The test did not run.
     Skipped,
 }
 
 /// One test as the verifier's tool counts them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct TestCase {
-    /// The tool's name for it.
+    /// The name that the tool gives to the test.
     pub name: String,
-    /// How it ended.
+    /// Whether the test passed, failed or was skipped.
     pub status: CaseStatus,
     /// How long it took, where the tool reports it; written as seconds.
     #[serde(default, with = "seconds")]
     #[schemars(with = "Option<f64>")]
     pub duration: Option<Duration>,
-    /// What the tool said about it.
+    /// The message of the tool, such as the reason of a failure.
     pub message: Option<String>,
     /// Whether it failed because the test or its tool does not work (a file that cannot be loaded,
     /// a crash), and not because of what it checks. `expect_failure` does not accept such a test.
@@ -41,7 +41,7 @@ pub struct TestCase {
 }
 
 impl TestCase {
-    /// A test that ended in this way, without more.
+    /// A test that has only a name and a status.
     pub fn new(name: impl Into<String>, status: CaseStatus) -> Self {
         Self {
             name: name.into(),
@@ -52,7 +52,8 @@ impl TestCase {
         }
     }
 
-    /// The one test that a verifier counts which reports no cases of its own, and which succeeded.
+    /// One passed test that stands for the whole run of a verifier whose tool reports no single
+    /// tests.
     pub fn whole(verifier: &str) -> Self {
         Self::new(verifier, CaseStatus::Passed)
     }
@@ -110,7 +111,7 @@ pub enum Tests {
         directory: PathBuf,
         /// Which of its files are tests, for people (`*.bats`).
         pattern: String,
-        /// Those that are there, sorted.
+        /// The test files that exist, sorted.
         files: Vec<PathBuf>,
     },
 }
@@ -139,18 +140,17 @@ pub struct VerifierKeys {
 /// Runs tests on a machine, or from the workstation against it.
 #[async_trait]
 pub trait Verifier: Send + Sync {
-    /// Name and keys.
+    /// The name of the plugin, and the keys of its settings.
     fn info(&self) -> PluginInfo;
 
-    /// What it would run of the directory [`Context::tests`], which is one of several that the
-    /// kitchen asks about: it takes the first in which there are any. Asks no machine.
+    /// The tests that the verifier would run in [`Context::tests`]. The kitchen asks about several
+    /// directories, and takes the first that has tests. It must not contact a machine.
     fn tests(&self, _cx: &Context) -> Result<Tests> {
         Ok(Tests::Settings)
     }
 
-    /// What keeps the tests from being run, checked before anything runs: settings that are wrong,
-    /// tests that no tool here runs. Asks no machine; that a plan may not know an address yet is no
-    /// error.
+    /// Checks the settings before anything runs, and that a tool here can run the tests. It must
+    /// not contact a machine. An address that is not known yet is no error.
     fn check(&self, _cx: &Context) -> Result<()> {
         Ok(())
     }

@@ -64,7 +64,7 @@ pub fn time(length: Duration) -> String {
     }
 }
 
-/// Three digits, at most two of them behind the point, none that is an idle zero.
+/// Three digits, at most two of them after the point, without zeros at the end.
 fn digits(number: f64) -> String {
     let behind = match number {
         ..9.995 => 2,

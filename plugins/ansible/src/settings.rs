@@ -53,11 +53,11 @@ pub struct Config {
     /// configuration.
     #[serde(deserialize_with = "or_false")]
     pub playbook: Option<String>,
-    /// Directory with roles, or a role, as its content says; default: `roles`, looked up as the playbook is, else the
-    /// configuration's directory, which is then a role.
+    /// Directory with several roles, or with one role; default: `roles`, looked up as the playbook
+    /// is, else the configuration's directory, which is then a role.
     #[serde(deserialize_with = "or_false")]
     pub roles_path: Option<String>,
-    /// Name of the role that `roles_path` is; default: the directory's.
+    /// Name of the role, if `roles_path` is one role; default: the directory's.
     pub role_name: Option<String>,
     /// More directories of roles.
     #[serde(deserialize_with = "or_false")]
@@ -68,14 +68,15 @@ pub struct Config {
     /// Collections to install with ansible-galaxy.
     #[serde(deserialize_with = "or_false")]
     pub requirements_collection_path: Option<String>,
-    /// Whether ansible-galaxy takes any certificate.
+    /// Whether ansible-galaxy accepts any certificate.
     pub galaxy_ignore_certs: bool,
     /// Groups of the inventory that the instance is in.
     pub hosts: List<Text>,
     /// Whether the converge fails if no play of the playbook is for the instance; default: true if
     /// `hosts` is set.
     pub require_plays: Option<bool>,
-    /// An inventory to use instead of the generated one; `none`: that of the Ansible configuration.
+    /// An inventory to use instead of the generated one; `none` uses that of the Ansible
+    /// configuration.
     #[serde(deserialize_with = "or_false")]
     pub ansible_inventory: Option<String>,
     /// The older name of `ansible_inventory`.
@@ -88,21 +89,22 @@ pub struct Config {
     pub ansible_connection: Option<String>,
     /// Variables of plays: a map, or `@FILE`.
     pub extra_vars: Option<Variables>,
-    /// Files with variables, of the workstation or, where it has none of that name, the instance.
+    /// Files with variables. A file that the workstation does not have is looked for on the
+    /// instance.
     pub extra_vars_file: List<String>,
     /// Tags to run.
     pub tags: List<Text>,
     /// Tags to leave out.
     pub skip_tags: List<Text>,
-    /// Whether Ansible says more.
+    /// Whether Ansible prints details.
     pub ansible_verbose: bool,
-    /// How much more: 1 to 4, or `info`, `warn`, `debug`, `trace`.
+    /// How many details Ansible prints: 1 to 4, or `info`, `warn`, `debug`, `trace`.
     pub ansible_verbosity: Verbosity,
-    /// Whether nothing is changed.
+    /// Whether Ansible only shows what it would change (`--check`).
     pub ansible_check: bool,
     /// Whether differences of files are shown.
     pub ansible_diff: bool,
-    /// More words for `ansible-playbook`.
+    /// More arguments for `ansible-playbook`.
     pub ansible_extra_flags: List<Text>,
     /// Variables of the environment of `ansible-playbook`. They replace those that the kitchen sets,
     /// for example `ANSIBLE_ROLES_PATH`.
@@ -114,9 +116,9 @@ pub struct Config {
     /// The Ansible configuration; default: `ansible.cfg`, looked up as the playbook is.
     #[serde(deserialize_with = "or_false")]
     pub ansible_cfg_path: Option<String>,
-    /// Whether `ansible_cfg_path` is left alone.
+    /// Whether `ansible_cfg_path` is ignored.
     pub ignore_ansible_cfg: bool,
-    /// Whether an empty configuration replaces the instance's own where there is no other.
+    /// Whether an empty configuration replaces that of the instance if the project has none.
     #[serde(default = "yes")]
     pub ansible_cfg_overwrite: bool,
     /// Directory with variables of groups; default: `group_vars`, looked up as the playbook is.
@@ -167,27 +169,27 @@ pub struct Config {
     /// Whether `ansible-playbook` runs as root on the instance, or its tasks become root from the
     /// workstation; default: true.
     pub ansible_sudo: Option<bool>,
-    /// Whether Ansible is installed from packages where there is none.
+    /// Whether a missing Ansible is installed from packages.
     #[serde(default = "yes")]
     pub require_ansible_repo: bool,
-    /// Whether it is installed by a script.
+    /// Whether Ansible is installed by a script.
     pub require_ansible_omnibus: bool,
     /// Address of the script that installs Ansible.
     #[serde(default = "omnibus_url")]
     pub ansible_omnibus_url: String,
-    /// Directory that the script makes: where it is, nothing is installed.
+    /// Directory that the script creates. If it exists, nothing is installed.
     #[serde(default = "omnibus_path")]
     pub ansible_omnibus_remote_path: String,
-    /// Whether it is installed from its sources.
+    /// Whether Ansible is installed from its sources.
     pub require_ansible_source: bool,
-    /// Where the sources are.
+    /// Address of the sources of Ansible.
     #[serde(default = "source_url")]
     pub ansible_source_url: String,
     /// Branch or tag of the sources.
     pub ansible_source_rev: Option<String>,
-    /// Whether it is installed with pip.
+    /// Whether Ansible is installed with pip.
     pub require_pip: bool,
-    /// Whether it is installed with pip.
+    /// Whether Ansible is installed with pip.
     pub require_pip3: bool,
     /// Version to install; default: the latest.
     pub ansible_version: Option<Text>,
@@ -201,7 +203,7 @@ pub struct Config {
     pub ansible_sles_repo: Option<String>,
     /// Whether Red Hat's family gets the EPEL repository.
     pub enable_yum_epel: bool,
-    /// Whether the lists of packages are read anew before an installation.
+    /// Whether the lists of packages are updated before an installation.
     #[serde(default = "yes")]
     pub update_package_repos: bool,
     /// Directory with `ansible-playbook`.
@@ -215,15 +217,15 @@ pub struct Config {
     pub custom_post_install_command: Option<String>,
     /// Code to run before the play.
     pub custom_pre_play_command: Option<String>,
-    /// Code to run after the play, whatever became of it.
+    /// Code to run after the play, also after a failure.
     pub custom_post_play_command: Option<String>,
     /// Whether the playbook runs a second time, which must change nothing.
     pub idempotency_test: Option<bool>,
-    /// Tags of the second time.
+    /// Tags of the second run.
     pub idempotency_tags: List<Text>,
-    /// Tags that the second time leaves out.
+    /// Tags that the second run leaves out.
     pub idempotency_skip_tags: List<Text>,
-    /// Whether changes of the second time are a failure.
+    /// Whether changes in the second run are a failure.
     #[serde(default = "yes")]
     pub fail_non_idempotent: bool,
     /// From the workstation: the program.
@@ -242,13 +244,13 @@ pub struct Config {
     /// From the workstation: whether tasks become root.
     #[serde(rename = "become")]
     pub becomes: Option<bool>,
-    /// From the workstation: as whom tasks run then.
+    /// From the workstation: the user that tasks become.
     pub become_user: Option<String>,
-    /// From the workstation: how they become it.
+    /// From the workstation: how tasks become that user (`sudo`, `su`).
     pub become_method: Option<String>,
     /// From the workstation: the older name of `become_user`.
     pub sudo_user: Option<String>,
-    /// From the workstation: whom to log in as.
+    /// From the workstation: the user who logs in.
     pub remote_user: Option<String>,
     /// From the workstation: file with the password for Ansible Vault.
     pub vault_password_file: Option<String>,
@@ -259,28 +261,28 @@ pub struct Config {
     /// From the workstation: whether an inventory is generated.
     #[serde(default = "yes")]
     pub generate_inv: bool,
-    /// From the workstation: more words for `ansible-playbook`.
+    /// From the workstation: more arguments for `ansible-playbook`.
     pub raw_arguments: List<Text>,
-    /// From the workstation: whether the instance is called by its own name in the inventory instead
-    /// of its platform's; so it is in clusters.
+    /// From the workstation: whether the inventory has the name of the instance, not that of its
+    /// platform. In a cluster it always has.
     pub use_instance_name: bool,
-    /// From the workstation: what the instance is called in the inventory.
+    /// From the workstation: the name of the instance in the inventory.
     pub custom_instance_name: Option<String>,
     /// From the workstation: port of the instance.
     pub ansible_port: Option<u16>,
-    /// From the workstation: seconds to connect within.
+    /// From the workstation: time limit for a connection, in seconds.
     pub timeout: Option<Text>,
     /// From the workstation: whether handlers run after a failure.
     pub force_handlers: Option<bool>,
     /// From the workstation: directory with modules.
     pub module_path: Option<String>,
-    /// From the workstation: words for scp.
+    /// From the workstation: arguments for scp.
     pub scp_extra_args: Option<String>,
-    /// From the workstation: words for sftp.
+    /// From the workstation: arguments for sftp.
     pub sftp_extra_args: Option<String>,
-    /// From the workstation: words for ssh.
+    /// From the workstation: arguments for ssh.
     pub ssh_extra_args: Option<String>,
-    /// From the workstation: words for ssh, scp and sftp.
+    /// From the workstation: arguments for ssh, scp and sftp.
     pub ssh_common_args: Option<String>,
     /// From the workstation: variables of the environment of `ansible-playbook`.
     pub environment_vars: BTreeMap<String, Text>,
@@ -317,17 +319,17 @@ pub struct WithoutEffect {
     pub show_command_output: Option<Value>,
     /// Without effect: the code here is for any `sh`.
     pub shell_command: Option<Value>,
-    /// Without effect: host keys are treated as the transport has it.
+    /// Without effect: the settings of the transport decide.
     pub host_key_checking: Option<Value>,
     /// Without effect: the inventory is a file.
     pub generate_inv_path: Option<Value>,
     /// Without effect: a password that the transport has is always in the inventory.
     pub pass_transport_password: Option<Value>,
-    /// Without effect: nobody can answer.
+    /// Without effect: a converge cannot ask questions.
     pub ask_vault_pass: Option<Value>,
-    /// Without effect: nobody can answer.
+    /// Without effect: a converge cannot ask questions.
     pub ask_sudo_pass: Option<Value>,
-    /// Without effect: nobody can answer.
+    /// Without effect: a converge cannot ask questions.
     pub step: Option<Value>,
     /// Without effect.
     pub omnibus_cachier: Option<Value>,

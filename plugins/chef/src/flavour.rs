@@ -52,7 +52,7 @@ pub struct Flavour {
     /// In the configuration.
     pub name: &'static str,
     pub kind: Kind,
-    /// What is installed where the configuration does not say: `chef` or `cinc`.
+    /// The product to install where the configuration does not say: `chef` or `cinc`.
     pub product: &'static str,
 }
 
@@ -116,7 +116,7 @@ impl Flavour {
         }
     }
 
-    /// What is installed.
+    /// The product to install.
     pub fn product<'a>(&self, settings: &'a Settings) -> &'a str {
         settings.product_name.as_deref().unwrap_or(self.product)
     }

@@ -11,7 +11,7 @@ use crate::settings::{Settings, Strategy};
 /// The work, which reads what [`script`] puts before it.
 const WORK: &str = include_str!("install.sh");
 
-/// What is installed, and when.
+/// The product to install, and when.
 #[derive(Debug, PartialEq, Eq)]
 struct Wanted<'a> {
     /// `once`, `always`, or the version that must be there.

@@ -38,7 +38,7 @@ pub struct Settings {
     /// Test Kitchen.
     pub cookbook_files_glob: Option<String>,
 
-    /// Directory whose content arrives as `data`; default for this and the following: `data`,
+    /// Directory whose content arrives as `data`; default for this key and the next ones: `data`,
     /// `data_bags`, … of the suite's tests, of all tests or beside the configuration.
     pub data_path: List<String>,
     /// Directory with data bags.
@@ -54,17 +54,18 @@ pub struct Settings {
     /// File with the secret of encrypted data bags.
     pub encrypted_data_bag_secret_key_path: List<String>,
 
-    /// What is installed; default: `chef`, of the `cinc_` provisioners `cinc`.
+    /// The product to install; default: `chef`, of the `cinc_` provisioners `cinc`.
     pub product_name: Option<String>,
     /// Version to install; default: the latest.
     pub product_version: Option<Text>,
     /// Channel to install from; default: `stable`.
     pub channel: Option<Text>,
-    /// `once`: where it is not installed; `always`; `skip`.
+    /// `once`: only if it is missing; `always`; `skip`.
     pub install_strategy: Strategy,
-    /// Package to install in place of what a service chooses: `rpm`, `deb` or `sh`.
+    /// Package to install in place of the one that the download service selects: `rpm`, `deb` or
+    /// `sh`.
     pub download_url: Option<String>,
-    /// SHA-256 of that package.
+    /// SHA-256 of the package of `download_url`.
     pub checksum: Option<String>,
     /// The older form: whether to install, or a version, or `latest` for every time.
     pub require_chef_omnibus: Option<Text>,
@@ -75,9 +76,9 @@ pub struct Settings {
     pub install_sh_url: Option<String>,
     /// More arguments for the script that installs.
     pub chef_omnibus_install_options: Option<String>,
-    /// Directory that it is installed in; default: `/opt/PRODUCT`.
+    /// Directory in which Chef is installed; default: `/opt/PRODUCT`.
     pub chef_omnibus_root: Option<String>,
-    /// Answer to the licence's question: `accept`, `accept-silent`, `accept-no-persist`.
+    /// Whether you accept the licence of Chef: `accept`, `accept-silent`, `accept-no-persist`.
     pub chef_license: Option<Text>,
     /// Licence key, in the environment as `CHEF_LICENSE_KEY`.
     pub chef_license_key: Option<Text>,
@@ -130,26 +131,26 @@ pub struct Settings {
     pub log_level: Option<Text>,
     /// File of the instance for the log.
     pub log_file: Option<String>,
-    /// Whether the client says where Ruby spent its time.
+    /// Whether the client writes a profile of Ruby's time.
     pub profile_ruby: bool,
     /// Whether the client lists slow resources, or how many.
     pub slow_resource_report: Option<Text>,
-    /// Whether what is deprecated fails the converge.
+    /// Whether a deprecated feature fails the converge.
     pub deprecations_as_errors: bool,
     /// Without effect: a Chef configuration of the workstation, read for its proxies.
     pub config_path: Option<String>,
-    /// How often it converges; default: once.
+    /// Number of times that the client runs in one converge; default: once.
     pub multiple_converge: Option<Text>,
-    /// Whether it is an error that the last of these converges changed anything.
+    /// Whether the converge fails if the last run of `multiple_converge` changes something.
     pub enforce_idempotency: bool,
 
     /// The program; default: as `chef_client_path`.
     pub chef_binary: Option<String>,
     /// Options of `chef_binary`; default: `-z`.
     pub chef_options: Option<String>,
-    /// Level of its log; default: `warn`.
+    /// Log level of the client; default: `warn`.
     pub chef_log_level: Option<Text>,
-    /// Format of its output; default: `doc`.
+    /// Output format of the client; default: `doc`.
     pub chef_output_format: Option<Text>,
     /// Without effect: nothing is left on the workstation.
     pub clean_dokken_sandbox: Option<bool>,
@@ -191,7 +192,7 @@ impl Settings {
         Ok(settings)
     }
 
-    /// How often it converges.
+    /// Number of times that the client runs in one converge.
     pub fn converges(&self) -> Result<u32> {
         let Some(text) = &self.multiple_converge else {
             return Ok(1);

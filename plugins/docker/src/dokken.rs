@@ -24,11 +24,11 @@ pub struct Keys {
     /// Image with Chef or Cinc in a volume; default: `chef/chef`, and `cincproject/cinc` where the
     /// provisioner's `product_name` is `cinc`.
     pub chef_image: Option<String>,
-    /// Its tag; default: `latest`.
+    /// The tag of `chef_image`; default: `latest`.
     pub chef_version: Option<banquet_sdk::lenient::Text>,
-    /// Whether it is pulled at every creation; default: true.
+    /// Whether `chef_image` is pulled at every creation; default: true.
     pub pull_chef_image: Option<bool>,
-    /// Without effect: nothing is asked again but what the engine says it is busy with.
+    /// Without effect: a request is repeated only if the engine is busy.
     pub api_retries: Value,
     /// Without effect: files go through the engine.
     pub data_image: Value,
@@ -46,7 +46,7 @@ pub struct Keys {
     pub creds_file: Value,
     /// Without effect, as `creds_file`.
     pub docker_config_creds: Value,
-    /// Without effect: an upload may take its time.
+    /// Without effect: uploads have no time limit.
     pub write_timeout: Value,
 }
 

@@ -22,7 +22,7 @@ use crate::values::{Command, Pairs, Size, Variables};
 pub struct Settings {
     /// Image of the container; default: from the platform's name (`ubuntu-22.04` is `ubuntu:22.04`).
     pub image: Option<String>,
-    /// Put before the image's name: a registry to take it from.
+    /// Registry of the image; it is written before the name of the image.
     pub docker_registry: Option<String>,
     /// When to pull the image: `missing` (default), `always` or `never`.
     #[schemars(with = "Option<Pull>")]
@@ -39,7 +39,7 @@ pub struct Settings {
     pub build_args: Variables,
     /// Stage of the Dockerfile to build; default: the last.
     pub build_target: Option<String>,
-    /// Whether a build may use what earlier ones made; default: true.
+    /// Whether a build may use the layers of earlier builds; default: true.
     pub use_cache: Option<bool>,
     /// Commands to run on the image before it is used, each a `RUN` line.
     pub provision_command: Texts,
@@ -47,14 +47,14 @@ pub struct Settings {
     pub intermediate_instructions: Texts,
     /// Network of the commands of the build, e.g. `host`.
     pub build_network: Option<String>,
-    /// kitchen-docker's options for `docker build`: a text, a list or a map. Each becomes the key that
-    /// means the same; one that cannot is an error.
+    /// kitchen-docker's options for `docker build`: a text, a list or a map. An option that the
+    /// kitchen cannot translate is an error.
     pub build_options: Value,
-    /// Remove what was built, on destroy, also what later builds superseded; default: false.
+    /// Whether `destroy` removes the built images, also older ones; default: false.
     pub remove_images: bool,
 
     /// Platform of the image (`linux/arm64`); a name without `/` is kitchen-docker's family of
-    /// systems, which nothing here depends on.
+    /// systems, and has no effect.
     pub platform: Option<String>,
     /// Platform of the image (`linux/arm64`).
     pub docker_platform: Option<String>,
@@ -91,8 +91,8 @@ pub struct Settings {
     pub entrypoint: Option<Command>,
     /// Labels of the container, beside those of the kitchen.
     pub labels: Variables,
-    /// kitchen-docker's options for `docker run`: a text, a list or a map. Each becomes the key that
-    /// means the same; one that cannot is an error.
+    /// kitchen-docker's options for `docker run`: a text, a list or a map. An option that the
+    /// kitchen cannot translate is an error.
     pub run_options: Value,
     /// Variables of every process.
     pub env: Variables,
@@ -100,9 +100,9 @@ pub struct Settings {
     pub env_variables: Variables,
     /// Proxy for HTTP, as a variable of every process and of the build.
     pub http_proxy: Option<String>,
-    /// Proxy for HTTPS, likewise.
+    /// Proxy for HTTPS, set in the same way as `http_proxy`.
     pub https_proxy: Option<String>,
-    /// Hosts without a proxy, likewise.
+    /// Hosts without a proxy, set in the same way as `http_proxy`.
     pub no_proxy: Option<String>,
     /// Run a small init as first process, which forwards signals and reaps children.
     pub init: Option<bool>,
@@ -173,17 +173,17 @@ pub struct Settings {
     pub tls: bool,
     /// The same as `tls`.
     pub tls_verify: bool,
-    /// Certificate of the authority that the engine's is signed by; default: `ca.pem` in
-    /// `DOCKER_CERT_PATH` or `~/.docker`.
+    /// Certificate of the authority that has signed the certificate of the engine; default:
+    /// `ca.pem` in `DOCKER_CERT_PATH` or `~/.docker`.
     pub tls_cacert: Option<String>,
     /// The kitchen's own certificate; default: `cert.pem` there.
     pub tls_cert: Option<String>,
-    /// Its key; default: `key.pem` there.
+    /// The private key of `tls_cert`; default: `key.pem` there.
     pub tls_key: Option<String>,
     /// Longest time the engine may take to begin an answer, in seconds; default: 3600.
     pub read_timeout: Option<u64>,
-    /// Longest time the engine may take to say what there is, in seconds: its version, a container, a
-    /// list; default: 60.
+    /// Time limit in seconds for simple requests to the engine: its version, a container, a list;
+    /// default: 60.
     pub answer_timeout: Option<u64>,
     /// What `run_options` has that is no key here.
     #[serde(skip)]
@@ -213,7 +213,7 @@ pub struct Unneeded {
     pub public_key: Value,
     /// Without effect, as `private_key`.
     pub wait_for_transport: Value,
-    /// Without effect: the way to a container is known.
+    /// Without effect: the kitchen finds the way to a container by itself.
     pub use_internal_docker_network: Value,
 }
 

@@ -48,7 +48,7 @@ pub struct TransportSettings {
     pub docker_host_url: Option<String>,
     /// Longest time the engine may take to begin an answer, in seconds; default: 3600.
     pub read_timeout: Option<u64>,
-    /// Longest time the engine may take to say what there is, in seconds; default: 60.
+    /// Time limit in seconds for simple requests to the engine; default: 60.
     pub answer_timeout: Option<u64>,
 }
 
@@ -74,7 +74,7 @@ struct DokkenKeys {
     docker_info: Value,
     /// Without effect: files go through the engine.
     host_ip_override: Value,
-    /// Without effect: an upload may take its time.
+    /// Without effect: uploads have no time limit.
     write_timeout: Value,
 }
 

@@ -24,10 +24,10 @@ pub struct Config {
     pub fail: bool,
     /// How many converges fail before one succeeds.
     pub fail_times: u64,
-    /// What a converge says that it changed, each a line.
+    /// The changes that a converge reports.
     pub changes: List<Text>,
-    /// Whether a converge says that it changed something; without it `changes` decides, and
-    /// without both it does not say.
+    /// Whether a converge reports a change. Without this key, `changes` decides. Without both, the
+    /// changes are unknown.
     pub changed: Option<bool>,
     /// File to which every converge appends its lines.
     pub journal: Option<PathBuf>,

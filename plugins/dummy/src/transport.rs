@@ -25,9 +25,10 @@ pub struct Config {
     pub sleep: Seconds,
     /// Exit code that half of all commands end with; 0: none does.
     pub random_exit_code: i32,
-    /// What commands answer: the first answer whose `match` is in the command; none: exit code 0.
+    /// Answers to commands. The first one whose `match` is in the command counts. Without one, the
+    /// exit code is 0.
     pub exec: List<Answer>,
-    /// Ports that are open. They greet with an empty answer of HTTP.
+    /// Ports that are open. They send an empty HTTP answer.
     pub ports: List<u16>,
     /// File to which every command and transfer appends its lines.
     pub journal: Option<PathBuf>,
@@ -37,7 +38,7 @@ pub struct Config {
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Answer {
-    /// Words of the commands that this is the answer to; empty: all.
+    /// Text that the command must contain. An empty text matches all commands.
     #[serde(rename = "match")]
     pub words: String,
     /// The exit code.

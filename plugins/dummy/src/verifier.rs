@@ -41,7 +41,7 @@ pub struct Case {
     /// How it ended: `passed`, `failed` or `skipped`.
     #[serde(default)]
     pub status: Ending,
-    /// What was said about it.
+    /// The message of the test.
     pub message: Option<String>,
 }
 

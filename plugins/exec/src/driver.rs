@@ -10,7 +10,7 @@ use serde::Deserialize;
 /// Settings of the driver.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 pub struct Config {
-    /// Command of the workstation that puts it back as it was; runs at create and at destroy.
+    /// Command that resets the workstation; it runs at create and at destroy.
     pub reset_command: Option<String>,
     /// Command of the workstation that runs before create.
     pub pre_create_command: Option<String>,

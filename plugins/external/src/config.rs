@@ -13,7 +13,7 @@ use serde_json::{Map, Value};
 #[serde(default)]
 #[schemars(extend("additionalProperties" = true))]
 pub struct Config {
-    /// The provider's command line; words as a shell reads them [default: required].
+    /// The command line of the provider. It is split into words as by a shell [default: required].
     pub command: String,
     /// Name of the provider, under which its state is kept; default: the program's name without
     /// `kitchen-provider-`.

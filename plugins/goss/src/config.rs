@@ -19,7 +19,7 @@ pub(crate) const GOSS: &str = "goss";
 pub struct Config {
     /// Seconds before the tests.
     pub sleep: Seconds,
-    /// Whether Goss runs as root even where `sudo` is false.
+    /// Whether Goss runs as root even if `sudo` is false.
     pub use_sudo: bool,
     /// Variables of the tests.
     pub env_vars: BTreeMap<String, Text>,
@@ -29,11 +29,12 @@ pub struct Config {
     pub validate_output: String,
     /// Command that installs Goss, instead of fetching it.
     pub custom_install_command: Option<String>,
-    /// Where it is fetched from, with `VERSION`, `DISTRO` and `ARCH` as a shell writes variables.
+    /// Address from which Goss is downloaded, with `VERSION`, `DISTRO` and `ARCH` as a shell writes
+    /// variables.
     pub goss_link: String,
     /// Where the program is put on the instance, with the same variables.
     pub goss_download_path: String,
-    /// File of the suite's tests with variables for the others.
+    /// File of the suite's tests with variables for the other files.
     pub goss_var_path: Option<String>,
 }
 

@@ -45,15 +45,15 @@ pub struct Config {
     pub attrs: List<String>,
     /// Files of the workstation with waivers.
     pub waiver_files: List<String>,
-    /// Reports beside the one that is read (`junit:out/%{platform}_%{suite}.xml`).
+    /// More reports, beside the one that the kitchen reads (`junit:out/%{platform}_%{suite}.xml`).
     pub reporter: List<String>,
-    /// The old form of `reporter`: one.
+    /// The old form of `reporter`, for one report.
     pub format: Option<String>,
-    /// File that it goes to.
+    /// File for the report of `format`.
     pub output: Option<String>,
-    /// Whether what is printed has colours; default: no.
+    /// Whether the output has colours; default: no.
     pub color: bool,
-    /// Directory with profiles, for requirements of others.
+    /// Directory with the profiles on which other profiles depend.
     pub profiles_path: Option<String>,
     /// Whether results of commands and files are kept during the run; default: yes.
     pub backend_cache: Option<bool>,
@@ -95,7 +95,7 @@ pub enum Tests {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq)]
 #[serde(default)]
 pub struct From {
-    /// Its name; where nothing else says where it is, that on the Supermarket.
+    /// Name of the profile. Without another source, this is its name on the Supermarket.
     name: Option<String>,
     /// A directory or archive of the workstation.
     path: Option<String>,
@@ -109,13 +109,13 @@ pub struct From {
     supermarket: Option<String>,
     /// Address of a private Supermarket.
     supermarket_url: Option<String>,
-    /// Of the git repository: the branch.
+    /// Branch of the git repository.
     branch: Option<String>,
-    /// Of the git repository: the tag.
+    /// Tag of the git repository.
     tag: Option<Text>,
-    /// Of the git repository: the commit.
+    /// Commit of the git repository.
     r#ref: Option<Text>,
-    /// Of the git repository: the directory in it.
+    /// Directory of the profile in the git repository.
     relative_path: Option<String>,
 }
 

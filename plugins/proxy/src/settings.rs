@@ -10,14 +10,14 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Settings {
-    /// The host. Every instance uses it; where several run at once, use `hosts`.
+    /// The host. Every instance uses it. If several run at once, use `hosts`.
     pub host: Option<String>,
     /// A pool: each instance gets a host that no other instance and no other job of this user has,
     /// until it is destroyed.
     pub hosts: Vec<Host>,
-    /// Port of every host that has none of its own; else the transport's.
+    /// Port of every host that has none of its own. Without it, that of the transport counts.
     pub port: Option<u16>,
-    /// User on every host that has none of its own; else the transport's.
+    /// User on every host that has none of its own. Without it, that of the transport counts.
     pub username: Option<String>,
     /// Password of that user.
     pub password: Option<String>,
@@ -62,7 +62,8 @@ pub struct Commands {
     pub start: Option<String>,
     /// Cuts the power.
     pub kill: Option<String>,
-    /// Off and on; else the host is asked to over the transport. Ends once the host is down.
+    /// Command that restarts the host; it must end when the host is down. Without it, the kitchen
+    /// reboots the host over the transport.
     pub reboot: Option<String>,
     /// Command that stops all processes of the machine where they are.
     pub pause: Option<String>,
@@ -102,19 +103,19 @@ impl Commands {
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(untagged)]
 pub enum Host {
-    /// Its name or address.
+    /// Name or address of the host.
     Name(String),
     /// With what differs from the other hosts.
     Full {
-        /// Its name or address.
+        /// Name or address of the host.
         host: String,
         /// Port of the host's SSH or WinRM service; default: the setting `port`.
         port: Option<u16>,
-        /// The user on it.
+        /// The user who logs in to this host.
         username: Option<String>,
         /// That user's password.
         password: Option<String>,
-        /// Commands that switch it, in place of those for every host.
+        /// Commands that switch this host. They win over `power` of the driver.
         power: Option<Commands>,
     },
 }

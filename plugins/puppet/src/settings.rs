@@ -21,15 +21,15 @@ pub struct Config {
     pub modules_path: Option<String>,
     /// `metadata.json` that makes the project a module; default: the one that is looked up.
     pub metadata_json_path: Option<String>,
-    /// Names in the project that are not copied with it where it is a module.
+    /// If the project is a module: names of files and directories that are not copied.
     #[serde(default = "specs")]
     pub ignored_paths_from_root: List<String>,
     /// File that names modules to download; default: `Puppetfile`, looked up.
     pub puppetfile_path: Option<String>,
-    /// Whether librarian-puppet of the workstation downloads them.
+    /// Whether librarian-puppet downloads the modules on the workstation.
     #[serde(default = "yes")]
     pub resolve_with_librarian_puppet: bool,
-    /// Whether r10k of the workstation downloads them, where librarian-puppet does not.
+    /// Whether r10k downloads the modules on the workstation, if librarian-puppet does not.
     pub resolve_with_r10k: bool,
     /// File with certificates for librarian-puppet.
     pub librarian_puppet_ssl_file: Option<String>,
@@ -44,24 +44,24 @@ pub struct Config {
     /// Directory of the instance for Hiera data; default: `hieradata` of the production
     /// environment, without collections `/var/lib/hiera`.
     pub hiera_data_remote_path: Option<String>,
-    /// Files of Hiera data with what goes into them.
+    /// Files of Hiera data to write, each with its content.
     pub hiera_writer_files: List<Map<String, Value>>,
     /// Whether hiera-eyaml is installed and its keys copied.
     pub hiera_eyaml: bool,
     /// Directory with keys for hiera-eyaml; default: `hiera_keys`, looked up.
     pub hiera_eyaml_key_path: Option<String>,
-    /// Where they go on the instance.
+    /// Directory of the instance for these keys.
     #[serde(default = "eyaml_keys")]
     pub hiera_eyaml_key_remote_path: String,
     /// Whether hiera-eyaml-gpg is installed and its files copied.
     pub hiera_eyaml_gpg: bool,
-    /// Its recipients, a file below `root_path`.
+    /// The recipients for hiera-eyaml-gpg, a file below `root_path`.
     pub hiera_eyaml_gpg_recipients: Option<Value>,
-    /// Its secret keys, a file below `root_path`.
+    /// The secret keys for hiera-eyaml-gpg, a file below `root_path`.
     pub hiera_eyaml_gpg_secring: Option<Value>,
-    /// Its public keys, a file below `root_path`.
+    /// The public keys for hiera-eyaml-gpg, a file below `root_path`.
     pub hiera_eyaml_gpg_pubring: Option<Value>,
-    /// Where they go on the instance.
+    /// Directory of the instance for these keys.
     #[serde(default = "gpg_home")]
     pub hiera_eyaml_gpg_remote_path: String,
     /// Whether the gem deep_merge is installed.
@@ -74,59 +74,59 @@ pub struct Config {
     pub puppet_enc: Option<String>,
     /// Environment to apply in.
     pub puppet_environment: Option<String>,
-    /// Its configuration; default: `environment.conf`, looked up.
+    /// Configuration of `puppet_environment`; default: `environment.conf`, looked up.
     pub puppet_environment_config_path: Option<String>,
-    /// Its Hiera configuration; default: `hiera.yaml`, looked up.
+    /// Hiera configuration of `puppet_environment`; default: `hiera.yaml`, looked up.
     pub puppet_environment_hiera_config_path: Option<String>,
-    /// Name of its directory of modules on the instance.
+    /// Name of the environment's directory of modules on the instance.
     #[serde(default = "modules")]
     pub puppet_environment_remote_modules_path: String,
-    /// Name of its directory of manifests on the instance.
+    /// Name of the environment's directory of manifests on the instance.
     #[serde(default = "manifests")]
     pub puppet_environment_remote_manifests_path: String,
-    /// Name of its directory of Hiera data on the instance.
+    /// Name of the environment's directory of Hiera data on the instance.
     #[serde(default = "hieradata")]
     pub puppet_environment_remote_hieradata_path: String,
     /// Directory of environments on the instance; default: `/etc/puppetlabs/code/environments`.
     pub puppet_environmentpath_remote_path: Option<String>,
     /// Facts that Facter adds to its own.
     pub custom_facts: BTreeMap<String, Value>,
-    /// Whether they are a file of Ruby on the instance instead of variables.
+    /// Whether `custom_facts` are a Ruby file on the instance instead of variables.
     pub install_custom_facts: bool,
     /// File of Ruby with facts.
     pub facter_file: Option<String>,
     /// More directories of the instance with facts.
     pub facterlib: Option<String>,
-    /// Whether exit codes are Puppet's detailed ones: 2 where something was changed is a failure
-    /// unless `puppet_whitelist_exit_code` has it. `false`: resources that fail are no failure.
+    /// With `true`, exit code 2 (Puppet changed something) is a failure, unless
+    /// `puppet_whitelist_exit_code` has it. With `false`, a failed resource is no failure.
     pub puppet_detailed_exitcodes: Option<bool>,
     /// Exit codes that are success.
     pub puppet_whitelist_exit_code: List<i32>,
-    /// Whether nothing is changed.
+    /// Whether the converge only shows what it would change.
     pub puppet_noop: bool,
-    /// Whether Puppet says much more.
+    /// Whether Puppet runs with `--debug`.
     pub puppet_debug: bool,
-    /// Whether Puppet says more.
+    /// Whether Puppet runs with `--verbose`.
     pub puppet_verbose: bool,
     /// Whether differences of files are shown.
     pub puppet_show_diff: bool,
-    /// Whether the parser is that of the future, for Puppet 3.
+    /// Whether Puppet 3 uses its future parser.
     pub puppet_future_parser: bool,
     /// Where Puppet's log goes.
     pub puppet_logdest: List<String>,
-    /// More words for `puppet apply`.
+    /// More arguments for `puppet apply`.
     pub custom_options: Option<String>,
     /// Command to run instead of `puppet apply` and all its arguments.
     pub puppet_apply_command: Option<String>,
     /// Whether Puppet runs as the connection's user.
     pub puppet_no_sudo: bool,
-    /// The program, where Puppet is not one of the collections.
+    /// The program, if Puppet is not one of the collections.
     #[serde(default = "program")]
     pub puppet_binary: String,
     /// Whether Puppet is, or is installed as, one of Puppet's collections.
     #[serde(default = "yes")]
     pub require_puppet_collections: bool,
-    /// Where collections are on the instance; where this is, nothing is installed.
+    /// Directory of collections on the instance. If it exists, nothing is installed.
     #[serde(default = "collections")]
     pub puppet_coll_remote_path: String,
     /// Package with the repository of collections for Debian's family.
@@ -135,7 +135,7 @@ pub struct Config {
     /// Package with the repository of collections for Red Hat's family.
     #[serde(default = "yum_collections")]
     pub puppet_yum_collections_repo: String,
-    /// Whether Puppet is installed from packages where there is none.
+    /// Whether a missing Puppet is installed from packages.
     #[serde(default = "yes")]
     pub require_puppet_repo: bool,
     /// Package with a repository for Debian's family; default: the distribution's own packages.
@@ -156,7 +156,7 @@ pub struct Config {
     /// Package of Hiera.
     #[serde(default = "hiera_package")]
     pub hiera_package: String,
-    /// Its version; default: the latest.
+    /// Version of `hiera_package`; default: the latest.
     pub hiera_version: Option<Text>,
     /// Whether the lists of packages are read anew before an installation.
     #[serde(default = "yes")]
@@ -167,15 +167,15 @@ pub struct Config {
     pub custom_install_command: Option<String>,
     /// Code to run before Puppet.
     pub custom_pre_apply_command: Option<String>,
-    /// Code to run after Puppet, whatever became of it.
+    /// Code to run after Puppet, also after a failure.
     pub custom_post_apply_command: Option<String>,
     /// Git repository to clone to /etc/puppet.
     pub puppet_git_init: Option<String>,
-    /// Number of a pull request of it to check out.
+    /// Number of a pull request of `puppet_git_init` to check out.
     pub puppet_git_pr: Option<Text>,
     /// Directory of specs to copy to the instance; default: none.
     pub spec_files_path: Option<String>,
-    /// Where they go.
+    /// Directory of the instance for the specs.
     #[serde(default = "spec_place")]
     pub spec_files_remote_path: String,
     /// Whether `fixtures` of the specs stay on the workstation.
@@ -196,7 +196,7 @@ pub struct WithoutEffect {
     pub platform: Option<Value>,
     /// Without effect: Puppet is not installed on Windows.
     pub puppet_windows_msi_url: Option<Value>,
-    /// Without effect: Puppet has not read it for ten years.
+    /// Without effect: Puppet no longer reads a Modulefile.
     pub modulefile_path: Option<Value>,
     /// Without effect.
     pub run_list: Option<Value>,

@@ -32,9 +32,9 @@ pub struct Config {
     pub state_top: Map<String, Value>,
     /// Whether the states' own top file is used instead.
     pub state_top_from_file: bool,
-    /// Files of pillars with what goes into them.
+    /// Files of pillars to write, each with its content.
     pub pillars: Option<Map<String, Value>>,
-    /// Files of pillars with the files of the workstation that they are.
+    /// Files of pillars, each with the file of the workstation that is copied there.
     pub pillars_from_files: Option<Map<String, Value>>,
     /// The older name of `pillars_from_files`.
     #[serde(rename = "pillars-from-files")]
@@ -78,34 +78,34 @@ pub struct Config {
     pub salt_minion_config_dropin_files: List<String>,
     /// Name of the minion; default: the instance's host name.
     pub salt_minion_id: Option<String>,
-    /// How much Salt says.
+    /// Log level of Salt.
     pub log_level: Option<String>,
-    /// Whether nothing is changed.
+    /// Whether the converge only shows what it would change.
     pub dry_run: bool,
     /// Whether Salt runs.
     #[serde(default = "yes")]
     pub run_salt_call: bool,
-    /// The program, and words before its own; default: `salt-call`.
+    /// The command that starts Salt, with its first arguments; default: `salt-call`.
     pub salt_call_command: Option<String>,
     /// Code to run before Salt; it must succeed.
     pub pre_salt_command: Option<String>,
-    /// Code to run at first.
+    /// Code to run before everything else.
     pub init_environment: Option<String>,
     /// Code to run before the installation.
     pub prepare_salt_environment: Option<String>,
     /// Commands of the workstation to run beforehand.
     pub cache_commands: List<String>,
-    /// How Salt is installed where there is none: `bootstrap`, `pip`, `apt`, `yum`, `ppa`,
+    /// How a missing Salt is installed: `bootstrap`, `pip`, `apt`, `yum`, `ppa`,
     /// `distrib`; `none` or false: not at all.
     #[serde(default = "bootstrap")]
     pub salt_install: Text,
-    /// Version to install, and that must be there; default: any.
+    /// Version to install. The instance must have it afterwards; default: any.
     #[serde(default = "latest")]
     pub salt_version: Text,
-    /// The bootstrap script: where it is, or a file.
+    /// The bootstrap script: a URL or a file.
     #[serde(default = "bootstrap_url")]
     pub salt_bootstrap_url: String,
-    /// Arguments of it; `%s` is `salt_version`.
+    /// Arguments of the bootstrap script; `%s` is `salt_version`.
     pub salt_bootstrap_options: Text,
     /// Package repository for Debian's family.
     #[serde(default = "apt_repo")]
@@ -119,7 +119,7 @@ pub struct Config {
     /// Package repository for Red Hat's family; `%s` is `salt_version`.
     #[serde(default = "yum_repo")]
     pub salt_yum_repo: String,
-    /// Its key; `%s` is `salt_version`.
+    /// Key of `salt_yum_repo`; `%s` is `salt_version`.
     #[serde(default = "yum_key")]
     pub salt_yum_repo_key: String,
     /// Key of its packages; `%s` is `salt_version`.
@@ -214,13 +214,13 @@ pub struct RemoteStates {
 pub struct Dependency {
     /// Name or address of the formula.
     pub name: String,
-    /// Directory of the workstation that holds it.
+    /// Directory of the workstation with the formula.
     pub path: Option<String>,
-    /// Where else it comes from: `git`, `apt`, `yum` or `spm`.
+    /// Another source of the formula: `git`, `apt`, `yum` or `spm`.
     pub repo: Option<String>,
     /// Address of a git repository.
     pub source: Option<String>,
-    /// Branch of it; default: its own.
+    /// Branch of the git repository; default: its own.
     pub branch: Option<Text>,
     /// Name of a package, or address of an spm package.
     pub package: Option<String>,
@@ -253,11 +253,11 @@ pub struct Repository {
     pub url: String,
     /// Name of a ppa.
     pub name: String,
-    /// Address of its key.
+    /// Address of the key of the repository.
     pub key_url: Option<String>,
-    /// Components; default: `main`.
+    /// Components of the apt repository; default: `main`.
     pub components: Option<String>,
-    /// Distribution; default: the instance's.
+    /// Distribution of the apt repository; default: the instance's.
     pub distribution: Option<String>,
     /// Options in square brackets; default: `[arch=amd64]`.
     pub arch: Option<String>,

@@ -13,8 +13,9 @@ pub struct Config {
     /// workstation's own), a directory, or a tar archive (`.tar`, `.tar.gz`). Relative to the
     /// project.
     pub rootfs: String,
-    /// Whether the instance reaches the world beyond its cluster: but not the workstation itself, nor
-    /// link-local addresses, unless `allow` names them (`ADDRESS[/BITS][:PORT]`).
+    /// Whether the instance reaches machines outside of its cluster. It does not reach the
+    /// workstation itself or link-local addresses, unless `allow` names them
+    /// (`ADDRESS[/BITS][:PORT]`).
     pub internet: Internet,
     /// Host name; default: the instance's name.
     pub hostname: Option<String>,

@@ -28,7 +28,7 @@ impl Internet {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Exceptions {
-    /// Addresses of the workstation, or of the link that it is on, that are reached all the same:
+    /// Addresses of the workstation and link-local addresses that the instance may reach:
     /// `ADDRESS[/BITS][:PORT]`.
     #[serde(default)]
     allow: Vec<Destination>,

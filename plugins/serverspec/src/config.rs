@@ -18,8 +18,8 @@ pub(crate) const INSTALL: &str = "Install it in a converge (Debian, Ubuntu: the 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Config {
-    /// Whether RSpec runs on the instance; else on the workstation, with the instance's address in
-    /// the environment.
+    /// Whether RSpec runs on the instance. Otherwise it runs on the workstation, with the
+    /// instance's address in the environment.
     pub remote_exec: bool,
     /// Patterns of specification files: on the instance below `default_path`, where they must be
     /// already; on the workstation below the configuration's directory. Default: those of the
@@ -30,13 +30,13 @@ pub struct Config {
     /// Directory in which RSpec runs on the instance; on the workstation the one where it looks for
     /// specification files and `spec_helper`.
     pub default_path: String,
-    /// Whether that directory is removed afterwards.
+    /// Whether `default_path` is removed after the tests.
     pub remove_default_path: bool,
     /// Seconds before the tests.
     pub sleep: Seconds,
-    /// Form of what is printed.
+    /// Output format of RSpec.
     pub format: String,
-    /// Whether that has colours.
+    /// Whether the output has colours.
     pub color: bool,
     /// Further arguments of `rspec`, for a shell.
     pub extra_flags: Option<String>,
@@ -47,7 +47,7 @@ pub struct Config {
     /// Command that runs the tests instead of `rspec`. If it starts RSpec, the report has the
     /// single tests, otherwise one.
     pub custom_serverspec_command: Option<String>,
-    /// The same; the other name wins.
+    /// Another name of `custom_serverspec_command`, which wins.
     pub serverspec_command: Option<String>,
     /// Command that runs before the tests.
     pub additional_serverspec_command: Option<String>,
@@ -59,11 +59,11 @@ pub struct Config {
     pub gemfile: Option<String>,
     /// Directory with the program `bundle`.
     pub bundler_path: Option<String>,
-    /// Not there: runs a script of another repository instead of RSpec.
+    /// Not supported: it would run a script of another repository instead of RSpec.
     pub require_runner: bool,
-    /// Not there either.
+    /// Not supported, as `require_runner`.
     pub runner_url: Option<String>,
-    /// Without effect: nothing is installed unasked.
+    /// Without effect: the kitchen installs only what you ask for.
     pub test_serverspec_installed: bool,
     /// Without effect: output is always shown as it comes.
     pub live_stream: Option<serde_json::Value>,

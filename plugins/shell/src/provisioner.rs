@@ -35,11 +35,12 @@ pub struct Config {
     /// Names that begin with a dot stay on the workstation; default: `data` of the suite's tests,
     /// of all tests or beside the configuration.
     pub data_path: Option<String>,
-    /// Directory of the instance for all of it.
+    /// Directory of the instance for the script and the data.
     pub root_path: String,
     /// Whether the script runs as root.
     pub sudo: bool,
-    /// What makes it root; default: `sudo -E`, and nothing for a user who is root.
+    /// Command that runs the script as root; default: `sudo -E`, and nothing for a user who is
+    /// root.
     pub sudo_command: Option<String>,
     /// Words before every command line.
     pub command_prefix: Option<String>,
@@ -53,11 +54,11 @@ pub struct Config {
     pub ftp_proxy: Option<String>,
     /// Hosts without a proxy; default: the workstation's; empty: none.
     pub no_proxy: Option<String>,
-    /// Files and directories of the instance to fetch afterwards, each with where to put it on the
-    /// workstation: into that directory if it is one or ends with `/`, else under that name.
+    /// Files and directories of the instance to fetch afterwards, each with its path on the
+    /// workstation. If that is a directory or ends with `/`, they go into it.
     pub downloads: BTreeMap<String, String>,
-    /// Files and directories of the workstation to copy to the instance beforehand, each with
-    /// where to: into that directory if it is one, else under that name.
+    /// Files and directories of the workstation to copy to the instance beforehand, each with its
+    /// path on the instance. If that is a directory, they go into it.
     pub uploads: BTreeMap<String, String>,
 }
 

@@ -22,18 +22,18 @@ use crate::reports::Reports;
 pub struct Config {
     /// The command; its exit code is the result. Without one there is no test.
     pub command: String,
-    /// Whether it runs on the instance instead of the workstation.
+    /// Whether the command runs on the instance instead of the workstation.
     pub remote_exec: bool,
-    /// Seconds before it runs.
+    /// Seconds to wait before the command runs.
     pub sleep: Seconds,
     /// Variables of the command.
     pub environment: BTreeMap<String, Text>,
-    /// JUnit reports that the command writes, each test in them a case: paths where it runs, on the
-    /// workstation below its directory. What is there before it runs is removed.
+    /// Paths of JUnit reports that the command writes, on the machine where it runs. The kitchen
+    /// removes old ones first, and reports each test in them.
     pub junit: List<String>,
-    /// Whether what the command prints is TAP, each test in it a case.
+    /// Whether the command prints TAP. The kitchen then reports each test in it.
     pub tap: bool,
-    /// How it runs on the workstation.
+    /// Options for a command on the workstation.
     pub shellout_opts: ShelloutOpts,
     /// Without effect: output is always shown as it comes.
     pub live_stream: Option<serde_json::Value>,
@@ -49,9 +49,9 @@ pub struct ShelloutOpts {
     pub environment: BTreeMap<String, Text>,
     /// Variables of the command; another name of `environment`.
     pub env: BTreeMap<String, Text>,
-    /// Seconds after which it is killed; default: no limit.
+    /// Seconds after which the command is killed; default: no limit.
     pub timeout: Option<Seconds>,
-    /// What it reads.
+    /// Standard input of the command.
     pub input: Option<String>,
     /// Exit codes that are success; default: 0.
     pub returns: List<i32>,

@@ -92,7 +92,7 @@ pub struct Config {
     pub username: Option<String>,
     /// Password, also for keyboard-interactive prompts.
     pub password: Option<String>,
-    /// What `sudo` on the machine asks for; else `password`. Not in Test Kitchen.
+    /// Password for `sudo` on the machine; otherwise `password` is used. Not in Test Kitchen.
     pub sudo_password: Option<String>,
     /// Private key files, relative to the project. The transport then offers no other key, and
     /// without a password no other method; default: `IdentityFile` of `~/.ssh/config`, otherwise
@@ -100,30 +100,31 @@ pub struct Config {
     pub ssh_key: List<String>,
     /// Passphrase of the key files. An agent needs none. Not in Test Kitchen.
     pub ssh_key_passphrase: Option<String>,
-    /// Only keys, never the password.
+    /// Logs in with keys only, never with the password.
     pub ssh_key_only: bool,
     /// Gives commands a terminal, for a `sudo` with `requiretty`; it must need no password. Their
     /// standard error then arrives as standard output. Test Kitchen always does so.
     pub request_pty: bool,
     /// Makes the workstation's agent reachable from `login`.
     pub forward_agent: Option<bool>,
-    /// Asks a silent server whether it is there.
+    /// Sends keepalive requests to a silent server.
     pub keepalive: bool,
-    /// Seconds of silence before it is asked.
+    /// Seconds of silence before a keepalive request.
     pub keepalive_interval: Seconds,
-    /// So many questions without an answer end the connection.
+    /// Number of keepalive requests without an answer that end the connection.
     pub keepalive_maxcount: usize,
-    /// So many commands run at once on one connection; one less than the server's `MaxSessions`.
+    /// Number of commands that run at once on one connection; one less than the server's
+    /// `MaxSessions`.
     pub max_ssh_sessions: usize,
     /// Seconds for each of connecting, handshake and login.
     pub connection_timeout: Seconds,
-    /// So many times a lost connection is made again before a command fails.
+    /// Number of attempts to connect again before a command fails.
     pub connection_retries: u32,
     /// Seconds between two attempts.
     pub connection_retry_sleep: Seconds,
     /// Seconds to wait for a machine that boots.
     pub max_wait_until_ready: Seconds,
-    /// Seconds to go on where the server refuses the user; a fresh machine may still be setting
+    /// Seconds to try again if the server refuses the user; a new machine may still be setting
     /// up its keys. Not in Test Kitchen, which goes on for `max_wait_until_ready`.
     pub max_wait_until_authenticated: Seconds,
     /// Seconds to wait after the login until systemd has started all units; then the work goes on
@@ -148,14 +149,14 @@ pub struct Config {
     pub ssh_http_proxy_password: Option<String>,
     /// Command whose input and output are the connection; `%h`, `%p` and `%r` are host, port, user.
     pub ssh_proxy_command: Option<String>,
-    /// The same under the name that drivers note.
+    /// Another name of `ssh_proxy_command`, which drivers store in the state.
     pub proxy_command: Option<String>,
     /// Compresses the connection: true, false, `zlib`, `zlib@openssh.com`, `none`. Uploads are
     /// compressed anyway.
     pub compression: Switch,
-    /// Read and left alone: the level is the library's.
+    /// Without effect: the SSH library selects the level.
     pub compression_level: Option<u32>,
-    /// Read and left alone: the Ruby on the machine that kitchen-sync's `sftp` compares files with.
+    /// Without effect: uploads need no Ruby on the machine.
     pub ruby_path: Option<String>,
     /// `never` (default), `accept_new` or `always`: whether host keys are checked. Not in Test
     /// Kitchen, which never does.

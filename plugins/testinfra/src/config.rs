@@ -27,13 +27,13 @@ pub struct Config {
     pub hosts: List<String>,
     /// Whether pytest runs on the instance instead of the workstation.
     pub remote_exec: bool,
-    /// The program, words for a shell; default: `pytest`.
+    /// The command that starts pytest, for a shell; default: `pytest`.
     pub pytest: Option<String>,
-    /// Further arguments of it, for a shell (`-k 'db' -x`).
+    /// More arguments of pytest, for a shell (`-k 'db' -x`).
     pub extra_flags: Option<String>,
     /// Variables of the tests.
     pub env_vars: BTreeMap<String, Text>,
-    /// Command that installs it where it runs, before the first tests.
+    /// Command that installs pytest where the tests run, before the first tests.
     pub install_command: Option<String>,
 }
 

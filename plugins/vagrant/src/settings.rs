@@ -29,9 +29,9 @@ pub struct Settings {
     pub box_arch: Option<String>,
     /// Whether Vagrant looks for a newer box.
     pub box_check_update: Option<bool>,
-    /// Run `vagrant box update` before.
+    /// Run `vagrant box update` before the machine is created.
     pub box_auto_update: Option<bool>,
-    /// Run `vagrant box prune` before.
+    /// Run `vagrant box prune` before the machine is created.
     pub box_auto_prune: Option<bool>,
     /// Do not check the certificate of the box's server.
     pub box_download_insecure: Option<bool>,
@@ -55,7 +55,7 @@ pub struct Settings {
     pub synced_folders: Vec<Value>,
     /// Host name; false: the box's own; default: `INSTANCE.vagrantup.com`.
     pub vm_hostname: Value,
-    /// Kind of guest, where Vagrant cannot know.
+    /// Kind of guest, if Vagrant cannot detect it.
     pub guest: Option<String>,
     /// How Vagrant itself reaches the machine: `ssh` or `winrm`; default: `winrm` with that transport.
     pub communicator: Option<String>,
@@ -77,21 +77,21 @@ pub struct Settings {
 
     /// The `vagrant` program; default: `vagrant`.
     pub vagrant_binary: Option<String>,
-    /// Vagrantfiles that are loaded before.
+    /// Vagrantfiles that are loaded before the generated one.
     pub vagrantfiles: List<PathBuf>,
     /// Template of the Vagrantfile, in Handlebars; default: a built-in one.
     #[serde(alias = "vagrantfile_template")]
     pub vagrantfile_erb: Option<PathBuf>,
-    /// Command of the workstation to run before; `{{vagrant_root}}` is the directory of the
-    /// Vagrantfile.
+    /// Command of the workstation that runs before the machine is created; `{{vagrant_root}}` is
+    /// the directory of the Vagrantfile.
     pub pre_create_command: Option<String>,
     /// Whether provisioners of Vagrantfiles run.
     pub provision: bool,
     /// Share a directory for packages of Chef, whatever the box.
     pub use_cached_chef_client: bool,
-    /// That directory on the machine; false: none.
+    /// The directory for packages of Chef on the machine; false: none.
     pub cache_directory: Value,
-    /// That directory on the workstation; default: `~/.kitchen/cache`.
+    /// The directory for packages of Chef on the workstation; default: `~/.kitchen/cache`.
     pub kitchen_cache_directory: Option<PathBuf>,
     /// Seconds to wait for another Vagrant that holds a machine; default: 120.
     pub lock_timeout: Option<Seconds>,

@@ -25,7 +25,7 @@ const FORMS: &str = "A step is a line, `ACTION SUITE`, or a map with the line as
 const OWN_KEYS: &str = "`provisioner`, `verifier` and `transport` of a step take a name or a map, as in \
     the rest of the file, and apply to this step only. In `converge`, `setup`, `verify`, `exec` and \
     `wait`, the step itself can also have keys of the plugin that the action uses. Any other key is an \
-    error that shows the nearest known key. So are settings of the driver, because the machine already \
+    error that shows the nearest known key. A key of the driver is an error too: the machine already \
     exists when the step runs.";
 
 pub fn parts() -> Vec<Part> {

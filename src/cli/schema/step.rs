@@ -370,7 +370,7 @@ struct FaultKeys {
     signal: Option<String>,
     /// A limit fault: bytes a second in each direction, such as `100KB`.
     rate: Option<TextOrNumber>,
-    /// A clock fault: the clock jumps forth and back at this interval [default: it jumps once].
+    /// A clock fault: the clock jumps back and forth at this interval [default: it jumps once].
     strobe: Option<Time>,
     /// A fill or fetch step: the path on the member. `fetch` also takes a list.
     path: Option<Names>,

@@ -64,7 +64,7 @@ pub enum Inside {
     Fill { path: String, free: u64 },
     /// So many busy processes, and so many bytes of memory in use.
     Stress { cpu: u16, memory: u64 },
-    /// The clock is so many seconds ahead. With `strobe`, it jumps forth and back at this interval.
+    /// The clock is so many seconds ahead. With `strobe`, it jumps back and forth at this interval.
     Clock { by: i64, strobe: Option<Duration> },
 }
 

@@ -29,7 +29,7 @@ pub struct Identity {
 /// All that a call needs to know besides the state.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Context {
-    /// Whose call it is.
+    /// The project, cluster, instance and run of this call.
     pub identity: Identity,
     /// The plugin's own settings, merged from all levels of the configuration.
     pub settings: Map<String, Value>,

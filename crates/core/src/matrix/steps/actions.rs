@@ -49,7 +49,7 @@ actions! {
     Converge {
         word: "converge",
         usage: "converge SUITE",
-        meaning: "Runs the provisioner. Any key that is no option is a setting of the provisioner \
+        meaning: "Runs the provisioner. Every other key is a setting of the provisioner \
                   for this step; `attributes` and `run_list` are those of Chef.",
         keys: &[
             "idempotent",
@@ -81,7 +81,7 @@ actions! {
     Verify {
         word: "verify",
         usage: "verify SUITE",
-        meaning: "Runs the verifier; never converges. Any key that is no option is a setting of the \
+        meaning: "Runs the verifier; never converges. Every other key is a setting of the \
                   verifier for this step.",
         keys: &[
             "tests_dir",
@@ -115,7 +115,7 @@ actions! {
     Exec {
         word: "exec",
         usage: "exec SUITE",
-        meaning: "Runs a command on the member. Any key that is no option is a setting of the \
+        meaning: "Runs a command on the member. Every other key is a setting of the \
                   transport for this step.",
         keys: &["command", "environment", "expect", "transport"],
         example: "- step: exec web1\n  command: uptime\n  expect: {exit_code: 0, matches: 'load average: \\d'}",
@@ -142,8 +142,8 @@ actions! {
         word: "wait",
         usage: "wait SUITE",
         meaning: "Waits until one of `port`, `http`, `command`, `file` and `log` holds; without \
-                  one, until the suite is `ready`. Any key \
-                  that is no option is a setting of the transport for this step.",
+                  one, until the suite is `ready`. Every other key \
+                  is a setting of the transport for this step.",
         keys: &[
             "port",
             "http",
