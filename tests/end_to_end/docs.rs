@@ -368,6 +368,19 @@ fn the_example_of_changes_works_as_it_stands() {
     ran.prints("hello from the data");
 }
 
+/// CI has no Jenkins, but it runs the `sh` blocks of the page.
+#[test]
+fn the_tutorial_runs_each_command_of_its_jenkinsfile() {
+    let blocks = split(&text(Path::new("docs/tutorial.md"))).0;
+    let last = |info| blocks.iter().rfind(|block| block.info == info).expect(info);
+    let step = Regex::new(r"\bsh '([^']*)'").expect("a pattern");
+    let steps = step.captures_iter(&last("groovy").text);
+    let commands: Vec<_> = steps.map(|found| found[1].to_owned()).collect();
+    assert_eq!(commands.len(), 2);
+    let lines = format!("\n{}\n", commands.join("\n"));
+    assert!(last("sh").text.contains(&lines), "{lines}");
+}
+
 /// All text of the program, with literals that go over several lines joined.
 fn sources() -> String {
     let mut found = String::new();
