@@ -32,7 +32,6 @@ impl Project {
         self.0.path()
     }
 
-    /// The kitchen in it.
     pub fn kitchen(&self, arguments: &[&str]) -> Command {
         let mut command = kitchen();
         command.arg("-C").arg(self.path()).args(arguments);

@@ -37,7 +37,6 @@ pub enum Kind {
 pub struct Line {
     /// How important it is.
     pub level: Level,
-    /// What it is.
     pub kind: Kind,
     /// The cluster, or the instance by itself; empty: the whole run.
     pub subject: String,

@@ -5,7 +5,6 @@ use std::rc::Rc;
 /// A piece of the program.
 #[derive(Debug)]
 pub struct Node {
-    /// What it is.
     pub kind: Kind,
     /// Byte of the program where it begins.
     pub at: usize,

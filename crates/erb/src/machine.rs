@@ -39,7 +39,6 @@ pub struct Machine<'a> {
     pub overlay: Vec<(String, Option<String>)>,
     /// What is rendered so far.
     pub output: Output,
-    /// What it printed.
     pub printed: String,
     /// What the last regular expression found.
     pub found: Value,

@@ -81,7 +81,6 @@ pub enum Value {
     Range(Rc<(Self, Self, bool)>),
     /// A regular expression.
     Regex(Rc<Pattern>),
-    /// What one found.
     Found(Rc<Found>),
     /// A point in time.
     Time(Rc<Moment>),
@@ -91,7 +90,6 @@ pub enum Value {
     Enumerator(Rc<(Self, Rc<str>)>),
     /// A class, a module, or an object that is one of a kind such as `ENV`.
     Const(&'static str),
-    /// A class of errors.
     ErrorClass(Rc<str>),
     Exception(Rc<Exception>),
     /// The program itself.
@@ -123,7 +121,6 @@ impl Value {
         !matches!(self, Self::Nil | Self::Bool(false))
     }
 
-    /// The name of its class.
     pub fn class(&self) -> &str {
         match self {
             Self::Nil => "NilClass",

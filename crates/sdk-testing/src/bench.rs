@@ -52,7 +52,7 @@ impl Bench {
         self
     }
 
-    /// With a program.
+    /// Adds an executable file to the project.
     #[cfg(unix)]
     #[must_use]
     pub fn program(self, path: &str, text: &str) -> Self {

@@ -14,7 +14,6 @@ pub struct Host {
     /// What it is called.
     pub name: String,
     pub variables: Map<String, Value>,
-    /// The groups that it is in.
     pub groups: Vec<String>,
 }
 

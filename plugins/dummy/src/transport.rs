@@ -41,7 +41,7 @@ pub struct Answer {
     /// Text that the command must contain. An empty text matches all commands.
     #[serde(rename = "match")]
     pub words: String,
-    /// The exit code.
+    /// The exit code with which the command ends.
     pub exit_code: i32,
     /// What the command prints on standard output.
     pub stdout: String,

@@ -15,7 +15,6 @@ pub struct Chosen {
     pub id: String,
     /// The platform that its name suggests.
     pub platform: Option<Platform>,
-    /// Whether it is for ARM.
     arm: bool,
     /// Whether it runs on current types.
     hvm: bool,
@@ -31,7 +30,6 @@ impl Chosen {
         }
     }
 
-    /// Whether it is Windows.
     pub fn is_windows(&self) -> bool {
         let platform = self.platform.as_ref();
         platform.is_some_and(|it| it.family == Family::Windows)

@@ -18,15 +18,15 @@ pub const LONGEST_NAME: usize = 63;
 pub struct Settings {
     /// The image: a name, an id or a `/pattern/`; default: the newest one that fits the name of the platform.
     pub image_ref: Option<Text>,
-    /// The id of the image.
+    /// The id of the image, in place of `image_ref`.
     pub image_id: Option<Text>,
     /// The flavor: a name, an id or a `/pattern/`; default: the smallest one that the image allows.
     pub flavor_ref: Option<Text>,
-    /// The id of the flavor.
+    /// The id of the flavor, in place of `flavor_ref`.
     pub flavor_id: Option<Text>,
     /// Networks, each a name, an id or a `/pattern/`; default: the only one that is not external.
     pub network_ref: Texts,
-    /// The ids of the networks.
+    /// The ids of the networks, in place of `network_ref`.
     pub network_id: Texts,
     /// The name of the server, at most 63 characters; default: the instance's with a suffix.
     pub server_name: Option<Text>,

@@ -84,7 +84,6 @@ pub enum Request {
     Forget {
         /// The group's keeper.
         keeper: Target,
-        /// Name of the layer.
         layer: String,
     },
     /// Write a layer to a file of the workstation.
@@ -130,7 +129,6 @@ pub struct Run {
     pub command: String,
     /// Variables to set.
     pub environment: BTreeMap<String, String>,
-    /// Name of the user.
     pub user: String,
     /// Whether input follows on the socket.
     pub stdin: bool,

@@ -36,7 +36,6 @@ const KEYS: [&str; 14] = [
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
     pub environment: Environment,
-    /// The machine's name in it.
     pub machine: String,
     /// Whether the environment is a cluster's.
     pub shared: bool,

@@ -14,7 +14,6 @@ pub struct Record {
     pub provider: String,
     /// What the provider calls it.
     pub name: String,
-    /// Its host name.
     pub host_name: Option<String>,
     /// Which provisioners run.
     pub provision: Provision,

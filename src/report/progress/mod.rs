@@ -126,7 +126,6 @@ impl Progress {
         self.subjects.push(subject);
     }
 
-    /// The subject of this name.
     pub fn subject(&self, name: &str) -> Option<&Subject> {
         self.subjects.get(*self.by_name.get(name)?)
     }

@@ -11,7 +11,6 @@ pub struct Running {
     pub place: Place,
     /// The action's word, or the step's title.
     pub what: String,
-    /// Whether it is a step.
     pub step: bool,
     pub since: Timestamp,
     /// Counts what the subject has begun, from 0.

@@ -16,7 +16,6 @@ use crate::report::text::doing;
 #[derive(Clone, Debug)]
 pub struct Subject {
     pub name: String,
-    /// Whether it is a cluster.
     pub cluster: bool,
     /// Name of its multisuite, or of its suite.
     pub suite: String,
@@ -67,7 +66,6 @@ pub struct Done {
     pub outcome: Outcome,
     pub duration: Duration,
     pub attempts: u32,
-    /// Whether it is a step.
     pub step: bool,
     /// When it began.
     pub since: Timestamp,

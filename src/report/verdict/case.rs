@@ -16,7 +16,6 @@ pub struct Case {
     /// The step as written or its name, behind it the tool's name of the test. Equal ones of a class
     /// are counted: `verify web1 (2)`.
     pub name: String,
-    /// What it is.
     pub kind: Kind,
     /// How it ended.
     pub result: Ended,

@@ -52,11 +52,9 @@ pub struct Verdict {
 pub struct Subject {
     /// Name of the cluster or instance.
     pub name: String,
-    /// Whether it is a cluster.
     pub cluster: bool,
     /// Name of its multisuite; of an instance by itself that of its suite.
     pub suite: String,
-    /// Name of its platform.
     pub platform: String,
     /// The command's word (`test`).
     pub command: String,

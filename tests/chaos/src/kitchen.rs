@@ -80,7 +80,6 @@ impl Kitchen {
         })
     }
 
-    /// Whether it has ended.
     pub fn has_ended(&mut self) -> io::Result<bool> {
         Ok(self.child.try_wait()?.is_some())
     }

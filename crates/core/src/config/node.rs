@@ -99,7 +99,6 @@ impl Node {
         }
     }
 
-    /// Whether it is null.
     pub fn is_null(&self) -> bool {
         matches!(self.value, Value::Scalar(Json::Null))
     }

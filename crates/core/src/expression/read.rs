@@ -89,7 +89,6 @@ struct Open<'a> {
     scope: Option<Shape>,
     /// Names that `as |name|` gave.
     params: Vec<(&'a str, Shape)>,
-    /// Whether it is a loop.
     loops: bool,
     /// Whether its `{{else}}` has been.
     turned: bool,

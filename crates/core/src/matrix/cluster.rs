@@ -15,7 +15,7 @@ use crate::config::Problem;
 pub struct Cluster {
     /// `<multisuite>-<platform>` by the same name rules as an instance.
     pub name: String,
-    /// Name of the multisuite.
+    /// The multisuite that makes this cluster (`shop` of `shop-debian-12`).
     pub multisuite: String,
     /// The platform of the instance (`centos-7`).
     pub platform: String,

@@ -23,7 +23,6 @@ impl Pattern {
         }
     }
 
-    /// Whether `name` matches.
     pub fn matches(&self, name: &str) -> bool {
         match self {
             Self::Name(own) => own == name,

@@ -323,7 +323,7 @@ pub enum Action {
 /// What must come of a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Expect {
-    /// The exit code.
+    /// The exit code with which the command must end.
     pub exit_code: i32,
     /// Standard output contains this; may hold expressions.
     pub contains: Option<String>,

@@ -19,7 +19,6 @@ use crate::matrix::{
 /// An expression that cannot be used, and where it is written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misnamed {
-    /// What is wrong.
     pub wrong: Wrong,
     /// File, line and column.
     pub at: Option<Origin>,

@@ -56,7 +56,6 @@ impl<'a> Printed<'a> {
         })
     }
 
-    /// The event that it is of.
     pub fn event(self) -> Event {
         Event {
             at: self.at,

@@ -78,7 +78,7 @@ impl Registry {
             .insert(plugin.info().name.into_owned(), Arc::new(plugin));
     }
 
-    /// The driver of this name.
+    /// Finds a driver, built in or in another process. The error lists the known ones.
     pub fn driver(&self, name: &str) -> Result<Arc<dyn Driver>, Unknown> {
         match self.drivers.get(name) {
             Some(driver) => Ok(driver.clone()),
@@ -86,7 +86,7 @@ impl Registry {
         }
     }
 
-    /// The transport of this name.
+    /// As [`Self::driver`], for a transport.
     pub fn transport(&self, name: &str) -> Result<Arc<dyn Transport>, Unknown> {
         match self.transports.get(name) {
             Some(transport) => Ok(transport.clone()),
@@ -94,7 +94,7 @@ impl Registry {
         }
     }
 
-    /// The provisioner of this name.
+    /// As [`Self::driver`], for a provisioner.
     pub fn provisioner(&self, name: &str) -> Result<Arc<dyn Provisioner>, Unknown> {
         match self.provisioners.get(name) {
             Some(provisioner) => Ok(provisioner.clone()),
@@ -102,7 +102,7 @@ impl Registry {
         }
     }
 
-    /// The verifier of this name.
+    /// As [`Self::driver`], for a verifier.
     pub fn verifier(&self, name: &str) -> Result<Arc<dyn Verifier>, Unknown> {
         match self.verifiers.get(name) {
             Some(verifier) => Ok(verifier.clone()),

@@ -211,11 +211,11 @@ pub enum EventKind {
         members: Vec<String>,
         /// The suite of each member, in the same order.
         suites: Vec<String>,
-        /// Whether it is a cluster.
+        /// True for a cluster, false for an instance outside of clusters.
         cluster: bool,
         /// Name of its multisuite; of an instance by itself that of its suite.
         suite: String,
-        /// Name of its platform.
+        /// The platform, as the configuration names it (`debian-12`).
         platform: String,
         /// All steps of a cluster, each block before the steps in it.
         steps: Vec<Planned>,

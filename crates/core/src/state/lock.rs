@@ -40,7 +40,7 @@ pub enum Found {
     Free,
     /// Nobody has it; the last holder was killed.
     Killed(Holder),
-    /// It is held.
+    /// Another process has the lock.
     Held(Holder),
 }
 

@@ -141,11 +141,11 @@ const MODES: [&str; 29] = [
 pub(super) enum Says {
     /// It is a secret, whatever it looks like.
     Secret,
-    /// It is one, unless it is the place of one.
+    /// The value is a secret, unless it is a path, an address or the name of a key file.
     UnlessPlace,
-    /// It is one, unless it is a path or an address with a scheme.
+    /// The value is a secret, unless it is a path or an address with a scheme.
     UnlessPath,
-    /// Nothing.
+    /// The name does not suggest a secret.
     Nothing,
 }
 

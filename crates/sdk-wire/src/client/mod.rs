@@ -19,22 +19,22 @@ pub use plugin::Plugin;
 pub use process::Processes;
 
 impl Plugin {
-    /// As a driver.
+    /// A [`Driver`] that sends each call to this executable.
     pub fn driver(self: &Arc<Self>) -> Arc<dyn Driver> {
         Arc::new(driver::Remote(self.clone()))
     }
 
-    /// As a transport.
+    /// A [`Transport`] that sends each call to this executable.
     pub fn transport(self: &Arc<Self>) -> Arc<dyn Transport> {
         Arc::new(transport::Remote(self.clone()))
     }
 
-    /// As a provisioner.
+    /// A [`Provisioner`] that sends each call to this executable.
     pub fn provisioner(self: &Arc<Self>) -> Arc<dyn Provisioner> {
         Arc::new(provisioner::Remote(self.clone()))
     }
 
-    /// As a verifier.
+    /// A [`Verifier`] that sends each call to this executable.
     pub fn verifier(self: &Arc<Self>) -> Arc<dyn Verifier> {
         Arc::new(verifier::Remote(self.clone()))
     }

@@ -16,7 +16,7 @@ pub struct Identity {
     /// Name of the cluster; null for a plain instance.
     #[serde(default)]
     pub cluster: Option<String>,
-    /// Name of the instance.
+    /// The suite and the platform in one name (`web1-centos-7`).
     pub instance: String,
     /// The suite of the instance (`web1`).
     pub suite: String,
@@ -91,7 +91,7 @@ pub struct Platform {
 pub struct Peer {
     /// The suite of the instance (`web1`).
     pub suite: String,
-    /// Name of the instance.
+    /// The suite and the platform in one name (`web1-centos-7`).
     pub instance: String,
     /// The platform of the instance (`centos-7`).
     pub platform: String,

@@ -150,14 +150,14 @@ pub struct StateParams {
 /// Names a connection that the kitchen opened.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ConnectionId {
-    /// Name of the connection.
+    /// The name that the connection got when it was opened.
     pub connection: String,
 }
 
 /// Parameters of `connection/exec`.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ExecParams {
-    /// Name of the connection.
+    /// The name that the connection got when it was opened.
     pub connection: String,
     /// The command line, for the instance's shell.
     pub command: String,
@@ -196,7 +196,7 @@ pub enum ExecOutput {
 /// Parameters of `connection/upload`.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct UploadParams {
-    /// Name of the connection.
+    /// The name that the connection got when it was opened.
     pub connection: String,
     /// Absolute paths of files and directories of the workstation.
     pub locals: Vec<PathBuf>,
@@ -207,7 +207,7 @@ pub struct UploadParams {
 /// Parameters of `connection/download`.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct DownloadParams {
-    /// Name of the connection.
+    /// The name that the connection got when it was opened.
     pub connection: String,
     /// Paths of files and directories of the instance.
     pub remotes: Vec<String>,
@@ -218,7 +218,7 @@ pub struct DownloadParams {
 /// Parameters of `connection/dial`.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct DialParams {
-    /// Name of the connection.
+    /// The name that the connection got when it was opened.
     pub connection: String,
     /// Port of the instance.
     pub port: u16,

@@ -38,7 +38,7 @@ pub struct LacksResult {
 /// What speaks against a fault.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Lack {
-    /// What it is.
+    /// The problem, in words for the user.
     pub message: String,
     /// What to do, each a sentence.
     #[serde(default)]

@@ -79,28 +79,28 @@ impl Plugins {
         }
     }
 
-    /// With a driver.
+    /// Adds the plugin that answers if the kitchen asks for a driver.
     #[must_use]
     pub fn driver(mut self, plugin: impl Driver + 'static) -> Self {
         self.driver = Some(Arc::new(plugin));
         self
     }
 
-    /// With a transport.
+    /// Adds the plugin that answers if the kitchen asks for a transport.
     #[must_use]
     pub fn transport(mut self, plugin: impl Transport + 'static) -> Self {
         self.transport = Some(Arc::new(plugin));
         self
     }
 
-    /// With a provisioner.
+    /// Adds the plugin that answers if the kitchen asks for a provisioner.
     #[must_use]
     pub fn provisioner(mut self, plugin: impl Provisioner + 'static) -> Self {
         self.provisioner = Some(Arc::new(plugin));
         self
     }
 
-    /// With a verifier.
+    /// Adds the plugin that answers if the kitchen asks for a verifier.
     #[must_use]
     pub fn verifier(mut self, plugin: impl Verifier + 'static) -> Self {
         self.verifier = Some(Arc::new(plugin));

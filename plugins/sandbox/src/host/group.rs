@@ -29,7 +29,6 @@ pub struct Keeper {
 }
 
 impl Keeper {
-    /// Whether it lives.
     pub fn lives(&self) -> bool {
         self.target.process.open_labelled(&self.id).is_some()
     }

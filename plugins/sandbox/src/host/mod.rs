@@ -27,6 +27,6 @@ mod keys {
     pub const KEEPER: &str = "sandbox_keeper";
     /// The cluster that it was made in, if any.
     pub const CLUSTER: &str = "sandbox_cluster";
-    /// Name of the keeper.
+    /// Key of the state with the id of the keeper.
     pub const KEEPER_ID: &str = "sandbox_keeper_id";
 }
