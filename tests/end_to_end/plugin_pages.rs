@@ -8,6 +8,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use regex::Regex;
+
 use crate::docs::{pages, root, split, text};
 use crate::support::{Project, needs};
 
@@ -113,4 +115,30 @@ fn every_example_runs_or_has_a_reason() {
     listed.extend(NOT_RUN.iter().map(|&(name, _)| name.to_owned()));
     let wrong: Vec<_> = found.symmetric_difference(&listed).collect();
     assert!(wrong.is_empty(), "only on a page, or only here: {wrong:?}");
+}
+
+#[test]
+fn the_messages_on_the_page_about_the_protocol_are_those_of_a_real_run() {
+    if !needs("python3") {
+        return;
+    }
+    let page = Path::new("docs/plugin-protocol.md");
+    let config = "driver: dummy\nprovisioner: dummy\nverifier: {name: port, port: 80}\n\
+                  transport: {name: dummy, exec: {match: nc -z, exit_code: 1}}\n\
+                  platforms: [{name: p}]\nsuites: [{name: a}]\n";
+    let recorder = "#!/bin/sh\ntee received | python3 port.py | tee sent\n";
+    let project = Project::new()
+        .file("kitchen.yml", config)
+        .file("port.py", &blocks(page, "python")[0])
+        .script("kitchen-plugins/kitchen-verifier-port", recorder);
+    project.kitchen("verify").exits(10);
+    let shown = blocks(page, "text").concat().replace(' ', "");
+    for (arrow, file) in [('→', "received"), ('←', "sent")] {
+        let lines = shown.lines().filter_map(|line| line.strip_prefix(arrow));
+        let pattern: String = lines.map(|line| regex::escape(line) + "\n").collect();
+        let pattern = format!("^{}$", pattern.replace('…', ".*"));
+        let real = project.read(file).replace(' ', "");
+        let is_same = Regex::new(&pattern).expect("a pattern").is_match(&real);
+        assert!(is_same, "{real}");
+    }
 }
