@@ -3,17 +3,17 @@
 use std::time::Duration;
 
 use banquet_sdk::{Discard, Error, Residue, Result, State, wording};
-use banquet_sdk_tools::cloud::labels;
+
 use banquet_sdk_tools::systemd;
 use hyper::Method;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::{Instant, interval_at};
 
 use super::member::Member;
-use super::{manifest, names};
-use crate::api::{Kind, Object, Watch, text};
+use super::{manifest, names, namespace};
+use crate::api::{Kind, Object, text};
 use crate::keys::{CLAIM, CONTAINER, NAMESPACE, NODE, POD, REQUESTED};
-use crate::pod::{Phase, Pod};
+use crate::pod::{Phase, Pod, is_prepared};
 
 /// How often the events of a pod that does not start are read.
 const EVENTS: Duration = Duration::from_secs(5);
@@ -33,8 +33,7 @@ pub async fn create(member: &Member<'_>, state: &mut State) -> Result<()> {
     member.access.note(api, state);
     state.set(NAMESPACE, namespace.clone());
     if settings.create_namespace {
-        state.checkpoint()?;
-        create_namespace(member).await?;
+        namespace::create(member, state).await?;
     }
     if let Some(claim) = &settings.claim
         && !member.has_claim(state).await?
@@ -127,39 +126,6 @@ async fn request(
     Err(member.api.error(format!("create {object}"), refusal))
 }
 
-/// All members try this at the same time. The namespace of an earlier run may still be vanishing.
-async fn create_namespace(member: &Member<'_>) -> Result<()> {
-    let (api, object) = (&member.api, Kind::Namespace.named("", &member.namespace));
-    let owner = labels::shared(&member.cx.identity);
-    let manifest = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": names::metadata(&object, &owner)});
-    let is_vanishing = |it: &Value| it["metadata"]["deletionTimestamp"].is_string();
-    let creating = async {
-        loop {
-            match api
-                .send(Method::POST, &object.kind.path(""), Some(&manifest))
-                .await
-            {
-                Ok(_) => return Ok(()),
-                Err(refusal) if refusal.has_status(409) => {}
-                Err(refusal) => return Err(api.error(format!("create {object}"), refusal)),
-            }
-            match api.get(&object).await? {
-                Some(found) if !names::belongs_to(&found, &owner) => {
-                    return Err(Error::machine(format!(
-                        "create {object}: somebody else has one of this name"
-                    )));
-                }
-                Some(found) if !is_vanishing(&found) => return Ok(()),
-                _ => {
-                    let watch = Watch::new(api, object.selection(), None);
-                    watch.until(|it| !it.is_some_and(is_vanishing)).await?;
-                }
-            }
-        }
-    };
-    member.in_time(format!("creating {object}"), creating).await
-}
-
 /// Watches the pod until it runs, and returns it. A problem that can pass is shown, and fails after
 /// `pending_timeout`.
 async fn running(member: &Member<'_>, pod: &Pod, mut found: Value) -> Result<Value> {
@@ -178,6 +144,7 @@ async fn running(member: &Member<'_>, pod: &Pod, mut found: Value) -> Result<Val
                 return Err(pod.with_last_words(error).await);
             }
             Phase::Stalled(error) => Some(error),
+            Phase::Starting if is_prepared(&found) => None,
             Phase::Starting => warning
                 .clone()
                 .map(|it| Error::machine(it).hint("Check `volumes` and `pod_template`.")),

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::names;
 use super::settings::{Claim, Settings, Template};
-use crate::api::{Object, items};
+use crate::api::{Kind, Object, items};
 
 /// Process 1 of a member: starts `$1`, collects processes that have ended, and survives a power cut.
 const INIT: &str = r#"trap exit TERM; [ -z "$1" ] || sh -c "$1" & while :; do sleep 2147483647 & wait $!; done 2>/dev/null"#;
@@ -50,6 +50,11 @@ pub fn pod(
     check(&pod, settings).map(|()| pod)
 }
 
+/// The manifest that the settings give, for questions of the plan.
+pub fn planned(cx: &Context) -> Result<Value> {
+    pod(cx, &Settings::of(cx)?, &Kind::Pod.named("", ""), None)
+}
+
 pub fn claim(cx: &Context, claim: &Claim, object: &Object) -> Value {
     json!({
         "apiVersion": "v1",
@@ -68,6 +73,12 @@ pub fn has_capability(pod: &Value, name: &str) -> bool {
     let security = &pod["spec"]["containers"][0]["securityContext"];
     let mut added = items(security, "/capabilities/add").iter();
     security["privileged"] == true || added.any(|it| it == name || it == "ALL")
+}
+
+/// Whether other containers run beside that of the member.
+pub fn has_sidecars(pod: &Value) -> bool {
+    let mut early = items(pod, "/spec/initContainers").iter();
+    items(pod, "/spec/containers").len() > 1 || early.any(|it| it["restartPolicy"] == "Always")
 }
 
 fn container(cx: &Context, settings: &Settings, mounts: &[Value]) -> Value {
@@ -109,8 +120,8 @@ fn volumes(settings: &Settings, claim: Option<&str>) -> (Vec<Value>, Vec<Value>)
         source["name"] = name.into();
         volumes.push(source);
     }
-    for (number, path) in settings.keep.0.iter().enumerate() {
-        mounts.push(json!({"name": "keep", "mountPath": path, "subPath": number.to_string()}));
+    for path in &settings.keep.0 {
+        mounts.push(json!({"name": "keep", "mountPath": path, "subPath": names::label(path)}));
     }
     volumes.extend(settings.keep.0.first().map(|_| match claim {
         Some(name) => json!({"name": "keep", "persistentVolumeClaim": {"claimName": name}}),
@@ -166,7 +177,7 @@ fn merge(base: &mut Value, over: Value) {
 
 fn check(pod: &Value, settings: &Settings) -> Result<()> {
     let wrong = |message: String| Error::config("/pod_template", message);
-    for key in ["hostPID", "hostNetwork", "shareProcessNamespace"] {
+    for key in ["hostPID", "hostIPC", "hostNetwork", "shareProcessNamespace"] {
         if pod["spec"][key] == true {
             return Err(wrong(format!(
                 "`{key}` would let a fault of the member hit others"

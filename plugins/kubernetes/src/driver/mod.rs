@@ -5,6 +5,7 @@ mod doctor;
 mod manifest;
 mod member;
 mod names;
+mod namespace;
 mod plugin;
 mod power;
 mod remove;

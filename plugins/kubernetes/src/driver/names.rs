@@ -74,8 +74,8 @@ pub fn host(instance: &str) -> String {
     }
 }
 
-/// `name` as the value of a label. Different names give different values.
-fn label(name: &str) -> String {
+/// `name` as the value of a label, or the name of a directory. Different names give different values.
+pub fn label(name: &str) -> String {
     let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     if name.len() <= LONGEST && name.chars().all(fits) && name.trim_matches(['-', '_', '.']) == name
     {

@@ -5,12 +5,11 @@ use banquet_sdk::{
     Result, State, Status, Weaker, async_trait,
 };
 use banquet_sdk_tools::weaker::is_on;
-use serde_json::Value;
 
 use super::member::Member;
 use super::settings::Settings;
-use super::{create, doctor, manifest, power, remove};
-use crate::api::{Kind, Object, Servers};
+use super::{create, doctor, manifest, namespace, power, remove};
+use crate::api::{Object, Servers};
 use crate::keys;
 use crate::pod::Phase;
 use crate::transport::KubernetesTransport;
@@ -62,11 +61,6 @@ impl Kubernetes {
     }
 }
 
-/// The manifest that the settings give, for questions of the plan.
-fn planned(cx: &Context) -> Result<Value> {
-    manifest::pod(cx, &Settings::of(cx)?, &Kind::Pod.named("", ""), None)
-}
-
 #[async_trait]
 impl Driver for Kubernetes {
     fn info(&self) -> PluginInfo {
@@ -85,7 +79,7 @@ impl Driver for Kubernetes {
 
     fn check(&self, cx: &Context) -> Result<()> {
         cx.needs_posix("driver kubernetes")?;
-        planned(cx).map(drop)
+        manifest::planned(cx).map(drop)
     }
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -94,17 +88,27 @@ impl Driver for Kubernetes {
     }
 
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
-        let work = async { remove::instance(&self.member(cx, state).await?, state).await };
+        let work = async {
+            let member = self.member(cx, state).await?;
+            remove::instance(&member, state).await?;
+            if cx.identity.cluster.is_none() {
+                namespace::delete(&member).await?;
+            }
+            remove::forget(state, &keys::OF_INSTANCE)
+        };
         cx.bounded("deleting the pod", work).await
     }
 
     async fn dissolve(&self, cx: &Context) -> Result<()> {
-        if !Settings::of(cx)?.create_namespace {
-            return Ok(());
+        let mut states = namespace::noted(cx);
+        if states.is_empty() && Settings::of(cx)?.create_namespace {
+            states.push(State::in_memory());
         }
-        let member = self.member(cx, &State::in_memory()).await?;
-        cx.bounded("deleting the namespace", remove::namespace(&member))
-            .await
+        for state in states {
+            let work = async { namespace::delete(&self.member(cx, &state).await?).await };
+            cx.bounded("deleting the namespace", work).await?;
+        }
+        Ok(())
     }
 
     async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
@@ -119,11 +123,11 @@ impl Driver for Kubernetes {
     }
 
     fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {
-        power::lacks(&Settings::of(cx).ok()?, power)
+        power::lacks(cx, &Settings::of(cx).ok()?, power)
     }
 
     fn lacks(&self, cx: &Context, _fault: LinkFault) -> Option<Error> {
-        (!manifest::has_capability(&planned(cx).ok()?, "NET_ADMIN")).then(|| {
+        (!manifest::has_capability(&manifest::planned(cx).ok()?, "NET_ADMIN")).then(|| {
             Error::unsupported("the pod may not change its network")
                 .hint("Set `cap_add: NET_ADMIN` on the driver, and use an image with nft.")
         })

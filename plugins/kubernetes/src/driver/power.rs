@@ -1,25 +1,32 @@
 //! Switches a member. Kubernetes cannot stop a pod and keep its disk, so a script inside ends or
 //! freezes the processes. With a claim, the pod itself is deleted and created again.
 
-use banquet_sdk::{Error, Power, Result, State};
+use banquet_sdk::{Context, Error, Power, Result, State};
 use banquet_sdk_tools::process::Collect;
 
 use super::member::Member;
 use super::settings::Settings;
-use super::{create, remove};
+use super::{create, manifest, remove};
 use crate::pod::{OFF, PAUSED, Phase, Pod, quoted};
 
 /// Why members with these settings cannot be switched so.
-pub fn lacks(settings: &Settings, power: Power) -> Option<Error> {
+pub fn lacks(cx: &Context, settings: &Settings, power: Power) -> Option<Error> {
     let ends_processes = matches!(power, Power::Stop | Power::Kill | Power::Reboot);
-    (ends_processes && settings.boots() && settings.claim.is_none()).then(|| {
-        Error::unsupported("a pod whose systemd ends loses its disk")
-            .hint("Use `pause`, or a fault with `process`. With `keep` and `claim`, a new pod gets the kept directories.")
-    })
+    let is_inside = power == Power::Pause || (ends_processes && settings.claim.is_none());
+    let reason = if is_inside && manifest::has_sidecars(&manifest::planned(cx).ok()?) {
+        "the other containers of the pod would go on"
+    } else if is_inside && ends_processes && settings.boots() {
+        "a pod whose systemd ends loses its disk"
+    } else {
+        return None;
+    };
+    Some(Error::unsupported(reason).hint(
+        "Use a fault with `process`. With `keep` and `claim`, `kill`, `stop` and `reboot` replace the whole pod.",
+    ))
 }
 
 pub async fn switch(member: &Member<'_>, state: &mut State, power: Power) -> Result<()> {
-    if let Some(error) = lacks(&member.settings, power) {
+    if let Some(error) = lacks(member.cx, &member.settings, power) {
         return Err(error);
     }
     if matches!(power, Power::Pause | Power::Resume) || !member.has_claim(state).await? {

@@ -33,24 +33,30 @@ is_busy() {
 # Sends the signal $1, and waits ten seconds for all processes to be in one of the states $2.
 signal() {
     kill -"$1" -1 2>/dev/null
-    tries=500
+    read -r now _ </proc/uptime
+    end=$((${now%.*} + 10))
     while is_busy "$2"; do
-        [ $((tries -= 1)) -gt 0 ] || return 1
-        sleep 0.02 2>/dev/null || { sleep 1 && tries=$((tries - 49)); }
+        read -r now _ </proc/uptime
+        [ "${now%.*}" -le $end ] || return 1
+        sleep 0.02 2>/dev/null || sleep 1
     done
 }
 
+# With an argument, the processes get time to end. The file `off` comes first: a command that dies must
+# find the cause.
 power_kill() {
-    [ -e "$off" ] || { true >"$off" && silence; } || return
+    [ ! -e "$off" ] || { signal KILL Z; return; }
+    true >"$off" || return
+    [ -z "$1" ] || { power_resume && signal TERM Z; }
+    silence
     rm -f "$paused"
     # systemd would start the services again.
     if [ "$boots" ]; then signal STOP TtZ; else signal KILL Z; fi
 }
 
 power_stop() {
-    power_resume
     # 37 is SIGRTMIN+3, at which systemd shuts down.
-    if [ "$boots" ]; then kill -37 1; else signal TERM Z; power_kill; fi
+    if [ "$boots" ]; then power_resume && kill -37 1; else power_kill gently; fi
 }
 
 power_start() {

@@ -1,7 +1,7 @@
 //! Finds and deletes objects by their labels.
 
 use banquet_sdk::{Error, Identity, Orphan, Result, State};
-use banquet_sdk_tools::cloud::labels;
+
 use banquet_sdk_tools::removal::remove_listed;
 use jiff::Timestamp;
 use serde_json::Value;
@@ -12,17 +12,14 @@ use crate::api::{Kind, Object, Watch, text};
 use crate::keys::{self, CLAIM, POD, REQUESTED, SERVER};
 use crate::pod::is_on_lost_node;
 
-/// Deletes the pods and claims of the instance, and its namespace if it shares that with nobody.
+/// Deletes the pods and claims of the instance.
 pub async fn instance(member: &Member<'_>, state: &mut State) -> Result<()> {
     check_server(member, state).await?;
     pods(member, state).await?;
     if member.settings.claim.is_some() || state.str(CLAIM).is_some() {
         all(member, Kind::Claim).await?;
     }
-    if member.cx.identity.cluster.is_none() {
-        namespace(member).await?;
-    }
-    forget(state, &keys::OF_INSTANCE)
+    Ok(())
 }
 
 /// Deletes the pods of the instance, also one that a killed run has only requested.
@@ -38,20 +35,6 @@ pub async fn pods(member: &Member<'_>, state: &mut State) -> Result<()> {
     }
     all(member, Kind::Pod).await?;
     forget(state, &keys::OF_POD)
-}
-
-/// Deletes the namespace of `create_namespace`.
-pub async fn namespace(member: &Member<'_>) -> Result<()> {
-    if !member.settings.create_namespace {
-        return Ok(());
-    }
-    let owner = labels::shared(&member.cx.identity);
-    one(
-        member,
-        &Kind::Namespace.named("", &member.namespace),
-        &owner,
-    )
-    .await
 }
 
 /// Deletes an object if it exists and belongs to `owner`.

@@ -198,7 +198,10 @@ fn succeeded(status: ExitStatus, doing: &str, said: &str) -> Result<()> {
     if status.success() {
         return Ok(());
     }
-    Err(Error::machine(format!("{doing}: {}", said.trim())))
+    Err(Error::machine(format!(
+        "{doing}: {}",
+        said.trim().replace('\n', "; ")
+    )))
 }
 
 /// Code that runs `code` unless the pod is off or paused.

@@ -12,6 +12,14 @@ use crate::keys::{CONTAINER, NAMESPACE, POD};
 /// An exec knows that a container has ended before the status of its pod does, by at most so long.
 const STATUS_LAG: Duration = Duration::from_secs(20);
 
+/// The reasons of events that keep the containers of a pod from starting.
+const HINDRANCES: [&str; 4] = [
+    "FailedMount",
+    "FailedAttachVolume",
+    "FailedCreatePodSandBox",
+    "NetworkNotReady",
+];
+
 /// The pod of a member, which may not exist. Cheap to clone.
 #[derive(Clone)]
 pub struct Pod {
@@ -96,8 +104,8 @@ impl Pod {
         error
     }
 
-    /// The latest warning among the events of the pod, if the user may read them. Only events say
-    /// why a volume or the network does not come up.
+    /// The latest event that says why a volume or the network does not come up, if the user may
+    /// read events.
     pub async fn warning(&self) -> Option<String> {
         let Object {
             namespace, name, ..
@@ -107,7 +115,8 @@ impl Pod {
             &format!("/api/v1/namespaces/{namespace}/events"),
             &[("fieldSelector", &selector)],
         );
-        let last = self.api.list(&path).await.ok()?.pop()?;
+        let mut events = self.api.list(&path).await.ok()?.into_iter();
+        let last = events.rfind(|it| HINDRANCES.contains(&text(it, "/reason")))?;
         Some(format!(
             "{}: {}",
             text(&last, "/reason"),

@@ -9,4 +9,4 @@ mod phase;
 pub use connection::ToPod;
 pub use exec::{OFF, PAUSED, quoted};
 pub use handle::Pod;
-pub use phase::{Phase, is_on_lost_node};
+pub use phase::{Phase, is_on_lost_node, is_prepared};

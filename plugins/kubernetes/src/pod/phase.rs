@@ -74,6 +74,12 @@ pub fn is_on_lost_node(pod: &Value) -> bool {
         && condition(pod, "ContainersReady")["status"] == "True"
 }
 
+/// Whether the volumes and the network of a pod are up. Before Kubernetes 1.29, only its address says so.
+pub fn is_prepared(pod: &Value) -> bool {
+    condition(pod, "PodReadyToStartContainers")["status"] == "True"
+        || pod["status"]["podIP"].is_string()
+}
+
 fn condition<'a>(pod: &'a Value, name: &str) -> &'a Value {
     let mut all = items(pod, "/status/conditions").iter();
     all.find(|it| it["type"] == name).unwrap_or(&Value::Null)

@@ -71,6 +71,16 @@ fn a_pause_freezes_the_processes_and_a_stop_lets_them_end() {
 }
 
 #[test]
+fn a_command_that_a_stop_ends_is_no_failed_test() {
+    let Some(kubernetes) = shared() else { return };
+    let steps = "{concurrent: [{step: exec db, command: 'touch /up; sleep 999'}, \
+        {steps: [{step: wait db, file: /up}, stop db]}]}";
+    let stubborn = "run_command: 'trap \"sleep 3\" TERM; sleep 999 & wait'";
+    let project = Project::new(kubernetes).with(stubborn).steps(steps);
+    project.start("kitchen test").ends(20, &["switched off"]);
+}
+
+#[test]
 fn with_a_claim_a_power_cut_deletes_the_pod_and_keeps_the_data() {
     let Some(kubernetes) = shared() else { return };
     let project = Project::new(kubernetes);
@@ -113,6 +123,11 @@ fn what_a_pod_cannot_do_is_refused_before_it_is_created() {
     for (driver, step, reason) in [
         ("", "partition db | web", "cap_add: NET_ADMIN"),
         ("", "snapshot first", "snapshot"),
+        (
+            "pod_template: {spec: {containers: [{name: side, image: any}]}}",
+            "pause db",
+            "the other containers",
+        ),
         (
             "run_command: /sbin/init, cap_add: SYS_ADMIN",
             "kill db",

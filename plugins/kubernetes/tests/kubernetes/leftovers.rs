@@ -36,7 +36,9 @@ fn a_cluster_can_have_a_namespace_of_its_own() {
             .count(),
         2
     );
-    project.sh("kitchen destroy");
+    // The settings have changed, and the current context too.
+    project.write("kitchen.local.yml", "driver: {context: other}");
+    project.sh("kitchen destroy; test ! -e .kitchen/clusters/app-pod");
     project
         .start(&format!("kubectl get namespace {namespace}"))
         .ends(1, &["NotFound"]);

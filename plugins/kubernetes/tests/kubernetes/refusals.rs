@@ -1,6 +1,6 @@
 //! Each way in which Kubernetes refuses a pod is reported with its cause and advice.
 
-use crate::support::{Project, each, shared, until};
+use crate::support::{BUSYBOX, Project, each, shared, until};
 
 /// `create` must fail with these texts, long before any time limit, and `destroy` must leave nothing.
 fn fails(project: &Project, texts: &[&str]) {
@@ -111,6 +111,18 @@ fn a_problem_that_can_pass_is_waited_for() {
             &[cause, detail, "waits: ", "Raise `pending_timeout`"],
         );
     });
+}
+
+#[test]
+fn a_harmless_warning_does_not_end_a_slow_start() {
+    let Some(kubernetes) = shared() else { return };
+    // The nodes of the tests warn of each pod that they have no name server.
+    let slow =
+        format!("initContainers: [{{name: slow, image: '{BUSYBOX}', command: [sleep, '16']}}]");
+    let project = Project::new(kubernetes).with(&format!(
+        "pending_timeout: 10, pod_template: {{spec: {{{slow}}}}}"
+    ));
+    project.sh("kitchen test");
 }
 
 #[test]
