@@ -25,10 +25,7 @@ pub fn workstation(verifier: &str, steps: &str) -> Project {
             "driver: exec\ntransport: exec",
         )
         .replace("verifier: dummy", verifier);
-    let project = Project::new().file("kitchen.yml", &format!("{file}{steps}"));
-    // Projects with the same TMPDIR would remove each other's tests.
-    let own = project.path().display().to_string();
-    project.env("TMPDIR", &own)
+    Project::new().file("kitchen.yml", &format!("{file}{steps}"))
 }
 
 #[test]

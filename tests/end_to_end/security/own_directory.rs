@@ -1,6 +1,7 @@
 //! The driver `exec`: what the kitchen puts on the workstation lies where no other user waits.
 
 use std::os::unix::fs::{MetadataExt, symlink};
+use std::path::PathBuf;
 
 use crate::support::{Project, needs};
 
@@ -24,13 +25,66 @@ fn project() -> (Project, String) {
     (project.env("TMPDIR", &tmp), format!("tmp/kitchen-{user}"))
 }
 
+fn listed(project: &Project, directory: &str) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(project.path().join(directory)).expect("a directory");
+    entries.flatten().map(|entry| entry.path()).collect()
+}
+
 #[test]
 fn files_lie_in_a_directory_of_the_users_own() {
     let (project, own) = project();
     project.kitchen("converge").succeeds();
     let seen = std::fs::symlink_metadata(project.path().join(&own)).expect("it was made");
     assert_eq!(seen.mode() & 0o7777, 0o700);
-    assert!(project.has(&format!("{own}/kitchen")));
+    let of_instances = listed(&project, &own);
+    assert!(of_instances[0].join("kitchen").is_dir(), "{of_instances:?}");
+}
+
+#[test]
+fn projects_and_instances_do_not_run_each_others_files() {
+    const TWO: &str = "
+driver: exec
+provisioner: {name: shell, script: remember.sh}
+verifier: dummy
+platforms: [{name: host}]
+suites: [{name: a}, {name: b}]
+";
+    let (one, own) = project();
+    let tmp = one.path().join("tmp").display().to_string();
+    let two = Project::new().env("TMPDIR", &tmp);
+    // Each converge fails where another one has left its file.
+    let script = "set -C; echo \"$KITCHEN_INSTANCE_NAME\" > \"$(dirname \"$0\")/mine\"\n";
+    let projects = [one, two].map(|project| {
+        let project = project.env("KITCHEN_PROJECT", "the same");
+        project.file("kitchen.yml", TWO).file("remember.sh", script)
+    });
+    for project in &projects {
+        project.kitchen("converge").succeeds();
+    }
+    let [one, two] = &projects;
+    let files = || {
+        let directories = listed(one, &own).into_iter();
+        directories
+            .filter(|it| it.join("kitchen/mine").is_file())
+            .count()
+    };
+    assert_eq!(files(), 4);
+    one.kitchen("destroy").succeeds();
+    assert_eq!(files(), 2);
+    two.kitchen("destroy").succeeds();
+    assert!(listed(one, &own).is_empty());
+}
+
+#[test]
+fn destroy_does_not_follow_a_link_in_its_place() {
+    let (project, own) = project();
+    project.kitchen("converge").succeeds();
+    let (own, moved) = (project.path().join(own), project.path().join("moved"));
+    std::fs::rename(&own, &moved).expect("it is moved");
+    symlink(moved, own).expect("a link");
+    let ran = project.kitchen("destroy").succeeds();
+    assert!(ran.transcript().contains("stays: it is a link"));
+    assert_eq!(listed(&project, "moved").len(), 1);
 }
 
 #[test]
@@ -41,7 +95,7 @@ fn a_link_in_its_place_is_refused_before_anything_is_put_there() {
     let ran = project.kitchen("converge");
     assert_ne!(ran.code, Some(0), "{}", ran.transcript());
     ran.complains("it is a link").complains("root_path");
-    assert!(!project.has("waiting/kitchen"));
+    assert_eq!(listed(&project, "waiting").len(), 1);
 }
 
 #[test]

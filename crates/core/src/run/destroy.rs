@@ -15,6 +15,7 @@ use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::work::Work;
+use super::workstation;
 use crate::matrix::{Action, Instance, Kind, limits};
 use crate::plan::Command;
 use crate::state::{ClusterRecord, Maker, StateFile};
@@ -42,6 +43,13 @@ pub(super) async fn destroy(
     let removal = driver.destroy(&cx, &mut fading);
     let ended = destroying(job, &cx, &work.instance.driver.name, removal).await;
     *state = member.kept(&fading);
+    if ended.is_ok()
+        && driver.capabilities().workstation
+        && let Err(message) = workstation::remove(&cx, &job.run.kitchen.environment)
+    {
+        // Files that `sudo` made cannot be removed, and must not fail the test.
+        job.warn(&message).await;
+    }
     ended
 }
 

@@ -1,6 +1,8 @@
 //! Files of plugins where the machine is the workstation itself: Test Kitchen's `/tmp/kitchen` is a
-//! name that another user of the workstation may have taken, and filled with what then runs.
+//! name that another user of the workstation may have taken, and filled with what then runs. Two
+//! instances in one directory would run each other's tests, so each has its own.
 
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_erb::Environment;
@@ -11,7 +13,7 @@ use serde_json::Value;
 use super::event::{Cause, Failure};
 use crate::matrix::Kind;
 
-/// Gives a provisioner or verifier a place in a directory of this user's own, where the
+/// Gives a provisioner or verifier a place in a directory of this user and instance, where the
 /// configuration gives none.
 pub(super) fn place(
     cx: &mut Context,
@@ -34,13 +36,9 @@ pub(super) fn place(
     if missing.is_empty() {
         return Ok(());
     }
-    let own = environment.temporary.join(name());
-    own_directory(&own).map_err(|error| {
-        let message = format!("use the directory {}: {error}", own.display());
-        Failure::new(Cause::Infrastructure, message).hint(
-            "Remove it, or set `root_path` or the variable TMPDIR to a directory of your own.",
-        )
-    })?;
+    let (of_user, own) = directories(cx, environment);
+    claim(&of_user)?;
+    claim(&own)?;
     let mut section = Section::clone(&cx.section);
     for (key, below) in missing {
         let place = own.join(below).to_string_lossy().into_owned();
@@ -48,6 +46,41 @@ pub(super) fn place(
     }
     cx.section = Arc::new(section);
     Ok(())
+}
+
+/// Removes the directory of the instance. A `root_path` of the configuration stays.
+pub(super) fn remove(cx: &Context, environment: &Environment) -> Result<(), String> {
+    let (of_user, own) = directories(cx, environment);
+    if !own.exists() {
+        return Ok(());
+    }
+    // A link of another user must not lead the removal elsewhere.
+    own_directory(&of_user)
+        .and_then(|()| std::fs::remove_dir_all(&own))
+        .map_err(|error| format!("the directory {} stays: {error}", own.display()))
+}
+
+fn claim(directory: &Path) -> Result<(), Failure> {
+    own_directory(directory).map_err(|error| {
+        let message = format!("use the directory {}: {error}", directory.display());
+        Failure::new(Cause::Infrastructure, message).hint(
+            "Remove it, or set `root_path` or the variable TMPDIR to a directory of your own.",
+        )
+    })
+}
+
+/// The directory of the user, and that of the instance in it. The id of the project is not enough:
+/// `KITCHEN_PROJECT` gives several checkouts the same.
+fn directories(cx: &Context, environment: &Environment) -> (PathBuf, PathBuf) {
+    let root = cx.root.canonicalize().unwrap_or_else(|_| cx.root.clone());
+    let parts = [
+        cx.identity.project.as_bytes(),
+        root.as_os_str().as_encoded_bytes(),
+        cx.identity.instance.as_bytes(),
+    ];
+    let of_user = environment.temporary.join(name());
+    let own = of_user.join(&blake3::hash(&parts.join(&0)).to_hex()[..16]);
+    (of_user, own)
 }
 
 /// One for each user: `kitchen-1000`.
