@@ -192,6 +192,25 @@ where
     Ok(())
 }
 
+/// What `list` finds within `limit`: the engine may still make what a killed kitchen had asked for.
+/// Mostly nothing comes, so the pauses grow.
+pub async fn appearing<L>(limit: Duration, list: impl Fn() -> L) -> Result<Vec<String>>
+where
+    L: Future<Output = Result<Vec<String>>>,
+{
+    let end = tokio::time::Instant::now() + limit;
+    let mut pause = ASK_AGAIN;
+    loop {
+        let asked = tokio::time::Instant::now();
+        let found = list().await?;
+        if !found.is_empty() || asked >= end {
+            return Ok(found);
+        }
+        tokio::time::sleep_until(end.min(asked + pause)).await;
+        pause *= 2;
+    }
+}
+
 async fn connect(endpoint: &Endpoint, timeout: u64) -> Result<Docker> {
     let docker = client(endpoint, timeout)
         .map_err(|error| errors::explain(endpoint, "reach the engine", error))?;
@@ -225,3 +244,23 @@ fn client(endpoint: &Endpoint, timeout: u64) -> Result<Docker, bollard::errors::
 
 /// How often the engine is asked again where a wait has no better sign.
 pub const ASK_AGAIN: Duration = Duration::from_millis(20);
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn few_questions_find_what_appears_at_the_last_moment() {
+        for (comes, wanted) in [(SETTLE, 1), (SETTLE + ASK_AGAIN, 0)] {
+            let (began, asked) = (tokio::time::Instant::now(), Cell::new(0));
+            let list = || async {
+                asked.set(asked.get() + 1);
+                Ok(Vec::from_iter((began.elapsed() >= comes).then(String::new)))
+            };
+            assert_eq!(appearing(SETTLE, list).await.unwrap().len(), wanted);
+            assert!(asked.get() <= 10, "{asked:?}");
+        }
+    }
+}

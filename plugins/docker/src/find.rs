@@ -6,7 +6,7 @@ use banquet_sdk::{Context, Result, State, Status};
 use bollard::models::{ContainerInspectResponse, ContainerSummary};
 use bollard::query_parameters::ListContainersOptionsBuilder;
 
-use crate::engine::{ASK_AGAIN, Engine, SETTLE};
+use crate::engine::{Engine, SETTLE, appearing};
 use crate::errors::{Cause, cause};
 use crate::{container, labels};
 
@@ -151,16 +151,5 @@ pub async fn list(
 
 /// Containers that appear within [`SETTLE`].
 async fn late(engine: &Engine, cx: &Context) -> Result<Vec<String>> {
-    let appearing = async {
-        loop {
-            let ids = labelled(engine, cx).await?;
-            if !ids.is_empty() {
-                return Ok(ids);
-            }
-            tokio::time::sleep(ASK_AGAIN).await;
-        }
-    };
-    tokio::time::timeout(SETTLE, appearing)
-        .await
-        .unwrap_or(Ok(Vec::new()))
+    appearing(SETTLE, || labelled(engine, cx)).await
 }

@@ -1,14 +1,14 @@
 //! The private network of a cluster.
 
 use std::collections::HashMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
 use banquet_sdk_tools::removal;
 use bollard::models::{Ipam, IpamConfig, Network, NetworkCreateRequest};
 use bollard::query_parameters::{ListContainersOptionsBuilder, ListNetworksOptionsBuilder};
 
-use crate::engine::{ASK_AGAIN, Engine};
+use crate::engine::{Engine, appearing};
 use crate::errors::{Cause, cause};
 use crate::{find, labels};
 
@@ -107,7 +107,7 @@ pub async fn remove(engine: &Engine, cx: &Context, cluster: &str) -> Result<()> 
         )
     };
     if cx.after_crash {
-        appearing(&list).await?;
+        appearing(APPEAR, &list).await?;
     }
     remove_listed(engine, cx, list).await
 }
@@ -127,18 +127,6 @@ pub async fn remove_unused(engine: &Engine, cx: &Context, name: &str) -> Result<
         {
             remove_one(engine, cx, id).await?;
         }
-    }
-    Ok(())
-}
-
-/// Waits until `list` finds something, at most [`APPEAR`].
-async fn appearing<L>(list: impl Fn() -> L) -> Result<()>
-where
-    L: Future<Output = Result<Vec<String>>>,
-{
-    let until = Instant::now() + APPEAR;
-    while list().await?.is_empty() && Instant::now() < until {
-        tokio::time::sleep(ASK_AGAIN).await;
     }
     Ok(())
 }
