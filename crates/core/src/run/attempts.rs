@@ -33,6 +33,10 @@ impl RunNode for Job<'_> {
         Tries::of(self, node, scope).run(scope).boxed()
     }
 
+    fn room(&self) -> BoxFuture<'_, ()> {
+        self.run.sink.room().boxed()
+    }
+
     fn in_service<'a>(
         &'a self,
         suites: &'a [String],

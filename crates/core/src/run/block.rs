@@ -1,6 +1,8 @@
 //! Blocks: steps at once, in turn, beside each other, member after member.
 
+use futures::StreamExt;
 use futures::future::join_all;
+use futures::stream::FuturesOrdered;
 use tokio_util::sync::CancellationToken;
 
 use super::event::{Cause, Failure, Outcome};
@@ -31,13 +33,26 @@ pub(super) async fn run_block(
     }
 }
 
+/// No step waits for another one. But it begins only when its events have room: thousands of steps
+/// that wait for a slow reader would need memory, and gain nothing.
 async fn concurrent(
     run: &impl RunNode,
     steps: &[StepNode],
     scopes: &[Scope],
 ) -> Result<(), Failure> {
-    let work = steps.iter().zip(scopes);
-    let ended = join_all(work.map(|(node, scope)| run.node(node, scope))).await;
+    let (mut running, mut ended) = (FuturesOrdered::new(), Vec::new());
+    for (node, scope) in steps.iter().zip(scopes) {
+        running.push_back(run.node(node, scope));
+        let mut room = run.room();
+        loop {
+            tokio::select! {
+                biased;
+                Some(outcome) = running.next() => ended.push(outcome),
+                () = &mut room => break,
+            }
+        }
+    }
+    ended.extend(running.collect::<Vec<_>>().await);
     first_failure(ended)
 }
 
@@ -186,12 +201,22 @@ mod tests {
     struct Fake {
         fails: &'static str,
         endless: &'static str,
+        /// Whether the reader of events has room only while no step runs.
+        is_read_slowly: bool,
         /// What began, and how many steps ran at once at most.
         began: Mutex<Vec<String>>,
         running: Mutex<(usize, usize)>,
     }
 
     impl RunNode for Fake {
+        fn room(&self) -> BoxFuture<'_, ()> {
+            Box::pin(async {
+                while self.is_read_slowly && self.running.lock().unwrap().0 > 0 {
+                    tokio::task::yield_now().await;
+                }
+            })
+        }
+
         fn in_service<'a>(
             &'a self,
             _: &'a [String],
@@ -259,6 +284,17 @@ mod tests {
         let (ended, began, at_once) = run(text, failing("converge a")).await;
         assert_eq!(ended, Err("no".into()));
         assert_eq!((began.len(), at_once), (3, 3));
+    }
+
+    #[tokio::test]
+    async fn steps_do_not_pile_up_before_a_slow_reader() {
+        let text = "{concurrent: [converge a, converge b, converge c]}";
+        let fake = Fake {
+            is_read_slowly: true,
+            ..Fake::default()
+        };
+        let (ended, began, at_once) = run(text, fake).await;
+        assert_eq!((ended, began.len(), at_once), (Ok(()), 3, 1));
     }
 
     #[tokio::test]

@@ -10,6 +10,9 @@ use crate::matrix::StepNode;
 pub(super) trait RunNode: Sync {
     fn node<'a>(&'a self, node: &'a StepNode, scope: &'a Scope) -> BoxFuture<'a, Outcome>;
 
+    /// Waits until the reader of the events can take another one.
+    fn room(&self) -> BoxFuture<'_, ()>;
+
     /// Waits until `least` of these suites are in service.
     fn in_service<'a>(
         &'a self,

@@ -40,6 +40,12 @@ impl Sink {
         let _ = self.events.send(event).await;
     }
 
+    /// Waits until there is room for an event, behind all who wait to send one.
+    pub async fn room(&self) {
+        // Where nobody listens there is always room.
+        let _ = self.events.reserve().await;
+    }
+
     pub async fn warn(&self, subject: &str, message: &str) {
         self.send(EventKind::Warned {
             place: Place {
