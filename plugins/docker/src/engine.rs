@@ -1,6 +1,7 @@
 //! The connection to an engine, made once a process and endpoint.
 
 use std::collections::{HashMap, HashSet};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -75,7 +76,8 @@ impl Patience {
     }
 }
 
-type Slots = HashMap<(Endpoint, Patience), Arc<OnceCell<Docker>>>;
+/// By address and certificates: the engine that a state names is the one that the settings named.
+type Slots = HashMap<(String, Option<PathBuf>, Patience), Arc<OnceCell<Docker>>>;
 
 /// The engines that have been used so far.
 #[derive(Debug, Default)]
@@ -91,10 +93,12 @@ impl Engines {
     ) -> Result<Engine> {
         let slot = {
             let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-            slots
-                .entry((endpoint.clone(), patience))
-                .or_default()
-                .clone()
+            let key = (
+                endpoint.host.clone(),
+                endpoint.certificates.clone(),
+                patience,
+            );
+            slots.entry(key).or_default().clone()
         };
         let asked = cx
             .bounded(

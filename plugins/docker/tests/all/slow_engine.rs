@@ -16,6 +16,8 @@ struct Engine {
     removals: u32,
     /// Lists that were asked for before the first removal.
     looks: u32,
+    /// How often it was asked for its version.
+    greetings: u32,
 }
 
 /// Serves the calls of a removal for `what` (`containers` or `networks`) on a socket in `project`.
@@ -28,6 +30,7 @@ fn serve(project: &Project, what: &'static str) -> (String, Arc<Mutex<Engine>>) 
         there: true,
         removals: 0,
         looks: 0,
+        greetings: 0,
     }));
     let served = engine.clone();
     tokio::spawn(async move {
@@ -83,6 +86,7 @@ impl Engine {
     fn answer(&mut self, method: &str, path: &str) -> (u16, Value) {
         let path = path.split('?').next().unwrap_or_default();
         if path.ends_with("/version") {
+            self.greetings += 1;
             return (200, json!({"ApiVersion": "1.44", "MinAPIVersion": "1.24"}));
         }
         if !path.contains(self.what) {
@@ -132,4 +136,15 @@ async fn a_network_that_is_being_made_is_removed_once_it_is_there() {
     let engine = engine.lock().unwrap();
     assert!(!engine.there, "dissolve succeeded, and the network stayed");
     assert_eq!(engine.removals, 4);
+}
+
+#[tokio::test]
+async fn settings_and_state_that_name_one_engine_share_the_connection() {
+    let project = Project::new();
+    let (socket, engine) = serve(&project, "containers");
+    let mut machine = project.machine("web", json!({"socket": socket}));
+    machine.status().await;
+    machine.state.set("docker_host", socket);
+    machine.status().await;
+    assert_eq!(engine.lock().unwrap().greetings, 1);
 }
