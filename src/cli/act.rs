@@ -102,7 +102,9 @@ pub fn perform(
         (_, Some(args::Shown::Json)) => shown.style = Style::Json,
         _ => {}
     }
-    shown.ci.places = places::of(&plan, &places::root(root));
+    if shown.ci.server == report::ci::Server::Github {
+        shown.ci.places = places::of(&plan, &places::root(root));
+    }
     let shown = Shown {
         report: shown,
         out: Box::new(io::stdout()),

@@ -24,7 +24,7 @@ pub async fn act(
     behaviour: &Behaviour<'_>,
 ) -> Result<()> {
     let instance = &cx.identity.instance;
-    let mut entry = Entry::begin(cx, behaviour.journal, &format!("{action} {instance}"))?;
+    let mut entry = Entry::begin(&cx.root, behaviour.journal, &format!("{action} {instance}"))?;
     let how = if cx.debug { " with debugging" } else { "" };
     cx.note(format!("[Dummy] {action} on {instance}{how}"))
         .await;
@@ -64,9 +64,9 @@ pub struct Entry {
 }
 
 impl Entry {
-    pub fn begin(cx: &Context, journal: Option<&Path>, words: &str) -> Result<Self> {
+    pub fn begin(root: &Path, journal: Option<&Path>, words: &str) -> Result<Self> {
         let entry = Self {
-            journal: journal.map(|path| cx.root.join(path)),
+            journal: journal.map(|path| root.join(path)),
             words: words.replace('\n', "\\n"),
             open: true,
         };

@@ -1,7 +1,6 @@
 //! Connections to nowhere.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use banquet_sdk::lenient::{List, Seconds};
 use banquet_sdk::{
@@ -61,8 +60,9 @@ impl Transport for Dummy {
 
     async fn connect(&self, cx: &Context, _state: &State) -> Result<Box<dyn Connection>> {
         Ok(Box::new(Nowhere {
-            config: Arc::new(cx.config()?),
-            cx: cx.clone(),
+            config: cx.config()?,
+            root: cx.root.clone(),
+            instance: cx.identity.instance.clone(),
         }))
     }
 
@@ -74,14 +74,15 @@ impl Transport for Dummy {
 }
 
 struct Nowhere {
-    cx: Context,
-    config: Arc<Config>,
+    config: Config,
+    root: PathBuf,
+    instance: String,
 }
 
 impl Nowhere {
     async fn act(&self, action: &str, what: &str) -> Result<()> {
-        let words = format!("{action} {} {what}", self.cx.identity.instance);
-        let mut entry = Entry::begin(&self.cx, self.config.journal.as_deref(), &words)?;
+        let words = format!("{action} {} {what}", self.instance);
+        let mut entry = Entry::begin(&self.root, self.config.journal.as_deref(), &words)?;
         if !self.config.sleep.0.is_zero() {
             tokio::time::sleep(self.config.sleep.0).await;
         }

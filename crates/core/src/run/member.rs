@@ -60,7 +60,8 @@ impl Store {
         tracing::debug!(file = ?self.file.path(), keys = ?Vec::from_iter(values.keys()), "checkpoint");
         match self.file.write(&values) {
             Err(error) if !is_allowed(&error) => return Err(error.into()),
-            _ => *self.current() = values,
+            // Collected anew, it has no spare room: thousands of members keep theirs.
+            _ => *self.current() = values.into_iter().collect(),
         }
         Ok(())
     }

@@ -36,10 +36,7 @@ impl<'a> PeerFiles<'a> {
         let exec = self.commands[shell as usize][usize::from(hosts)].get_or_init(|| match shell {
             Shell::Posix => Exec::new(AS_ROOT).stdin(script(self.peers, hosts)),
             Shell::PowerShell => {
-                let (list, entries) = (
-                    json!(self.peers).to_string(),
-                    hosts.then(|| entries(self.peers)),
-                );
+                let (list, entries) = (list(self.peers), hosts.then(|| entries(self.peers)));
                 let parameters =
                     json!({"file": shell.peers_file(), "list": list, "entries": entries});
                 Exec::new(powershell::script(
@@ -70,7 +67,7 @@ pub(super) fn is_host_name(name: &str) -> bool {
 /// Writes the list of peers and, where names do not resolve, a block of the hosts file. A second
 /// time changes nothing. The hosts file keeps its inode: it may be mounted.
 fn script(peers: &Peers, hosts: bool) -> String {
-    let (list, file) = (json!(peers), Shell::Posix.peers_file());
+    let (list, file) = (list(peers), Shell::Posix.peers_file());
     let mut script = format!(
         "set -e\nmkdir -p \"$(dirname {file})\"\ncat > {file} <<'KITCHEN_END'\n{list}\nKITCHEN_END\n"
     );
@@ -83,6 +80,12 @@ fn script(peers: &Peers, hosts: bool) -> String {
         );
     }
     script
+}
+
+/// The peers as JSON.
+fn list(peers: &Peers) -> String {
+    // Strings only: there is nothing that JSON could refuse.
+    serde_json::to_string(peers).unwrap_or_default()
 }
 
 /// Lines of a hosts file.
