@@ -27,7 +27,7 @@ multisuites:
 "#;
 
 /// A kind of input, and the first step that runs when it changes.
-const CHANGES: [(&str, usize); 19] = [
+const CHANGES: [(&str, usize); 20] = [
     ("machine", 1),
     ("role", 1),
     ("hook", 1),
@@ -38,6 +38,7 @@ const CHANGES: [(&str, usize); 19] = [
     ("comment", 4),
     ("./bootstrap.sh", 1),
     ("./data/new", 1),
+    ("./data/old~", 1),
     ("./extra", 1),
     ("./named.txt", 2),
     ("./declared/file", 2),

@@ -182,7 +182,7 @@ impl<'a> Changes<'a> {
     fn look(&mut self) -> Hashes {
         let (mut hashes, mut files) = (
             Hashes::new(),
-            self.files.take().unwrap_or_else(|| Files::new([0; 32])),
+            self.files.take().unwrap_or_else(Files::without_noise),
         );
         self.checkpoints.clear();
         let (loaded, plan) = match self.plan() {

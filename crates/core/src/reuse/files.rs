@@ -1,6 +1,7 @@
 //! Hashes of files and directories. Only content decides: a time says no more than when to read again.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ffi::OsStr;
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -24,12 +25,33 @@ pub(super) struct Digest {
     pub reads_addresses: bool,
 }
 
+/// What does not count below a directory. `.kitchen` never does.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LeftOut {
+    /// These paths, and what editors keep beside them.
+    pub paths: BTreeSet<PathBuf>,
+    /// Also what Git and Python keep for themselves, at any depth.
+    pub caches: bool,
+}
+
+impl LeftOut {
+    fn has(&self, directory: &Path, name: &OsStr) -> bool {
+        let text = name.to_str().unwrap_or_default();
+        name == ".kitchen"
+            || (self.caches && is_cache(text))
+            || self.paths.contains(&directory.join(name))
+            || backup_of(text).is_some_and(|it| self.paths.contains(&directory.join(it)))
+    }
+}
+
 /// Reads files, and remembers what it has read.
 #[derive(Debug)]
 pub struct Files {
     /// Hashes are keyed, so that none can be used to guess a secret.
     key: [u8; 32],
     addresses: Regex,
+    /// Whether caches and backup files count. They do for reuse, because plugins send them.
+    counts_noise: bool,
     /// With the moment at which the stamp was first seen, until it has settled.
     known: HashMap<PathBuf, (Digest, Option<Instant>)>,
     /// The hash of each file that was asked for.
@@ -43,10 +65,24 @@ impl Files {
         Self {
             key,
             addresses: Regex::new(ADDRESSES).expect("a constant pattern"),
+            counts_noise: true,
             known: HashMap::new(),
             seen: BTreeMap::new(),
             directories: BTreeSet::new(),
         }
+    }
+
+    /// For noticing that a person has changed something: caches and backup files do not count.
+    pub fn without_noise() -> Self {
+        Self {
+            counts_noise: false,
+            ..Self::new([0; 32])
+        }
+    }
+
+    pub(super) fn ignores(&self, path: &Path) -> bool {
+        let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
+        !self.counts_noise && (is_cache(name) || backup_of(name).is_some())
     }
 
     pub(super) fn of_text(&self, text: &str) -> Digest {
@@ -57,12 +93,8 @@ impl Files {
         }
     }
 
-    /// `path` need not exist. Links are followed. Paths in `left_out` do not count below it.
-    pub(super) fn of_path(
-        &mut self,
-        path: &Path,
-        left_out: &BTreeSet<PathBuf>,
-    ) -> io::Result<Digest> {
+    /// `path` need not exist. Links are followed.
+    pub(super) fn of_path(&mut self, path: &Path, left_out: &LeftOut) -> io::Result<Digest> {
         self.expect(path);
         self.walk(path, left_out, &mut Vec::new())
     }
@@ -80,7 +112,7 @@ impl Files {
     fn walk(
         &mut self,
         path: &Path,
-        left_out: &BTreeSet<PathBuf>,
+        left_out: &LeftOut,
         above: &mut Vec<PathBuf>,
     ) -> io::Result<Digest> {
         let meta = match path.metadata() {
@@ -112,7 +144,7 @@ impl Files {
         content.update(format!("{:?}", meta.permissions()).as_bytes());
         for name in names {
             let inner = path.join(&name);
-            if is_noise(&name.to_string_lossy()) || left_out.contains(&inner) {
+            if self.ignores(&inner) || left_out.has(path, &name) {
                 continue;
             }
             let digest = self.walk(&inner, left_out, above)?;
@@ -170,14 +202,16 @@ impl Files {
     }
 }
 
-/// What the kitchen, Git, Python and editors write beside the user's files.
-fn is_noise(name: &str) -> bool {
-    let is_swap =
-        name.starts_with('.') && [".swp", ".swx", ".swo"].iter().any(|it| name.ends_with(it));
-    [".kitchen", ".git", "__pycache__", ".pytest_cache"].contains(&name)
-        || is_swap
-        || name.starts_with(".#")
-        || name.ends_with('~')
+fn is_cache(name: &str) -> bool {
+    [".git", "__pycache__", ".pytest_cache"].contains(&name)
+}
+
+/// The file for which an editor keeps the backup, swap or lock file `name`.
+fn backup_of(name: &str) -> Option<&str> {
+    let swapped = |ending| name.strip_prefix('.')?.strip_suffix(ending);
+    name.strip_suffix('~')
+        .or_else(|| name.strip_prefix(".#"))
+        .or_else(|| [".swp", ".swx", ".swo"].into_iter().find_map(swapped))
 }
 
 fn stamp(meta: &Metadata) -> String {
@@ -220,35 +254,55 @@ pub(super) fn matching(directory: &Path, pattern: &str) -> Vec<PathBuf> {
 mod tests {
     use super::*;
 
+    /// Runs each command in a new directory, and compares whether the directory's hash has changed.
+    #[cfg(unix)]
+    fn changes(mut files: Files, caches: bool, commands: &[(&str, bool)]) {
+        let directory = tempfile::tempdir().unwrap();
+        let paths = [directory.path().join("left-out")].into();
+        let (left_out, mut last) = (LeftOut { paths, caches }, String::new());
+        for (command, changes) in commands {
+            let status = std::process::Command::new("sh")
+                .args(["-ec", command])
+                .current_dir(&directory)
+                .status();
+            assert!(status.unwrap().success());
+            let now = files.of_path(directory.path(), &left_out).unwrap().content;
+            assert_eq!(now != last, *changes, "{command}");
+            last = now;
+        }
+    }
+
     #[test]
     #[cfg(unix)]
     fn content_names_and_modes_count_and_times_do_not() {
-        let (directory, mut files) = (tempfile::tempdir().unwrap(), Files::new([0; 32]));
-        let mut last = String::new();
-        for (command, changes) in [
+        let commands = [
             ("echo 1 >a; ln -s . circle; mkfifo pipe", true),
             ("touch -d 2001-01-01 a", false),
             ("echo 2 >a; touch -d 2001-01-01 a", true),
-            ("echo >.a.swp; mkdir .git", false),
+            ("mkdir .kitchen", false),
             ("chmod +x a", true),
             ("mv a b", true),
             ("mkdir empty", true),
             ("rm b", true),
-        ] {
-            assert!(
-                std::process::Command::new("sh")
-                    .args(["-ec", command])
-                    .current_dir(&directory)
-                    .status()
-                    .unwrap()
-                    .success()
-            );
-            let now = files
-                .of_path(directory.path(), &BTreeSet::new())
-                .unwrap()
-                .content;
-            assert_eq!(now != last, changes, "{command}");
-            last = now;
-        }
+        ];
+        changes(Files::new([0; 32]), false, &commands);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn backups_and_caches_count_where_they_may_be_sent() {
+        let commands = |backups, caches| {
+            [
+                ("touch a", true),
+                ("touch a~", backups),
+                ("touch .a.swp", backups),
+                ("mkdir .git", caches),
+                ("mkdir __pycache__", caches),
+                ("touch left-out left-out~ .left-out.swp .#left-out", false),
+            ]
+        };
+        changes(Files::new([0; 32]), false, &commands(true, true));
+        changes(Files::new([0; 32]), true, &commands(true, false));
+        changes(Files::without_noise(), false, &commands(false, false));
     }
 }

@@ -10,7 +10,7 @@ use banquet_sdk_tools::{settings, tool};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::files::{Digest, Files, matching};
+use super::files::{Digest, Files, LeftOut, matching};
 use super::stage::Stage;
 use crate::matrix::{
     Action, Condition, Heartbeat, Instance, Kind, Probe, Shape, Step, StepNode, StepOptions, each,
@@ -69,10 +69,10 @@ pub struct Reader<'a> {
     pub task: &'a Task,
     pub files: Files,
     environment: &'a Environment,
-    /// Files that are no part of a directory: the configuration and the reports.
-    own: BTreeSet<PathBuf>,
-    /// The same with the files of tests, for a provisioner that reads the whole project.
-    own_and_tests: BTreeSet<PathBuf>,
+    /// Files that are no part of a directory: the configuration, the reports, and the project's `.git`.
+    own: LeftOut,
+    /// The same with caches and the files of tests, for a provisioner that reads the whole project.
+    own_and_tests: LeftOut,
     /// Of the stage that is being read.
     found: Inputs,
 }
@@ -82,14 +82,18 @@ impl<'a> Reader<'a> {
         store: Store<'a>,
         task: &'a Task,
         environment: &'a Environment,
-        own: BTreeSet<PathBuf>,
+        mut paths: BTreeSet<PathBuf>,
         files: Files,
     ) -> Self {
-        let own_and_tests = own
-            .iter()
-            .cloned()
-            .chain(task.tests.values().flat_map(|it| it.files.clone()))
-            .collect();
+        paths.insert(store.project.root.join(".git"));
+        let own = LeftOut {
+            paths,
+            caches: false,
+        };
+        let mut own_and_tests = own.clone();
+        own_and_tests.caches = true;
+        let tests = task.tests.values().flat_map(|it| it.files.clone());
+        own_and_tests.paths.extend(tests);
         Self {
             store,
             task,
@@ -384,7 +388,7 @@ impl<'a> Reader<'a> {
             let path = directory.join(word);
             // `test -f x` does not read the directory `test`.
             let is_path = word == text || word.contains('/');
-            let is_named = word.contains(char::is_alphanumeric) || text == ".";
+            let is_named = word.contains(char::is_alphanumeric) || text == "." || text == "./";
             let is_ours = path.starts_with(&self.store.project.root)
                 && !path.starts_with(self.store.project.kitchen());
             if is_ours && word.contains('/') {
@@ -415,7 +419,7 @@ impl<'a> Reader<'a> {
         } else {
             (format!("file {}", shown(&path, root)), &self.own)
         };
-        if self.found.hashes.contains_key(&name) {
+        if self.found.hashes.contains_key(&name) || self.files.ignores(&path) {
             return;
         }
         match self.files.of_path(&path, left_out) {
