@@ -260,6 +260,32 @@ fn a_service_that_a_restore_does_not_bring_back_is_converged_again() {
 }
 
 #[test]
+fn start_does_not_hide_a_service_that_the_converge_forgot() {
+    let config = "driver: DRIVER\nprovisioner: {name: shell}\nplatforms: [{name: p}]\n\
+        verifier: {name: shell, remote_exec: true, command: test -e /pid}\n\
+        suites: [{name: a, start: sh /start}]";
+    // It returns when its process has its name.
+    let install = "echo 'tail -f /dev/null >/dev/null 2>&1 & echo $! >/pid; \
+        until grep -q tail /proc/$!/comm; do :; done' >/start\n";
+    for (need, driver) in [("sandbox", "sandbox"), ("docker", DOCKER)] {
+        if !needs(need) {
+            continue;
+        }
+        let project = Project::new()
+            .file("kitchen.yml", &config.replace("DRIVER", driver))
+            .file("bootstrap.sh", install);
+        let test = || project.kitchen("test --reuse --destroy=always");
+        test().exits(10);
+        test()
+            .exits(10)
+            .prints("a-p runs a process `tail` after the restore");
+        project.write("bootstrap.sh", &format!("{install}sh /start\n"));
+        test().succeeds();
+        test().succeeds().prints("is reused");
+    }
+}
+
+#[test]
 fn an_instance_outside_of_clusters_is_reused_as_the_file_says() {
     if !needs("sandbox") {
         return;

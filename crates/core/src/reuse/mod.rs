@@ -11,5 +11,5 @@ mod stage;
 pub use assessment::{Assessment, Start};
 pub use files::Files;
 pub use inputs::{Inputs, Reader};
-pub use point::{Done, Marks, Passed, Point};
+pub use point::{Done, Marks, Passed, Point, Running};
 pub use stage::{Stage, stages};

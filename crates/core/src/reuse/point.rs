@@ -19,8 +19,31 @@ pub struct Point {
     pub stages: Vec<Done>,
     /// The hash of each file, to name the one that has changed.
     pub files: BTreeMap<String, String>,
-    /// The members that existed, each with the TCP ports on which it listened.
-    pub ports: BTreeMap<String, BTreeSet<u16>>,
+    /// The members that existed, each with what ran on it.
+    pub members: BTreeMap<String, Running>,
+}
+
+/// What runs on a machine.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Running {
+    /// The fixed TCP ports on which it listens.
+    pub ports: BTreeSet<u16>,
+    /// How often each program runs, by the name of its process.
+    pub programs: BTreeMap<String, usize>,
+}
+
+impl Running {
+    /// Something that it has and `other` has not, such as `listens on port 80`.
+    pub fn more_than(&self, other: &Self) -> Option<String> {
+        let program = || {
+            let mut all = self.programs.iter();
+            let (name, _) = all.find(|(name, count)| other.programs.get(*name) < Some(count))?;
+            Some(format!("runs a process `{name}`"))
+        };
+        let port = self.ports.difference(&other.ports).next();
+        port.map(|port| format!("listens on port {port}"))
+            .or_else(program)
+    }
 }
 
 /// A stage that has passed.

@@ -40,6 +40,7 @@ mod peer_files;
 mod reuse;
 mod rollout;
 mod runner;
+mod running;
 mod scope;
 mod seconds;
 mod secrets;

@@ -1,28 +1,25 @@
 //! `test --reuse`: goes on from the machines of an earlier run, and keeps those of this one.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-use banquet_sdk::{CaseStatus, Exec, Shell, Snapshots, Status};
+use banquet_sdk::{CaseStatus, Snapshots, Status};
 use banquet_sdk_tools::private;
-use banquet_sdk_tools::process::Collect;
 use futures::future::try_join_all;
 use jiff::Timestamp;
 use tokio::time::{Instant, sleep};
 
-use super::connect::connect;
 use super::event::{Cause, EventKind, Failure, Outcome};
 use super::fault::status;
 use super::job::Job;
 use super::member::Member;
+use super::running::running;
 use super::scope::Scope;
-use super::snapshot;
-use super::work::Work;
+use super::{service, snapshot};
 use crate::matrix::{Action, StepNode, TimeLimit};
 use crate::plan::title;
-use crate::reuse::{Assessment, Done, Files, Inputs, Marks, Point, Reader, Stage, Start};
+use crate::reuse::{Assessment, Done, Files, Inputs, Marks, Point, Reader, Running, Stage, Start};
 
-/// How long a service that `ready` does not cover may take to listen again.
+/// How long services may take to come up, where nothing else waits for them.
 const LISTEN_WITHIN: Duration = Duration::from_secs(3);
 
 pub(super) struct Reuse<'a> {
@@ -187,15 +184,9 @@ impl<'a> Reuse<'a> {
         let asking: Vec<_> = job
             .members
             .living()
-            .map(|member| ports(job, member, scope))
+            .map(|member| services(job, member, scope))
             .collect();
-        let ports = try_join_all(asking).await?;
-        self.point.ports = job
-            .members
-            .living()
-            .map(|it| it.instance.name.clone())
-            .zip(ports)
-            .collect();
+        self.point.members = try_join_all(asking).await?.into_iter().collect();
         let untouched = || {
             self.marks
                 .building
@@ -238,13 +229,25 @@ fn unusable(why: impl Into<String>) -> Failure {
     Failure::new(Cause::Infrastructure, why)
 }
 
-/// Makes sure that the machines are what `start` says, with all their services.
+/// The name of `member` and what runs on it, for a checkpoint.
+async fn services(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Result<(String, Running), Failure> {
+    // The converge may have ended before its service listens. One that never does is noted as absent.
+    let soon = scope.within(Some(&TimeLimit::new(LISTEN_WITHIN, "that of `--reuse`")));
+    let _ = service::ready(job, member, &soon).await;
+    let name = member.instance.name.clone();
+    Ok((name, running(job, member, scope).await?))
+}
+
+/// Makes sure that the machines are what `start` says, with all their services and no others.
 async fn reach(
     job: &Job<'_>,
     Start { point, snapshot }: &Start,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let mut until = Instant::now();
     if let Some(saved) = snapshot {
         Marks::remove(&job.marks().current)?;
         snapshot::restore(job, saved, Vec::new(), scope).await?;
@@ -259,12 +262,11 @@ async fn reach(
             ));
         }
         snapshot::start_all(job, scope).await?;
-        until = Instant::now() + LISTEN_WITHIN;
     }
     let checks: Vec<_> = point
-        .ports
+        .members
         .iter()
-        .map(|(name, wanted)| serves(job, name, wanted, until, scope))
+        .map(|(name, then)| serves(job, name, then, snapshot.is_some(), scope))
         .collect();
     try_join_all(checks).await?;
     stand(&job.marks(), point)
@@ -273,8 +275,8 @@ async fn reach(
 async fn serves(
     job: &Job<'_>,
     name: &str,
-    wanted: &BTreeSet<u16>,
-    until: Instant,
+    then: &Running,
+    is_restored: bool,
     scope: &Scope,
 ) -> Result<(), Failure> {
     let member = match job.members.named(name) {
@@ -283,53 +285,30 @@ async fn serves(
         }
         _ => return Err(unusable(format!("{name} does not run"))),
     };
-    while !wanted.is_empty()
-        && let Some(port) = (wanted - &ports(job, member, scope).await?).pop_first()
-    {
-        if Instant::now() >= until {
-            return Err(unusable(format!("{name} no longer listens on port {port}")).hint("A snapshot has no processes: `start` and `ready` of the suite bring them back."));
+    if !is_restored && then.ports.is_empty() {
+        return Ok(());
+    }
+    let until = Instant::now() + LISTEN_WITHIN;
+    loop {
+        let is_last_look = !is_restored || Instant::now() >= until;
+        let now = running(job, member, scope).await?;
+        let failure = if let Some(port) = then.ports.difference(&now.ports).next() {
+            unusable(format!("{name} no longer listens on port {port}")).hint(
+                "A snapshot has no processes: `start` and `ready` of the suite bring them back.",
+            )
+        } else if let Some(more) = now.more_than(then).filter(|_| is_restored) {
+            unusable(format!(
+                "{name} {more} after the restore, but not after its converge"
+            ))
+            .hint("The converge must start all that `start` of the suite starts.")
+        } else {
+            return Ok(());
+        };
+        if is_last_look {
+            return Err(failure);
         }
         sleep(Duration::from_millis(50)).await;
     }
-    Ok(())
-}
-
-/// The fixed TCP ports on which a Linux machine listens.
-async fn ports(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<BTreeSet<u16>, Failure> {
-    const FIRST_RANDOM: u16 = 32768;
-    if member.instance.shell() != Shell::Posix || job.is_workstation(&member.instance) {
-        return Ok(BTreeSet::new());
-    }
-    let (work, said) = (
-        Work::of(Action::Create, &member.instance, job.task),
-        Collect::default(),
-    );
-    let asking = async {
-        let connection = connect(job, member, &work, &member.state(), scope).await?;
-        Ok(connection
-            .exec(
-                &Exec::new("grep -h ' 0A ' /proc/net/tcp /proc/net/tcp6"),
-                &said,
-            )
-            .await?)
-    };
-    scope
-        .within(Some(&TimeLimit::new(
-            Duration::from_secs(60),
-            "that of `--reuse`",
-        )))
-        .limit("listing the ports", asking)
-        .await?;
-    let port = |line: &str| {
-        u16::from_str_radix(line.split_whitespace().nth(1)?.split_once(':')?.1, 16).ok()
-    };
-    Ok(said
-        .into_parts()
-        .0
-        .lines()
-        .filter_map(port)
-        .filter(|it| *it < FIRST_RANDOM)
-        .collect())
 }
 
 /// Reports `node` and all in it as they passed in `done`. Returns its duration.
