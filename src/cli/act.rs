@@ -63,16 +63,7 @@ pub fn perform(
         loaded.print_left_out();
     }
     loaded.refuse(command, &selection)?;
-    let mut plan = loaded.session.plan(&selection, command, how)?;
-    if how.failed {
-        plan.tasks.retain(|it| !it.items.is_empty());
-        if plan.tasks.is_empty() {
-            return Err(CliError::usage(
-                "no failed step is known for the machines that exist",
-                ["Run `kitchen test` without `--failed`."],
-            ));
-        }
-    }
+    let plan = loaded.session.plan(&selection, command, how)?;
     refuse(&plan, loaded.session.configuration())?;
     let root = &loaded.session.project().root;
     let concurrency = pace.at_once().min(plan.tasks.len()).max(1);

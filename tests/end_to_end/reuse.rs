@@ -321,6 +321,12 @@ fn failed_runs_only_the_verify_that_failed() {
         .prints("Verifying <b-p>")
         .prints_no("Verifying <a-p>")
         .prints_no("Converging");
+    for command in ["plan --failed", "test --failed"] {
+        project
+            .kitchen(command)
+            .exits(2)
+            .complains("no failed step");
+    }
 }
 
 #[test]

@@ -170,7 +170,7 @@ impl Planner<'_> {
             .flat_map(|it| &it.steps);
         let failed = ended.filter(|it| !it.passed).map(|it| it.number).min();
         let Some(until) = failed.filter(|it| (1..=cluster.steps.len()).contains(it)) else {
-            return task.warnings.push("no step failed in the last run".into());
+            return;
         };
         let has_failed = |step: &Step| {
             step.suites()

@@ -33,6 +33,9 @@ impl Planner<'_> {
                 Subject::Instance(instance) => self.instance(instance, command, options)?,
                 Subject::Cluster(cluster) => self.cluster(cluster, command, options)?,
             };
+            if options.failed && task.items.is_empty() {
+                continue;
+            }
             if let Some(cluster) = &task.cluster
                 && let Some(record) = self.facts.records.get(&cluster.name)
                 && !task.begins_anew()
@@ -46,6 +49,9 @@ impl Planner<'_> {
             self.look_for_tests(&mut task);
             self.check(&mut task, command);
             tasks.push(task);
+        }
+        if options.failed && tasks.is_empty() {
+            return Err(Error::NothingFailed);
         }
         Ok(Plan { command, tasks })
     }

@@ -98,6 +98,11 @@ pub enum Error {
         /// Number of the last one.
         until: usize,
     },
+    /// `--failed` has nothing to run.
+    #[error(
+        "no failed step is known for the machines that exist: run `kitchen test` without `--failed`"
+    )]
+    NothingFailed,
     /// Steps were asked of an instance.
     #[error("{0} is an instance: only a cluster has steps")]
     NotACluster(String),
