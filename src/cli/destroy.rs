@@ -23,7 +23,7 @@ pub fn destroy(Destroy { snapshots, act }: &Destroy) -> Result<Exit, CliError> {
     if *snapshots && exit == Exit::Success {
         let loaded = Loaded::quietly(&act.common)?;
         for subject in snapshot::subjects(&loaded, &act.names)? {
-            snapshot::remove(&loaded, &subject, false, |store| store.of(&subject))?;
+            snapshot::remove(&loaded, &subject, act.pace.wait, |store| store.of(&subject))?;
         }
     }
     Ok(exit)

@@ -233,6 +233,27 @@ fn limits_remove_the_oldest_but_not_under_another_run() {
 }
 
 #[test]
+fn destroy_waits_for_the_lock_of_snapshots_too() {
+    if !needs("sandbox") {
+        return;
+    }
+    let project = pair("sandbox", "", "snapshot one");
+    project.kitchen("test").succeeds();
+    // Only the snapshots have the old name now.
+    let config = project.read("kitchen.yml").replace("name: c", "name: d");
+    project.write("kitchen.yml", &config);
+    let kitchen = project.path().join(".kitchen");
+    let lock = banquet_core::state::Lock::take(&kitchen, "c-p", "test", None).unwrap();
+    project
+        .start("destroy --snapshots --wait")
+        .until("Waiting")
+        .after(|| lock.give_back())
+        .wait()
+        .succeeds()
+        .complains("Removed snapshot one");
+}
+
+#[test]
 fn a_full_disk_keeps_the_snapshot_from_before() {
     if !needs("root") {
         return;
