@@ -77,6 +77,26 @@ fn an_undo_that_fails_or_hangs_fails_the_run_and_stays_on_the_record() {
 }
 
 #[test]
+fn a_local_undo_that_fails_outlives_its_member() {
+    for (steps, last) in [("jam a", "heal"), ("jam a\ndestroy a", "destroy")] {
+        let project = with("set: touch on, undo: test -e now && rm on", steps);
+        for command in ["test --destroy=always", "destroy a-p", "destroy"] {
+            project
+                .kitchen(command)
+                .exits(20)
+                .complains("Still in force: `jam a` on a-p");
+        }
+        assert!(!project.has(".kitchen/a-p.yml"));
+        project.kitchen("list").complains("jam a");
+        project.write("now", "");
+        project.kitchen(last).succeeds();
+        assert!(!project.has("on"));
+        project.kitchen("destroy").succeeds();
+        assert!(!project.has(".kitchen/clusters/trio-p.yml"));
+    }
+}
+
+#[test]
 fn shrunk_chaos_has_only_the_needed_faults_and_still_fails() {
     let steps = |faults: &str| {
         format!("{{step: run, command: rm -f a b}}\n{faults}\n{{step: run, command: '! ls a b'}}")

@@ -334,7 +334,9 @@ impl Clearing<'_> {
         for cluster in clusters {
             let members = self.facts.members(cluster);
             let empty = !members.iter().any(|member| states.contains(member));
-            if empty && gone(&|it| it.cluster.as_ref() == Some(cluster)) {
+            let record = ClusterRecord::read(&self.project.kitchen(), cluster).unwrap_or_default();
+            let is_needed = record.broken.iter().any(state::Broken::outlives_members);
+            if empty && !is_needed && gone(&|it| it.cluster.as_ref() == Some(cluster)) {
                 ClusterRecord::remove(&self.project.kitchen(), cluster)?;
             }
         }

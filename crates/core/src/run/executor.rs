@@ -9,7 +9,7 @@ use super::action::action;
 use super::collect;
 use super::destroy::dissolve;
 use super::event::{Cause, Failure, Outcome};
-use super::fault::{nothing_to_heal, undo_all, undo_earlier};
+use super::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier};
 use super::gossip::{gossip, late_gossip};
 use super::job::Job;
 use super::node::RunNode;
@@ -308,7 +308,10 @@ async fn all(
     job.look_around();
     match failures.into_iter().next() {
         Some((_, failure)) => Err(failure),
-        None if *what == Action::Destroy => dissolve(job, scope).await,
+        None if *what == Action::Destroy => {
+            dissolve(job, scope).await?;
+            none_outlives(job, members)
+        }
         None => Ok(()),
     }
 }

@@ -267,13 +267,19 @@ impl Ledger {
         })
     }
 
-    /// Nothing is left of the cluster: neither is its record.
+    /// No member is left, and neither is the record, except for the faults that outlive them.
     pub fn remove(&self) -> Result<(), Error> {
         let Some((kitchen, cluster)) = &self.place else {
             return Ok(());
         };
-        *locked(&self.record) = ClusterRecord::default();
-        ClusterRecord::remove(kitchen, cluster)
+        let mut record = locked(&self.record);
+        let mut broken = std::mem::take(&mut *record).broken;
+        broken.retain(Broken::outlives_members);
+        if broken.is_empty() {
+            return ClusterRecord::remove(kitchen, cluster);
+        }
+        record.broken = broken;
+        record.write(kitchen, cluster)
     }
 }
 

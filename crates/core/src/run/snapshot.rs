@@ -10,7 +10,7 @@ use futures::future::join_all;
 use super::context::context;
 use super::destroy::{destroy, dissolve};
 use super::event::{Cause, Failure};
-use super::fault::{powered, status};
+use super::fault::{abandon, none_outlives, powered, status};
 use super::gossip::{as_phase, gossip, late_gossip};
 use super::job::Job;
 use super::member::{Member, names};
@@ -163,7 +163,8 @@ pub(super) async fn restore(
     .await;
     job.snapshots.lock().await.push(snapshot.name.clone());
     for member in job.members.iter() {
-        super::fault::abandon(job, member, scope).await;
+        abandon(job, member, scope).await;
+        none_outlives(job, std::slice::from_ref(&member.instance))?;
     }
     let mut saved: Vec<_> = snapshot.members.iter().collect();
     // Drivers hand out addresses in order.

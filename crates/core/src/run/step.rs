@@ -6,7 +6,7 @@ use super::action::action;
 use super::collect::fetch;
 use super::command::{exec, run_step};
 use super::event::Failure;
-use super::fault::{chaos, fault_step, heal_step, lost, relink_all};
+use super::fault::{chaos, fault_step, heal_step, lost, none_outlives, relink_all};
 use super::gossip::{gossip, late_gossip};
 use super::heartbeat::heartbeat;
 use super::job::Job;
@@ -96,5 +96,6 @@ async fn destroy(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failur
     let removed = act(job, member, step, scope).await;
     removed.map_err(|it| it.of_driver(step))?;
     lost(job, member, scope).await?;
-    late_gossip(job, scope).await
+    late_gossip(job, scope).await?;
+    none_outlives(job, std::slice::from_ref(&member.instance))
 }

@@ -130,8 +130,16 @@ impl Broken {
         self.instances().any(|it| it == instance)
     }
 
-    /// The same without `instance`; none where nothing is left of it.
+    /// Whether it stays in force when its members are destroyed.
+    pub fn outlives_members(&self) -> bool {
+        self.what.site() == Some(Site::Workstation)
+    }
+
+    /// The same after `instance` is destroyed; none where nothing is left of it.
     pub fn without(mut self, instance: &str) -> Option<Self> {
+        if self.outlives_members() {
+            return Some(self);
+        }
         for group in &mut self.groups {
             group.retain(|it| it != instance);
         }

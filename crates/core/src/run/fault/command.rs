@@ -1,14 +1,16 @@
 //! Faults that a command sets and another undoes: the user's own, and those of `inside.sh`.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::Exec;
 use tokio::time::Instant;
 
 use super::report::{report_healed, report_set};
-use crate::matrix::{Inside, OwnFault};
+use crate::matrix::{Inside, Instance, OwnFault};
 use crate::run::event::{Cause, Failure};
 use crate::run::job::Job;
+use crate::run::ledger::left;
 use crate::run::member::{Member, names};
 use crate::run::runner::Runner;
 use crate::run::scope::Scope;
@@ -245,11 +247,34 @@ pub(in crate::run) async fn abandon(job: &Job<'_>, member: &Member, scope: &Scop
         if let Err(failure) = Box::pin(undo(job, &broken, false, scope)).await
             && let Damage::Command { undo, .. } = &broken.what
         {
+            let fate = if broken.outlives_members() {
+                "stays on the record"
+            } else {
+                "is forgotten with the member"
+            };
             job.warn(&format!(
-                "`{}` could not be undone, and is forgotten with the member. Its undo is `{undo}`. {}",
+                "`{}` could not be undone, and {fate}. Its undo is `{undo}`. {}",
                 broken.step, failure.message
             ))
             .await;
         }
     }
+}
+
+/// After [`abandon`]: fails if the workstation still has a fault of one of `members`.
+pub(in crate::run) fn none_outlives(
+    job: &Job<'_>,
+    members: &[Arc<Instance>],
+) -> Result<(), Failure> {
+    let mut broken = job.ledger.broken();
+    broken.retain(|it| it.outlives_members() && members.iter().any(|one| it.concerns(&one.name)));
+    let (Some(left), Some(cluster)) = (left(&broken), &job.task.cluster) else {
+        return Ok(());
+    };
+    Err(Failure::new(Cause::Infrastructure, "a fault on the workstation could not be undone")
+        .hint(left)
+        .hint(format!(
+            "`kitchen heal {0}` tries again. If you undo it by hand, remove it from .kitchen/clusters/{0}.yml.",
+            cluster.name
+        )))
 }

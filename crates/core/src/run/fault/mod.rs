@@ -12,7 +12,7 @@ mod set;
 mod undo;
 
 pub(super) use chaos::chaos;
-pub(super) use command::abandon;
+pub(super) use command::{abandon, none_outlives};
 pub(super) use destroyed::{lost, unlink};
 pub(super) use links::relink_all;
 pub(super) use power::{powered, status};
