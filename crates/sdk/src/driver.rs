@@ -59,6 +59,15 @@ impl Power {
     ];
 }
 
+/// A fault that the kitchen sets inside a running machine, and that its settings may rule out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum InsideFault<'a> {
+    /// Processes get a signal. They must not be those of the host.
+    Signal,
+    /// The disk of this directory is filled. It must not be a disk of the host.
+    Fill(&'a str),
+}
+
 /// Whether a machine exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
@@ -191,6 +200,11 @@ pub trait Driver: Send + Sync {
 
     /// The reason why this network fault is impossible, if that is known before the machines exist.
     fn lacks(&self, _cx: &Context, _fault: LinkFault) -> Option<Error> {
+        None
+    }
+
+    /// Why its machines cannot have this fault with these settings, whatever their converge does.
+    fn lacks_inside(&self, _cx: &Context, _fault: InsideFault<'_>) -> Option<Error> {
         None
     }
 

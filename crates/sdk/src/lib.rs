@@ -29,7 +29,7 @@ pub mod wording;
 
 pub use async_trait::async_trait;
 pub use context::{Context, Mask, Platform, Plugins, Shell};
-pub use driver::{Capabilities, Driver, Orphan, Power, Status};
+pub use driver::{Capabilities, Driver, InsideFault, Orphan, Power, Status};
 pub use environment::{Environment, Variables};
 pub use error::Finding;
 pub use error::{Error, ErrorKind, Residue, Result};

@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, LocalPath, Orphan,
-    Peers, PluginInfo, Power, Residue, Result, Snapshots, State, Status, async_trait,
+    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault,
+    LocalPath, Orphan, Peers, PluginInfo, Power, Residue, Result, Snapshots, State, Status,
+    async_trait,
 };
 use bollard::models::{ContainerConfig, ContainerInspectResponse};
 use bollard::query_parameters::CommitContainerOptionsBuilder;
@@ -20,7 +21,7 @@ use crate::settings::{Pull, Settings, Unneeded};
 use crate::snapshot::{self, Saved};
 use crate::transport::DockerTransport;
 use crate::{
-    boot, container, diff, dokken, flags, labels, namespace, network, orphans, remove, tls,
+    boot, container, diff, dokken, flags, inside, labels, namespace, network, orphans, remove, tls,
 };
 
 /// Makes containers with Docker or Podman. What it keeps are connections and the knowledge of what
@@ -146,6 +147,10 @@ impl Driver for Docker {
     fn lacks(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
         let settings = self.settings(cx).ok()?;
         namespace::lacks(&settings, fault)
+    }
+
+    fn lacks_inside(&self, cx: &Context, fault: InsideFault<'_>) -> Option<Error> {
+        inside::lacks(&self.settings(cx).ok()?, fault)
     }
 
     async fn network(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {

@@ -22,6 +22,7 @@ mod files;
 mod find;
 mod flags;
 mod image;
+mod inside;
 mod labels;
 mod namespace;
 mod network;

@@ -36,11 +36,7 @@ pub fn lacks(settings: &Settings, fault: LinkFault) -> Option<Error> {
     if is_in_reach(&endpoint) {
         return links::lacks(fault);
     }
-    let allowed = |cap: &String| {
-        let cap = cap.to_uppercase();
-        ["NET_ADMIN", "ALL"].contains(&cap.trim_start_matches("CAP_"))
-    };
-    if settings.privileged || settings.cap_add.0.iter().any(allowed) {
+    if settings.has_capability("NET_ADMIN") {
         return None;
     }
     Some(

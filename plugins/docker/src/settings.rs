@@ -284,6 +284,13 @@ fn know_aliases(schema: &mut schemars::Schema) {
 }
 
 impl Settings {
+    /// Whether the container gets a capability that it has not by default, such as `NET_ADMIN`.
+    pub(crate) fn has_capability(&self, name: &str) -> bool {
+        let grants =
+            |cap: &String| [name, "ALL"].contains(&cap.to_uppercase().trim_start_matches("CAP_"));
+        self.privileged || self.cap_add.0.iter().any(grants)
+    }
+
     /// How long the engine is waited for.
     pub fn patience(&self) -> Patience {
         Patience::of(self.read_timeout, self.answer_timeout)

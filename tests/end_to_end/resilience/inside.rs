@@ -41,7 +41,8 @@ fn the_disk_and_the_clock_of_the_host_are_left_alone() {
     let steps = "
         {step: fill a, path: /data, free: 100KB}
         {step: exec a, command: '! head -c 200000 /dev/zero >/data/x'}
-        {step: fill a, path: /var, allow_failure: true}
+        {step: exec a, command: ln -s /var /data/link}
+        {step: fill a, path: /data/link, allow_failure: true}
         {step: clock a, by: 1h, allow_failure: true}
         {step: exec b, command: 'touch /then; ls /usr/lib/*/faketime/libfaketime.so.1 >/p; date +%s >/then; mv /p /etc/ld.so.preload'}
         {step: clock b, by: -2d}
@@ -53,7 +54,7 @@ fn the_disk_and_the_clock_of_the_host_are_left_alone() {
     trio(top, "", steps)
         .kitchen(TEST)
         .succeeds()
-        .prints("/var is on a disk of the host")
+        .prints("/data/link is on a disk of the host")
         .prints("shares the clock of its host");
 }
 
@@ -71,6 +72,34 @@ fn what_cannot_be_set_is_refused_before_anything_runs() {
         .kitchen("test")
         .exits(3)
         .complains("cannot delay");
+    let docker = "driver: {name: docker, tmpfs: /data, run_options: --pid host}";
+    for (step, why) in [
+        ("{step: fill a, path: /database}", "disk of the host"),
+        (
+            "chaos: {faults: fill, path: /var, for: 1m}",
+            "disk of the host",
+        ),
+        ("{step: kill a, process: db}", "processes of its host"),
+    ] {
+        trio(docker, "", step)
+            .kitchen("test")
+            .exits(3)
+            .complains(why);
+    }
+    let project = trio(
+        "driver: dummy\ntransport: dummy",
+        "",
+        "{workload: {command: x, from: a}, check: set}",
+    );
+    let config = project.read("kitchen.yml");
+    project.write(
+        "kitchen.yml",
+        &config.replace("{name: p}", "{name: p, shell_type: powershell}"),
+    );
+    project
+        .kitchen("plan")
+        .exits(3)
+        .prints("a workload cannot run on a-p");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use banquet_sdk::wording::time;
-use banquet_sdk::{Driver, Error, LinkFault, Power, Shell};
+use banquet_sdk::{Driver, Error, InsideFault, LinkFault, Power, Shell};
 
 use super::planner::Planner;
 use super::task::Task;
@@ -21,6 +21,7 @@ impl Planner<'_> {
         let faults = match &step.action {
             Action::Fault { fault, .. } => std::slice::from_ref(fault),
             Action::Chaos(chaos) => chaos.faults.as_slice(),
+            Action::Workload(_) => return found.extend(on_windows(task, step)),
             _ => return,
         };
         let Some(cluster) = &task.cluster else { return };
@@ -46,9 +47,9 @@ impl Planner<'_> {
                             needs_netem
                                 .then(|| self.unlinkable(&*driver, member, LinkFault::Delay))?
                         }),
-                    Fault::Inside(inside) => {
-                        unreachable(&*driver, member, inside, step).map(obstacle)
-                    }
+                    Fault::Inside(inside) => unreachable(&*driver, member, inside, step)
+                        .or_else(|| self.ruled_out(&*driver, member, inside))
+                        .map(obstacle),
                     Fault::Own(_) => None,
                 };
                 if let Some(mut obstacle) = obstacle {
@@ -59,6 +60,17 @@ impl Planner<'_> {
                 }
             }
         }
+    }
+
+    /// Why the settings of the driver do not allow `fault`.
+    fn ruled_out(&self, driver: &dyn Driver, member: &Instance, fault: &Inside) -> Option<Error> {
+        let fault = match fault {
+            Inside::Signal { .. } => InsideFault::Signal,
+            Inside::Fill { path, .. } => InsideFault::Fill(path),
+            Inside::Stress { .. } | Inside::Clock { .. } => return None,
+        };
+        let cx = context(self.project, member, member.driver.section.shared(), "");
+        driver.lacks_inside(&cx, fault)
     }
 
     fn unlinkable(
@@ -117,6 +129,18 @@ impl Planner<'_> {
             Some(obstacle)
         })
     }
+}
+
+/// The client of a workload needs a POSIX shell.
+fn on_windows(task: &Task, step: &Step) -> Option<Obstacle> {
+    let member = task.cluster.as_ref()?.member(step.suite.as_ref()?)?;
+    (member.shell() != Shell::Posix).then(|| {
+        let message = format!(
+            "a workload cannot run on {}, which has Windows",
+            member.name
+        );
+        obstacle(Error::unsupported(message).hint("Leave out `from`, or name a member with Linux."))
+    })
 }
 
 /// Why the scripts of the kitchen cannot set `fault` on `member`.

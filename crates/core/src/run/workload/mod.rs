@@ -6,7 +6,7 @@ mod reader;
 use std::time::{Duration, Instant};
 
 use banquet_history::{Check, Operation, Verdict};
-use banquet_sdk::{Exec, Shell};
+use banquet_sdk::Exec;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
@@ -26,12 +26,6 @@ pub(super) async fn workload(
 ) -> Result<(), Failure> {
     let from = step.suite.as_ref().map(|_| job.living(step)).transpose()?;
     let instance = from.map(|it| &*it.instance);
-    if instance.is_some_and(|it| it.shell() != Shell::Posix) {
-        return Err(
-            Failure::new(Cause::Config, "a workload cannot run on Windows")
-                .hint("Leave out `from`, or name a member with Linux."),
-        );
-    }
     let line = |text| {
         job.expressions(instance, step.rolling)
             .command(text, step.origin.as_ref())
