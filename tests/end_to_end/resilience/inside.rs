@@ -44,10 +44,15 @@ fn the_disk_and_the_clock_of_the_host_are_left_alone() {
         {step: exec a, command: ln -s /var /data/link}
         {step: fill a, path: /data/link, allow_failure: true}
         {step: clock a, by: 1h, allow_failure: true}
+        {step: exec c, command: 'runuser -u nobody -- env LD_PRELOAD=$(ls /usr/lib/*/faketime/libfaketime.so.1) sh -c \"touch /tmp/up; sleep 600\" >/dev/null 2>&1 &'}
+        {step: wait c, file: /tmp/up}
+        {step: clock c, by: 1h}
         {step: exec b, command: 'touch /then; ls /usr/lib/*/faketime/libfaketime.so.1 >/p; date +%s >/then; mv /p /etc/ld.so.preload'}
         {step: clock b, by: -2d}
         {step: exec b, command: 'test $(date +%s) -lt $(($(cat /then) - 86400))'}
         heal
+        {chaos: {faults: [{fault: clock, by: -1h, strobe: 10ms}], members: b, min_in_service: 0, every: 10ms, for: 20ms}}
+        {chaos: {faults: fill, path: /data, members: a, min_in_service: 0, every: 10ms, for: 20ms}}
         {step: exec b, command: 'test $(date +%s) -ge $(cat /then)'}
         {step: exec a, command: 'head -c 5000000 /dev/zero >/data/x'}";
     let top = "driver: {name: docker, image: 'banquet/debian-stores:1', pull: never, tmpfs: {/data: size=8m}}";
@@ -55,7 +60,8 @@ fn the_disk_and_the_clock_of_the_host_are_left_alone() {
         .kitchen(TEST)
         .succeeds()
         .prints("/data/link is on a disk of the host")
-        .prints("shares the clock of its host");
+        .prints("shares the clock of its host")
+        .prints_in_order(&["Healed: clock b", "Healed: clock b", "Healed: fill a"]);
 }
 
 #[test]

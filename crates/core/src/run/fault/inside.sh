@@ -100,9 +100,19 @@ fill() {
 
 undo_fill() { rm -f "$2/.$1"; }
 
+# In a container, root may not read the maps of other users' processes.
+has_faketime() {
+    look='grep -qs libfaketime /proc/[0-9]*/maps /etc/ld.so.preload'
+    eval "$look" && return
+    for user in $(stat -c %U /proc/[0-9]* 2>/dev/null | sort -u | grep -vx root); do
+        su -s /bin/sh -c "$look" "$user" </dev/null 2>/dev/null && return
+    done
+    return 1
+}
+
 clock() {
     if shares_kernel; then
-        grep -qs libfaketime /proc/[0-9]*/maps /etc/ld.so.preload ||
+        has_faketime ||
             fail 'the member shares the clock of its host: start the service with libfaketime and FAKETIME_NO_CACHE=1'
         put='>/etc/faketimerc.new && mv /etc/faketimerc.new /etc/faketimerc'
         forth="echo $2 $put" back="echo +0 $put"
@@ -116,5 +126,5 @@ clock() {
 undo_clock() {
     [ -e "/etc/$1" ] || return 0
     undo_stress "$1"
-    if shares_kernel; then cat "/etc/$1" >/etc/faketimerc; else date -s "@$now"; fi && rm "/etc/$1"
+    if shares_kernel; then cat "/etc/$1" >/etc/faketimerc; else date -s "@$now"; fi && rm -f "/etc/$1" /etc/faketimerc.new
 }
