@@ -17,11 +17,13 @@ use super::wait::Seen;
 use super::work::Work;
 use crate::matrix::Action;
 
+#[derive(Clone)]
 pub(super) struct Runner {
     place: Place,
     environment: Environment,
 }
 
+#[derive(Clone)]
 enum Place {
     Member(Arc<dyn Connection>),
     Workstation {

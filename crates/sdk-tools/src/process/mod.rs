@@ -270,13 +270,14 @@ impl LineSplitter {
     }
 
     fn cut(&mut self, length: usize) -> String {
-        let rest = self.0.split_off(length);
-        let line = std::mem::replace(&mut self.0, rest);
+        let line = &self.0[..length];
         let text = match line.strip_suffix(b"\n") {
             Some(text) => text.strip_suffix(b"\r").unwrap_or(text),
-            None => &line,
+            None => line,
         };
-        String::from_utf8_lossy(text).into_owned()
+        let text = String::from_utf8_lossy(text).into_owned();
+        self.0.drain(..length);
+        text
     }
 }
 

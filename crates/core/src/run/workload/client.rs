@@ -1,11 +1,13 @@
 //! Starts and ends the command of a workload, the same way on a member and on the workstation.
 
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use banquet_sdk::{Discard, Exec, Line, Output, Stream, async_trait, wording};
+use banquet_sdk::{Discard, Exec, ExitStatus, Line, Output, Stream, async_trait, wording};
+use banquet_sdk_tools::{Owner, cleanup};
 use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
 
 use crate::run::event::{Cause, Failure};
 use crate::run::runner::Runner;
@@ -39,6 +41,31 @@ impl Output for Stamps {
     }
 }
 
+/// The client's command in a task of its own. A line then wakes only this task, and not the whole run,
+/// so its time does not depend on what else the run does.
+struct Apart(Option<JoinHandle<banquet_sdk::Result<ExitStatus>>>);
+
+impl Apart {
+    async fn exec(runner: Runner, exec: Exec, stamps: Arc<Stamps>) -> Result<ExitStatus, Failure> {
+        let work = Owner::kept(async move { runner.exec(exec, &*stamps).await });
+        let mut apart = Self(None);
+        let ended = apart.0.insert(tokio::spawn(work)).await;
+        apart.0 = None;
+        ended
+            .map_err(|error| Failure::new(Cause::Internal, error.to_string()))?
+            .map_err(|error| Failure::of(Cause::Infrastructure, error))
+    }
+}
+
+impl Drop for Apart {
+    fn drop(&mut self) {
+        if let Some(task) = self.0.take() {
+            task.abort();
+            cleanup::leave(async { drop(task.await) });
+        }
+    }
+}
+
 /// Runs `command` until it ends. When the steps beside it have ended, its input is closed; SIGTERM follows.
 pub(super) async fn run(
     runner: &Runner,
@@ -48,10 +75,10 @@ pub(super) async fn run(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let (stamps, is_signalled) = (
-        Stamps {
+        Arc::new(Stamps {
             lines,
             processes: OnceLock::new(),
-        },
+        }),
         AtomicBool::new(false),
     );
     let exec = Exec::new(shell_words::join([
@@ -94,13 +121,10 @@ pub(super) async fn run(
             .hint("Let it end when its input ends, or give it more `grace`.")
     };
     let status = tokio::select! {
-        status = runner.exec(exec, &stamps) => status,
+        status = Apart::exec(runner.clone(), exec, stamps.clone()) => status?,
         failure = end => return Err(failure),
     };
-    match status
-        .map_err(|error| Failure::of(Cause::Infrastructure, error))?
-        .0
-    {
+    match status.0 {
         0 => Ok(()),
         143 if is_signalled.load(Ordering::Relaxed) => Ok(()),
         code => Err(Failure::new(

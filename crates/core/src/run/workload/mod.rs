@@ -16,7 +16,7 @@ use super::runner::Runner;
 use super::scope::Scope;
 use super::sink::Printed;
 use crate::matrix::{Checker, Step, TimeLimit, Workload};
-use reader::Reader;
+use reader::{Reader, WAITING};
 
 pub(super) async fn workload(
     job: &Job<'_>,
@@ -38,7 +38,7 @@ pub(super) async fn workload(
         job,
         instance.map_or_else(|| job.place_of_subject(scope), |it| job.place(it, scope)),
     )?;
-    let (sender, lines) = mpsc::channel(1024);
+    let (sender, lines) = mpsc::channel(WAITING);
     // The output of a client that has failed is still read to its end.
     let client = async { Ok(client::run(&runner, &command, workload.grace, sender, scope).await) };
     let ran = tokio::try_join!(client, reader.read(lines, scope)).and_then(|it| it.0);

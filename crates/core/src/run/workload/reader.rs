@@ -24,6 +24,10 @@ const PIECE: usize = (64 << 10) - 3;
 const LONGEST: usize = 64 << 20;
 /// The steps wait so long for the first operation.
 const FIRST: Duration = Duration::from_secs(60);
+/// So many lines with their times can wait for the reader. Then the client waits.
+pub(super) const WAITING: usize = 2048;
+/// Lines gather for so long, because to wake the reader costs more than to read a line.
+const GATHER: Duration = Duration::from_millis(20);
 
 pub(super) struct Reader<'a> {
     pub history: History,
@@ -77,34 +81,41 @@ impl<'a> Reader<'a> {
         let others = Printed::new(&self.record.job.run.sink, self.record.place.clone(), scope);
         let (started, mut often, mut begun) =
             (Instant::now(), tokio::time::interval(OFTEN), String::new());
+        let mut batch = Vec::new();
         while !self.history.is_empty() || started.elapsed() < FIRST {
-            let next = tokio::select! {
-                next = lines.recv() => next,
+            let count = tokio::select! {
+                count = lines.recv_many(&mut batch, WAITING) => count,
                 _ = often.tick() => {
                     self.record.report().await;
                     self.file.flush().map_err(unwritten)?;
                     continue;
                 }
             };
-            let Some((at, line)) = next else {
+            if count == 0 {
                 return self.take(&mut begun, now(), scope).await;
-            };
-            if line.stream != Stream::Out || (begun.is_empty() && !History::takes(&line.text)) {
-                others.line(line).await;
-                continue;
             }
-            if History::takes(&line.text) {
-                self.take(&mut begun, at, scope).await?;
+            for (at, line) in batch.drain(..) {
+                let begins = History::takes(&line.text);
+                if line.stream != Stream::Out || (begun.is_empty() && !begins) {
+                    others.line(line).await;
+                    continue;
+                }
+                if begins {
+                    self.take(&mut begun, at, scope).await?;
+                }
+                begun += &line.text;
+                if begun.len() > LONGEST {
+                    return Err(Failure::new(
+                        Cause::Verify,
+                        "a line of the history is longer than 64 MiB",
+                    ));
+                }
+                if line.text.len() < PIECE {
+                    self.take(&mut begun, at, scope).await?;
+                }
             }
-            begun += &line.text;
-            if begun.len() > LONGEST {
-                return Err(Failure::new(
-                    Cause::Verify,
-                    "a line of the history is longer than 64 MiB",
-                ));
-            }
-            if line.text.len() < PIECE {
-                self.take(&mut begun, at, scope).await?;
+            if count < WAITING / 2 {
+                tokio::time::sleep(GATHER).await;
             }
         }
         Err(silent())
