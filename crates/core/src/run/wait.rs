@@ -17,7 +17,8 @@ use super::scope::Scope;
 use super::work::Work;
 use crate::matrix::{Condition, Step};
 
-/// The longest time of a single look.
+/// The time for the first look. It doubles after each look that gets no answer: the machine may be
+/// slow, and not stuck.
 const LOOK: Duration = Duration::from_secs(10);
 /// The first pause between two looks; each further one is twice as long, up to the interval.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
@@ -124,9 +125,12 @@ impl Wanted {
             answered: false,
         };
         let looking = async {
-            let mut pause = FIRST_PAUSE.min(interval);
+            let (mut pause, mut patience) = (FIRST_PAUSE.min(interval), LOOK);
             loop {
-                let look = tokio::time::timeout(LOOK, self.look(connection, shell)).await;
+                let look = tokio::time::timeout(patience, self.look(connection, shell)).await;
+                if look.is_err() {
+                    patience *= 2;
+                }
                 match look.unwrap_or_else(|_| Ok(Some(Seen::no("no answer in time")))) {
                     Ok(None) => return Ok(()),
                     Ok(Some(found)) => seen = found,
@@ -262,4 +266,30 @@ fn last_line(out: &str, err: &str) -> String {
         .find(|line| !line.is_empty())
         .unwrap_or("no output")
         .into()
+}
+
+#[cfg(test)]
+mod tests {
+    use banquet_sdk::{Context, Identity, State, Transport};
+    use tokio_util::sync::CancellationToken;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_machine_that_answers_slowly_is_heard() {
+        let settings = banquet_sdk_testing::settings(serde_json::json!({"sleep": 25}));
+        let cx = Context::for_tests(Identity::for_tests(), "/".into(), settings);
+        let state = State::in_memory();
+        let connection = banquet_dummy::transport::Dummy
+            .connect(&cx, &state)
+            .await
+            .unwrap();
+        let (wanted, scope) = (
+            Wanted::File("/ready".into()),
+            Scope::new(&CancellationToken::new()),
+        );
+        let waiting = wanted.poll(&*connection, Shell::Posix, FIRST_PAUSE, "wait", &scope);
+        let ended = tokio::time::timeout(Duration::from_secs(60), waiting).await;
+        assert!(matches!(ended, Ok(Ok(()))));
+    }
 }
