@@ -30,7 +30,7 @@ fn the_api_server_refuses_wrong_settings() {
         ),
     ];
     each(cases, |(driver, texts)| {
-        fails(&Project::new(kubernetes).with(driver), &texts)
+        fails(&Project::new(kubernetes).with(driver), &texts);
     });
 }
 
@@ -83,7 +83,7 @@ fn a_problem_that_is_final_is_not_waited_for() {
         (ending, ["has ended with exit code", "its last words"]),
     ];
     each(cases, |(driver, texts)| {
-        fails(&Project::new(kubernetes).with(driver), &texts)
+        fails(&Project::new(kubernetes).with(driver), &texts);
     });
 }
 
