@@ -302,7 +302,7 @@ fn no_line_of_prose_stands_twice_on_a_page() {
 /// (`.ci/readme-commands`); code that is not run says what it is.
 #[test]
 fn every_block_says_what_it_is() {
-    const KNOWN: [&str; 20] = [
+    const KNOWN: [&str; 21] = [
         "text output",
         "clojure",
         "sh",
@@ -311,6 +311,7 @@ fn every_block_says_what_it_is() {
         "yaml gitlab",
         "yaml ansible",
         "yaml openstack",
+        "yaml kubernetes",
         "json",
         "groovy",
         "powershell",
