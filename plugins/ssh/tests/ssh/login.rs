@@ -323,7 +323,7 @@ async fn any_login_shell_will_do() {
 async fn a_command_has_a_terminal_where_it_is_asked_for() {
     let Some(sshd) = Sshd::start() else { return };
     let asked = "[ -t 0 ] && [ -t 1 ] && echo yes || echo no; echo said >&2; cat; exit 3";
-    for (request_pty, out, err) in [(false, "no\n", "said\n"), (true, "yes\ntold\n", "")] {
+    for (request_pty, out, err) in [(false, "no\n", "said\n"), (true, "yes\nsaid\n", "")] {
         let connection = sshd
             .connect(json!({"request_pty": request_pty}))
             .await
