@@ -11,7 +11,7 @@ const PLUGINS: &str = "driver: {name: dummy, sleep: 1.8}\ntransport: {name: dumm
 pub fn measure(table: &mut Table, sizes: &[usize]) {
     let test = |members| {
         let project = Project::cluster(PLUGINS, members, "converge {}");
-        time(&mut project.kitchen(&["test", "--destroy=always"]))
+        time(&mut project.kitchen(&["test", "--destroy=always", "--concurrency=10000"]))
     };
     for &size in sizes {
         let found = pair(1, || test(size), || test(1));

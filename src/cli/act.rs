@@ -69,6 +69,7 @@ pub fn perform(
     let concurrency = pace.at_once().min(plan.tasks.len()).max(1);
     let mut goes = Options {
         concurrency,
+        members: pace.at_once().max(Options::default().members),
         fail_fast: pace.fail_fast,
         wait: pace.wait,
         require_tests,

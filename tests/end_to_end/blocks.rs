@@ -152,3 +152,27 @@ fn what_a_verify_leaves_out_is_reported_everywhere_however_brief() {
         .succeeds()
         .prints(&format!("other steps # SKIP {one}; {two}"));
 }
+
+#[test]
+fn concurrency_raises_how_many_members_are_created_at_once() {
+    let each = |line: &str| String::from_iter((1..=20).map(|n| format!("{line}{n}\n")));
+    let file = format!(
+        "driver: {{name: dummy, sleep: 1}}\ntransport: dummy\nprovisioner: dummy\nplatforms: [{{name: host}}]\n\
+         suites:\n{}multisuites:\n- name: many\n  steps:\n{}",
+        each("- name: m"),
+        each("  - converge m"),
+    );
+    for (arguments, most) in [("create", 16), ("create --concurrency 18", 18)] {
+        let said = Project::new()
+            .file("kitchen.yml", &file)
+            .kitchen(arguments)
+            .succeeds()
+            .transcript();
+        let running = said.lines().scan(0, |count, line| {
+            *count += i32::from(line.contains("Creating <m"))
+                - i32::from(line.contains("Finished creating <m"));
+            Some(*count)
+        });
+        assert_eq!(running.max(), Some(most), "{said}");
+    }
+}
