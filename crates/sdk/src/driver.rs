@@ -60,12 +60,13 @@ impl Power {
 }
 
 /// A fault that the kitchen sets inside a running machine, and that its settings may rule out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum InsideFault<'a> {
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "kind", content = "path", rename_all = "lowercase")]
+pub enum InsideFault {
     /// Processes get a signal. They must not be those of the host.
     Signal,
     /// The disk of this directory is filled. It must not be a disk of the host.
-    Fill(&'a str),
+    Fill(String),
 }
 
 /// Whether a machine exists.
@@ -204,7 +205,7 @@ pub trait Driver: Send + Sync {
     }
 
     /// Why its machines cannot have this fault with these settings, whatever their converge does.
-    fn lacks_inside(&self, _cx: &Context, _fault: InsideFault<'_>) -> Option<Error> {
+    fn lacks_inside(&self, _cx: &Context, _fault: &InsideFault) -> Option<Error> {
         None
     }
 

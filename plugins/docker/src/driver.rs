@@ -149,7 +149,7 @@ impl Driver for Docker {
         namespace::lacks(&settings, fault)
     }
 
-    fn lacks_inside(&self, cx: &Context, fault: InsideFault<'_>) -> Option<Error> {
+    fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
         inside::lacks(&self.settings(cx).ok()?, fault)
     }
 

@@ -7,7 +7,7 @@ use banquet_sdk::{Error, InsideFault};
 use crate::settings::Settings;
 
 /// Why a container with these settings cannot have this fault.
-pub fn lacks(settings: &Settings, fault: InsideFault<'_>) -> Option<Error> {
+pub fn lacks(settings: &Settings, fault: &InsideFault) -> Option<Error> {
     match fault {
         InsideFault::Signal => {
             let mut fields = settings.fields.iter();

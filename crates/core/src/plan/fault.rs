@@ -66,11 +66,11 @@ impl Planner<'_> {
     fn ruled_out(&self, driver: &dyn Driver, member: &Instance, fault: &Inside) -> Option<Error> {
         let fault = match fault {
             Inside::Signal { .. } => InsideFault::Signal,
-            Inside::Fill { path, .. } => InsideFault::Fill(path),
+            Inside::Fill { path, .. } => InsideFault::Fill(path.clone()),
             Inside::Stress { .. } | Inside::Clock { .. } => return None,
         };
         let cx = context(self.project, member, member.driver.section.shared(), "");
-        driver.lacks_inside(&cx, fault)
+        driver.lacks_inside(&cx, &fault)
     }
 
     fn unlinkable(

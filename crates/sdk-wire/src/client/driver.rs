@@ -3,18 +3,18 @@
 use std::sync::Arc;
 
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, Links, Orphan,
-    Peers, PluginInfo, Power, Result, State, Status, async_trait,
+    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault, Links,
+    Orphan, Peers, PluginInfo, Power, Result, State, Status, async_trait,
 };
 
 use super::call::Uses;
 use super::params::{plain, with_peers, with_state};
 use super::plugin::Plugin;
 use crate::message::{
-    DiffResult, Done, FindingsResult, ImageVersionResult, LacksParams, LacksPowerParams,
-    LacksResult, LinksParams, Method, Nothing, OrphansResult, PackageResult, PowerParams,
-    PrefixResult, ReclaimParams, ReclaimResult, Request, SnapshotParams, SnapshotResult,
-    StatusResult,
+    DiffResult, Done, FindingsResult, ImageVersionResult, LacksInsideParams, LacksParams,
+    LacksPowerParams, LacksResult, LinksParams, Method, Nothing, OrphansResult, PackageResult,
+    PowerParams, PrefixResult, ReclaimParams, ReclaimResult, Request, SnapshotParams,
+    SnapshotResult, StatusResult,
 };
 
 pub(super) struct Remote(pub Arc<Plugin>);
@@ -156,6 +156,12 @@ impl Driver for Remote {
         let context = Box::new(cx.into());
         let request = Request::Lacks(LacksParams { context, fault });
         self.lack(cx, Method::Lacks, request)
+    }
+
+    fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
+        let (context, fault) = (Box::new(cx.into()), fault.clone());
+        let request = Request::LacksInside(LacksInsideParams { context, fault });
+        self.lack(cx, Method::LacksInside, request)
     }
 
     async fn network(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 pub use banquet_sdk::LinkFault;
-use banquet_sdk::{Power, Stream};
+use banquet_sdk::{InsideFault, Power, Stream};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -127,6 +127,15 @@ pub struct LacksPowerParams {
     pub context: Box<Context>,
     /// The action that a plan asks for.
     pub power: Power,
+}
+
+/// Parameters of `driver/lacks_inside`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct LacksInsideParams {
+    /// All that is known.
+    pub context: Box<Context>,
+    /// The fault that a plan asks for.
+    pub fault: InsideFault,
 }
 
 /// A request of a plugin belongs to one of the kitchen's.

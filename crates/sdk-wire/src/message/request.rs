@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use super::handshake::{Initialize, Initialized};
 use super::params::{
-    ConnectionId, DialParams, DownloadParams, ExecParams, LacksParams, LacksPowerParams,
-    LinksParams, Nothing, Plain, PowerParams, SnapshotParams, UploadParams, WithConnection,
-    WithPeers, WithState,
+    ConnectionId, DialParams, DownloadParams, ExecParams, LacksInsideParams, LacksParams,
+    LacksPowerParams, LinksParams, Nothing, Plain, PowerParams, SnapshotParams, UploadParams,
+    WithConnection, WithPeers, WithState,
 };
 use super::results::{
     ConvergeResult, DialResult, DiffResult, Done, ExecResult, FindingsResult, ImageVersionResult,
@@ -93,6 +93,8 @@ requests! {
     Optional "driver/links": Links(LinksParams) -> Done;
     /// A question: what speaks against a network fault.
     Optional "driver/lacks": Lacks(LacksParams) -> LacksResult;
+    /// A question: what speaks against a fault of processes or disks with these settings.
+    Optional "driver/lacks_inside": LacksInside(LacksInsideParams) -> LacksResult;
     /// Words before a command of the workstation to be in the machine's own network.
     Optional "driver/network": Network(WithState) -> PrefixResult;
     /// Words before a command of the workstation to reach the members' addresses.

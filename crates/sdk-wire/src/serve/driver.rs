@@ -102,6 +102,7 @@ async fn question(driver: &dyn Driver, course: Course, request: Request) -> Answ
         }
         Request::Lacks(it) => lack(driver.lacks(&course.cx(*it.context), it.fault)),
         Request::LacksPower(it) => lack(driver.lacks_power(&course.cx(*it.context), it.power)),
+        Request::LacksInside(it) => lack(driver.lacks_inside(&course.cx(*it.context), &it.fault)),
         Request::Network(it) => {
             let (cx, state) = (course.cx(*it.context), course.state(it.state));
             let prefix = course.until_cancelled(driver.network(&cx, &state)).await;
