@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Instant;
 
 use banquet_sdk_tools::Secrets;
 
@@ -52,10 +53,12 @@ impl Session {
         } = options;
         let configuration = config::load(&files)?;
         secrets.learn(configuration.secrets());
-        let mut matrix = Matrix::build(&configuration, &registry)?;
         let tests = Some(configuration.test_base_path.as_path());
         let mut project = Project::new(&files.root, tests, &files.environment);
         project.file = files.project.map(|file| files.root.join(file));
+        // The matrix asks plugins, and their answers are kept in `.kitchen`.
+        let found_empty = (!project.kitchen().exists()).then(Instant::now);
+        let mut matrix = Matrix::build(&configuration, &registry)?;
         if let Some(original) = project.copied_from() {
             let done = match project.disown() {
                 Ok(()) => "they were moved to .kitchen/copied".into(),
@@ -84,6 +87,7 @@ impl Session {
                     .chain(reports.into_iter().flatten().cloned())
                     .collect(),
                 secrets,
+                found_empty,
             },
             configuration: Arc::new(configuration),
         })

@@ -41,6 +41,17 @@ fn files_lie_in_a_directory_of_the_users_own() {
 }
 
 #[test]
+fn so_they_do_with_the_transport_exec_of_another_driver() {
+    let (project, own) = project();
+    let other = KITCHEN.replace("driver: exec", "driver: dummy\ntransport: exec");
+    let project = project.file("kitchen.yml", &other);
+    project.kitchen("converge").succeeds();
+    assert!(listed(&project, &own)[0].join("kitchen").is_dir());
+    project.kitchen("destroy").succeeds();
+    assert!(listed(&project, &own).is_empty());
+}
+
+#[test]
 fn projects_and_instances_do_not_run_each_others_files() {
     const TWO: &str = "
 driver: exec

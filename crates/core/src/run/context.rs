@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::{Context, Environment, Section, State};
+use banquet_sdk::{Context, Environment, Section, State, Target};
 use banquet_sdk_tools::shell::Commands;
 
 use super::event::{Cause, Failure};
@@ -69,7 +69,8 @@ pub(super) async fn context(
         return Ok(cx);
     }
     if let Ok(driver) = kitchen.registry.driver(&instance.driver.name) {
-        if driver.capabilities().workstation {
+        let is_here = cx.targets.get(&instance.suite) == Some(&Target::Local);
+        if is_here || driver.capabilities().workstation {
             keep_apart(job, &mut cx, kind, instance)?;
         }
         let own = plan::context(

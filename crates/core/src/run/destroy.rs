@@ -20,6 +20,9 @@ use crate::matrix::{Action, Instance, Kind, limits};
 use crate::plan::Command;
 use crate::state::{ClusterRecord, Maker, StateFile};
 
+/// For so long an engine may still make what a killed run has asked for.
+const LATE: Duration = Duration::from_secs(5);
+
 pub(super) async fn destroy(
     job: &Job<'_>,
     member: &Member,
@@ -44,7 +47,6 @@ pub(super) async fn destroy(
     let ended = destroying(job, &cx, &work.instance.driver.name, removal).await;
     *state = member.kept(&fading);
     if ended.is_ok()
-        && driver.capabilities().workstation
         && let Err(message) = workstation::remove(&cx, &job.run.kitchen.environment)
     {
         // Files that `sudo` made cannot be removed, and must not fail the test.
@@ -69,6 +71,10 @@ async fn removal(
     scope: &Scope,
 ) -> Result<Context, Failure> {
     let mut cx = context(job, work, Kind::Driver, state, scope).await?;
+    // Only the first removals wait, so that many instances do not take longer than one.
+    let found_empty = job.run.kitchen.found_empty;
+    cx.after_crash |=
+        job.run.command == Command::Destroy && found_empty.is_some_and(|at| at.elapsed() < LATE);
     let end = Instant::now() + destroy_limit(job).0;
     cx.deadline = Some(cx.deadline.map_or(end, |deadline| deadline.min(end)));
     Ok(cx)

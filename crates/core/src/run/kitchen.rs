@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Instant;
 
 use banquet_erb::Environment;
 use banquet_sdk_tools::Secrets;
@@ -37,6 +38,8 @@ pub struct Kitchen {
     pub environment: Arc<Environment>,
     /// What must not be shown; a run adds what its plan's settings hold and what drivers note.
     pub secrets: Secrets,
+    /// When the project was found without `.kitchen`. A run may have been killed just before.
+    pub found_empty: Option<Instant>,
 }
 
 impl Kitchen {
