@@ -13,7 +13,7 @@ use crate::run::runner::Runner;
 use crate::run::scope::Scope;
 
 /// A member that takes longer does not have the role.
-const ANSWER: Duration = Duration::from_secs(10);
+const ANSWER: Duration = Duration::from_secs(30);
 
 /// The members of each group of `step`. Nobody is in two groups.
 pub(super) async fn groups<'a>(
