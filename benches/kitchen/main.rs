@@ -1,7 +1,7 @@
 //! What the performance claims stand on: each figure beside a floor or a peer of the same run.
 //!
 //! `cargo bench` prints the tables of docs/performance.md; `cargo bench -- --smoke` runs each
-//! measurement once. `cargo bench -- docker list` runs only these groups.
+//! measurement once, and the large ones much smaller. `cargo bench -- docker list` runs only these groups.
 //! Docker's are left out, and named, where no engine runs.
 
 #[path = "../../tests/end_to_end/chromium/mod.rs"]
@@ -31,6 +31,7 @@ use measure::Table;
 fn main() {
     let smoke = std::env::args().any(|argument| argument == "--smoke");
     let runs = if smoke { 1 } else { 11 };
+    let size = |full: usize| if smoke { full / 50 } else { full };
     let mut table = Table::default();
     let named: Vec<_> = std::env::args()
         .skip(1)
@@ -44,18 +45,18 @@ fn main() {
         report::record(&mut table, runs);
     }
     if wanted("report") {
-        report::much(&mut table);
+        report::much(&mut table, size(500));
         report::page(&mut table, runs.min(5));
     }
     if wanted("dummy") {
-        dummy::measure(&mut table, runs.min(5));
+        dummy::measure(&mut table, runs.min(5), size(1000));
     }
     if wanted("simulated") {
-        simulated::measure(&mut table, if smoke { &[100] } else { &[1000, 10_000] });
+        simulated::measure(&mut table, &[1000, 10_000].map(size));
     }
     if cfg!(target_os = "linux") && wanted("sandbox") {
         sandbox::measure(&mut table, runs.min(7));
-        sandbox::large(&mut table);
+        sandbox::large(&mut table, size(500));
         faults::measure(
             &mut table,
             "sandbox",

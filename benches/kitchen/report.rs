@@ -28,20 +28,30 @@ pub fn record(table: &mut Table, runs: usize) {
     for project in [&recorded, &without] {
         converge(project);
     }
-    let found = sums(runs, || converge(&recorded), || converge(&without));
+    let first = || {
+        std::fs::remove_dir_all(recorded.path().join(".kitchen/runs")).expect("records");
+        converge(&recorded)
+    };
+    let found = sums(runs, first, || converge(&without));
     table.compared(
         "converge that prints 100,000 lines, recorded, processor time",
         &found,
         "the same with `report: {record: false}`",
     );
     table.promise(1.03, "", found.ratio);
+    let found = sums(runs, || converge(&recorded), || converge(&without));
+    table.compared(
+        "the next one, which also compresses that record",
+        &found,
+        "the same with `report: {record: false}`",
+    );
 }
 
-/// What a run that prints 500 MB leaves in `.kitchen`, by what it printed, and how soon it is reported
+/// What a run that prints so many megabytes leaves in `.kitchen`, by what it printed, and how soon it is reported
 /// again.
-pub fn much(table: &mut Table) {
+pub fn much(table: &mut Table, megabytes: usize) {
     let (lines, line) = (
-        1_000_000,
+        megabytes * 2000,
         "fetched a package of some length, and said so. ".repeat(10),
     );
     let command = format!("yes \"{line}\" | head -n {lines}");
@@ -50,7 +60,7 @@ pub fn much(table: &mut Table) {
     let printed = lines * (line.len() + 1);
     let ratio = size(&project.path().join(".kitchen")) as f64 / printed as f64;
     table.plain(
-        "logs and record of a converge that prints 500 MB",
+        &format!("logs and record of a converge that prints {megabytes} MB"),
         &format!("{ratio:.2} times what it prints"),
     );
     table.promise(3.0, "times", ratio);

@@ -30,26 +30,25 @@ pub fn measure(table: &mut Table, runs: usize) {
     }
 }
 
-/// Members of the large cluster, and the memory that it needs, in MiB.
-const MANY: usize = 500;
+/// The memory that 500 members need, in MiB.
 const NEEDED: u64 = 4096;
 
-/// A cluster of 500 members, of which each resolves the names of all: made, tested and destroyed.
-pub fn large(table: &mut Table) {
+/// A cluster of `count` members, of which each resolves the names of all: made, tested and destroyed.
+pub fn large(table: &mut Table, count: usize) {
     let available = available_mib();
     if available < NEEDED {
-        println!("{MANY} sandbox members are not measured: {available} MiB of {NEEDED} are free");
+        println!("{count} sandbox members are not measured: {available} MiB of {NEEDED} are free");
         return;
     }
-    let names: String = (1..=MANY).map(|n| format!(" m{n}")).collect();
+    let names: String = (1..=count).map(|n| format!(" m{n}")).collect();
     let file = "driver: sandbox\nverifier: dummy\nprovisioner: dummy";
     let step = format!(
-        "{{step: 'exec {{}}', command: 'getent hosts{names} | wc -l', expect: {{matches: '^{MANY}$'}}}}"
+        "{{step: 'exec {{}}', command: 'getent hosts{names} | wc -l', expect: {{matches: '^{count}$'}}}}"
     );
-    let project = Project::cluster(file, MANY, &step);
+    let project = Project::cluster(file, count, &step);
     let took = time(&mut project.kitchen(&["test", "--destroy=always"]));
     table.plain(
-        &format!("{MANY} sandbox members, each resolves the names of all"),
+        &format!("{count} sandbox members, each resolves the names of all"),
         &format!("whole `test` in {}", millis(took)),
     );
 }

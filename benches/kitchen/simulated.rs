@@ -3,9 +3,9 @@
 use crate::measure::{Table, pair, time};
 use crate::project::Project;
 
-/// Seconds that a pod takes to start or to vanish, that a command takes, and that a converge takes.
+/// Seconds that a pod takes to start or to vanish, and that a command takes.
 const PLUGINS: &str = "driver: {name: dummy, sleep: 1.8}\ntransport: {name: dummy, sleep: 0.08}\n\
-    provisioner: {name: dummy, sleep: 0.4}\nverifier: dummy";
+    provisioner: {name: shell, command: 'true'}\nverifier: dummy";
 
 /// The engine has no limit, so what a large cluster takes longer than one member is the kitchen's.
 pub fn measure(table: &mut Table, sizes: &[usize]) {

@@ -40,15 +40,22 @@ fn client(code: &str, check: &str) -> Project {
     project
 }
 
-pub fn measure(table: &mut Table) {
-    let steady = client(STEADY, "{command: cp $KITCHEN_HISTORY history}");
-    let all = processor(&mut steady.kitchen(&["test"])).as_secs_f64();
-    let read = |name| std::fs::read_to_string(steady.path().join(name)).expect("a file");
+/// The processor seconds of a `test` without those of its client, and its history.
+fn cost(code: &str) -> (f64, String) {
+    let project = client(code, "{command: cp $KITCHEN_HISTORY history}");
+    let all = processor(&mut project.kitchen(&["test"])).as_secs_f64();
+    let read = |name| std::fs::read_to_string(project.path().join(name)).expect("a file");
     let of_client: f64 = read("times")
         .split(['m', 's'])
         .filter_map(|it| it.parse::<f64>().ok())
         .sum();
-    let percent = (all - of_client) / 4.0 * 100.0;
+    (all - of_client, read("history"))
+}
+
+pub fn measure(table: &mut Table) {
+    let (seconds, history) = cost(STEADY);
+    let of_the_cluster = cost(&STEADY.replace("20000", "1")).0;
+    let percent = (seconds - of_the_cluster) / 4.0 * 100.0;
     table.plain(
         "workload of 5,000 operations a second",
         &format!("{percent:.1} % of a processor"),
@@ -61,7 +68,7 @@ pub fn measure(table: &mut Table) {
                 - line.split(' ').nth(5)?.parse::<f64>().ok()?,
         )
     };
-    let mut delays: Vec<_> = read("history").lines().filter_map(delay).collect();
+    let mut delays: Vec<_> = history.lines().filter_map(delay).collect();
     delays.sort_by(f64::total_cmp);
     let error = (delays[delays.len() * 99 / 100] - delays[0]) * 1e6;
     table.plain("error of 99 in 100 of its times", &format!("{error:.0} µs"));
