@@ -103,7 +103,7 @@ impl Group<'_> {
         if self.cluster {
             let peer = |machine: &Machine<'_>| machine.instance.peer(&machine.state);
             let peers = Peers(self.machines.iter().map(peer).collect());
-            exec = exec.env(&peers.environment());
+            exec.environment.extend(peers.environment());
         }
         let mut signals = Signals::take()?;
         // Dropping the work ends the command on the machine.

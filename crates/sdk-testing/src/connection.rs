@@ -177,7 +177,7 @@ async fn environment(connection: &dyn Connection) -> Outcome {
         "-n",
     ] {
         let mut exec = Exec::new("printf '[%s]' \"$VALUE_1\"");
-        exec.environment.insert("VALUE_1".into(), value.into());
+        exec.environment.insert("VALUE_1", value);
         let seen = answer(connection, &exec).await?;
         expect_eq("the variable", seen, format!("[{value}]"))?;
     }
@@ -193,7 +193,7 @@ async fn out_of_sight(connection: &dyn Connection) -> Outcome {
         "cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\\0' '\\n' | grep '[{first}]{rest}' || true"
     );
     let mut exec = Exec::new(command);
-    exec.environment.insert("PASSWORD".into(), secret.clone());
+    exec.environment.insert("PASSWORD", secret.clone());
     let seen = answer(connection, &exec).await?;
     expect_eq("arguments that show the variable", seen.as_str(), "")
 }

@@ -202,7 +202,7 @@ async fn find_mark(machine: &Machine<'_>) -> Outcome {
 async fn mark(machine: &Machine<'_>, command: &str) -> Outcome {
     let name = format!("conformance-{}", machine.cx.identity.project);
     let mut exec = Exec::new(command);
-    exec.environment.insert("MARK".into(), name);
+    exec.environment.insert("MARK", name);
     let connection = machine.connect().await?;
     let status = connection.exec(&exec, &banquet_sdk::Discard).await;
     expect_eq(command, status.during("exec")?.0, 0)

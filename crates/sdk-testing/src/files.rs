@@ -137,7 +137,7 @@ async fn expect_remote(
             ""
         }
     ));
-    exec.environment.insert("P".into(), path.into());
+    exec.environment.insert("P", path);
     let seen = answer(connection, &exec)
         .await
         .map_err(|error| format!("{path}: {error}"))?;

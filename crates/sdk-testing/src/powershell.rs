@@ -78,7 +78,7 @@ async fn stdin(connection: &dyn Connection) -> Outcome {
 async fn environment(connection: &dyn Connection) -> Outcome {
     let value = "a=b 'c' \"d\" ’e’ $HOME `n $(id) %PATH% \\ ä 日本\n second line ";
     let mut exec = Exec::new("$env:VALUE; [Environment]::CommandLine.Contains('second line')");
-    exec.environment.insert("VALUE".into(), value.into());
+    exec.environment.insert("VALUE", value);
     expect_eq(
         "the variable, and whether it is an argument",
         answer(connection, &exec).await?,

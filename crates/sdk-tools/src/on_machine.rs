@@ -50,7 +50,7 @@ impl<'a> Bench<'a> {
 
     /// One variable more for the tests.
     pub fn set(&mut self, name: &str, value: String) {
-        self.0.environment.insert(name.into(), value);
+        self.0.environment.insert(name, value);
     }
 
     /// Puts `paths`, each under its own name, into [`Bench::suites`], where nothing else is left,

@@ -82,7 +82,7 @@ impl Connection for Remote {
         let params = ExecParams {
             connection: self.id.clone(),
             command: exec.command.clone(),
-            environment: exec.environment.clone(),
+            environment: exec.environment.to_map(),
             stdin,
             stdin_base64,
             user: exec.user.clone(),
@@ -196,7 +196,7 @@ pub(crate) async fn exec(
     };
     let exec = Exec {
         command: params.command,
-        environment: params.environment,
+        environment: params.environment.into(),
         stdin,
         user: params.user,
     };

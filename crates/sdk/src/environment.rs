@@ -23,6 +23,14 @@ impl Environment {
         self.shared = shared;
     }
 
+    /// Adds the variables of `other`. Its shared ones take the place of those that were there.
+    pub fn add(&mut self, other: &Self) {
+        if !other.shared.is_empty() {
+            self.share(other.shared.clone());
+        }
+        self.own.extend(other.own.clone());
+    }
+
     /// Sets a variable.
     pub fn insert(&mut self, name: impl Into<String>, value: impl Into<String>) {
         self.own.insert(name.into(), value.into());
@@ -32,6 +40,11 @@ impl Environment {
     pub fn get(&self, name: &str) -> Option<&str> {
         let value = self.own.get(name).or_else(|| self.shared.get(name));
         value.map(String::as_str)
+    }
+
+    /// Whether there is no variable.
+    pub fn is_empty(&self) -> bool {
+        self.shared.is_empty() && self.own.is_empty()
     }
 
     /// Each variable once.
@@ -63,6 +76,12 @@ impl From<BTreeMap<String, String>> for Environment {
     }
 }
 
+impl Extend<(String, String)> for Environment {
+    fn extend<I: IntoIterator<Item = (String, String)>>(&mut self, variables: I) {
+        self.own.extend(variables);
+    }
+}
+
 impl<'a> IntoIterator for &'a Environment {
     type Item = (&'a String, &'a String);
     type IntoIter = Variables<'a>;
@@ -72,7 +91,7 @@ impl<'a> IntoIterator for &'a Environment {
     }
 }
 
-/// Names and values, in the order of the names: what [`Environment::iter`] returns.
+/// Names and values, the shared ones first: what [`Environment::iter`] returns.
 #[derive(Clone, Debug)]
 pub struct Variables<'a> {
     shared: Iter<'a, String, String>,
@@ -97,6 +116,16 @@ mod tests {
     fn map(list: &[(&str, &str)]) -> BTreeMap<String, String> {
         let own = |(name, value): &(&str, &str)| ((*name).into(), (*value).into());
         list.iter().map(own).collect()
+    }
+
+    #[test]
+    fn a_command_does_not_copy_the_variables_of_the_cluster() {
+        let shared = Arc::new(map(&[("A", "shared")]));
+        let of_call = Environment::new(shared.clone(), map(&[("B", "call")]));
+        let exec = crate::Exec::new("true").var("C", "own").env(&of_call);
+        let exec = exec.env(&Environment::default());
+        assert!(Arc::ptr_eq(&exec.environment.shared, &shared));
+        assert_eq!(exec.environment.own, map(&[("B", "call"), ("C", "own")]));
     }
 
     #[test]

@@ -1,13 +1,12 @@
 //! The contract of a transport, which runs commands on a machine and copies files.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use crate::{Context, Error, Output, PluginInfo, Result, State, Target, async_trait};
+use crate::{Context, Environment, Error, Output, PluginInfo, Result, State, Target, async_trait};
 
 /// A command line for a person's terminal.
 #[derive(Debug)]
@@ -36,7 +35,7 @@ pub struct Exec {
     /// The command line.
     pub command: String,
     /// Variables to set.
-    pub environment: BTreeMap<String, String>,
+    pub environment: Environment,
     /// The standard input of the command.
     pub stdin: Stdin,
     /// Run as this user; none: as the connection's own.
@@ -54,13 +53,15 @@ impl Exec {
 
     /// Adds variables to the command.
     #[must_use]
-    pub fn env<'a>(
-        mut self,
-        environment: impl IntoIterator<Item = (&'a String, &'a String)>,
-    ) -> Self {
-        let variables = environment.into_iter();
-        self.environment
-            .extend(variables.map(|(k, v)| (k.clone(), v.clone())));
+    pub fn env(mut self, environment: &Environment) -> Self {
+        self.environment.add(environment);
+        self
+    }
+
+    /// Sets one variable of the command.
+    #[must_use]
+    pub fn var(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
+        self.environment.insert(name, value);
         self
     }
 

@@ -47,9 +47,7 @@ pub async fn converge(cx: &Context, config: &Config, mut guest: Guest<'_>) -> Re
     let own = config.env_vars.iter();
     let own = own.map(|(name, value)| (name.clone(), value.0.clone()));
     guest.environment.extend(own);
-    guest
-        .environment
-        .insert("PYTHONUNBUFFERED".into(), "1".into());
+    guest.environment.insert("PYTHONUNBUFFERED", "1");
     if let Some(code) = install::code(config) {
         let code = format!("{}\n{code}", tool::PACKAGES);
         guest.must("install Ansible", &code).await?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk::{Changes, Context, Discard, Error, Finding, Result, Stdin, Target};
+use banquet_sdk::{Changes, Context, Discard, Environment, Error, Finding, Result, Stdin, Target};
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::tool::{self, Base, Stage, Watch};
@@ -35,7 +35,7 @@ struct Run<'a> {
     control: Scratch,
     program: PathBuf,
     playbook: PathBuf,
-    environment: BTreeMap<String, String>,
+    environment: Environment,
 }
 
 /// Converges; what it changed.
@@ -292,7 +292,7 @@ impl Run<'_> {
                 let path =
                     format!("{into_path}:~/.ansible/collections:/usr/share/ansible/collections");
                 for name in ["ANSIBLE_COLLECTIONS_PATH", "ANSIBLE_COLLECTIONS_PATHS"] {
-                    self.environment.insert(name.into(), path.clone());
+                    self.environment.insert(name, path.clone());
                 }
                 self.environment.extend(self.own_variables());
             }

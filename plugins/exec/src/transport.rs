@@ -86,7 +86,7 @@ fn become_user(exec: &Request) -> Vec<String> {
     let Some(user) = &exec.user else {
         return Vec::new();
     };
-    let names: Vec<&str> = exec.environment.keys().map(String::as_str).collect();
+    let names: Vec<&str> = exec.environment.iter().map(|it| it.0.as_str()).collect();
     let mut words = vec!["sudo".into(), "-n".into(), "-u".into(), user.clone()];
     if !names.is_empty() {
         words.push(format!("--preserve-env={}", names.join(",")));
@@ -105,8 +105,8 @@ mod tests {
         assert!(become_user(&exec).is_empty());
         exec.user = Some("app".into());
         assert_eq!(become_user(&exec), ["sudo", "-n", "-u", "app", "--"]);
-        exec.environment.insert("A".into(), "1".into());
-        exec.environment.insert("B".into(), "2".into());
+        exec.environment.insert("A", "1");
+        exec.environment.insert("B", "2");
         assert_eq!(become_user(&exec)[4], "--preserve-env=A,B");
     }
 }

@@ -125,12 +125,10 @@ impl<'a> Run<'a> {
     }
 
     async fn powershell(&self, code: String) -> Result<ExitStatus> {
-        let mut exec = Exec::new(code).env(&tool::variables(self.cx, [])).env(
-            self.config
-                .environment
-                .iter()
-                .map(|(name, value)| (name, &value.0)),
-        );
+        let mut exec = Exec::new(code).env(&tool::variables(self.cx, []));
+        for (name, value) in &self.config.environment {
+            exec.environment.insert(name, &value.0);
+        }
         let (shell, program) = (self.cx.shell(), self.config.shell.as_deref());
         if shell == Shell::Posix || program.is_some() {
             let call = match shell {

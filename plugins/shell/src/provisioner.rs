@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{
-    Connection, Context, Converged, Error, Exec, ExitStatus, PluginInfo, Provisioner, Result,
-    State, async_trait,
+    Connection, Context, Converged, Environment, Error, Exec, ExitStatus, PluginInfo, Provisioner,
+    Result, State, async_trait,
 };
 use banquet_sdk_tools::first_line;
 use banquet_sdk_tools::shell::Commands;
@@ -190,7 +190,7 @@ impl Provisioner for Shell {
     }
 }
 
-fn variables(cx: &Context, config: &Config) -> BTreeMap<String, String> {
+fn variables(cx: &Context, config: &Config) -> Environment {
     let mut all = tool::variables(
         cx,
         [
@@ -209,18 +209,16 @@ struct Run<'a> {
     cx: &'a Context,
     config: Config,
     connection: &'a dyn Connection,
-    environment: BTreeMap<String, String>,
+    environment: Environment,
     code: Code,
 }
 
 impl Run<'_> {
     fn exec(&self, code: String) -> Exec {
         let prefix = self.config.command_prefix.as_deref();
-        let mut exec =
-            Exec::new(tool::prefixed(self.code.shell, prefix, code)).env(&self.environment);
-        let path = self.code.changes.clone();
-        exec.environment.insert("KITCHEN_CHANGES".into(), path);
-        exec
+        Exec::new(tool::prefixed(self.code.shell, prefix, code))
+            .env(&self.environment)
+            .var("KITCHEN_CHANGES", &self.code.changes)
     }
 
     /// Puts everything on the instance; the code to run, if there is any.

@@ -6,8 +6,8 @@ use std::time::Instant;
 
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{
-    CaseStatus, Connection, Context, Error, Exec, ExitStatus, LocalPath, Output, PluginInfo,
-    Result, State, Stdin, TestCase, Verifier, async_trait, wording,
+    CaseStatus, Connection, Context, Environment, Error, Exec, ExitStatus, LocalPath, Output,
+    PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
 };
 use banquet_sdk_tools::tool::Watch;
 use banquet_sdk_tools::{cases, first_line, process};
@@ -187,15 +187,15 @@ fn name_of(command: &str) -> Option<String> {
     wording::commands(command).next().map(String::from)
 }
 
-fn variables(cx: &Context, config: &Config, state: &State) -> BTreeMap<String, String> {
-    let mut all = cx.environment.to_map();
+fn variables(cx: &Context, config: &Config, state: &State) -> Environment {
+    let mut all = cx.environment.clone();
     let identity = &cx.identity;
     for (name, value) in [
         ("KITCHEN_INSTANCE", &identity.instance),
         ("KITCHEN_PLATFORM", &identity.platform),
         ("KITCHEN_SUITE", &identity.suite),
     ] {
-        all.insert(name.into(), value.clone());
+        all.insert(name, value);
     }
     all.extend(state.environment());
     let options = &config.shellout_opts;
@@ -219,7 +219,7 @@ fn directory(cx: &Context, config: &Config) -> PathBuf {
 async fn local(
     cx: &Context,
     config: &Config,
-    variables: &BTreeMap<String, String>,
+    variables: &Environment,
     output: &dyn Output,
 ) -> Result<ExitStatus> {
     let options = &config.shellout_opts;

@@ -64,24 +64,19 @@ impl WinrmConnection {
     /// Windows may write to its event log.
     fn elevated(&self, exec: &Exec) -> Result<Exec> {
         let config = &self.service.config;
-        let variable = "KITCHEN_TASK_PASSWORD".to_owned();
         let parameters = json!({
             "user": config.elevated_username.as_ref().unwrap_or(&config.username),
-
             "arguments": powershell::arguments(""),
             "task": include_str!("task.ps1"),
         });
-        Ok(Exec::new(powershell::script(
+        let mut task = Exec::new(powershell::script(
             include_str!("elevated.ps1"),
             &parameters,
-        ))
-        .env(
-            config
-                .elevated_password
-                .as_ref()
-                .map(|it| (&variable, &it.0)),
-        )
-        .stdin(powershell::input(exec)?))
+        ));
+        if let Some(password) = &config.elevated_password {
+            task = task.var("KITCHEN_TASK_PASSWORD", &password.0);
+        }
+        Ok(task.stdin(powershell::input(exec)?))
     }
 }
 

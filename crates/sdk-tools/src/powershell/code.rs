@@ -111,7 +111,7 @@ mod tests {
     #[test]
     fn a_value_cannot_add_a_variable() {
         let mut exec = Exec::new("hostname");
-        exec.environment.insert("A".into(), "1\0PATH=x".into());
+        exec.environment.insert("A", "1\0PATH=x");
         assert!(input(&exec).is_err());
     }
 }

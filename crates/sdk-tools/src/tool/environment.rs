@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use banquet_sdk::Context;
+use banquet_sdk::{Context, Environment};
 
 /// Variables of the workstation that Test Kitchen hands on (configurable.rb, `env_wrapped`).
 const HANDED_ON: [&str; 2] = ["CI", "CHEF_LICENSE"];
@@ -12,15 +12,17 @@ const HANDED_ON: [&str; 2] = ["CI", "CHEF_LICENSE"];
 pub fn variables<'a>(
     cx: &Context,
     proxies: impl IntoIterator<Item = (&'a str, &'a Option<String>)>,
-) -> BTreeMap<String, String> {
+) -> Environment {
     let own = std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
     let mut all = of_the_workstation(own);
     for (name, value) in proxies {
         set_proxy(&mut all, name, value.as_deref());
     }
-    all.extend(cx.environment.to_map());
-    all
+    all.retain(|name, _| cx.environment.get(name).is_none());
+    let mut environment = cx.environment.clone();
+    environment.extend(all);
+    environment
 }
 
 /// `TEST_KITCHEN`, what the workstation hands on, and `TKENV_NAME` of it as `NAME`.

@@ -1,10 +1,10 @@
 //! The instance as a tool's shell code sees it.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use banquet_sdk::{
-    Changes, Connection, Context, Converged, Error, Exec, ExitStatus, Output, Result, Shell,
+    Changes, Connection, Context, Converged, Environment, Error, Exec, ExitStatus, Output, Result,
+    Shell,
 };
 
 use super::{Base, Stage, Sudo, Tail, Watch, download, prefixed, upload, variables};
@@ -55,7 +55,7 @@ pub struct Guest<'a> {
     base: &'a Base,
     sudo: Sudo,
     /// Variables of everything that runs.
-    pub environment: BTreeMap<String, String>,
+    pub environment: Environment,
 }
 
 impl<'a> Guest<'a> {

@@ -107,7 +107,7 @@ impl Connection for Sandbox {
         let request = Request::Run(Run {
             target: self.target,
             command: exec.command.clone(),
-            environment: exec.environment.clone(),
+            environment: exec.environment.to_map(),
             user: exec.user.clone().unwrap_or_else(|| self.user.clone()),
             stdin: bytes.is_some(),
         });

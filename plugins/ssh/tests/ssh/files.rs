@@ -1,6 +1,5 @@
 //! What the suite of the SDK does not ask of uploads and commands.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::time::Duration;
@@ -91,8 +90,7 @@ async fn a_command_runs_as_another_user() {
         .connect(&cx(&sshd), &State::in_memory())
         .await
         .unwrap();
-    let mut exec =
-        Exec::new("printf \"$(id -un) $V\"").env(&BTreeMap::from([("V".into(), "a b".into())]));
+    let mut exec = Exec::new("printf \"$(id -un) $V\"").var("V", "a b");
     exec.user = Some("nobody".into());
     let text = banquet_sdk_tools::process::Collect::default();
     assert_eq!(connection.exec(&exec, &text).await.unwrap().0, 0);

@@ -304,7 +304,7 @@ async fn any_login_shell_will_do() {
         let connection = sshd.connect(json!({})).await.unwrap();
         let text = "it's 100%! \\n $HOME ~ {a,b} `x` ü\nsecond";
         let exec = Exec::new("printf '%s|%s|' \"$0\" \"$#\"\nprintf %s \"$V\"; cat")
-            .env([(&"V".to_owned(), &text.to_owned())])
+            .var("V", text)
             .stdin("!input");
         let said = Collect::default();
         let status = connection.exec(&exec, &said).await.unwrap();
@@ -328,9 +328,7 @@ async fn a_command_has_a_terminal_where_it_is_asked_for() {
             .connect(json!({"request_pty": request_pty}))
             .await
             .unwrap();
-        let exec = Exec::new(asked)
-            .env([(&"SECRET".to_owned(), &"hush".to_owned())])
-            .stdin("a line\n");
+        let exec = Exec::new(asked).var("SECRET", "hush").stdin("a line\n");
         let said = Collect::default();
         let status = connection.exec(&exec, &said).await.unwrap();
         assert_eq!(status.0, 3);
@@ -349,7 +347,7 @@ async fn long_variables_and_control_characters_pass_a_terminal() {
     let Some(sshd) = Sshd::start() else { return };
     let connection = sshd.connect(json!({"request_pty": true})).await.unwrap();
     let value = "a\u{7f}\u{15}\u{4}\r".repeat(2000);
-    let exec = Exec::new("echo ${#LONG}").env([(&"LONG".to_owned(), &value)]);
+    let exec = Exec::new("echo ${#LONG}").var("LONG", &value);
     let said = Collect::default();
     connection.exec(&exec, &said).await.unwrap();
     assert_eq!(said.into_parts().0, "10000\n");

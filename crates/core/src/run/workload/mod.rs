@@ -143,7 +143,7 @@ async fn by_command(
         shell_words::quote(command)
     ));
     exec.environment
-        .insert("KITCHEN_HISTORY".into(), reader.path.display().to_string());
+        .insert("KITCHEN_HISTORY", reader.path.display().to_string());
     let output = Printed::new(&job.run.sink, job.place_of_subject(scope), scope);
     let status = Runner::new(job, None, scope)
         .await?
