@@ -71,6 +71,11 @@ impl LogFiles {
         })
     }
 
+    /// Whether a file is there, of this run or of an earlier one.
+    pub fn has(&self, name: &str) -> bool {
+        self.dir.join(name).exists()
+    }
+
     /// Begins a file. One that has begun goes on.
     pub fn begin(&mut self, name: &str) -> io::Result<()> {
         if self.files.contains_key(name) {

@@ -52,21 +52,26 @@ impl Logs {
         if let EventKind::Attempted { place, .. } = &event.kind {
             let name = place.instance.as_ref().unwrap_or(&place.subject);
             self.put_output(name)?;
+            self.begin_instance(name)?;
         }
         self.structured.event(event);
         Ok(())
     }
 
-    /// Begins the logs of a subject and its members.
+    /// Begins the log of a subject. What a member of it has logged stays, until something is done to it.
     pub fn begin(&mut self, subject: &str, members: &[String]) -> io::Result<()> {
         for name in members {
             self.instances.insert(name.clone());
-            self.files.begin(&format!("{name}.ndjson"))?;
+            if name == subject || !self.files.has(&format!("{name}.log")) {
+                self.begin_instance(name)?;
+            }
         }
-        for name in members.iter().map(String::as_str).chain([subject]) {
-            self.files.begin(&format!("{name}.log"))?;
-        }
-        Ok(())
+        self.files.begin(&format!("{subject}.log"))
+    }
+
+    fn begin_instance(&mut self, name: &str) -> io::Result<()> {
+        self.files.begin(&format!("{name}.ndjson"))?;
+        self.files.begin(&format!("{name}.log"))
     }
 
     /// Writes a line to all files that it belongs to.
