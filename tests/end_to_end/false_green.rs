@@ -36,6 +36,14 @@ fn code_with_a_mistake_is_not_the_failure_that_was_expected() {
 }
 
 #[test]
+fn without_a_driver_no_test_passes_on_the_machine() {
+    let file = "verifier: {name: shell, remote_exec: true, command: 'false'}\n\
+                platforms: [{name: host}]\nsuites: [{name: a}]\n";
+    let ran = Project::new().file("kitchen.yml", file).kitchen("test");
+    ran.exits(3).complains("no `driver` is set");
+}
+
+#[test]
 fn an_expected_failure_hides_no_other_one_beside_it() {
     let both = "[{step: exec a, command: 'false'}, {step: run, command: nonesuch-tool}]";
     let project = step(&format!("{{concurrent: {both}, expect_failure: true}}"));

@@ -34,6 +34,7 @@ mod logged;
 mod member;
 mod members;
 mod mistake;
+mod no_machine;
 mod node;
 mod own;
 mod peer_files;

@@ -1,5 +1,7 @@
 //! A verify: the verifier's work within its own limit, and what its cases say.
 
+use std::sync::Arc;
+
 use banquet_sdk::{CaseStatus, Context, State, TestCase, Tests, VerifierKeys};
 use banquet_sdk_tools::lookup::{Lookup, look_up, shown};
 
@@ -8,6 +10,7 @@ use super::context::{TESTS_NAME, context};
 use super::event::{Cause, EventKind, Failure};
 use super::job::Job;
 use super::member::Member;
+use super::no_machine::NoMachine;
 use super::scope::Scope;
 use super::work::Work;
 use crate::matrix::{Action, Kind, TimeLimit};
@@ -39,7 +42,12 @@ pub(super) async fn run_tests(
             return untested(job, &cx, &keys, &lookup, &[], work, scope).await;
         }
     }
-    let connection = connect(job, member, work, state, scope).await?;
+    let is_named = work.instance.driver.named || work.instance.transport.named;
+    let connection = if is_named || work.action == Action::Setup {
+        connect(job, member, work, state, scope).await?
+    } else {
+        Arc::new(NoMachine)
+    };
     let own = keys.timeout.map(|limit| {
         let at = cx.section.origin("/timeout").map(|at| format!(", {at}"));
         let from = format!("`timeout` of the verifier{}", at.unwrap_or_default());

@@ -1,0 +1,34 @@
+//! The connection of a verifier where the configuration names no driver. The default, `dummy`, says
+//! that every command succeeds, which would pass a test that never ran.
+
+use std::path::Path;
+
+use banquet_sdk::{Connection, Dialed, Error, Exec, ExitStatus, Output, Result, async_trait};
+
+pub(super) struct NoMachine;
+
+fn refused<T>() -> Result<T> {
+    Err(
+        Error::unsupported("no `driver` is set, so there is no machine to test")
+            .hint("Add `driver: sandbox`, `driver: docker` or another one. `driver: dummy` only pretends."),
+    )
+}
+
+#[async_trait]
+impl Connection for NoMachine {
+    async fn exec(&self, _exec: &Exec, _output: &dyn Output) -> Result<ExitStatus> {
+        refused()
+    }
+
+    async fn upload(&self, _locals: &[&Path], _remote: &str) -> Result<()> {
+        refused()
+    }
+
+    async fn download(&self, _remotes: &[&str], _local: &Path) -> Result<()> {
+        refused()
+    }
+
+    async fn dial(&self, _port: u16) -> Result<Box<dyn Dialed>> {
+        refused()
+    }
+}
