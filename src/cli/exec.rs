@@ -1,7 +1,8 @@
 //! `kitchen exec -c COMMAND`: a command on instances, or on every living member of clusters.
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_core::matrix::{Instance, Kind};
 use banquet_sdk::{Error, ExitStatus, Line, Output, Peers, Stream, async_trait};
@@ -34,6 +35,8 @@ pub struct Exec {
 struct Group<'a> {
     machines: Vec<Machine<'a>>,
     cluster: bool,
+    /// The variables that describe the living members of their cluster.
+    peers: BTreeMap<String, String>,
 }
 
 /// Runs the command on one instance after the other; one that fails does not keep it from the
@@ -44,12 +47,7 @@ pub fn exec(exec: &Exec) -> Result<Exit, CliError> {
     heal::first(&loaded, &exec.common, &selection)?;
     let mut groups = Vec::new();
     for cluster in &selection.clusters {
-        let machines = cluster
-            .members
-            .iter()
-            .map(|member| Machine::read(&loaded, member));
-        let mut machines = machines.collect::<Result<Vec<_>, CliError>>()?;
-        machines.retain(Machine::lives);
+        let machines = living(&loaded, cluster.members.iter())?;
         if machines.is_empty() {
             return Err(CliError::usage(
                 format!("no member of {} has been created", cluster.name),
@@ -57,12 +55,16 @@ pub fn exec(exec: &Exec) -> Result<Exit, CliError> {
             ));
         }
         groups.push(Group {
+            peers: variables(&machines),
             machines,
             cluster: true,
         });
     }
     for instance in &selection.instances {
+        let all = loaded.session.matrix().instances.iter();
+        let members = all.filter(|it| it.cluster.is_some() && it.cluster == instance.cluster);
         groups.push(Group {
+            peers: variables(&living(&loaded, members)?),
             machines: vec![Machine::living(&loaded, instance)?],
             cluster: false,
         });
@@ -88,6 +90,21 @@ pub fn exec(exec: &Exec) -> Result<Exit, CliError> {
     }
 }
 
+fn living<'a>(
+    loaded: &'a Loaded,
+    members: impl Iterator<Item = &'a Arc<Instance>>,
+) -> Result<Vec<Machine<'a>>, CliError> {
+    let machines = members.map(|member| Machine::read(loaded, member));
+    let mut machines = machines.collect::<Result<Vec<_>, CliError>>()?;
+    machines.retain(Machine::lives);
+    Ok(machines)
+}
+
+fn variables(members: &[Machine<'_>]) -> BTreeMap<String, String> {
+    let peer = |machine: &Machine<'_>| machine.instance.peer(&machine.state);
+    Peers(members.iter().map(peer).collect()).environment()
+}
+
 impl Group<'_> {
     /// Runs the command on one instance; gives its exit code, and sentences about a script that
     /// did not start.
@@ -100,11 +117,7 @@ impl Group<'_> {
         let context = machine.context(Kind::Transport);
         let mut output = Printed::new(machine.instance, self.cluster);
         let mut exec = banquet_sdk::Exec::new(command).env(&context.environment);
-        if self.cluster {
-            let peer = |machine: &Machine<'_>| machine.instance.peer(&machine.state);
-            let peers = Peers(self.machines.iter().map(peer).collect());
-            exec.environment.extend(peers.environment());
-        }
+        exec.environment.extend(self.peers.clone());
         let mut signals = Signals::take()?;
         // Dropping the work ends the command on the machine.
         let ended = tokio::select! {

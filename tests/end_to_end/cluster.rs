@@ -412,3 +412,39 @@ fn a_failure_that_a_block_takes_for_well_fails_no_report() {
         );
     }
 }
+
+const TWO_SANDBOXES: &str = r#"
+driver: sandbox
+provisioner: {name: shell, command: 'echo converged here'}
+verifier: {name: shell, remote_exec: true, command: 'grep web $KITCHEN_PEERS_FILE'}
+lifecycle:
+  post_converge: [{remote: 'grep $WHO "$KITCHEN_PEERS_FILE"', environment: {WHO: web}}]
+platforms: [{name: host}]
+suites: [{name: db}, {name: web}]
+multisuites: [{name: app, steps: [converge db, converge web, verify db]}]
+"#;
+
+#[test]
+fn hooks_verifiers_and_commands_by_hand_know_the_peers() {
+    if !needs("sandbox") {
+        return;
+    }
+    let project = Project::new().file("kitchen.yml", TWO_SANDBOXES);
+    project.kitchen("converge").succeeds();
+    project.kitchen("verify").succeeds();
+    let ran = project.kitchen("exec web-host -c env").succeeds();
+    ran.prints("KITCHEN_DB_ADDRESS=");
+}
+
+#[test]
+fn the_log_of_a_member_stays_until_something_is_done_to_it() {
+    if !needs("sandbox") {
+        return;
+    }
+    let project = Project::new().file("kitchen.yml", TWO_SANDBOXES);
+    project.kitchen("converge").succeeds();
+    project.kitchen("verify").succeeds();
+    let log = |name| project.kitchen(&format!("logs {name}")).transcript();
+    assert!(log("web-host").contains("converged here"));
+    assert!(!log("db-host").contains("converged here"));
+}

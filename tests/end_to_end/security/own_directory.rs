@@ -52,6 +52,19 @@ fn so_they_do_with_the_transport_exec_of_another_driver() {
 }
 
 #[test]
+fn the_transport_exec_brings_no_peers_and_no_faults_to_the_workstation() {
+    let other = KITCHEN.replace("driver: exec", "driver: dummy\ntransport: exec");
+    let with = |step: &str| {
+        let cluster = format!("{other}multisuites: [{{name: c, steps: [converge a, {step}]}}]");
+        project().0.file("kitchen.yml", &cluster)
+    };
+    let ran = with("verify a").kitchen("test -l debug").succeeds();
+    assert!(!ran.transcript().contains("sh -s"), "{}", ran.transcript());
+    let ran = with("{step: pause a, process: nonesuch}").kitchen("test");
+    ran.exits(3).complains("is the workstation itself");
+}
+
+#[test]
 fn projects_and_instances_do_not_run_each_others_files() {
     const TWO: &str = "
 driver: exec

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Origin, Peer, Platform, Section, State};
+use banquet_sdk::{Driver, Origin, Peer, Platform, Section, State};
 
 use super::kind::Kind;
 use super::settings::Settings;
@@ -97,6 +97,11 @@ impl Instance {
             Kind::Provisioner => &self.provisioner,
             Kind::Verifier => &self.verifier,
         }
+    }
+
+    /// Whether its commands run on the workstation, which is never changed unasked.
+    pub fn is_workstation(&self, driver: &dyn Driver) -> bool {
+        driver.capabilities().workstation || self.transport.name == "exec"
     }
 
     /// What the others of its cluster may know of it while its state is `state`.

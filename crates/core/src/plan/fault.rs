@@ -79,7 +79,7 @@ impl Planner<'_> {
         member: &Instance,
         fault: LinkFault,
     ) -> Option<Obstacle> {
-        if driver.capabilities().workstation {
+        if member.is_workstation(driver) {
             return Some(Obstacle {
                 message: format!(
                     "driver {} of {} is the workstation itself, whose network is left alone",
@@ -151,7 +151,7 @@ fn unreachable(
     step: &Step,
 ) -> Option<Error> {
     let name = &member.name;
-    let (message, hint) = if driver.capabilities().workstation {
+    let (message, hint) = if member.is_workstation(driver) {
         (
             format!("{name} is the workstation itself, which is left alone"),
             "Use a driver that makes machines, such as sandbox or docker.",

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::{Context, Environment, Section, State, Target};
+use banquet_sdk::{Context, Environment, Section, State};
 use banquet_sdk_tools::shell::Commands;
 
 use super::event::{Cause, Failure};
@@ -68,9 +68,11 @@ pub(super) async fn context(
     if kind == Kind::Driver {
         return Ok(cx);
     }
+    if kind != Kind::Transport {
+        name_peers_file(job, instance, &mut cx);
+    }
     if let Ok(driver) = kitchen.registry.driver(&instance.driver.name) {
-        let is_here = cx.targets.get(&instance.suite) == Some(&Target::Local);
-        if is_here || driver.capabilities().workstation {
+        if instance.is_workstation(&*driver) {
             keep_apart(job, &mut cx, kind, instance)?;
         }
         let own = plan::context(
@@ -128,11 +130,16 @@ pub(super) async fn on_member(
     scope: &Scope,
 ) -> Result<Context, Failure> {
     let mut cx = context(job, work, Kind::Transport, state, scope).await?;
-    if !job.is_workstation(&work.instance) {
+    name_peers_file(job, &work.instance, &mut cx);
+    Ok(cx)
+}
+
+/// Says where the list of peers is on the member.
+pub(super) fn name_peers_file(job: &Job<'_>, instance: &Instance, cx: &mut Context) {
+    if !job.is_workstation(instance) {
         cx.environment
             .insert("KITCHEN_PEERS_FILE", cx.shell().peers_file());
     }
-    Ok(cx)
 }
 
 /// The variables of a command of the workstation that is no member's.

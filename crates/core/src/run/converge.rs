@@ -1,7 +1,6 @@
 //! A converge: the provisioner's work, done again where it asks for that.
 
 use banquet_sdk::{Changes, Error, ExitStatus, Retry, State, wording};
-use banquet_sdk_tools::shell::Commands;
 
 use super::connect::connect;
 use super::context::context;
@@ -48,11 +47,7 @@ async fn provision(
         .kitchen
         .registry
         .provisioner(&instance.provisioner.name)?;
-    let mut cx = context(job, work, Kind::Provisioner, state, scope).await?;
-    if !job.is_workstation(instance) {
-        cx.environment
-            .insert("KITCHEN_PEERS_FILE", cx.shell().peers_file());
-    }
+    let cx = context(job, work, Kind::Provisioner, state, scope).await?;
     let failure = |error: Error| {
         let answered = error.exit_code.is_none_or(|it| ExitStatus(it).answers());
         let failure = Failure::plugin(Cause::Converge, error, &cx, Kind::Provisioner);

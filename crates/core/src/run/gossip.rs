@@ -127,7 +127,7 @@ async fn inform(
         introduce(job, &work, &mut state, scope).await?;
         state.checkpoint().map_err(error)?;
         let capabilities = driver.capabilities();
-        if capabilities.workstation {
+        if instance.is_workstation(&*driver) {
             return Ok(());
         }
         let connection = connect(job, member, &work, &state, scope).await?;
@@ -142,7 +142,7 @@ async fn inform(
 /// Writes the peers again on a member that was off: a container begins with a new hosts file.
 pub(super) async fn remind(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
     let capabilities = job.driver_of(member)?.capabilities();
-    if capabilities.names_resolve || capabilities.workstation {
+    if capabilities.names_resolve || job.is_workstation(&member.instance) {
         return Ok(());
     }
     let state = member.state();

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::connect::connect;
-use super::context::context;
+use super::context::{context, name_peers_file};
 use super::event::{Cause, Failure};
 use super::job::Job;
 use super::member::Member;
@@ -152,6 +152,7 @@ fn text(value: &Value) -> String {
 async fn hook_context(
     job: &Job<'_>,
     work: &Work,
+    hook: &Hook,
     state: &State,
     scope: &Scope,
 ) -> Result<Context, Failure> {
@@ -159,6 +160,9 @@ async fn hook_context(
     if work.action == Action::Create && scope.step.is_empty() && job.task.cluster.is_some() {
         let peers = job.members.peers();
         cx.environment.share(Arc::new(peers.environment()));
+    }
+    for (name, value) in &hook.environment {
+        cx.environment.insert(name.as_str(), text(value));
     }
     Ok(cx)
 }
@@ -172,12 +176,9 @@ async fn local(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let state = member.state();
-    let mut cx = hook_context(job, work, &state, scope).await?;
+    let mut cx = hook_context(job, work, hook, &state, scope).await?;
     if cx.environment.get(HOST_NAME).is_none() {
         cx.environment.insert(HOST_NAME, "");
-    }
-    for (name, value) in &hook.environment {
-        cx.environment.insert(name.as_str(), text(value));
     }
     let mut process = process::local_command(&cx, &hook.line(command));
     let directory = match &hook.cwd {
@@ -216,7 +217,8 @@ async fn remote(
         .hint("Set `skippable: true`, or hook another phase."));
     }
     let state = member.state();
-    let cx = hook_context(job, work, &state, scope).await?;
+    let mut cx = hook_context(job, work, hook, &state, scope).await?;
+    name_peers_file(job, &work.instance, &mut cx);
     let connection = connect(job, member, work, &state, scope).await?;
     let exec = Exec::new(command).env(&cx.environment);
     let status = connection

@@ -159,7 +159,7 @@ impl<'a> Job<'a> {
     /// Whether the machine is the workstation itself, which is never written to unasked.
     pub fn is_workstation(&self, instance: &Instance) -> bool {
         let driver = self.run.kitchen.registry.driver(&instance.driver.name);
-        driver.is_ok_and(|driver| driver.capabilities().workstation)
+        driver.is_ok_and(|driver| instance.is_workstation(&*driver))
     }
 
     /// What values of `instance`, else of the workstation, may name now.

@@ -1,5 +1,6 @@
 //! The files in which a member finds its peers: the list in JSON, and a block of the hosts file.
 
+use std::net::IpAddr;
 use std::sync::OnceLock;
 
 use banquet_sdk::{Connection, Error, Exec, Peers, Shell};
@@ -88,13 +89,13 @@ fn list(peers: &Peers) -> String {
     serde_json::to_string(peers).unwrap_or_default()
 }
 
-/// Lines of a hosts file.
+/// Lines of a hosts file, which takes no name in place of an address.
 fn entries(peers: &Peers) -> String {
     peers
         .0
         .iter()
         .filter_map(|peer| {
-            let address = peer.address.as_deref().filter(|it| is_host_name(it))?;
+            let address: IpAddr = peer.address.as_deref()?.parse().ok()?;
             let mut names = peer.names();
             names.retain(|name| is_host_name(name));
             Some(format!("{address} {}\n", names.join(" ")))
@@ -133,7 +134,10 @@ mod tests {
                 hostname: Some(evil.into()),
                 ..Peer::default()
             };
-            let script = script(&Peers(vec![peer("10.0.0.2"), peer(evil)]), true);
+            let script = script(
+                &Peers(vec![peer("10.0.0.2"), peer(evil), peer("lab.test")]),
+                true,
+            );
             assert!(
                 script.ends_with("# BEGIN kitchen\n10.0.0.2 db\n# END kitchen\nKITCHEN_END\n"),
                 "{script}"
