@@ -263,7 +263,7 @@ fn skipped(message: &str) -> TestCaseStatus {
 }
 
 fn allowed(message: &str) -> TestCaseStatus {
-    skipped(&format!("failed, as it may or must: {message}"))
+    skipped(&format!("failed, which is allowed here: {message}"))
 }
 
 fn unfinished() -> TestCaseStatus {

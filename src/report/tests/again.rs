@@ -112,7 +112,10 @@ fn a_failure_that_is_allowed_or_expected_fails_no_build() {
     let (_dir, replay) = again(&sample);
     let junit = replay.text(Format::Junit).expect("text");
     assert!(junit.contains("failures=\"0\" errors=\"0\""), "{junit}");
-    assert!(junit.contains("failed, as it may or must: 500"), "{junit}");
+    assert!(
+        junit.contains("failed, which is allowed here: 500"),
+        "{junit}"
+    );
 }
 
 #[test]
