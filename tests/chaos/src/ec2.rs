@@ -45,20 +45,14 @@ impl Ec2 {
     /// Machines that are not gone, groups and keys that have `token` in their tags.
     pub fn named(&self, token: &str) -> Result<Vec<String>, String> {
         let mut found = Vec::new();
-        for (action, item, alive) in [
-            ("DescribeInstances", "<instanceId>", true),
-            ("DescribeSecurityGroups", "<groupId>", false),
-            ("DescribeKeyPairs", "<keyPairId>", false),
+        for (action, id) in [
+            ("DescribeInstances", "instanceId"),
+            ("DescribeSecurityGroups", "groupId"),
+            ("DescribeKeyPairs", "keyPairId"),
         ] {
             let answer = self.ask(action).map_err(|error| error.to_string())?;
-            // Each part begins with the id of a thing, and has all that belongs to it.
-            for part in answer.split(item).skip(1) {
-                let is_gone = alive && part.contains("<name>terminated</name>");
-                if part.contains(token) && !is_gone {
-                    let id = part.split('<').next().unwrap_or_default();
-                    found.push(format!("{action}: {id}"));
-                }
-            }
+            let ids = living(&answer, id, token).map_err(|error| format!("{action}: {error}"))?;
+            found.extend(ids.iter().map(|id| format!("{action}: {id}")));
         }
         Ok(found)
     }
@@ -82,16 +76,48 @@ impl Ec2 {
             .split_once(' ')
             .is_some_and(|(_, rest)| rest.starts_with("200"))
         {
-            Ok(answer)
+            let body = answer.split_once("\r\n\r\n").unwrap_or_default().1;
+            Ok(body.to_owned())
         } else {
             Err(std::io::Error::other(format!("{action}: {answer}")))
         }
     }
 }
 
+/// The `id` of each thing in `xml` that has `token` and is not terminated. Its fields have no fixed order.
+fn living(xml: &str, id: &str, token: &str) -> Result<Vec<String>, roxmltree::Error> {
+    let document = roxmltree::Document::parse(xml)?;
+    let ids = document.descendants().filter(|it| it.has_tag_name(id));
+    let ids = ids.filter(|id| {
+        let fields = id.parent().into_iter().flat_map(|it| it.descendants());
+        let texts: Vec<_> = fields.filter_map(|it| it.text()).collect();
+        texts.iter().any(|it| it.contains(token)) && !texts.contains(&"terminated")
+    });
+    Ok(ids.filter_map(|it| it.text().map(String::from)).collect())
+}
+
 impl Drop for Ec2 {
     fn drop(&mut self) {
         drop(self.process.stdin.take());
         let _ = self.process.wait();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tags_belong_to_their_own_machine() {
+        let machine = |tag: &str, id: &str, state: &str| {
+            format!("<item><tag>{tag}</tag><id>{id}</id><name>{state}</name></item>")
+        };
+        let all = [
+            machine("theirs", "1", "running"),
+            machine("ours", "2", "terminated"),
+            machine("ours", "3", "running"),
+        ];
+        let xml = format!("<set xmlns='urn:ec2'>{}</set>", all.concat());
+        assert_eq!(living(&xml, "id", "ours").unwrap(), ["3"]);
     }
 }
