@@ -42,7 +42,9 @@ impl Project {
 impl Drop for Project {
     fn drop(&mut self) {
         // What a failed measurement left; nothing is there otherwise.
-        let _ = self.kitchen(&["destroy", "--snapshots"]).output();
+        let _ = self
+            .kitchen(&["destroy", "--snapshots", "--concurrency=10000"])
+            .output();
     }
 }
 
