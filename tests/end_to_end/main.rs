@@ -42,6 +42,7 @@ mod one_check;
 mod openstack;
 mod over_ssh;
 mod plugin_pages;
+mod plugin_requests;
 mod plugins;
 mod pool;
 mod reboot;
