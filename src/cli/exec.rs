@@ -36,7 +36,7 @@ struct Group<'a> {
     machines: Vec<Machine<'a>>,
     cluster: bool,
     /// The variables that describe the living members of their cluster.
-    peers: BTreeMap<String, String>,
+    peers: Arc<BTreeMap<String, String>>,
 }
 
 /// Runs the command on one instance after the other; one that fails does not keep it from the
@@ -100,9 +100,9 @@ fn living<'a>(
     Ok(machines)
 }
 
-fn variables(members: &[Machine<'_>]) -> BTreeMap<String, String> {
+fn variables(members: &[Machine<'_>]) -> Arc<BTreeMap<String, String>> {
     let peer = |machine: &Machine<'_>| machine.instance.peer(&machine.state);
-    Peers(members.iter().map(peer).collect()).environment()
+    Arc::new(Peers(members.iter().map(peer).collect()).environment())
 }
 
 impl Group<'_> {
@@ -117,7 +117,7 @@ impl Group<'_> {
         let context = machine.context(Kind::Transport);
         let mut output = Printed::new(machine.instance, self.cluster);
         let mut exec = banquet_sdk::Exec::new(command).env(&context.environment);
-        exec.environment.extend(self.peers.clone());
+        exec.environment.share(self.peers.clone());
         let mut signals = Signals::take()?;
         // Dropping the work ends the command on the machine.
         let ended = tokio::select! {
