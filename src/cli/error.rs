@@ -46,7 +46,7 @@ impl CliError {
         Self {
             exit,
             what: Some(Box::new(Message {
-                message: wording::without_numbers(&message.into()).into_owned(),
+                message: wording::without_os_codes(&message.into()).into_owned(),
                 hints: hints.into_iter().map(Into::into).collect(),
             })),
         }

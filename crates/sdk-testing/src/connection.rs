@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
-use banquet_sdk::{Connection, Dialed, Exec, Line, Output, Shell, Stream, async_trait};
+use banquet_sdk::{Connection, Exec, Line, Output, PortStream, Shell, Stream, async_trait};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::checks::{
@@ -304,7 +304,7 @@ async fn open_port(connection: &dyn Connection, subject: &Subject) -> Outcome {
     }
 }
 
-async fn dial_until_open(connection: &dyn Connection, port: u16) -> Box<dyn Dialed> {
+async fn dial_until_open(connection: &dyn Connection, port: u16) -> Box<dyn PortStream> {
     loop {
         if let Ok(stream) = connection.dial(port).await {
             return stream;

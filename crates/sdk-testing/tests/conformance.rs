@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use banquet_sdk::{
-    Capabilities, Connection, Context, Dialed, Driver, Error, Exec, ExitStatus, Identity, Line,
-    LoginCommand, Orphan, Output, PluginInfo, Result, State, Status, Stdin, Stream, Transport,
-    async_trait,
+    Capabilities, Connection, Context, Driver, Error, Exec, ExitStatus, Identity, Line,
+    LoginCommand, Orphan, Output, PluginInfo, PortStream, Result, State, Status, Stdin, Stream,
+    Transport, async_trait,
 };
 use banquet_sdk_testing::{self as conformance, Subject, unique};
 use banquet_sdk_tools::process;
@@ -213,7 +213,7 @@ impl Connection for Commands {
         Err(Error::unsupported(format!("no files: {remotes:?}")))
     }
 
-    async fn dial(&self, _port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, _port: u16) -> Result<Box<dyn PortStream>> {
         Err(Error::unsupported("no ports"))
     }
 }

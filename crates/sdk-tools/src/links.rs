@@ -1,6 +1,6 @@
 //! Faults of a machine's links to its peers: packets that are cut off, lost or late.
 //!
-//! One script does and undoes all of it, wherever it runs: behind [`Driver::network`] on the
+//! One script does and undoes all of it, wherever it runs: behind [`Driver::network_prefix`] on the
 //! workstation, or over the transport on the machine. It is declarative: it removes what an earlier
 //! call added and adds what is wanted now, so that healing leaves exactly what was there before. All
 //! of it lives in a table, chains and queues of our own.
@@ -226,7 +226,7 @@ fn iptables(rules: &[Rule]) -> String {
 }
 
 /// Puts the links of a machine to its peers into the state `wanted`: as the driver does it, else by
-/// the script, behind [`Driver::network`] or over the transport.
+/// the script, behind [`Driver::network_prefix`] or over the transport.
 pub async fn set(
     driver: &dyn Driver,
     cx: &Context,
@@ -243,7 +243,7 @@ pub async fn set(
 async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, links: &Links) -> Result<()> {
     let said = Collect::default();
     let script = Stdin::bytes(script(links));
-    let status = match driver.network(cx, state).await? {
+    let status = match driver.network_prefix(cx, state).await? {
         Some(prefix) => process::run(process::shell(&prefix, "exec sh -s"), &script, &said).await?,
         None if cx.shell() == Shell::PowerShell => return by_firewall(cx, state, links).await,
         None => {
@@ -356,14 +356,14 @@ mod tests {
 
     #[test]
     fn whole_links_have_no_rules() {
-        assert!(Links::default().are_whole());
+        assert!(Links::default().is_empty());
         assert!(!script(&Links::default()).contains("drop"));
         let alone = Links {
             drop: Some(5.0),
             ..Links::default()
         };
-        assert!(alone.are_whole(), "a fault that concerns nobody");
-        assert!(!links().are_whole());
+        assert!(alone.is_empty(), "a fault that concerns nobody");
+        assert!(!links().is_empty());
     }
 
     #[test]

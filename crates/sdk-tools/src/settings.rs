@@ -3,14 +3,14 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Context, Error, LocalPath, Named, PluginInfo, Result, Section};
+use banquet_sdk::{Context, Error, LocalPath, PathKind, PluginInfo, Result, Section};
 use serde_json::Value;
 
 use crate::weaker::{escaped, values};
 
 /// The first thing that is wrong with the settings of `cx` by the plugin's types and its paths.
 pub fn check(info: &PluginInfo, cx: &Context) -> Result<()> {
-    let wrong = info.misfits(&cx.section).into_iter();
+    let wrong = info.type_errors(&cx.section).into_iter();
     let missing = missing_of(&info.paths, &cx.section, &cx.root);
     wrong.chain(missing).next().map_or(Ok(()), Err)
 }
@@ -38,7 +38,7 @@ fn missing_at(setting: &LocalPath, section: &Section, root: &Path) -> Vec<Error>
     named
         .filter_map(|(pointer, text)| {
             let reason = match setting.is {
-                Named::Command => missing_program(&text, &directory)?,
+                PathKind::Command => missing_program(&text, &directory)?,
                 _ => missing(&text, &directory, setting.is)?,
             };
             let from = match setting.within {
@@ -73,7 +73,7 @@ fn named(setting: &LocalPath, section: &Section) -> Vec<(String, String)> {
 
 /// The files and directories that the settings of `cx` name by [`PluginInfo::paths`].
 pub fn paths_of(info: &PluginInfo, cx: &Context) -> Vec<std::path::PathBuf> {
-    let settings = info.paths.iter().filter(|it| it.is != Named::Command);
+    let settings = info.paths.iter().filter(|it| it.is != PathKind::Command);
     settings
         .flat_map(|it| named(it, &cx.section))
         .map(|(_, text)| cx.root.join(text))
@@ -92,7 +92,7 @@ pub fn missing_of(paths: &[LocalPath], section: &Section, root: &Path) -> Vec<Er
 /// Why `text` names no file or directory of the workstation, as a clause; none where it does, or
 /// where that cannot be said: an address, an expression, a path of the user's home or of the
 /// kitchen's own directory.
-pub fn missing(text: &str, directory: &Path, named: Named) -> Option<String> {
+pub fn missing(text: &str, directory: &Path, named: PathKind) -> Option<String> {
     let open = text.is_empty() || text.contains("{{") || text.contains("://");
     if open
         || text.starts_with(['~', '$'])
@@ -103,13 +103,13 @@ pub fn missing(text: &str, directory: &Path, named: Named) -> Option<String> {
     let path = directory.join(text.trim_start_matches("./"));
     let shown = path.display();
     match named {
-        Named::File if path.is_dir() => Some(format!("{shown} is a directory, and no file")),
-        Named::Directory if path.is_file() => Some(format!("{shown} is no directory")),
+        PathKind::File if path.is_dir() => Some(format!("{shown} is a directory, and no file")),
+        PathKind::Directory if path.is_file() => Some(format!("{shown} is no directory")),
         // A device or a pipe is no file, and can be read.
         _ if path.exists() => None,
-        Named::File => Some(format!("{shown}: no such file")),
-        Named::Directory => Some(format!("{shown}: no such directory")),
-        Named::Any | Named::Command => Some(format!("{shown}: no such file or directory")),
+        PathKind::File => Some(format!("{shown}: no such file")),
+        PathKind::Directory => Some(format!("{shown}: no such directory")),
+        PathKind::Any | PathKind::Command => Some(format!("{shown}: no such file or directory")),
     }
 }
 

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Finding, Section, Weaker};
+use banquet_sdk::{Finding, Section, WeakSetting};
 use serde_json::Value;
 
 /// A finding for each setting of `section` that is weaker, with its place. What is not written is
 /// not reported: the defaults are in the documentation.
-pub fn findings(section: &Section, rules: &[Weaker]) -> Vec<Finding> {
+pub fn findings(section: &Section, rules: &[WeakSetting]) -> Vec<Finding> {
     let mut found = Vec::new();
     for rule in rules {
         for (pointer, value) in values(section, rule.at) {
@@ -165,13 +165,13 @@ mod tests {
     #[test]
     fn weak_settings_are_reported_and_strong_ones_are_not() {
         let rules = [
-            Weaker {
+            WeakSetting {
                 at: "/tls_verify",
                 when: is_off,
                 means: "any server is believed",
                 instead: "Leave it out.",
             },
-            Weaker {
+            WeakSetting {
                 at: "/networks/*/from",
                 when: is_whole_internet,
                 means: "everybody can reach it",

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use banquet_sdk::{
-    Connection, Dialed, Discard, Error, Exec, ExitStatus, Line, Output, Result, Stdin, async_trait,
+    Connection, Discard, Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stdin,
+    async_trait,
 };
 use banquet_sdk_tools::process::Collect;
 use base64::Engine;
@@ -122,7 +123,7 @@ impl Connection for Remote {
         Ok(())
     }
 
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         let params = DialParams {
             connection: self.id.clone(),
             port,
@@ -152,7 +153,7 @@ impl Drop for Remote {
     }
 }
 
-async fn reach(place: &DialResult) -> Result<Box<dyn Dialed>> {
+async fn reach(place: &DialResult) -> Result<Box<dyn PortStream>> {
     match place {
         #[cfg(unix)]
         DialResult::Unix(path) => match tokio::net::UnixStream::connect(path).await {

@@ -224,7 +224,7 @@ impl Context {
         self.test_dir.join(&self.tests_name)
     }
 
-    /// Makes the first of `tests_names` that exists the one whose tests are run, else the first.
+    /// Sets `tests_name` to the first of `tests_names` whose directory exists, or else to the first.
     pub fn take_first_directory(&mut self) {
         let there = |name: &&String| self.test_dir.join(name).is_dir();
         let names = &self.tests_names;

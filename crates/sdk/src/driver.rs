@@ -194,13 +194,13 @@ pub trait Driver: Send + Sync {
 
     /// Replaces the network faults of the machine by `wanted`. The kitchen must still reach the
     /// machine. Returns false if the driver leaves this to the kitchen, which then runs a script
-    /// behind [`Driver::network`] or on the machine.
+    /// behind [`Driver::network_prefix`] or on the machine.
     async fn links(&self, _cx: &Context, _state: &mut State, _wanted: &Links) -> Result<bool> {
         Ok(false)
     }
 
     /// The reason why this network fault is impossible, if that is known before the machines exist.
-    fn lacks(&self, _cx: &Context, _fault: LinkFault) -> Option<Error> {
+    fn lacks_link(&self, _cx: &Context, _fault: LinkFault) -> Option<Error> {
         None
     }
 
@@ -211,7 +211,7 @@ pub trait Driver: Send + Sync {
 
     /// Words to put before a command of the workstation so that it runs in the network of the
     /// machine itself and may change it; none if only commands on the machine can do that.
-    async fn network(&self, _cx: &Context, _state: &State) -> Result<Option<Vec<String>>> {
+    async fn network_prefix(&self, _cx: &Context, _state: &State) -> Result<Option<Vec<String>>> {
         Ok(None)
     }
 

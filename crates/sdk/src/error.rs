@@ -69,7 +69,7 @@ impl Error {
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
         Self {
             kind,
-            message: wording::without_numbers(&message.into()).into_owned(),
+            message: wording::without_os_codes(&message.into()).into_owned(),
             hints: Vec::new(),
             key: None,
             residue: Residue::Nothing,
@@ -137,10 +137,11 @@ impl Error {
 
     /// Adds several hints.
     #[must_use]
-    pub fn advised(mut self, hints: Vec<String>) -> Self {
+    pub fn with_hints(mut self, hints: Vec<String>) -> Self {
         self.hints.extend(hints);
         self
     }
+
     /// Says what is left behind.
     #[must_use]
     pub fn residue(mut self, residue: Residue) -> Self {
@@ -152,7 +153,7 @@ impl Error {
     #[must_use]
     pub fn while_doing(mut self, what: impl std::fmt::Display) -> Self {
         let message = format!("{what}: {}", self.message);
-        self.message = wording::without_numbers(&message).into_owned();
+        self.message = wording::without_os_codes(&message).into_owned();
         self
     }
 }

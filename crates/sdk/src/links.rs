@@ -6,7 +6,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A kind of fault of a link.
+/// The network faults that a driver can refuse in [`Driver::lacks_link`](crate::Driver::lacks_link).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum LinkFault {
@@ -67,7 +67,7 @@ pub struct Delay {
 
 impl Links {
     /// Whether the machine has no network fault.
-    pub fn are_whole(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.cut.is_empty()
             && self.filters.is_empty()
             && (self.peers.is_empty() || (self.delay.is_none() && self.drop.is_none()))

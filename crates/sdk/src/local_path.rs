@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 /// What a setting names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum Named {
+pub enum PathKind {
     /// The path must lead to a file.
     File,
     /// The path must lead to a directory.
@@ -28,18 +28,18 @@ pub struct LocalPath {
     /// or a value that is neither, `#` for each key of a map.
     pub at: Cow<'static, str>,
     /// What it names.
-    pub is: Named,
+    pub is: PathKind,
     /// Pointer of the setting that names the directory from which the path counts.
     #[serde(default)]
     pub within: Option<Cow<'static, str>>,
-    /// Another setting on which it depends whether this one is read.
+    /// The path is only checked if this condition holds; none: always.
     #[serde(default)]
-    pub when: Option<When>,
+    pub when: Option<PathCondition>,
 }
 
-/// A setting that is read only where another one has a value.
+/// The condition that another setting is true, or that it is false.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct When {
+pub struct PathCondition {
     /// Pointer of the other setting.
     pub at: Cow<'static, str>,
     /// Value that the other setting must have.
@@ -51,25 +51,25 @@ pub struct When {
 impl LocalPath {
     /// The setting at `at` names a file.
     pub fn file(at: &'static str) -> Self {
-        Self::new(at, Named::File)
+        Self::new(at, PathKind::File)
     }
 
     /// The setting at `at` names a directory.
     pub fn directory(at: &'static str) -> Self {
-        Self::new(at, Named::Directory)
+        Self::new(at, PathKind::Directory)
     }
 
     /// The setting at `at` names a file or a directory.
     pub fn any(at: &'static str) -> Self {
-        Self::new(at, Named::Any)
+        Self::new(at, PathKind::Any)
     }
 
     /// The setting at `at` is a command line of the workstation.
     pub fn command(at: &'static str) -> Self {
-        Self::new(at, Named::Command)
+        Self::new(at, PathKind::Command)
     }
 
-    fn new(at: &'static str, is: Named) -> Self {
+    fn new(at: &'static str, is: PathKind) -> Self {
         Self {
             at: Cow::Borrowed(at),
             is,
@@ -90,7 +90,7 @@ impl LocalPath {
     #[must_use]
     pub fn when(self, at: &'static str, is: bool, default: bool) -> Self {
         let at = Cow::Borrowed(at);
-        let when = Some(When { at, is, default });
+        let when = Some(PathCondition { at, is, default });
         Self { when, ..self }
     }
 }

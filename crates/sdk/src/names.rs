@@ -23,8 +23,8 @@ pub struct NotAName {
     pub why: &'static str,
 }
 
-/// Whether a character may harm who reads a text: controls (line breaks, NUL, escapes), and
-/// characters that turn the direction of text or break lines without being controls.
+/// Whether a character can mislead a reader or a terminal: a control character (line break, NUL,
+/// escape), or a character of Unicode that reverses the direction of text or breaks a line.
 pub fn is_harmful(character: char) -> bool {
     character.is_control()
         || matches!(character, '\u{061c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}'
@@ -134,7 +134,7 @@ fn is_text(text: &str) -> Result<(), &'static str> {
     }
 }
 
-/// What labels claim: an [`Identity`] before anybody has looked at it. Empty is what is left out.
+/// An [`Identity`] as labels state it, not checked yet. A missing label is an empty text.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct Claim {
     /// Id of the project: the same for every command in its directory.
@@ -157,7 +157,7 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Whose a resource with these labels is; an error where this program cannot have written them.
+    /// The owner of a resource with these labels. Fails if the kitchen cannot have written them.
     pub fn identity(self) -> Result<Identity, NotAName> {
         fn some<T: Into<String>>(
             text: String,
@@ -246,7 +246,7 @@ impl Identity {
     }
 
     /// Whether it consists of names that this program gives; those of a machine's labels may not.
-    pub fn is_sound(&self) -> bool {
+    pub fn is_valid(&self) -> bool {
         crate::names::Claim::from(self.clone()).identity().is_ok()
     }
 }

@@ -43,7 +43,7 @@ impl Section {
         serde_path_to_error::deserialize(Value::Object(self.values.clone())).map_err(|error| {
             let pointer = pointer_of(error.path());
             let inner = error.into_inner();
-            Error::config(pointer, wording::of_value(&inner.to_string()))
+            Error::config(pointer, wording::serde_error(&inner.to_string()))
         })
     }
 
@@ -105,7 +105,7 @@ fn pointer_of(path: &serde_path_to_error::Path) -> String {
 /// A setting that can be weaker than the default of its field: that of OpenSSH, of TLS, of a
 /// container engine.
 #[derive(Clone, Copy, Debug)]
-pub struct Weaker {
+pub struct WeakSetting {
     /// JSON pointer of the setting (`/verify_host_key`); `*` stands for each item of a
     /// list and each value of a map.
     pub at: &'static str,
@@ -128,7 +128,7 @@ pub struct PluginInfo {
     /// Reads a section as each of the plugin's types.
     fits: Vec<fn(&Section) -> Result<()>>,
     /// Settings that protect less than what is usual; `kitchen doctor` reports those in use.
-    pub weaker: &'static [Weaker],
+    pub weaker: &'static [WeakSetting],
     /// JSON pointers of settings that name files with private keys (`/ssh_key`).
     pub private_keys: &'static [&'static str],
     /// Settings that name something of the workstation, which must be there before a machine is made.
@@ -157,7 +157,7 @@ impl PluginInfo {
 
     /// Declares the settings that can protect less than usual.
     #[must_use]
-    pub fn weaker(self, weaker: &'static [Weaker]) -> Self {
+    pub fn weaker(self, weaker: &'static [WeakSetting]) -> Self {
         Self { weaker, ..self }
     }
 
@@ -249,7 +249,7 @@ impl PluginInfo {
 
     /// The settings of `section` that are not what the plugin's types have, each as an error that
     /// names its key. An empty `key:` is as good as none.
-    pub fn misfits(&self, section: &Section) -> Vec<Error> {
+    pub fn type_errors(&self, section: &Section) -> Vec<Error> {
         let mut found: Vec<Error> = Vec::new();
         let mut section = Cow::Borrowed(section);
         if section.values.values().any(Value::is_null) {

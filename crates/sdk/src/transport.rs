@@ -89,7 +89,7 @@ impl ExitStatus {
     }
 
     /// Whether the exit code is the command's own: it was started, and no signal ended it.
-    pub fn answers(self) -> bool {
+    pub fn is_own_code(self) -> bool {
         !self.not_started() && !(129..=192).contains(&self.0)
     }
 
@@ -106,8 +106,8 @@ impl ExitStatus {
 }
 
 /// A stream of bytes to a port of an instance.
-pub trait Dialed: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Dialed for T {}
+pub trait PortStream: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> PortStream for T {}
 
 /// Makes connections to machines.
 #[async_trait]
@@ -162,5 +162,5 @@ pub trait Connection: Send + Sync {
     async fn download(&self, remotes: &[&str], local: &Path) -> Result<()>;
 
     /// Opens a TCP stream to `port` of the instance, by whatever way reaches it.
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>>;
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>>;
 }

@@ -11,7 +11,7 @@ pub fn commands(command: &str) -> impl Iterator<Item = &str> {
 }
 
 /// `text` without the numbers that operating systems have for errors: `(os error 2)`.
-pub fn without_numbers(text: &str) -> Cow<'_, str> {
+pub fn without_os_codes(text: &str) -> Cow<'_, str> {
     const BEGIN: &str = " (os error ";
     if !text.contains(BEGIN) {
         return Cow::Borrowed(text);
@@ -81,7 +81,7 @@ fn digits(number: f64) -> String {
 
 /// What serde says of a value (`invalid type: sequence, expected a string`), in the words of
 /// kitchen files: `expected a text, found a list`.
-pub fn of_value(error: &str) -> String {
+pub fn serde_error(error: &str) -> String {
     let error = error.split(" at line ").next().unwrap_or(error);
     for kind in ["invalid type: ", "invalid value: "] {
         if let Some((found, expected)) = error
@@ -197,7 +197,7 @@ mod tests {
     }
 
     fn message<T: serde::de::DeserializeOwned + std::fmt::Debug>(value: Value) -> String {
-        of_value(
+        serde_error(
             &serde_json::from_value::<T>(value)
                 .expect_err("an error")
                 .to_string(),
@@ -271,14 +271,14 @@ mod tests {
         let error = std::fs::read("/nonesuch")
             .expect_err("an error")
             .to_string();
-        assert_eq!(without_numbers(&error), "No such file or directory");
+        assert_eq!(without_os_codes(&error), "No such file or directory");
         for (text, kept) in [
             ("a: x (os error 2): b (os error 13)", "a: x: b"),
             ("(os error 2)", "(os error 2)"),
             ("x (os error two)", "x (os error two)"),
             ("x (os error 2", "x (os error 2"),
         ] {
-            assert_eq!(without_numbers(text), kept);
+            assert_eq!(without_os_codes(text), kept);
         }
     }
 }

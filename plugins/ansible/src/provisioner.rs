@@ -2,7 +2,7 @@
 
 use banquet_sdk::{
     Connection, Context, Converged, Finding, LocalPath, PluginInfo, Provisioner, Result, State,
-    Weaker, async_trait,
+    WeakSetting, async_trait,
 };
 use banquet_sdk_tools::tool::{Base, Guest};
 use banquet_sdk_tools::weaker;
@@ -37,7 +37,7 @@ impl Ansible {
 }
 
 /// What `kitchen doctor` reports.
-const WEAKER: [Weaker; 1] = [Weaker {
+const WEAKER: [WeakSetting; 1] = [WeakSetting {
     at: "/ansible_host_key_checking",
     when: weaker::is_off,
     means: "any machine that answers is believed",

@@ -90,7 +90,7 @@ async fn run(bench: &Bench<'_>, name: String, code: &str) -> Result<TestCase> {
         let code = format!("exit code {}", status.0);
         TestCase::failed(name, code + &last.unwrap_or_default())
     };
-    case.broken = !status.answers();
+    case.broken = !status.is_own_code();
     case.duration = Some(started.elapsed());
     Ok(case)
 }

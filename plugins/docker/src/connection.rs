@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{
-    Connection, Dialed, Error, Exec, ExitStatus, Line, Output, Result, Stream, async_trait,
+    Connection, Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stream, async_trait,
 };
 use bollard::models::ContainerInspectResponse;
 use tokio::net::TcpStream;
@@ -71,7 +71,7 @@ impl Connection for ToContainer {
         Ok(())
     }
 
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         let doing = format!("connect to port {port} of the container");
         // Addresses change when a container is started anew.
         let found = find::inspect(&self.engine, &self.container).await?;

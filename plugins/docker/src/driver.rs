@@ -144,7 +144,7 @@ impl Driver for Docker {
         Ok(())
     }
 
-    fn lacks(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
+    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
         let settings = self.settings(cx).ok()?;
         namespace::lacks(&settings, fault)
     }
@@ -153,7 +153,7 @@ impl Driver for Docker {
         inside::lacks(&self.settings(cx).ok()?, fault)
     }
 
-    async fn network(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+    async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
         let Some(id) = state.str(ID) else {

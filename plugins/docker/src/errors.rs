@@ -262,7 +262,7 @@ fn innermost(error: &Bollard) -> String {
         cause = inner;
     }
     let text = cause.to_string();
-    banquet_sdk::wording::without_numbers(&text).into_owned()
+    banquet_sdk::wording::without_os_codes(&text).into_owned()
 }
 
 /// The error for a container that somebody else removed.

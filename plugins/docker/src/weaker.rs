@@ -1,48 +1,48 @@
 //! Settings that protect less than what is usual.
 
-use banquet_sdk::Weaker;
+use banquet_sdk::WeakSetting;
 use banquet_sdk_tools::weaker;
 use serde_json::Value;
 
 /// What `kitchen doctor` reports.
-pub(crate) const WEAKER: [Weaker; 7] = [
-    Weaker {
+pub(crate) const WEAKER: [WeakSetting; 7] = [
+    WeakSetting {
         at: "/privileged",
         when: weaker::is_on,
         means: "whoever is root in the container is root on the engine's host",
         instead: "Leave it out and add the few capabilities that are needed with `cap_add`.",
     },
-    Weaker {
+    WeakSetting {
         at: "/cap_add/*",
         when: is_host_capability,
         means: "it is as good as `privileged`",
         instead: "Add only what is needed, such as NET_ADMIN; leave ALL and SYS_ADMIN out.",
     },
-    Weaker {
+    WeakSetting {
         at: "/security_opt/*",
         when: is_unconfined,
         means: "the engine's filter of system calls or its profile is off",
         instead: "Leave it out, or name a profile that allows what is needed.",
     },
-    Weaker {
+    WeakSetting {
         at: "/network",
         when: is_host,
         means: "the container shares the host's network and reaches what listens on its loopback",
         instead: "Use a network of its own; members of a cluster have one anyway.",
     },
-    Weaker {
+    WeakSetting {
         at: "/network_mode",
         when: is_host,
         means: "the container shares the host's network and reaches what listens on its loopback",
         instead: "Use a network of its own; members of a cluster have one anyway.",
     },
-    Weaker {
+    WeakSetting {
         at: "/volumes/*",
         when: is_engine,
         means: "whoever is in the container rules the engine and with it the host",
         instead: "Run an engine of its own inside, or do without.",
     },
-    Weaker {
+    WeakSetting {
         at: "/socket",
         when: is_open_port,
         means: "the engine is asked without encryption and without knowing who answers",

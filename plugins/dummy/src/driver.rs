@@ -135,13 +135,13 @@ impl Driver for Dummy {
 
     async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
         let config: Config = cx.config()?;
-        let action = if wanted.are_whole() {
+        let action = if wanted.is_empty() {
             "mend".into()
         } else {
             format!("cut {:?} drop {:?} for", wanted.cut, wanted.drop)
         };
         config.act(cx, &action, Seconds::default(), false).await?;
-        if wanted.are_whole() {
+        if wanted.is_empty() {
             drop(state.remove("links"));
         } else {
             state.set("links", "broken");
@@ -149,7 +149,7 @@ impl Driver for Dummy {
         state.checkpoint().map(|()| true)
     }
 
-    fn lacks(&self, _cx: &Context, fault: LinkFault) -> Option<Error> {
+    fn lacks_link(&self, _cx: &Context, fault: LinkFault) -> Option<Error> {
         (fault == LinkFault::Delay).then(|| Error::unsupported("driver dummy cannot delay packets"))
     }
 

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::{List, Seconds};
 use banquet_sdk::{
-    Connection, Context, Dialed, Error, Exec, ExitStatus, Line, LoginCommand, Output, PluginInfo,
-    Result, State, Stream, Transport, async_trait,
+    Connection, Context, Error, Exec, ExitStatus, Line, LoginCommand, Output, PluginInfo,
+    PortStream, Result, State, Stream, Transport, async_trait,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -121,7 +121,7 @@ impl Connection for Nowhere {
         self.act("download", &what).await
     }
 
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         if !self.config.ports.0.contains(&port) {
             return Err(Error::machine(format!("port {port} is closed"))
                 .hint("The dummy's open ports are those of its key `ports`."));

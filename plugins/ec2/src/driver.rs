@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aws_sdk_ec2::config::Credentials;
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, Orphan, PluginInfo, Power,
-    Result, Snapshots, State, Status, Weaker, async_trait,
+    Result, Snapshots, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::weaker;
 
@@ -32,14 +32,14 @@ struct Shared {
 }
 
 /// What `kitchen doctor` reports.
-const WEAKER: [Weaker; 2] = [
-    Weaker {
+const WEAKER: [WeakSetting; 2] = [
+    WeakSetting {
         at: "/security_group_cidr_ip",
         when: weaker::is_whole_internet,
         means: "the whole Internet reaches the machine's ports 22, 3389, 5985 and 5986",
         instead: "Name the addresses of your own network, or a security group.",
     },
-    Weaker {
+    WeakSetting {
         at: "/ssl_verify_peer",
         when: weaker::is_off,
         means: "any server is believed to be EC2's",

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use banquet_sdk::{
-    Connection, Context, Dialed, Error, Exec as Request, ExitStatus, LoginCommand, Output,
-    PluginInfo, Result, State, Target, Transport, async_trait,
+    Connection, Context, Error, Exec as Request, ExitStatus, LoginCommand, Output, PluginInfo,
+    PortStream, Result, State, Target, Transport, async_trait,
 };
 use banquet_sdk_tools::process;
 use schemars::JsonSchema;
@@ -72,7 +72,7 @@ impl Connection for Local {
         copy_into(sources, self.root.join(local)).await
     }
 
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         match tokio::net::TcpStream::connect(("127.0.0.1", port)).await {
             Ok(stream) => Ok(Box::new(stream)),
             Err(error) => Err(Error::machine(format!("connect to port {port}: {error}"))),

@@ -2,7 +2,7 @@
 
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, LocalPath, Orphan, Peers, PluginInfo, Power,
-    Result, State, Status, Weaker, async_trait,
+    Result, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::weaker;
 use futures::future::try_join_all;
@@ -16,14 +16,14 @@ use crate::{create, credentials, doctor, mark, remove, server};
 const SCOPE: &str = "openstack_scope";
 const ANSWER: &str = "an answer of OpenStack";
 
-const WEAKER: [Weaker; 2] = [
-    Weaker {
+const WEAKER: [WeakSetting; 2] = [
+    WeakSetting {
         at: "/disable_ssl_validation",
         when: weaker::is_on,
         means: "any server that answers gets the credentials",
         instead: "Name the certificate authority in `ssl_ca_file`.",
     },
-    Weaker {
+    WeakSetting {
         at: "/security_group_cidr_ip",
         when: weaker::is_whole_internet,
         means: "the whole Internet reaches the port of the transport",

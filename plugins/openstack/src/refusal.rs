@@ -64,7 +64,7 @@ const ADVICE: [(&str, &str); 13] = [
 pub fn advised(message: String) -> Error {
     let lower = message.to_lowercase();
     let advice = ADVICE.iter().find(|(part, _)| lower.contains(part));
-    Error::machine(message).advised(advice.iter().map(|it| it.1.into()).collect())
+    Error::machine(message).with_hints(advice.iter().map(|it| it.1.into()).collect())
 }
 
 /// The reason in the body of a refusal. Each service wraps it in another key; glance sends plain text.

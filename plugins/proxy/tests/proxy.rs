@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use banquet_proxy::{Proxy, Settings};
 use banquet_sdk::{
-    Connection, Context, Dialed, Driver, Error, ErrorKind, Exec, ExitStatus, Identity,
-    LoginCommand, Output, PluginInfo, Power, Result, State, Status, Transport, async_trait,
+    Connection, Context, Driver, Error, ErrorKind, Exec, ExitStatus, Identity, LoginCommand,
+    Output, PluginInfo, PortStream, Power, Result, State, Status, Transport, async_trait,
 };
 use banquet_sdk_testing::{self as conformance, Subject, settings, unique};
 use banquet_sdk_tools::process;
@@ -61,7 +61,7 @@ impl Connection for Host {
         Err(Error::unsupported("download"))
     }
 
-    async fn dial(&self, _port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, _port: u16) -> Result<Box<dyn PortStream>> {
         Err(Error::unsupported("dial"))
     }
 }

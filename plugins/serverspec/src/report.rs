@@ -117,7 +117,7 @@ pub(crate) fn results(
             let name = command.trim().lines().next().unwrap_or("command");
             Ok(vec![match status.success() {
                 true => TestCase::new(name, CaseStatus::Passed),
-                false if status.answers() => TestCase::failed(name, exit),
+                false if status.is_own_code() => TestCase::failed(name, exit),
                 false => TestCase::broken(name, exit),
             }])
         }

@@ -360,7 +360,7 @@ impl Run<'_> {
         if why.is_empty() {
             self.failed(status, self.name())
         } else {
-            failed(self.name()).advised(why)
+            failed(self.name()).with_hints(why)
         }
     }
 

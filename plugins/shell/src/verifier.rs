@@ -133,7 +133,7 @@ impl Verifier for Shell {
             }
             Err(error) if passed => Err(error),
             // Nothing has given a verdict.
-            _ if !passed && !status.answers() => {
+            _ if !passed && !status.is_own_code() => {
                 let what = if status.not_started() {
                     "could not be run"
                 } else {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{
-    Connection, Context, Dialed, Error, Exec, ExitStatus, Output, Result, Shell, Stdin, async_trait,
+    Connection, Context, Error, Exec, ExitStatus, Output, PortStream, Result, Shell, Stdin,
+    async_trait,
 };
 use banquet_sdk_tools::powershell::{self, Launcher, Printed};
 use banquet_sdk_tools::{cleanup, systemd};
@@ -335,7 +336,7 @@ impl Connection for SshConnection {
         Ok(())
     }
 
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         let session = self.session().await?;
         // What listens on one address only is most likely local.
         match session.dial("127.0.0.1", port).await {

@@ -26,7 +26,7 @@ use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use banquet_sdk::{
     Connection, Context, LocalPath, LoginCommand, PluginInfo, Result, SshTarget, State, Transport,
-    Weaker, async_trait,
+    WeakSetting, async_trait,
 };
 use banquet_sdk_tools::weaker;
 
@@ -61,14 +61,14 @@ fn info() -> PluginInfo {
 }
 
 /// What `kitchen doctor` reports.
-const WEAKER: [Weaker; 2] = [
-    Weaker {
+const WEAKER: [WeakSetting; 2] = [
+    WeakSetting {
         at: "/verify_host_key",
         when: weaker::is_off,
         means: "any machine that answers is believed, also one that listens in between",
         instead: "Write `accept_new`, or `always` with the key in `known_hosts`; for machines of this workstation it does not matter.",
     },
-    Weaker {
+    WeakSetting {
         at: "/forward_agent",
         when: weaker::is_on,
         means: "whoever rules the machine can use your keys while you are logged in",

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk::{Dialed, Error, Result};
+use banquet_sdk::{Error, PortStream, Result};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -13,7 +13,7 @@ use crate::target::{Hop, Proxy};
 pub(crate) async fn open(
     hop: &Hop,
     proxy: Option<&Proxy>,
-) -> std::result::Result<Box<dyn Dialed>, Failure> {
+) -> std::result::Result<Box<dyn PortStream>, Failure> {
     match proxy {
         None => Ok(Box::new(tcp(&hop.host, hop.port).await?)),
         Some(Proxy::Command(command)) => Ok(piped(command)?),
@@ -108,7 +108,7 @@ fn base64(bytes: &[u8]) -> String {
 }
 
 /// Starts `command` in a shell and joins its input and output.
-fn piped(command: &str) -> std::result::Result<Box<dyn Dialed>, Failure> {
+fn piped(command: &str) -> std::result::Result<Box<dyn PortStream>, Failure> {
     let mut shell = tokio::process::Command::new("sh");
     shell
         // The shell makes way for the command, so that ending the process ends the command.

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use banquet_sdk::{Dialed, Error};
+use banquet_sdk::{Error, PortStream};
 use russh::client::{self, Handle, Msg};
 use russh::keys::Algorithm;
 use russh::{Channel, ChannelOpenFailure, Preferred, cipher, compression};
@@ -121,7 +121,7 @@ impl Session {
     }
 
     /// A stream to `host` and `port` as the instance sees them.
-    pub async fn dial(&self, host: &str, port: u16) -> Result<Box<dyn Dialed>, Error> {
+    pub async fn dial(&self, host: &str, port: u16) -> Result<Box<dyn PortStream>, Error> {
         let opening = self
             .handle
             .channel_open_direct_tcpip(host, u32::from(port), "127.0.0.1", 0);
@@ -151,7 +151,7 @@ impl Session {
     }
 }
 
-async fn open_route(hop: &Hop, target: &Target) -> Result<Box<dyn Dialed>, Failure> {
+async fn open_route(hop: &Hop, target: &Target) -> Result<Box<dyn PortStream>, Failure> {
     let what = || format!("connect to {}:{}", hop.host, hop.port);
     within(
         target.timeout,
@@ -183,7 +183,7 @@ async fn through(
     before: &Hop,
     hop: &Hop,
     target: &Target,
-) -> Result<Box<dyn Dialed>, Failure> {
+) -> Result<Box<dyn PortStream>, Failure> {
     let what = || format!("reach {}:{} through {}", hop.host, hop.port, before.name());
     let opening = async {
         let opened = gateway
@@ -203,7 +203,7 @@ async fn through(
 
 /// Shakes hands and logs in.
 async fn greet(
-    stream: Box<dyn Dialed>,
+    stream: Box<dyn PortStream>,
     hop: &Hop,
     target: &Target,
     is_last: bool,

@@ -2,7 +2,7 @@
 
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, LocalPath, Orphan,
-    Peers, PluginInfo, Power, Result, Snapshots, State, Status, Weaker, async_trait,
+    Peers, PluginInfo, Power, Result, Snapshots, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::{links, weaker};
 
@@ -16,7 +16,7 @@ use crate::{command, docker, doctor, down, orphans, up};
 pub struct Vagrant;
 
 /// What `kitchen doctor` reports.
-const WEAKER: [Weaker; 1] = [Weaker {
+const WEAKER: [WeakSetting; 1] = [WeakSetting {
     at: "/box_download_insecure",
     when: weaker::is_on,
     means: "whoever answers for the box's server says what runs",
@@ -108,13 +108,13 @@ impl Driver for Vagrant {
         cx.bounded(&what, switch(cx, state, power)).await
     }
 
-    fn lacks(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
+    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
         let settings = lenient(cx).ok()?;
         let from_here = settings.is_docker() && cfg!(target_os = "linux") && docker::is_root();
         from_here.then(|| links::lacks(fault)).flatten()
     }
 
-    async fn network(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+    async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
         let place = Place::of(cx, state);
         match place.environment.id(&place.machine) {
             Some(id) if provider(cx, state)? == "docker" => docker::network(&id).await,

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use banquet_sdk::{
-    Connection, Context, Dialed, Error, ErrorKind, Exec, ExitStatus, Output, Result, async_trait,
-    wording,
+    Connection, Context, Error, ErrorKind, Exec, ExitStatus, Output, PortStream, Result,
+    async_trait, wording,
 };
 use banquet_sdk_tools::powershell::{self, Input, Launcher, Printed};
 use serde_json::json;
@@ -164,7 +164,7 @@ impl Connection for WinrmConnection {
         powershell::download(self, remotes, local).await
     }
 
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         relay::dial(self.clone(), port).await
     }
 }

@@ -15,7 +15,7 @@ mod shell;
 
 use banquet_sdk::{
     Connection, Context, Finding, LocalPath, LoginCommand, PluginInfo, Result, State, Target,
-    Transport, Weaker, async_trait,
+    Transport, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::weaker;
 
@@ -26,14 +26,14 @@ use connection::WinrmConnection;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Winrm;
 
-const WEAKER: [Weaker; 2] = [
-    Weaker {
+const WEAKER: [WeakSetting; 2] = [
+    WeakSetting {
         at: "/winrm_transport",
         when: |value| value.as_str().is_some_and(|it| it.ends_with("plaintext")),
         means: "without https, anybody on the network can read the password",
         instead: "Leave it out: `negotiate` encrypts.",
     },
-    Weaker {
+    WeakSetting {
         at: "/no_ssl_peer_verification",
         when: weaker::is_on,
         means: "any certificate is accepted",

@@ -1,7 +1,7 @@
 //! A TCP stream to a port of the machine. WinRM forwards no ports, and its own address may be a
 //! forwarded port of the workstation. So a process on the machine relays the bytes.
 
-use banquet_sdk::{Dialed, Error, Exec, Result, Stream};
+use banquet_sdk::{Error, Exec, PortStream, Result, Stream};
 use banquet_sdk_tools::cleanup;
 use banquet_sdk_tools::powershell::{self, Launcher};
 use serde_json::json;
@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 const BUFFER: usize = 64 << 10;
 
 /// The process ends when the stream is dropped.
-pub async fn dial(launcher: impl Launcher + 'static, port: u16) -> Result<Box<dyn Dialed>> {
+pub async fn dial(launcher: impl Launcher + 'static, port: u16) -> Result<Box<dyn PortStream>> {
     let code = powershell::input(&Exec::new(powershell::script(
         include_str!("relay.ps1"),
         &json!({"port": port}),

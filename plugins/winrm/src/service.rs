@@ -85,7 +85,7 @@ impl Service {
         let hints = Vec::from_iter(self.advice(&failure).map(String::from));
         let (at, user) = (self.target.authority(), &self.target.username);
         let message = match failure {
-            Failure::Network(error) => return error.advised(hints),
+            Failure::Network(error) => return error.with_hints(hints),
             Failure::Http(401, text) => {
                 format!("WinRM at {at} refuses the login of {user}: {text}")
             }
@@ -97,7 +97,7 @@ impl Service {
             }
             Failure::Fault(code, text) => format!("WinRM at {at} reports fault {code}: {text}"),
         };
-        Error::machine(message.trim_end_matches([':', ' ', '.'])).advised(hints)
+        Error::machine(message.trim_end_matches([':', ' ', '.'])).with_hints(hints)
     }
 
     fn advice(&self, failure: &Failure) -> Option<&'static str> {

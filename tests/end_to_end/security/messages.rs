@@ -58,7 +58,7 @@ proptest! {
         let output: OrphansResult = serde_json::from_value(list).expect("it has the form");
         for it in output.orphans {
             if let Ok(orphan) = Orphan::try_from(it) {
-                prop_assert!(orphan.identity.is_sound());
+                prop_assert!(orphan.identity.is_valid());
             }
         }
         let read: Result<Identity, _> = serde_json::from_value(identity.clone());

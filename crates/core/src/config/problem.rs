@@ -27,7 +27,7 @@ impl Problem {
     /// Something that stops everything.
     pub fn error(message: impl Into<String>) -> Self {
         Self {
-            message: wording::without_numbers(&message.into()).into_owned(),
+            message: wording::without_os_codes(&message.into()).into_owned(),
             severity: Severity::Error,
             help: None,
             places: Vec::new(),

@@ -82,7 +82,7 @@ impl Asked {
         let listing = tokio::time::timeout(limit + LAST_WORD, self.driver.orphans(&cx)).await;
         let mut orphans = listing.unwrap_or_else(|_| Err(Error::timeout(what, limit)))?;
         // Whatever the driver, labels may be anybody's.
-        orphans.retain(|it| it.identity.project == cx.identity.project && it.identity.is_sound());
+        orphans.retain(|it| it.identity.project == cx.identity.project && it.identity.is_valid());
         Ok(orphans)
     }
 

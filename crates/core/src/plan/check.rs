@@ -200,7 +200,7 @@ impl Planner<'_> {
             let value = section.values.get(first);
             value.is_some_and(|value| value.to_string().contains("{{"))
         };
-        let mut wrong = info.misfits(section);
+        let mut wrong = info.type_errors(section);
         wrong.retain(|error| !is_open(error));
         if wrong.is_empty() {
             let cx = context(self.project, instance, section.clone(), "");

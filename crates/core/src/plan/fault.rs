@@ -100,7 +100,7 @@ impl Planner<'_> {
             ));
         }
         let cx = context(self.project, member, member.driver.section.shared(), "");
-        driver.lacks(&cx, fault).map(obstacle)
+        driver.lacks_link(&cx, fault).map(obstacle)
     }
 
     /// Why the driver cannot switch the member so, or not back again.

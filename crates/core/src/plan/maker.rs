@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::lenient::List;
-use banquet_sdk::{Named, Section};
+use banquet_sdk::{PathKind, Section};
 use banquet_sdk_tools::settings::{missing, missing_program};
 use serde_json::Value;
 
@@ -170,7 +170,7 @@ impl<'a> Local<'a> {
         let [command, cwd] = &self.at;
         let directory = match self.cwd {
             None => root.to_path_buf(),
-            Some(written) => match missing(written, root, Named::Directory) {
+            Some(written) => match missing(written, root, PathKind::Directory) {
                 Some(reason) => return Some((cwd.clone(), reason)),
                 None => root.join(written),
             },

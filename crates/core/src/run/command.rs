@@ -103,11 +103,11 @@ pub(super) async fn run_step(
         .and_then(|status| {
             let ended = status.into_result(&format!("`{command}`"));
             let why = || first_line::of_command(&command, &directory, status);
-            ended.map_err(|error| error.advised(why()))
+            ended.map_err(|error| error.with_hints(why()))
         })
         .map_err(|error| {
             let code = error.exit_code.map(ExitStatus);
-            let ended = code.is_some_and(banquet_sdk::ExitStatus::answers);
+            let ended = code.is_some_and(banquet_sdk::ExitStatus::is_own_code);
             Failure::of(Cause::Verify, error).with_verdict(ended)
         })
 }
@@ -135,7 +135,7 @@ fn expected(
     if status.0 != expect.exit_code {
         let (code, wanted) = (status.0, expect.exit_code);
         let failure = failure(format!("exit code {code}, expected {wanted}"));
-        return Err(failure.with_verdict(status.answers()));
+        return Err(failure.with_verdict(status.is_own_code()));
     }
     let (out, _) = output.kept.into_parts();
     if let Some(wanted) = &expect.contains {

@@ -89,6 +89,6 @@ pub(super) async fn network_of(
     let work = Work::of(Action::Create, &member.instance, job.task);
     let state = member.state();
     let cx = context(job, &work, Kind::Driver, &state, scope).await?;
-    let found = driver.network(&cx, &state).await;
+    let found = driver.network_prefix(&cx, &state).await;
     found.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
 }

@@ -43,7 +43,7 @@ mod tests {
     use std::path::Path;
     use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 
-    use banquet_sdk::{Dialed, Error, Exec, ExitStatus, Output, Result, async_trait};
+    use banquet_sdk::{Error, Exec, ExitStatus, Output, PortStream, Result, async_trait};
 
     use super::*;
 
@@ -64,7 +64,7 @@ mod tests {
         async fn download(&self, _: &[&str], _: &Path) -> Result<()> {
             Err(Error::cancelled())
         }
-        async fn dial(&self, _: u16) -> Result<Box<dyn Dialed>> {
+        async fn dial(&self, _: u16) -> Result<Box<dyn PortStream>> {
             Err(Error::cancelled())
         }
     }

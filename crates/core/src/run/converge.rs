@@ -49,7 +49,9 @@ async fn provision(
         .provisioner(&instance.provisioner.name)?;
     let cx = context(job, work, Kind::Provisioner, state, scope).await?;
     let failure = |error: Error| {
-        let answered = error.exit_code.is_none_or(|it| ExitStatus(it).answers());
+        let answered = error
+            .exit_code
+            .is_none_or(|it| ExitStatus(it).is_own_code());
         let failure = Failure::plugin(Cause::Converge, error, &cx, Kind::Provisioner);
         let verdict = answered && failure.cause == Cause::Converge;
         failure.with_verdict(verdict)

@@ -74,7 +74,10 @@ fn recovery(job: &Job<'_>) -> Result<Recovery, Failure> {
         let place = place.map(|at| format!(" ({at})")).unwrap_or_default();
         Failure::new(
             Cause::Config,
-            format!("`create`{place}: {}", wording::of_value(&error.to_string())),
+            format!(
+                "`create`{place}: {}",
+                wording::serde_error(&error.to_string())
+            ),
         )
         .hint("Write `create: {retries: 2, recover: reboot}`.")
     })

@@ -9,7 +9,7 @@ impl Failure {
     pub(super) fn new(cause: Cause, message: impl Into<String>) -> Self {
         Self {
             cause,
-            message: wording::without_numbers(&message.into()).into_owned(),
+            message: wording::without_os_codes(&message.into()).into_owned(),
             hints: Vec::new(),
             verdict: false,
         }

@@ -115,7 +115,7 @@ impl Hook {
                 ..Self::default()
             },
             other => serde_json::from_value(other.clone())
-                .map_err(|error| wording::of_value(&error.to_string()))?,
+                .map_err(|error| wording::serde_error(&error.to_string()))?,
         };
         hook.filter = Filter::new(&hook.includes.0, &hook.excludes.0)?;
         Ok(hook)
@@ -192,8 +192,9 @@ async fn local(
         .await
         .and_then(|status| {
             let ended = status.into_result(&format!("hook `{command}`"));
-            ended
-                .map_err(|error| error.advised(first_line::of_command(command, &directory, status)))
+            ended.map_err(|error| {
+                error.with_hints(first_line::of_command(command, &directory, status))
+            })
         })
         .map_err(|error| Failure::of(cause(&work.action), error))
 }
@@ -232,7 +233,7 @@ async fn remote(
         return Ok(());
     };
     let why = first_line::on_machine(cx.shell(), command, &*connection, status).await;
-    Err(Failure::of(cause(&work.action), error.advised(why)))
+    Err(Failure::of(cause(&work.action), error.with_hints(why)))
 }
 
 fn named(mut failure: Failure, key: &str) -> Failure {

@@ -1,6 +1,6 @@
 //! One question, over whatever stream reaches the machine.
 
-use banquet_sdk::{Dialed, Error, Peer, Result};
+use banquet_sdk::{Error, Peer, PortStream, Result};
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
@@ -92,7 +92,7 @@ pub(super) fn target(url: &str) -> Result<Target> {
     })
 }
 
-pub(super) async fn ask(stream: Box<dyn Dialed>, question: &Question) -> Result<Answer> {
+pub(super) async fn ask(stream: Box<dyn PortStream>, question: &Question) -> Result<Answer> {
     let spoken = |error: hyper::Error| Error::machine(format!("no HTTP: {error}"));
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
         .await

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Dialed, Exec, ExitStatus, Output, Result, async_trait};
+use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result, async_trait};
 
 /// Input and variables of commands are left out: secrets travel there.
 pub(super) struct Logged {
@@ -44,7 +44,7 @@ impl Connection for Logged {
         self.connection.download(remotes, local).await
     }
 
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         self.log.debug(|| format!("connect to port {port}")).await;
         self.connection.dial(port).await
     }

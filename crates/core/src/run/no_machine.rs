@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Connection, Dialed, Error, Exec, ExitStatus, Output, Result, async_trait};
+use banquet_sdk::{Connection, Error, Exec, ExitStatus, Output, PortStream, Result, async_trait};
 
 pub(super) struct NoMachine;
 
@@ -28,7 +28,7 @@ impl Connection for NoMachine {
         refused()
     }
 
-    async fn dial(&self, _port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, _port: u16) -> Result<Box<dyn PortStream>> {
         refused()
     }
 }

@@ -247,7 +247,7 @@ impl Seen {
     pub fn exit(status: ExitStatus, out: &str, err: &str) -> Self {
         Self {
             text: format!("exit code {}: {}", status.0, last_line(out, err)),
-            answered: status.answers() && !err.lines().any(is_mistake),
+            answered: status.is_own_code() && !err.lines().any(is_mistake),
         }
     }
 }

@@ -4,7 +4,7 @@ mod tls;
 
 use std::time::Duration;
 
-use banquet_sdk::{Dialed, Error, Result};
+use banquet_sdk::{Error, PortStream, Result};
 use http_body_util::{BodyExt, Full, Limited};
 pub use hyper::body::Bytes;
 use hyper::client::conn::http1::{self, SendRequest};
@@ -67,13 +67,13 @@ impl Link {
     }
 
     async fn over(
-        stream: impl Future<Output = Result<impl Dialed + 'static>>,
+        stream: impl Future<Output = Result<impl PortStream + 'static>>,
         url: &Uri,
         tls: &Tls,
         limit: Duration,
     ) -> Result<Self> {
         let opening = async {
-            let (mut stream, mut certificate): (Box<dyn Dialed>, _) =
+            let (mut stream, mut certificate): (Box<dyn PortStream>, _) =
                 (Box::new(stream.await?), None);
             if is_secure(url) {
                 (stream, certificate) = tls.connect(host(url), stream).await?;

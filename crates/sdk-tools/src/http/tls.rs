@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use banquet_sdk::{Dialed, Error, ErrorKind, Result};
+use banquet_sdk::{Error, ErrorKind, PortStream, Result};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{self, WebPkiSupportedAlgorithms};
 use rustls::pki_types::pem::PemObject;
@@ -28,8 +28,8 @@ impl Tls {
     pub(super) async fn connect(
         &self,
         host: &str,
-        stream: Box<dyn Dialed>,
-    ) -> Result<(Box<dyn Dialed>, Option<Vec<u8>>)> {
+        stream: Box<dyn PortStream>,
+    ) -> Result<(Box<dyn PortStream>, Option<Vec<u8>>)> {
         let config = self
             .loaded
             .get_or_init(|| self.load().map(Arc::new))

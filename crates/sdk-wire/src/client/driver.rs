@@ -141,7 +141,7 @@ impl Driver for Remote {
         self.lack(cx, Method::LacksPower, request)
     }
 
-    fn lacks(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
+    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
         let fault = match fault {
             LinkFault::Filter if self.0.hello().is_ok_and(|it| it.capabilities.filters) => fault,
             LinkFault::Filter if self.0.has(Method::Links) => {
@@ -164,7 +164,7 @@ impl Driver for Remote {
         self.lack(cx, Method::LacksInside, request)
     }
 
-    async fn network(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+    async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
         if !self.0.has(Method::Network) {
             return Ok(None);
         }

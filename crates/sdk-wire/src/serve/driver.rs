@@ -100,12 +100,14 @@ async fn question(driver: &dyn Driver, course: Course, request: Request) -> Answ
             let status = course.until_cancelled(driver.status(&cx, &state)).await;
             plain(status.map(|status| StatusResult { status }))
         }
-        Request::Lacks(it) => lack(driver.lacks(&course.cx(*it.context), it.fault)),
+        Request::Lacks(it) => lack(driver.lacks_link(&course.cx(*it.context), it.fault)),
         Request::LacksPower(it) => lack(driver.lacks_power(&course.cx(*it.context), it.power)),
         Request::LacksInside(it) => lack(driver.lacks_inside(&course.cx(*it.context), &it.fault)),
         Request::Network(it) => {
             let (cx, state) = (course.cx(*it.context), course.state(it.state));
-            let prefix = course.until_cancelled(driver.network(&cx, &state)).await;
+            let prefix = course
+                .until_cancelled(driver.network_prefix(&cx, &state))
+                .await;
             plain(prefix.map(|prefix| PrefixResult { prefix }))
         }
         Request::LocalPrefix(it) => {

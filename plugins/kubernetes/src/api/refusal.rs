@@ -126,7 +126,7 @@ impl Refusal {
                 let advice = ADVICE.iter().find(fits).map(|row| row.2.to_owned());
                 let message: String = message.chars().take(2000).collect();
                 Error::machine(format!("{server} answers {status}: {message}"))
-                    .advised(Vec::from_iter(advice))
+                    .with_hints(Vec::from_iter(advice))
             }
             Self::Silence(cause) => Error::machine(format!("no answer from {server}: {cause}"))
                 .hint("Try `kubectl get pods`, and check `kubeconfig` and `context`."),

@@ -2,7 +2,7 @@
 
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, LinkFault, LocalPath, Orphan, PluginInfo, Power,
-    Result, State, Status, Weaker, async_trait,
+    Result, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::weaker::is_on;
 
@@ -14,7 +14,7 @@ use crate::keys;
 use crate::pod::Phase;
 use crate::transport::KubernetesTransport;
 
-const WEAKER: [Weaker; 1] = [Weaker {
+const WEAKER: [WeakSetting; 1] = [WeakSetting {
     at: "/privileged",
     when: is_on,
     means: "a member is root on its node",
@@ -126,7 +126,7 @@ impl Driver for Kubernetes {
         power::lacks(cx, &Settings::of(cx).ok()?, power)
     }
 
-    fn lacks(&self, cx: &Context, _fault: LinkFault) -> Option<Error> {
+    fn lacks_link(&self, cx: &Context, _fault: LinkFault) -> Option<Error> {
         (!manifest::has_capability(&manifest::planned(cx).ok()?, "NET_ADMIN")).then(|| {
             Error::unsupported("the pod may not change its network")
                 .hint("Set `cap_add: NET_ADMIN` on the driver, and use an image with nft.")

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::{
-    Connection, Dialed, Discard, Error, Exec, ExitStatus, Line, Output, Result, Status, Stdin,
+    Connection, Discard, Error, Exec, ExitStatus, Line, Output, PortStream, Result, Status, Stdin,
     Stream, async_trait,
 };
 use banquet_sdk_tools::container::WATCH;
@@ -169,7 +169,7 @@ impl Connection for ToPod {
         Ok(())
     }
 
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         let Pod { api, object, .. } = &self.pod;
         let doing = format!("connect to port {port} of {object}");
         // A forwarded port opens even if nothing listens behind it.

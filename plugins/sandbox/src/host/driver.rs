@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, Orphan, Peers,
-    PluginInfo, Power, Residue, Result, Snapshots, State, Status, Weaker, async_trait,
+    PluginInfo, Power, Residue, Result, Snapshots, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::outside::file::{INSTANT, within};
 use banquet_sdk_tools::{links, weaker};
@@ -185,7 +185,7 @@ impl SandboxDriver {
 }
 
 /// What `kitchen doctor` reports.
-const WEAKER: [Weaker; 1] = [Weaker {
+const WEAKER: [WeakSetting; 1] = [WeakSetting {
     at: "/internet",
     when: weaker::is_on,
     means: "the instance reaches whatever this workstation reaches",
@@ -324,11 +324,11 @@ impl Driver for SandboxDriver {
         ])
     }
 
-    fn lacks(&self, _cx: &Context, fault: LinkFault) -> Option<Error> {
+    fn lacks_link(&self, _cx: &Context, fault: LinkFault) -> Option<Error> {
         links::lacks(fault)
     }
 
-    async fn network(&self, _cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+    async fn network_prefix(&self, _cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
         let Target { process, own_users } = running(state)?;
         Ok(Some(vec![
             self.helper.0.display().to_string(),

@@ -9,8 +9,8 @@ use std::process::Command;
 use std::sync::{Arc, OnceLock};
 
 use banquet_sdk::{
-    Connection, Context, Dialed, Error, Exec, ExitStatus, Line, LoginCommand, Output, PluginInfo,
-    Result, State, Stdin, Stream, Transport, async_trait,
+    Connection, Context, Error, Exec, ExitStatus, Line, LoginCommand, Output, PluginInfo,
+    PortStream, Result, State, Stdin, Stream, Transport, async_trait,
 };
 use banquet_sdk_tools::outside::archive::{LeftOut, Rules};
 use banquet_sdk_tools::process::LineSplitter;
@@ -203,7 +203,7 @@ impl Connection for Sandbox {
         Ok(())
     }
 
-    async fn dial(&self, port: u16) -> Result<Box<dyn Dialed>> {
+    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
         let request = Request::Dial {
             target: self.target,
             address: self.address,

@@ -45,7 +45,7 @@ async fn cut_and_heal(project: &Project, driver: &dyn Driver) {
             ));
             let set = banquet_sdk_tools::links::set(driver, &a.cx, &mut a.state, wanted);
             set.await.unwrap();
-            let whole = wanted.are_whole();
+            let whole = wanted.is_empty();
             let [a, b, c] = &members[..] else {
                 panic!("three members");
             };

@@ -120,7 +120,11 @@ pub(super) async fn set_links(
     };
     if let Some(silenced) = job.ledger.silenced(&member.instance.name) {
         let reached = silenced.what == Damage::Frozen
-            && driver.network(&cx, &state).await.map_err(error)?.is_some();
+            && driver
+                .network_prefix(&cx, &state)
+                .await
+                .map_err(error)?
+                .is_some();
         if !reached {
             member.missed_links.store(true, Ordering::Relaxed);
             return Ok(());

@@ -169,7 +169,7 @@ async fn put(task: &Task, body: Option<&regex::Regex>) -> Result<(), String> {
         format!(
             "connect to {}: {}",
             task.target,
-            wording::without_numbers(&error)
+            wording::without_os_codes(&error)
         )
     })?;
     let Some(http) = &task.http else {
