@@ -91,7 +91,6 @@ pub struct Arguments {
     /// Print the version
     #[arg(short = 'v', long)]
     pub version: bool,
-    /// What to do.
     #[command(subcommand)]
     pub command: Option<Command>,
 }

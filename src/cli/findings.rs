@@ -16,7 +16,7 @@ use super::loaded::options;
 use super::mask;
 use super::unknown::{hooks, unknown_keys};
 
-/// What was found.
+/// The errors and warnings about the files of a project.
 pub struct Findings {
     /// In the order of the files.
     pub problems: Vec<Problem>,

@@ -9,7 +9,7 @@ use super::message::{ErrorData, ErrorObject, Residue as Left};
 const UNKNOWN: i64 = -32601;
 /// JSON-RPC: the params are not as the method wants them.
 const INVALID: i64 = -32602;
-/// JSON-RPC: a fault of the program.
+/// JSON-RPC: a defect of the program.
 const INTERNAL: i64 = -32603;
 /// As in the Language Server Protocol.
 const CANCELLED: i64 = -32800;

@@ -32,7 +32,7 @@ mkdir -p cookbooks
     )
 }
 
-/// Installs the product.
+/// Shell code that runs the uploaded installer in the directory `root`.
 pub fn install(root: &str) -> String {
     format!("as_root sh {}", quote(&format!("{root}/{INSTALL}")))
 }

@@ -126,7 +126,7 @@ impl Network {
         })
     }
 
-    /// The address of a member.
+    /// None until the member has a number in this network.
     pub fn address(&self, instance: &str) -> Option<Ipv4Addr> {
         Some(self.subnet.address(self.hosts.get(instance)?.number))
     }

@@ -21,7 +21,7 @@ pub struct SubjectSummary {
     pub name: String,
     /// Whether it passed, and if not, why.
     pub outcome: Outcome,
-    /// How long it took.
+    /// The time of the clock from its start to its end.
     pub duration: Duration,
     /// Its numbered steps that ended, in order.
     pub steps: Vec<StepSummary>,

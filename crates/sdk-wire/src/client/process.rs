@@ -192,13 +192,13 @@ impl Process {
         let id = child.id();
         let logging = tokio::spawn(self.clone().log(err));
         let mut reading = pin!(self.read(out));
-        let mut fault = None;
+        let mut violation = None;
         let mut read = false;
         let status = tokio::select! {
             reported = &mut reading => {
-                (fault, read) = (reported, true);
+                (violation, read) = (reported, true);
                 // One that has closed its output is about to exit; one that talks rubbish is not.
-                let patience = if fault.is_some() { Duration::ZERO } else { limit(GRACE) };
+                let patience = if violation.is_some() { Duration::ZERO } else { limit(GRACE) };
                 match tokio::time::timeout(patience, child.wait()).await {
                     Ok(status) => status,
                     Err(_) => end(&mut child, self.ends).await,
@@ -212,22 +212,22 @@ impl Process {
             kill_group(id);
         }
         if !read && let Ok(reported) = tokio::time::timeout(REST, reading).await {
-            fault = reported;
+            violation = reported;
         }
         let abort = logging.abort_handle();
         if tokio::time::timeout(REST, logging).await.is_err() {
             abort.abort();
         }
-        self.endpoint.end(self.obituary(fault, status));
+        self.endpoint.end(self.exit_error(violation, status));
         self.gone.cancel();
     }
 
     /// Why it is gone.
-    fn obituary(&self, fault: Option<String>, status: std::io::Result<ExitStatus>) -> Error {
+    fn exit_error(&self, violation: Option<String>, status: std::io::Result<ExitStatus>) -> Error {
         let title = &self.title;
         let condemned = locked(&self.condemned).clone();
-        let how = match (fault, condemned, status) {
-            (Some(fault), _, _) => format!("{title} {fault}"),
+        let how = match (violation, condemned, status) {
+            (Some(violation), _, _) => format!("{title} {violation}"),
             (None, Some(why), _) => format!("{title} was killed: {why}"),
             (None, None, Ok(status)) => format!("{title} {}", ended(status)),
             (None, None, Err(error)) => format!("{title} is lost: {error}"),

@@ -247,13 +247,13 @@ pub(in crate::run) async fn abandon(job: &Job<'_>, member: &Member, scope: &Scop
         if let Err(failure) = Box::pin(undo(job, &broken, false, scope)).await
             && let Damage::Command { undo, .. } = &broken.what
         {
-            let fate = if broken.outlives_members() {
+            let consequence = if broken.outlives_members() {
                 "stays on the record"
             } else {
                 "is forgotten with the member"
             };
             job.warn(&format!(
-                "`{}` could not be undone, and {fate}. Its undo is `{undo}`. {}",
+                "`{}` could not be undone, and {consequence}. Its undo is `{undo}`. {}",
                 broken.step, failure.message
             ))
             .await;
