@@ -126,7 +126,13 @@ pub fn docker(table: &mut Table, image: &str, runs: usize) {
     );
     let name = format!("banquet-bench-{}", std::process::id());
     let each = |line: &str| {
-        time(Command::new("sh").args(["-ec", &format!("for n in {name}-1 {name}-2 {name}-3; do {{ {line}; }} & all=\"$all $!\"; done; for id in $all; do wait $id; done")]))
+        time(Command::new("sh").args([
+            "-ec",
+            &format!(
+                "for n in {name}-1 {name}-2 {name}-3; do {{ {line}; }} & all=\"$all $!\"; done; \
+                 for id in $all; do wait $id; done"
+            ),
+        ]))
     };
     each(&format!("docker run -d --name $n {image} sleep 3600"));
     run(&project, "converge");

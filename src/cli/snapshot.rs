@@ -257,7 +257,15 @@ fn list(loaded: &Loaded, names: &Names, json: bool) -> Result<(), CliError> {
         .filter(Saved::is_complete);
     if json {
         let members = |it: &Saved| Value::from_iter(it.members.iter().map(|it| &*it.peer.instance));
-        let all = all.map(|it| json!({"name": it.name, "of": it.subject, "saved": it.saved, "bytes": it.bytes, "members": members(&it)}));
+        let all = all.map(|it| {
+            json!({
+                "name": it.name,
+                "of": it.subject,
+                "saved": it.saved,
+                "bytes": it.bytes,
+                "members": members(&it),
+            })
+        });
         return Ok(writeln!(
             mask::json_out(),
             "{:#}",

@@ -188,8 +188,14 @@ impl Context {
             return Ok(());
         }
         let platform = &self.identity.platform;
-        Err(Error::config("/name", format!("{what} needs a POSIX shell, and platform {platform} has PowerShell"))
-.hint("docs/windows.md lists what works on Windows. If the machine has `sh`, set `shell_type: bourne` on the platform."))
+        Err(Error::config(
+            "/name",
+            format!("{what} needs a POSIX shell, and platform {platform} has PowerShell"),
+        )
+        .hint(
+            "docs/windows.md lists what works on Windows. If the machine has `sh`, set \
+             `shell_type: bourne` on the platform.",
+        ))
     }
 
     /// A connection to the instance over its own transport, for a driver that runs a command on

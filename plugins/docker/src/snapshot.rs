@@ -125,8 +125,13 @@ impl<'a> Image<'a> {
             return Ok(());
         }
         if mount.name.as_ref().is_some_and(|name| !name.is_empty()) {
-            return Err(Error::unsupported(format!("a snapshot cannot include the volume at {path}"))
-.hint("Leave `volume` out. If the image has the volume, name its path in `tmpfs`, and keep the data elsewhere."));
+            return Err(Error::unsupported(format!(
+                "a snapshot cannot include the volume at {path}"
+            ))
+            .hint(
+                "Leave `volume` out. If the image has the volume, name its path in `tmpfs`, and \
+                 keep the data elsewhere.",
+            ));
         }
         self.cx
             .note(format!("the snapshot does not include the mount at {path}"))

@@ -339,7 +339,10 @@ impl Api<'_> {
         let _turn = self.cloud.requests.acquire().await;
         let opened = Link::open_by_proxy(url, &self.cloud.tls, self.settings.connect_limit()).await;
         let mut link = opened.map_err(|error| match error.kind {
-            ErrorKind::Config => error.hint("Name the certificate authority of the cloud in `ssl_ca_file`, OS_CACERT or `cacert` of clouds.yaml."),
+            ErrorKind::Config => error.hint(
+                "Name the certificate authority of the cloud in `ssl_ca_file`, OS_CACERT or \
+                 `cacert` of clouds.yaml.",
+            ),
             _ => error,
         })?;
         let mut head = Request::builder()

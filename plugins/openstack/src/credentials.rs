@@ -180,8 +180,15 @@ impl Credentials {
 
     fn need(&self, key: &str) -> Result<&str> {
         self.get(key).ok_or_else(|| {
-            Error::config("/name", format!("the credentials of OpenStack have no {key}"))
-                .hint(format!("Name an entry of clouds.yaml with `cloud` or OS_CLOUD, or set OS_{} and the other variables of your openrc file.", key.to_uppercase()))
+            Error::config(
+                "/name",
+                format!("the credentials of OpenStack have no {key}"),
+            )
+            .hint(format!(
+                "Name an entry of clouds.yaml with `cloud` or OS_CLOUD, or set OS_{} and the \
+                 other variables of your openrc file.",
+                key.to_uppercase()
+            ))
         })
     }
 

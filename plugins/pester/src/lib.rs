@@ -62,7 +62,12 @@ impl Verifier for Pester {
             &parameters,
         );
         let ended = run.powershell(code).await?.into_result("install Pester");
-        ended.map_err(|error| Error::machine(error.message).hint("Without the internet, name Pester's directory in `copy_folders` and set `skip_pester_install: true`."))
+        ended.map_err(|error| {
+            Error::machine(error.message).hint(
+                "Without the internet, name Pester's directory in `copy_folders` and set \
+                 `skip_pester_install: true`.",
+            )
+        })
     }
 
     async fn verify(

@@ -132,11 +132,19 @@ impl Config {
     fn check(&self) -> Result<()> {
         let wrong = |message: String| Error::config("/winrm_transport", message);
         match self.winrm_transport.as_str() {
-"negotiate" | "plaintext" | "ssl" => {}
-mode @ ("kerberos" | "credssp") => return Err(wrong(format!("{mode} is not supported"))
-.hint(r"Use `negotiate` with `username: DOMAIN\NAME`. With `elevated: true`, commands reach other machines as that user.")),
-mode => return Err(wrong(format!("{mode:?} is none of negotiate, plaintext, ssl and kerberos"))),
-}
+            "negotiate" | "plaintext" | "ssl" => {}
+            mode @ ("kerberos" | "credssp") => {
+                return Err(wrong(format!("{mode} is not supported")).hint(
+                    "Use `negotiate` with `username: DOMAIN\\NAME`. With `elevated: true`, \
+                     commands reach other machines as that user.",
+                ));
+            }
+            mode => {
+                return Err(wrong(format!(
+                    "{mode:?} is none of negotiate, plaintext, ssl and kerberos"
+                )));
+            }
+        }
         match (&self.client_cert, &self.client_key) {
             (Some(_), None) => Err(Error::config("/client_cert", "`client_key` is missing")),
             (None, Some(_)) => Err(Error::config("/client_key", "`client_cert` is missing")),

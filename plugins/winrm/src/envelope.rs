@@ -103,13 +103,46 @@ impl Request<'_> {
 
     fn body(self) -> (&'static str, &'static str, String) {
         match self {
-Self::Create => (TRANSFER, "Create", "<rsp:Shell><rsp:InputStreams>stdin</rsp:InputStreams><rsp:OutputStreams>stdout stderr</rsp:OutputStreams></rsp:Shell>".into()),
-Self::Delete => (TRANSFER, "Delete", String::new()),
-Self::Command { arguments } => (SHELL, "Command", format!("<rsp:CommandLine><rsp:Command>powershell</rsp:Command><rsp:Arguments>{arguments}</rsp:Arguments></rsp:CommandLine>")),
-Self::Send { command, bytes, is_last } => (SHELL, "Send", format!(r#"<rsp:Send><rsp:Stream Name="stdin" CommandId="{command}" End="{is_last}">{}</rsp:Stream></rsp:Send>"#, BASE64_STANDARD.encode(bytes))),
-Self::Receive { command } => (SHELL, "Receive", format!(r#"<rsp:Receive><rsp:DesiredStream CommandId="{command}">stdout stderr</rsp:DesiredStream></rsp:Receive>"#)),
-Self::Terminate { command } => (SHELL, "Signal", format!(r#"<rsp:Signal CommandId="{command}"><rsp:Code>{SHELL}/signal/terminate</rsp:Code></rsp:Signal>"#)),
-}
+            Self::Create => {
+                let streams = "<rsp:InputStreams>stdin</rsp:InputStreams>\
+                               <rsp:OutputStreams>stdout stderr</rsp:OutputStreams>";
+                (
+                    TRANSFER,
+                    "Create",
+                    format!("<rsp:Shell>{streams}</rsp:Shell>"),
+                )
+            }
+            Self::Delete => (TRANSFER, "Delete", String::new()),
+            Self::Command { arguments } => {
+                let body = format!(
+                    "<rsp:CommandLine><rsp:Command>powershell</rsp:Command>\
+                     <rsp:Arguments>{arguments}</rsp:Arguments></rsp:CommandLine>"
+                );
+                (SHELL, "Command", body)
+            }
+            Self::Send {
+                command,
+                bytes,
+                is_last,
+            } => {
+                let attributes = format!(r#"Name="stdin" CommandId="{command}" End="{is_last}""#);
+                let text = BASE64_STANDARD.encode(bytes);
+                let stream = format!("<rsp:Stream {attributes}>{text}</rsp:Stream>");
+                (SHELL, "Send", format!("<rsp:Send>{stream}</rsp:Send>"))
+            }
+            Self::Receive { command } => {
+                let body = format!(
+                    "<rsp:Receive><rsp:DesiredStream CommandId=\"{command}\">\
+                     stdout stderr</rsp:DesiredStream></rsp:Receive>"
+                );
+                (SHELL, "Receive", body)
+            }
+            Self::Terminate { command } => {
+                let code = format!("<rsp:Code>{SHELL}/signal/terminate</rsp:Code>");
+                let body = format!(r#"<rsp:Signal CommandId="{command}">{code}</rsp:Signal>"#);
+                (SHELL, "Signal", body)
+            }
+        }
     }
 }
 

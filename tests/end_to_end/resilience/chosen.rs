@@ -79,7 +79,12 @@ fn a_failed_rollout_goes_back_in_reverse() {
 
 #[test]
 fn nobody_follows_a_canary_that_fails() {
-    trio(DUMMY, "", "rolling: {over: all, max_unavailable: 3, canary: 1, steps: [{step: run, command: exit 1}]}").kitchen("test").exits(10).prints("not begun any more: b, c");
+    let rolling = "rolling: {over: all, max_unavailable: 3, canary: 1, \
+                   steps: [{step: run, command: exit 1}]}";
+    trio(DUMMY, "", rolling)
+        .kitchen("test")
+        .exits(10)
+        .prints("not begun any more: b, c");
 }
 
 #[test]

@@ -12,7 +12,9 @@ fn a_script_gets_its_arguments_data_and_files() {
     let Some(machine) = StandIn::start("") else {
         return;
     };
-    let project = on(&machine, r#"
+    let project = on(
+        &machine,
+        r#"
 provisioner:
   name: shell
   script: it's $ä.ps1
@@ -21,7 +23,13 @@ provisioner:
   uploads: {data/word: 'C:\new\renamed'}
   downloads: {'C:\said': said.txt}
 verifier: {name: shell, remote_exec: true, junit: '$env:TEMP\r.xml', command: "'<testsuite><testcase name=\"mine\"/></testsuite>' > $env:TEMP/r.xml"}
-"#).file("data/word", "grün").file("it's $ä.ps1", "\u{feff}param($Name, $Version)\r\nSet-Content C:\\said \"$Name $Version $env:WHEN $(Get-Content data/word, C:/new/renamed)\"");
+"#,
+    );
+    let script = "\u{feff}param($Name, $Version)\r\nSet-Content C:\\said \
+                  \"$Name $Version $env:WHEN $(Get-Content data/word, C:/new/renamed)\"";
+    let project = project
+        .file("data/word", "grün")
+        .file("it's $ä.ps1", script);
     project.kitchen("test --require-tests").succeeds();
     assert_eq!(
         project.read("said.txt"),
@@ -52,7 +60,12 @@ fn a_converge_survives_its_reboot_only_if_it_may_run_again() {
         return;
     };
     let once = r"if (!(Test-Path C:\rebooted)) { New-Item C:\rebooted; shutdown; Start-Sleep 600 }";
-    on(&machine, "provisioner: {name: shell, retry_on_exit_code: [35], wait_for_retry: 0}\ntransport: {connection_retries: 50}").file("bootstrap.ps1", once).kitchen("converge").succeeds();
+    let plugins = "provisioner: {name: shell, retry_on_exit_code: [35], wait_for_retry: 0}\n\
+                   transport: {connection_retries: 50}";
+    on(&machine, plugins)
+        .file("bootstrap.ps1", once)
+        .kitchen("converge")
+        .succeeds();
     running(&machine, "", "shutdown; Start-Sleep 600")
         .kitchen("converge")
         .exits(20)
@@ -135,8 +148,14 @@ fn testinfra_logs_in_by_itself() {
     let Some(machine) = StandIn::start("").filter(|_| needs("testinfra")) else {
         return;
     };
-    on(&machine, "verifier: {name: testinfra}").file("test/integration/a/testinfra/test_a.py", "def test_name(host):\n    assert host.check_output('echo $COMPUTERNAME') == 'STAND-IN'\n")
-.kitchen("test").succeeds().prints("1 passed").prints_no(&machine.variables["WINDOWS_PASSWORD"]);
+    let test = "def test_name(host):\n    \
+                assert host.check_output('echo $COMPUTERNAME') == 'STAND-IN'\n";
+    on(&machine, "verifier: {name: testinfra}")
+        .file("test/integration/a/testinfra/test_a.py", test)
+        .kitchen("test")
+        .succeeds()
+        .prints("1 passed")
+        .prints_no(&machine.variables["WINDOWS_PASSWORD"]);
 }
 
 #[test]

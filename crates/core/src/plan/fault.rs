@@ -231,8 +231,17 @@ fn cannot(driver: &dyn Driver, member: &Instance, power: Power) -> Obstacle {
     let what = word(power);
     if can.workstation {
         return Obstacle {
-            message: format!("driver {name} cannot {what}: {} is the workstation itself", member.name),
-            hints: vec!["Use a driver that makes machines, such as sandbox or docker, or `proxy` with hosts of its own.".into()], ..Obstacle::default() };
+            message: format!(
+                "driver {name} cannot {what}: {} is the workstation itself",
+                member.name
+            ),
+            hints: vec![
+                "Use a driver that makes machines, such as sandbox or docker, or `proxy` with \
+                 hosts of its own."
+                    .into(),
+            ],
+            ..Obstacle::default()
+        };
     }
     let instead: &[Power] = match power {
         Power::Stop => &[Power::Kill, Power::Pause],

@@ -35,8 +35,10 @@ where
         return Ok(());
     }
     let failed = |why: String| {
-        Error::machine(format!("read the password of Windows: {why}"))
-.hint("Set `ssh_key` of the transport to the private RSA key of the key pair, or set its `password`.")
+        Error::machine(format!("read the password of Windows: {why}")).hint(
+            "Set `ssh_key` of the transport to the private RSA key of the key pair, or set its \
+             `password`.",
+        )
     };
     let file = state
         .str("ssh_key")

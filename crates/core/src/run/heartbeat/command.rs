@@ -133,7 +133,10 @@ pub(super) fn asking(target: &Target, http: Option<&Http>, timeout: Duration) ->
 /// The question as a command for a member with Windows.
 pub(super) fn asking_by_powershell(target: &Target, http: Option<&Http>) -> String {
     let host = target.host.as_deref().unwrap_or("127.0.0.1");
-    let http = http.map(|Http { question, status, body }| json!({"method": question.method, "path": question.path, "status": status, "body": body}));
+    let http = http.map(|it| {
+        let (method, path) = (&it.question.method, &it.question.path);
+        json!({"method": method, "path": path, "status": it.status, "body": it.body})
+    });
     powershell::script(
         include_str!("ask.ps1"),
         &json!({"host": host, "port": target.port, "http": http}),
