@@ -7,6 +7,6 @@ mod contract;
 mod crash;
 mod instance;
 mod links;
-#[path = "../support/mod.rs"]
+mod scale;
 mod support;
 mod user;

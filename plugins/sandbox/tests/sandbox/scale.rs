@@ -1,12 +1,9 @@
 //! Many instances at once: they are all whole, small, and gone afterwards. Times are printed.
-#![cfg(target_os = "linux")]
-
-mod support;
 
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-use support::{Machine, create_all, destroy_all, project};
+use crate::support::{Machine, create_all, destroy_all, project};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_of_3_and_of_50() {
