@@ -36,7 +36,7 @@ impl Replay {
         if let Some(header) = &ending.header
             && progress.run.id.is_empty()
         {
-            progress.run.id.clone_from(&header.run);
+            progress.run.id = header.run.to_string();
             progress.run.version.clone_from(&header.version);
             progress.run.started = Some(header.at);
         }

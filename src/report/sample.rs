@@ -9,6 +9,7 @@ use banquet_core::run::{
     Cause, Event, EventKind, Failure, HeartbeatSummary, Outage, Outcome, Place, Planned,
     RunVerdict, Sample,
 };
+use banquet_sdk::names::RunId;
 use banquet_sdk::{CaseStatus, Stream, TestCase};
 use jiff::Timestamp;
 
@@ -56,7 +57,7 @@ impl SampleRun {
     pub fn new(subjects: &[&str]) -> Self {
         let mut sample = Self { events: Vec::new() };
         sample.add(EventKind::RunStarted {
-            run: "r1".into(),
+            run: RunId::parse("r1").unwrap(),
             version: "0.1.0".into(),
             subjects: subjects.iter().map(ToString::to_string).collect(),
             platforms: vec!["centos-7".into()],

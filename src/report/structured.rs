@@ -5,6 +5,7 @@
 use std::collections::HashMap;
 
 use banquet_core::run::{Event, EventKind};
+use banquet_sdk::names::RunId;
 use serde::Serialize;
 
 use super::renderer::{Kind, Level, Line};
@@ -12,7 +13,7 @@ use super::renderer::{Kind, Level, Line};
 /// What is known of a run beside its lines.
 #[derive(Debug, Default)]
 pub struct Structured {
-    run: Option<String>,
+    run: Option<RunId>,
     /// The last attempt on each instance.
     attempts: HashMap<String, Attempt>,
     /// Lines written to each file.
@@ -146,7 +147,7 @@ mod tests {
         let mut lines = vec![structured.line(Some("web1-centos-7"), text.clone(), &line)];
         for kind in [
             EventKind::RunStarted {
-                run: "r-1".into(),
+                run: RunId::parse("r-1").unwrap(),
                 version: "0".into(),
                 subjects: Vec::new(),
                 platforms: Vec::new(),

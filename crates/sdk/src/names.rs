@@ -3,7 +3,9 @@
 //! program's is none of its names, and no such name leads out of a directory that it is joined to.
 
 use std::fmt;
+use std::ops::Deref;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Longest name, in bytes: what file systems take, less room for an ending such as `.lock`.
@@ -35,6 +37,8 @@ macro_rules! names {
     ($($(#[$doc:meta])* $type:ident: $what:literal, $check:ident;)*) => {$(
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+        #[derive(Serialize, Deserialize, JsonSchema)]
+        #[serde(try_from = "String")]
         pub struct $type(String);
 
         impl $type {
@@ -54,6 +58,22 @@ macro_rules! names {
             /// The name as it was written.
             pub fn as_str(&self) -> &str {
                 &self.0
+            }
+        }
+
+        impl Deref for $type {
+            type Target = str;
+
+            fn deref(&self) -> &str {
+                &self.0
+            }
+        }
+
+        impl TryFrom<String> for $type {
+            type Error = NotAName;
+
+            fn try_from(text: String) -> Result<Self, NotAName> {
+                Self::parse(text)
             }
         }
 
@@ -277,6 +297,7 @@ mod tests {
             assert!(ClusterName::parse(name).is_err(), "{name:?}");
             assert!(ProjectId::parse(name).is_err(), "{name:?}");
             assert!(RunId::parse(name).is_err(), "{name:?}");
+            assert!(serde_json::from_value::<RunId>(name.into()).is_err());
         }
         assert!(InstanceName::parse("x".repeat(LONGEST + 1)).is_err());
         assert!(PartName::parse("a/../../b").is_err());

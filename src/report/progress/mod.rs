@@ -62,7 +62,7 @@ impl Progress {
                 ..
             } => {
                 self.run.platforms.clone_from(platforms);
-                self.run.id.clone_from(run);
+                self.run.id = run.to_string();
                 self.run.version.clone_from(version);
                 self.run.started = Some(event.at);
             }

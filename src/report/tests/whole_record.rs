@@ -27,7 +27,7 @@ fn what_is_written_is_read() {
     assert_eq!(found, events);
     assert!(ending.finished && !ending.newer(), "{ending:?}");
     assert_eq!((ending.unknown, ending.broken), (0, 0));
-    assert_eq!(ending.header.map(|header| header.run), Some("r1".into()));
+    assert_eq!(ending.header.unwrap().run.as_str(), "r1");
 }
 
 #[test]

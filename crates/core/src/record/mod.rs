@@ -13,6 +13,7 @@ mod writer;
 #[cfg(test)]
 mod tests;
 
+use banquet_sdk::names::RunId;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -37,7 +38,7 @@ pub struct Header {
     /// [`VERSION`] of the program that wrote it.
     pub record: u32,
     /// Id of the run.
-    pub run: String,
+    pub run: RunId,
     /// When the run began.
     pub at: Timestamp,
     /// Version of the program that wrote it.

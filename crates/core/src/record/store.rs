@@ -5,6 +5,7 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use banquet_sdk::names::RunId;
 use banquet_sdk_tools::private;
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
@@ -72,13 +73,13 @@ impl Runs {
     /// Begins a record, then removes those that need not stay.
     pub fn begin(
         &self,
-        run: &str,
+        run: &RunId,
         version: &str,
         at: Timestamp,
         keep: &Keep,
     ) -> io::Result<Writer> {
         private::directory(&self.dir)?;
-        let writer = Writer::begin(&self.dir.join(run), run, version, at, keep.bytes)?;
+        let writer = Writer::begin(&self.dir.join(run.as_str()), run, version, at, keep.bytes)?;
         self.prune(keep, SystemTime::now());
         Ok(writer)
     }

@@ -8,6 +8,10 @@ use crate::run::{Event, EventKind, Place};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
+fn id(run: &str) -> RunId {
+    RunId::parse(run).expect("an id")
+}
+
 fn at(second: i64) -> Timestamp {
     Timestamp::from_second(1_700_000_000 + second).expect("a time")
 }
@@ -78,7 +82,7 @@ fn output_that_comes_at_once_is_one_event() {
     let dir = tempfile::tempdir().expect("a directory");
     let runs = Runs::new(dir.path());
     let mut writer = runs
-        .begin("r1", "0.1.0", at(0), &keep(9, 9))
+        .begin(&id("r1"), "0.1.0", at(0), &keep(9, 9))
         .expect("begun");
     let events = printed(0, 90, "line\\n\t\u{1b}[1m");
     let written = events.iter().try_for_each(|event| writer.event(event));
@@ -107,7 +111,7 @@ fn a_long_record_is_in_parts_and_takes_no_more_room_than_it_may() {
             bytes: room,
             ..keep(9, 9)
         };
-        let writer = runs.begin(run, "0.1.0", at(second), &keep);
+        let writer = runs.begin(&id(run), "0.1.0", at(second), &keep);
         let mut writer = writer.expect("begun");
         let events = printed(second, 1800, &text);
         let written = events.iter().try_for_each(|event| writer.event(event));
@@ -167,7 +171,7 @@ fn old_records_go_and_open_ones_stay() {
         |runs: &Runs| -> Vec<String> { runs.list().into_iter().map(|entry| entry.run).collect() };
     let mut writers = Vec::new();
     for (second, run) in (0..).zip(["a", "b", "c", "d"]) {
-        let writer = runs.begin(run, "0.1.0", at(second), &keep(9, 9));
+        let writer = runs.begin(&id(run), "0.1.0", at(second), &keep(9, 9));
         writers.push(writer.expect("begun"));
     }
     assert_eq!(names(&runs), ["d", "c", "b", "a"]);
@@ -200,7 +204,8 @@ fn a_run_is_found_by_the_beginning_of_its_id_and_by_nothing_else() {
     let runs = Runs::new(dir.path());
     assert!(matches!(runs.find(None), Err(NoRun::None(_))));
     for run in ["aa1", "aa2", "aa"] {
-        runs.begin(run, "0.1.0", at(0), &keep(9, 9)).expect("begun");
+        runs.begin(&id(run), "0.1.0", at(0), &keep(9, 9))
+            .expect("begun");
     }
     for (id, found) in [
         ("aa1", Some("aa1")),

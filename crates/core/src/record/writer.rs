@@ -4,6 +4,7 @@ use std::fs::{File, TryLockError};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
+use banquet_sdk::names::RunId;
 use banquet_sdk_tools::private;
 use jiff::{SignedDuration, Timestamp};
 
@@ -44,7 +45,7 @@ impl Writer {
     /// Begins the record of `run` in `dir`, which is made. Output is recorded up to `room` bytes.
     pub fn begin(
         dir: &Path,
-        run: &str,
+        run: &RunId,
         version: &str,
         at: Timestamp,
         room: u64,
@@ -73,7 +74,7 @@ impl Writer {
         };
         let header = Header {
             record: VERSION,
-            run: run.into(),
+            run: run.clone(),
             at,
             version: version.into(),
         };

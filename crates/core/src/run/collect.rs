@@ -21,7 +21,7 @@ const LINKED: usize = 20;
 pub(super) fn directory(job: &Job<'_>, below: impl AsRef<Path>) -> Result<PathBuf, Failure> {
     let kitchen = job.run.kitchen.project.kitchen();
     let run = if job.run.options.is_recorded {
-        kitchen.join("runs").join(&job.run.id)
+        kitchen.join("runs").join(job.run.id.as_str())
     } else {
         kitchen.join("logs")
     };

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use banquet_sdk::names::RunId;
 use banquet_sdk_tools::Owner;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
@@ -71,7 +72,7 @@ async fn run(
     let started = Instant::now();
     let dispatcher = Dispatcher {
         run: Run {
-            id: unique_id(),
+            id: RunId::parse(unique_id()).expect("a UUID has only digits, letters and hyphens"),
             command: plan.command,
             kitchen,
             options,

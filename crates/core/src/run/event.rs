@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use banquet_sdk::names::RunId;
 use banquet_sdk::{Stream, TestCase};
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -194,7 +195,7 @@ pub enum EventKind {
     /// A run began.
     RunStarted {
         /// Id of the run.
-        run: String,
+        run: RunId,
         /// Version of the program.
         version: String,
         /// Names of the subjects, in order.

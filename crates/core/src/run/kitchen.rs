@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use banquet_erb::Environment;
+use banquet_sdk::names::RunId;
 use banquet_sdk_tools::Secrets;
 use tokio_util::sync::CancellationToken;
 
@@ -121,7 +122,7 @@ pub struct Stop {
 /// What all jobs of a run share.
 pub(super) struct Run<'a> {
     /// Unique in the world.
-    pub id: String,
+    pub id: RunId,
     pub command: Command,
     pub kitchen: &'a Kitchen,
     pub options: &'a Options,

@@ -4,11 +4,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::event::{Outcome, RunVerdict};
+use banquet_sdk::names::RunId;
 
 /// How a run ended.
 #[derive(Clone, Debug)]
 pub struct Summary {
-    pub run: String,
+    pub run: RunId,
     /// Every subject, in the order of the plan.
     pub subjects: Vec<SubjectSummary>,
     /// How long it took.
