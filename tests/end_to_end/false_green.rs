@@ -44,6 +44,23 @@ fn without_a_driver_no_test_passes_on_the_machine() {
 }
 
 #[test]
+fn without_a_driver_a_step_that_checks_a_member_is_refused() {
+    for step in [
+        "step: exec a, command: 'false'",
+        "step: wait a, file: /never",
+        "step: converge a, idempotent: true",
+        "heartbeat: {exec: 'false', from: a, count: 1}",
+    ] {
+        let file = format!(
+            "platforms: [{{name: host}}]\nsuites: [{{name: a}}]\n\
+             multisuites: [{{name: m, steps: [create a, {{{step}}}]}}]\n"
+        );
+        let ran = Project::new().file("kitchen.yml", &file).kitchen("test");
+        ran.exits(3).complains("no `driver` is set");
+    }
+}
+
+#[test]
 fn an_expected_failure_hides_no_other_one_beside_it() {
     let both = "[{step: exec a, command: 'false'}, {step: run, command: nonesuch-tool}]";
     let project = step(&format!("{{concurrent: {both}, expect_failure: true}}"));

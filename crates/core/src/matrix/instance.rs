@@ -104,6 +104,12 @@ impl Instance {
         driver.capabilities().workstation || self.transport.name == "exec"
     }
 
+    /// Whether neither a driver nor a transport is set. Their default, `dummy`, says that every
+    /// command succeeds.
+    pub fn has_no_machine(&self) -> bool {
+        !self.driver.named && !self.transport.named
+    }
+
     /// What the others of its cluster may know of it while its state is `state`.
     pub fn peer(&self, state: &State) -> Peer {
         Peer {

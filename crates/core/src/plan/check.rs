@@ -11,7 +11,7 @@ use super::context;
 use super::living::absent;
 use super::lookup::{Sought, wrong_tests_dir};
 use super::maker::Maker;
-use super::obstacle::Obstacle;
+use super::obstacle::{Obstacle, no_machine};
 use super::planner::Planner;
 use super::request::Command;
 use super::task::{Item, Subject, Task};
@@ -112,6 +112,16 @@ impl Planner<'_> {
         self.tests_dir(step, found);
         if let Some(member) = cluster.and_then(|cluster| cluster.member(suite)) {
             let member = member.for_step(step);
+            // A verifier may test from the workstation. If it does not, the run refuses it.
+            if member.has_no_machine() && step.checks() && step.action != Action::Verify {
+                let Error { message, hints, .. } = no_machine();
+                found.push(Obstacle {
+                    message,
+                    hints,
+                    of_files: true,
+                    ..Obstacle::default()
+                });
+            }
             let step_at = At {
                 task,
                 step: Some(step),

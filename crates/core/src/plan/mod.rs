@@ -34,6 +34,7 @@ pub use facts::Facts;
 pub use inputs::inputs;
 pub use lookup::Sought;
 pub use obstacle::Obstacle;
+pub(crate) use obstacle::no_machine;
 pub use render::render;
 pub use shrink::{Suspect, fewest};
 pub use strays::{Strays, as_made, made_otherwise};

@@ -43,3 +43,10 @@ impl Obstacle {
         }
     }
 }
+
+/// Why nothing can be tested on an instance that [has no machine](crate::matrix::Instance::has_no_machine).
+pub(crate) fn no_machine() -> Error {
+    Error::unsupported("no `driver` is set, so there is no machine to test").hint(
+        "Add `driver: sandbox`, `driver: docker` or another one. `driver: dummy` only pretends.",
+    )
+}

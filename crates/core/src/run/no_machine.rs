@@ -3,15 +3,14 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Connection, Error, Exec, ExitStatus, Output, PortStream, Result, async_trait};
+use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result, async_trait};
+
+use crate::plan::no_machine;
 
 pub(super) struct NoMachine;
 
 fn refused<T>() -> Result<T> {
-    Err(
-        Error::unsupported("no `driver` is set, so there is no machine to test")
-            .hint("Add `driver: sandbox`, `driver: docker` or another one. `driver: dummy` only pretends."),
-    )
+    Err(no_machine())
 }
 
 #[async_trait]

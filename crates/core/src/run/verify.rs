@@ -42,11 +42,10 @@ pub(super) async fn run_tests(
             return untested(job, &cx, &keys, &lookup, &[], work, scope).await;
         }
     }
-    let is_named = work.instance.driver.named || work.instance.transport.named;
-    let connection = if is_named || work.action == Action::Setup {
-        connect(job, member, work, state, scope).await?
-    } else {
+    let connection = if work.action == Action::Verify && work.instance.has_no_machine() {
         Arc::new(NoMachine)
+    } else {
+        connect(job, member, work, state, scope).await?
     };
     let own = keys.timeout.map(|limit| {
         let at = cx.section.origin("/timeout").map(|at| format!(", {at}"));
