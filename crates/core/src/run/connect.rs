@@ -83,7 +83,7 @@ pub(super) async fn network_of(
     scope: &Scope,
 ) -> Result<Option<Vec<String>>, Failure> {
     let driver = job.driver_of(member)?;
-    if driver.capabilities().workstation {
+    if member.instance.is_workstation(&*driver) {
         return Ok(Some(Vec::new()));
     }
     let work = Work::of(Action::Create, &member.instance, job.task);
