@@ -299,6 +299,27 @@ fn a_multisuite_that_comes_to_nothing_on_every_platform_is_refused() {
         .prints("kitchen.yml:8:9");
 }
 
+#[test]
+fn a_platform_without_a_name_is_the_only_error() {
+    let file = format!("{HEAD}  steps: [converge a]\n");
+    let file = file.replace("[{name: host}, {name: other}]", "[host]");
+    let file = file.replace("  includes: [host]\n", "");
+    let ran = Project::new()
+        .file("kitchen.yml", &file)
+        .kitchen("validate");
+    ran.exits(3).prints("1 error, 0 warnings");
+}
+
+#[test]
+fn a_colon_without_its_space_is_explained() {
+    for step in [
+        "  - step: verify a\n    expect_failure:true\n",
+        "  - {step: verify a, expect_failure:true}\n",
+    ] {
+        refuses(step).prints("YAML needs a space after the colon");
+    }
+}
+
 const SLOW: &str = "driver: exec
 transport: exec
 provisioner: dummy

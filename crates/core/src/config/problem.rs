@@ -86,6 +86,9 @@ impl Problem {
     /// Says which of `known` the user may have meant, where one is near, else lists them.
     #[must_use]
     pub fn suggest<'a>(self, wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
+        if lacks_space(wrong) {
+            return self.help(SPACE_AFTER_COLON);
+        }
         let known: Vec<&str> = known.into_iter().collect();
         match nearest(wrong, known.iter().copied()) {
             Some(near) => self.help(format!("Did you mean `{near}`?")),
@@ -102,6 +105,16 @@ impl Problem {
     fn source(&self) -> Option<&Arc<Source>> {
         self.place().map(|place| &place.source)
     }
+}
+
+pub(super) const SPACE_AFTER_COLON: &str = "YAML needs a space after the colon: `key: value`.";
+
+/// Whether `text` begins like `key:value`, which YAML reads as one word.
+pub(super) fn lacks_space(text: &str) -> bool {
+    let is_key = |key: &str| key.chars().all(|it| it.is_alphanumeric() || it == '_');
+    text.trim().split_once(':').is_some_and(|(key, value)| {
+        !key.is_empty() && is_key(key) && value.starts_with(|it: char| !it.is_whitespace())
+    })
 }
 
 /// The known word that is nearest to `wrong`, if any is near enough to be meant.

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 
 use super::files;
 use super::node::{Entry, Map, Node, Value};
-use super::problem::Problem;
+use super::problem::{Problem, SPACE_AFTER_COLON, lacks_space};
 use super::scalar;
 use super::source::{Source, Span, small};
 
@@ -145,8 +145,15 @@ impl<'a> Reader<'a> {
             line: small(self.source.line(marker.line())),
             column: small(marker.col() + 1),
         };
+        let line = self
+            .source
+            .text
+            .lines()
+            .nth(marker.line().saturating_sub(1));
         let help = if self.tab_before(marker.line()) {
             "YAML is indented with spaces: replace the tabs."
+        } else if line.is_some_and(lacks_space) {
+            SPACE_AFTER_COLON
         } else {
             "The text before this place may be the cause: look for a missing quote, \
                   colon or bracket, or a wrong indentation."

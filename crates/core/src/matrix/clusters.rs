@@ -12,7 +12,7 @@ use super::plugins::Plugins;
 use super::step::StepNode;
 use super::steps::{Cast, Parsed, Reader, Suites};
 use crate::config::{
-    Config, Entry, Keys, Map, Node, Problem, Problems, Severity, Sources, Span, keys_of,
+    self, Config, Entry, Keys, Map, Node, Problem, Problems, Severity, Sources, Span, keys_of,
     named_item, section,
 };
 
@@ -81,10 +81,12 @@ pub fn add(
             builder.cluster(multisuite, platform.name);
         }
     }
-    let sound = !problems
-        .list
-        .iter()
-        .any(|it| it.severity == Severity::Error);
+    // A platform without a name has its own error.
+    let sound = platforms.len() == config::items(&config.tree, "platforms").len()
+        && !problems
+            .list
+            .iter()
+            .any(|it| it.severity == Severity::Error);
     let clusters = matrix.clusters.iter().map(|it| it.multisuite.as_str());
     let clusters: HashSet<&str> = clusters.collect();
     for multisuite in multisuites.iter().filter(|it| sound && !it.strange) {
