@@ -129,7 +129,7 @@ fn what_a_verify_leaves_out_is_reported_everywhere_however_brief() {
             .kitchen(&format!("{arguments} --junit junit.xml"))
             .succeeds()
             .prints_in_order(&[
-                "`verify` does not run these steps: heartbeat, kill web1, looks, wait lb",
+                "`verify` leaves these steps to `kitchen test`: heartbeat, kill web1, looks, wait lb",
                 "one",
                 "partly run",
                 "left out: heartbeat, kill",

@@ -153,7 +153,7 @@ impl Planner<'_> {
         }
         if !skipped.is_empty() {
             task.warnings.push(format!(
-                "`verify` does not run these steps: {}",
+                "`verify` leaves these steps to `kitchen test`: {}",
                 skipped.join(", ")
             ));
         }
