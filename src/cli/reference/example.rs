@@ -8,9 +8,9 @@ macro_rules! readmes {
 
 /// The pages of the plugins that come with this program, each with its directory below `plugins/`.
 pub const READMES: &[(&str, &str)] = readmes![
-    "ansible" "bats" "busser" "chef" "docker" "dummy" "exec" "external" "goss" "inspec"
-    "pester" "winrm"
-    "openstack" "proxy" "puppet" "salt" "sandbox" "serverspec" "shell" "ssh" "testinfra" "vagrant"
+    "ansible" "bats" "busser" "chef" "docker" "dummy" "ec2" "exec" "external" "goss" "inspec"
+    "kubernetes" "openstack" "pester" "proxy" "puppet" "salt" "sandbox" "serverspec" "shell" "ssh"
+    "testinfra" "vagrant" "winrm"
 ];
 
 use banquet_core::matrix::Kind;

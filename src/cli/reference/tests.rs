@@ -46,7 +46,9 @@ fn every_plugin_has_a_home_an_example_and_a_meaning_of_every_key() {
                 example.contains(&format!("name: {name}")),
                 "plugins/*/README.md has no example of {what}: {example}"
             );
-            if !section.keys.is_empty() {
+            // The default build cannot make their tables. Their own tests compare page and keys.
+            let is_optional = ["ec2", "kubernetes"].contains(&name.as_str());
+            if !section.keys.is_empty() && !is_optional {
                 let home = example::technology(section.kind, &name);
                 let page = example::READMES.iter().find(|(it, _)| Some(*it) == home);
                 let mark = markdown::mark(section.kind);
