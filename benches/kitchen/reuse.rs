@@ -125,20 +125,20 @@ pub fn docker(table: &mut Table, image: &str, runs: usize) {
         "converge {}",
     );
     let name = format!("banquet-bench-{}", std::process::id());
+    let shell = |script: String| time(Command::new("sh").args(["-ec", &script]));
     let each = |line: &str| {
-        time(Command::new("sh").args([
-            "-ec",
-            &format!(
-                "for n in {name}-1 {name}-2 {name}-3; do {{ {line}; }} & all=\"$all $!\"; done; \
-                 for id in $all; do wait $id; done"
-            ),
-        ]))
+        shell(format!(
+            "for n in {name}-1 {name}-2 {name}-3; do {{ {line}; }} & all=\"$all $!\"; done; \
+             for id in $all; do wait $id; done"
+        ))
     };
-    each(&format!("docker run -d --name $n {image} sleep 3600"));
+    // Members have a network of their own, on which a container starts more slowly.
+    let start = format!("docker run -d --network {name} --name $n");
+    shell(format!("docker network create {name}"));
+    each(&format!("{start} {image} sleep 3600"));
     run(&project, "converge");
     let ours = || run(&project, "snapshot create s") + run(&project, "restore s");
-    let theirs =
-        || each("docker commit $n $n") + each("docker rm -f $n; docker run -d --name $n $n");
+    let theirs = || each("docker commit $n $n") + each(&format!("docker rm -f $n; {start} $n"));
     let both = pair(runs, ours, theirs);
     table.compared(
         "snapshot and restore of 3 containers",
@@ -147,4 +147,5 @@ pub fn docker(table: &mut Table, image: &str, runs: usize) {
     );
     table.promise(1.2, "", both.ratio);
     each("docker rm -f $n; docker rmi $n");
+    shell(format!("docker network rm {name}"));
 }
