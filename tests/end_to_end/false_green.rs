@@ -44,20 +44,14 @@ fn without_a_driver_no_test_passes_on_the_machine() {
 }
 
 #[test]
-fn without_a_driver_a_step_that_checks_a_member_is_refused() {
-    for step in [
-        "step: exec a, command: 'false'",
-        "step: wait a, file: /never",
-        "step: converge a, idempotent: true",
-        "heartbeat: {exec: 'false', from: a, count: 1}",
-    ] {
-        let file = format!(
-            "platforms: [{{name: host}}]\nsuites: [{{name: a}}]\n\
-             multisuites: [{{name: m, steps: [create a, {{{step}}}]}}]\n"
-        );
-        let ran = Project::new().file("kitchen.yml", &file).kitchen("test");
-        ran.exits(3).complains("no `driver` is set");
-    }
+fn a_member_without_a_driver_is_refused() {
+    let file = "provisioner: {name: shell, command: 'false'}\nplatforms: [{name: host}]\n\
+                suites: [{name: a, driver: dummy}, {name: b}]\n\
+                multisuites: [{name: m, steps: [create a, converge b]}]\n";
+    let project = Project::new().file("kitchen.yml", file);
+    let refusal = "b-host: no `driver` is set";
+    project.kitchen("test").exits(3).complains(refusal);
+    project.kitchen("validate").exits(3).prints(refusal);
 }
 
 #[test]

@@ -112,16 +112,6 @@ impl Planner<'_> {
         self.tests_dir(step, found);
         if let Some(member) = cluster.and_then(|cluster| cluster.member(suite)) {
             let member = member.for_step(step);
-            // A verifier may test from the workstation. If it does not, the run refuses it.
-            if member.has_no_machine() && step.checks() && step.action != Action::Verify {
-                let Error { message, hints, .. } = no_machine();
-                found.push(Obstacle {
-                    message,
-                    hints,
-                    of_files: true,
-                    ..Obstacle::default()
-                });
-            }
             let step_at = At {
                 task,
                 step: Some(step),
@@ -145,6 +135,16 @@ impl Planner<'_> {
             Action::Destroy => self.plugin(instance, Kind::Driver, found),
             Action::Create => {
                 uses(Kind::Driver, found);
+                // As in Test Kitchen, other instances may have none. Only their tests are refused.
+                if in_cluster && instance.has_no_machine() {
+                    let Error { message, hints, .. } = no_machine();
+                    found.push(Obstacle {
+                        message: format!("{}: {message}", instance.name),
+                        hints,
+                        of_files: true,
+                        ..Obstacle::default()
+                    });
+                }
                 // A machine that nobody can reach takes minutes to make.
                 if in_cluster || instance.platform_type.os == "windows" {
                     uses(Kind::Transport, found);
