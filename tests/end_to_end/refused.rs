@@ -320,6 +320,13 @@ fn a_colon_without_its_space_is_explained() {
     }
 }
 
+#[test]
+fn a_negation_that_yaml_would_drop_is_refused() {
+    refuses("  - step: exec a\n    command: ! grep root /etc/passwd\n")
+        .prints("YAML drops the `!`")
+        .prints("kitchen.yml:12:");
+}
+
 const SLOW: &str = "driver: exec
 transport: exec
 provisioner: dummy

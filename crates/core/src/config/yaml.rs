@@ -247,8 +247,16 @@ impl<'a> Reader<'a> {
         span: Span,
     ) -> Result<Node, Problem> {
         self.refuse_objects(tag, span)?;
-        // The tag `!` says nothing.
-        let tag = tag.filter(|tag| !matches!(tag.suffix(), "" | "!"));
+        let (empty_tag, tag) = match tag {
+            Some(tag) if matches!(tag.suffix(), "" | "!") => (true, None),
+            other => (false, other),
+        };
+        // Before quotes it means nothing, and old versions of Psych write it there.
+        if empty_tag && style == ScalarStyle::Plain {
+            let message = "YAML drops the `!` before this text, which would invert a command";
+            let problem = self.problem(message, span, "after a `!`");
+            return Err(problem.help("Put the `!` and the text in quotes: '! COMMAND'."));
+        }
         let value = match (style, tag) {
             (ScalarStyle::Plain, None) => scalar::resolve(text).map_err(|refused| {
                 self.problem(
