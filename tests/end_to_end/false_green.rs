@@ -55,6 +55,19 @@ fn a_member_without_a_driver_is_refused() {
 }
 
 #[test]
+fn a_number_is_expected_as_it_is_written() {
+    for (printed, expected, code) in [("1.1", "1.10", 10), ("8", "010", 10), ("1.10", "1.10", 0)] {
+        let expect = format!("expect: {{contains: {expected}}}");
+        let project = step(&format!(
+            "{{step: exec a, command: echo {printed}, {expect}}}"
+        ));
+        project.kitchen("test").exits(code);
+    }
+    let project = step("{step: exec a, command: 'test $V = 1.10', environment: {V: 1.10}}");
+    project.kitchen("test").succeeds();
+}
+
+#[test]
 fn an_expected_failure_hides_no_other_one_beside_it() {
     let both = "[{step: exec a, command: 'false'}, {step: run, command: nonesuch-tool}]";
     let project = step(&format!("{{concurrent: {both}, expect_failure: true}}"));

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use banquet_sdk::Origin;
 use miette::{MietteError, SourceCode, SourceSpan, SpanContents};
 
+use super::scalar;
+
 /// A file of the configuration as it was parsed (after templates were rendered).
 #[derive(Debug)]
 pub struct Source {
@@ -151,6 +153,15 @@ impl Sources {
     pub fn place(&self, span: Span) -> Option<Place> {
         let source = self.0.get(usize::from(span.file))?.clone();
         (span.line > 0).then_some(Place { source, span })
+    }
+
+    /// The number or boolean `value` as it is written at `span`, or else as JSON writes it.
+    pub fn spelling(&self, span: Span, value: &serde_json::Value) -> String {
+        let (source, start) = (self.0.get(usize::from(span.file)), span.start as usize);
+        let written = source.and_then(|it| it.text.get(start..start + span.len as usize));
+        written
+            .filter(|text| scalar::resolve(text).is_ok_and(|it| it == *value))
+            .map_or_else(|| value.to_string(), str::to_owned)
     }
 
     /// Line and column of `span`; none for values that no file gave.

@@ -37,7 +37,7 @@ impl<'a, 'p> Fields<'a, 'p> {
         self.map.get(key).map(|entry| &entry.node)
     }
 
-    /// Text; numbers and booleans count as text.
+    /// Text. Numbers and booleans count as text, as they are written: `1.10` is not `1.1`.
     pub fn text(&mut self, key: &'static str) -> Option<String> {
         let node = self.take(key)?;
         match &node.value {
@@ -46,8 +46,20 @@ impl<'a, 'p> Fields<'a, 'p> {
                 self.wrong(key, node, "text that is not empty")
             }
             Value::Scalar(Json::String(text)) => Some(text.clone()),
-            Value::Scalar(value @ (Json::Number(_) | Json::Bool(_))) => Some(value.to_string()),
+            Value::Scalar(value @ (Json::Number(_) | Json::Bool(_))) => {
+                Some(self.sources.spelling(node.span, value))
+            }
             _ => self.wrong(key, node, "text"),
+        }
+    }
+
+    /// The value of a variable: any scalar as text, which is empty for null.
+    pub fn variable(&mut self, name: &str, node: &Node) -> Option<String> {
+        match &node.value {
+            Value::Scalar(Json::Null) => Some(String::new()),
+            Value::Scalar(Json::String(text)) => Some(text.clone()),
+            Value::Scalar(value) => Some(self.sources.spelling(node.span, value)),
+            _ => self.wrong(name, node, "text"),
         }
     }
 

@@ -75,16 +75,7 @@ fn environment(fields: &mut Fields<'_, '_>) -> BTreeMap<String, String> {
         let _: Option<()> = fields.wrong("environment", node, "a map of variables");
         return Default::default();
     };
-    let mut variables = BTreeMap::new();
-    for (name, entry) in map {
-        match &entry.node.value {
-            Value::Scalar(serde_json::Value::Null) => variables.insert(name.clone(), String::new()),
-            Value::Scalar(serde_json::Value::String(text)) => {
-                variables.insert(name.clone(), text.clone())
-            }
-            Value::Scalar(value) => variables.insert(name.clone(), value.to_string()),
-            _ => fields.wrong(name, &entry.node, "text"),
-        };
-    }
-    variables
+    map.iter()
+        .filter_map(|(name, entry)| Some((name.clone(), fields.variable(name, &entry.node)?)))
+        .collect()
 }
