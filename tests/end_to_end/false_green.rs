@@ -169,6 +169,26 @@ fn steps_do_not_pass_without_the_fault_beside_them() {
 }
 
 #[test]
+fn a_heartbeat_that_ends_before_the_steps_warns() {
+    let warning = "the heartbeat has ended before the steps";
+    let beside = |count: &str, command: &str| {
+        step(&format!(
+            "{{during: {{heartbeat: {{exec: 'true', every: 10ms{count}}}}}, \
+             steps: [{{step: wait a, command: '{command}', timeout: 60s}}]}}"
+        ))
+    };
+    let warned = format!("grep -rq \"{warning}\" .kitchen/logs/kitchen.log");
+    beside(", count: 1", &warned)
+        .kitchen("test")
+        .succeeds()
+        .prints(warning);
+    beside("", "true")
+        .kitchen("test")
+        .succeeds()
+        .prints_no(warning);
+}
+
+#[test]
 fn a_partition_outlasts_restarts_of_both_sides() {
     if !needs("docker") {
         return;

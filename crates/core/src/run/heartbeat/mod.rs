@@ -38,6 +38,9 @@ use crate::matrix::{Heartbeat, Probe, Step};
 /// How long a name may take to resolve.
 const NAME: Duration = Duration::from_secs(5);
 
+const UNWATCHED: &str = "the heartbeat has ended before the steps beside it, and does not see the \
+                         rest of them. Without `count`, it lasts as long as they do";
+
 /// Asks until all is asked, or the steps beside it have ended and the service has answered after them;
 /// then gives the verdict.
 pub(super) async fn heartbeat(
@@ -65,7 +68,15 @@ pub(super) async fn heartbeat(
         job.send(EventKind::HeartbeatFinished { place, summary })
             .await;
     }
-    asked.and_then(|()| demands(beat, &record.statistics, &job.ledger.begun()))
+    asked.and_then(|()| demands(beat, &record.statistics, &job.ledger.begun()))?;
+    let steps_go_on = scope
+        .enough
+        .as_ref()
+        .is_some_and(|it| !it.over.is_cancelled());
+    if beat.count.is_some() && steps_go_on {
+        job.warn(UNWATCHED).await;
+    }
+    Ok(())
 }
 
 async fn asked(
