@@ -286,6 +286,47 @@ fn start_does_not_hide_a_service_that_the_converge_forgot() {
 }
 
 #[test]
+fn what_a_restore_loses_does_not_turn_a_failure_into_a_pass() {
+    if !needs("sandbox") {
+        return;
+    }
+    // It returns when its process has its name.
+    let daemon = "tail -f /dev/null >/dev/null 2>&1 & until grep -q tail /proc/$!/comm; do :; done";
+    for (converge, is_there, warning) in [
+        (
+            daemon,
+            "grep -qx tail /proc/*/comm",
+            "no longer runs a process `tail`",
+        ),
+        (
+            "ip route add blackhole 192.0.2.1",
+            "ip route | grep black",
+            "has fewer routes",
+        ),
+        (
+            "mount -t tmpfs lost /mnt",
+            "grep ^lost /proc/mounts",
+            "has fewer mounts",
+        ),
+        (
+            "nft add table inet lost",
+            "nft list tables | grep lost",
+            "has fewer firewall rules",
+        ),
+    ] {
+        let config = format!(
+            "driver: sandbox\nplatforms: [{{name: p}}]\nsuites: [{{name: a}}]\n\
+             provisioner: {{name: shell, command: '{converge}'}}\n\
+             verifier: {{name: shell, remote_exec: true, command: '! {is_there}'}}"
+        );
+        let project = Project::new().file("kitchen.yml", &config);
+        let test = || project.kitchen("test --reuse --destroy=always");
+        test().exits(10);
+        test().exits(10).prints(warning);
+    }
+}
+
+#[test]
 fn an_instance_outside_of_clusters_is_reused_as_the_file_says() {
     if !needs("sandbox") {
         return;

@@ -30,6 +30,8 @@ pub struct Running {
     pub ports: BTreeSet<u16>,
     /// How often each program runs, by the name of its process.
     pub programs: BTreeMap<String, usize>,
+    /// How many `routes`, `mounts` and `firewall rules` its kernel has. No disk keeps them.
+    pub settings: BTreeMap<String, usize>,
 }
 
 impl Running {
@@ -43,6 +45,18 @@ impl Running {
         let port = self.ports.difference(&other.ports).next();
         port.map(|port| format!("listens on port {port}"))
             .or_else(program)
+    }
+
+    /// Something but a port that it has lost since `before`, such as `has fewer routes`. How often a
+    /// program runs does not count: workers come and go.
+    pub fn lost_since(&self, before: &Self) -> Option<String> {
+        let mut programs = before.programs.keys();
+        if let Some(name) = programs.find(|it| !self.programs.contains_key(*it)) {
+            return Some(format!("no longer runs a process `{name}`"));
+        }
+        let mut settings = before.settings.iter();
+        let (what, _) = settings.find(|(what, count)| self.settings.get(*what) < Some(count))?;
+        Some(format!("has fewer {what}"))
     }
 }
 

@@ -301,6 +301,11 @@ async fn serves(
                 "{name} {more} after the restore, but not after its converge"
             ))
             .hint("The converge must start all that `start` of the suite starts.")
+        } else if let Some(lost) = now.lost_since(then).filter(|_| is_restored) {
+            unusable(format!("{name} {lost} after the restore")).hint(
+                "A restore is like a reboot: let `start` of the suite bring it back, or let the \
+                 converge remove it.",
+            )
         } else {
             return Ok(());
         };

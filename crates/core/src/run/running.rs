@@ -1,4 +1,5 @@
-//! What runs on a member. A snapshot has no processes, so `--reuse` compares them before it trusts one.
+//! What runs on a member. A snapshot has no processes and no settings of the kernel, so `--reuse`
+//! compares them before it trusts one.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -15,7 +16,12 @@ use crate::matrix::TimeLimit;
 use crate::reuse::Running;
 
 /// The command is among the processes that it lists, each time in the same way.
-const LIST: &str = "grep -h ' 0A ' /proc/net/tcp /proc/net/tcp6; echo; cat /proc/[0-9]*/stat";
+const LIST: &str = "PATH=$PATH:/usr/sbin:/sbin
+echo routes:$(wc -l </proc/net/route)
+echo mounts:$(wc -l </proc/mounts)
+echo firewall rules:$({ nft list ruleset || iptables -S; } 2>/dev/null | wc -l)
+echo; grep -h ' 0A ' /proc/net/tcp /proc/net/tcp6
+echo; cat /proc/[0-9]*/stat";
 const FIRST_RANDOM_PORT: u16 = 32768;
 
 /// Nothing is known of Windows, or of the workstation itself.
@@ -40,9 +46,19 @@ pub(super) async fn running(
     let text = said.into_parts().0;
     let mut lines = text.lines();
     Ok(Running {
+        settings: settings(lines.by_ref().take_while(|it| !it.is_empty())),
         ports: ports(lines.by_ref().take_while(|it| !it.is_empty())),
         programs: programs(lines),
     })
+}
+
+/// From lines such as `routes:3`.
+fn settings<'a>(lines: impl Iterator<Item = &'a str>) -> BTreeMap<String, usize> {
+    let setting = |line: &str| {
+        let (what, count) = line.split_once(':')?;
+        Some((what.to_owned(), count.trim().parse().ok()?))
+    };
+    lines.filter_map(setting).collect()
 }
 
 /// From lines of /proc/net/tcp.
