@@ -44,14 +44,23 @@ fn without_a_driver_no_test_passes_on_the_machine() {
 }
 
 #[test]
-fn a_member_without_a_driver_is_refused() {
-    let file = "provisioner: {name: shell, command: 'false'}\nplatforms: [{name: host}]\n\
-                suites: [{name: a, driver: dummy}, {name: b}]\n\
-                multisuites: [{name: m, steps: [create a, converge b]}]\n";
-    let project = Project::new().file("kitchen.yml", file);
-    let refusal = "b-host: no `driver` is set";
-    project.kitchen("test").exits(3).complains(refusal);
-    project.kitchen("validate").exits(3).prints(refusal);
+fn without_a_driver_a_check_is_refused_and_a_converge_warns() {
+    let test = |step: &str| {
+        let file = format!(
+            "platforms: [{{name: host}}]\nsuites: [{{name: a}}, {{name: b, driver: dummy}}]\n\
+             multisuites: [{{name: m, steps: [create b, create a, {{{step}}}]}}]\n"
+        );
+        Project::new().file("kitchen.yml", &file).kitchen("test")
+    };
+    for step in [
+        "step: exec a, command: 'false'",
+        "step: wait a, file: /never",
+        "step: converge a, idempotent: true",
+        "heartbeat: {exec: 'false', from: a, count: 1}",
+    ] {
+        test(step).exits(3).complains("no `driver` is set");
+    }
+    test("step: converge a").prints("no `driver` is set for a-host: converges");
 }
 
 #[test]

@@ -74,6 +74,8 @@ impl Planner<'_> {
         task.doubts = maker.doubts;
         let message = task.doubts.iter().map(|doubt| doubt.message.clone());
         task.warnings.extend(message);
+        task.warnings
+            .extend(pretended(task).filter(|_| command != Command::Destroy));
         task.obstacles = found;
     }
 
@@ -112,6 +114,16 @@ impl Planner<'_> {
         self.tests_dir(step, found);
         if let Some(member) = cluster.and_then(|cluster| cluster.member(suite)) {
             let member = member.for_step(step);
+            // A verifier may test from the workstation. If it does not, the run refuses it.
+            if member.has_no_machine() && step.checks() && step.action != Action::Verify {
+                let Error { message, hints, .. } = no_machine();
+                found.push(Obstacle {
+                    message,
+                    hints,
+                    of_files: true,
+                    ..Obstacle::default()
+                });
+            }
             let step_at = At {
                 task,
                 step: Some(step),
@@ -135,16 +147,6 @@ impl Planner<'_> {
             Action::Destroy => self.plugin(instance, Kind::Driver, found),
             Action::Create => {
                 uses(Kind::Driver, found);
-                // As in Test Kitchen, other instances may have none. Only their tests are refused.
-                if in_cluster && instance.has_no_machine() {
-                    let Error { message, hints, .. } = no_machine();
-                    found.push(Obstacle {
-                        message: format!("{}: {message}", instance.name),
-                        hints,
-                        of_files: true,
-                        ..Obstacle::default()
-                    });
-                }
                 // A machine that nobody can reach takes minutes to make.
                 if in_cluster || instance.platform_type.os == "windows" {
                     uses(Kind::Transport, found);
@@ -343,4 +345,18 @@ fn checked(kind: Kind, used: &PluginUse, error: Error, found: &mut Vec<Obstacle>
     if !open && !found.contains(&obstacle) {
         found.push(obstacle);
     }
+}
+
+/// A warning of the members that have no machine. The examples of the RFC name no driver, and must run.
+fn pretended(task: &Task) -> Option<String> {
+    let members = task.cluster.as_ref()?.members.iter();
+    let mut names = members.filter(|it| it.has_no_machine()).map(|it| &it.name);
+    let first = names.next()?;
+    let others = match names.count() {
+        0 => String::new(),
+        count => format!(" and {count} more"),
+    };
+    Some(format!(
+        "no `driver` is set for {first}{others}: converges, hooks and faults there only pretend"
+    ))
 }
