@@ -140,9 +140,9 @@ fn sockets() -> Filtered<BpfProgram> {
     filter(rules, libc::EAFNOSUPPORT)
 }
 
-fn filter(mut rules: Rules, error: i32) -> Filtered<BpfProgram> {
+fn filter(rules: Rules, error: i32) -> Filtered<BpfProgram> {
     #[cfg(target_arch = "x86_64")]
-    add_x32(&mut rules);
+    let rules = with_x32(rules);
     let refuse = SeccompAction::Errno(error.cast_unsigned());
     let processor = std::env::consts::ARCH.try_into()?;
     SeccompFilter::new(rules, SeccompAction::Allow, refuse, processor)?.try_into()
@@ -177,10 +177,11 @@ fn socket_rules() -> Filtered<Vec<SeccompRule>> {
 const X32: i64 = 0x4000_0000;
 
 #[cfg(target_arch = "x86_64")]
-fn add_x32(rules: &mut Rules) {
+fn with_x32(mut rules: Rules) -> Rules {
     let same: Vec<(i64, Vec<SeccompRule>)> = rules
         .iter()
         .map(|(call, rules)| (call | X32, rules.clone()))
         .collect();
     rules.extend(same);
+    rules
 }
