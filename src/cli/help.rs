@@ -10,8 +10,6 @@ use super::exit::Exit;
 use super::{reference, streams};
 use crate::TEST_KITCHEN;
 
-const EXIT_CODES: &str = include_str!("../../docs/exit-codes.md");
-
 #[derive(Args, Clone, Debug, Default)]
 pub struct Help {
     /// A command, a plugin, `steps` or `exit-codes`
@@ -33,7 +31,7 @@ pub fn help(help: &Help, mut command: clap::Command) -> Result<Exit, CliError> {
     command.build();
     let text = match help.topic.as_deref() {
         None => command.render_long_help(),
-        Some("exit-codes") => return plain(EXIT_CODES),
+        Some("exit-codes") => return plain(&reference::Excerpts::embedded().exit_codes),
         Some("steps") => return plain(&reference::steps()),
         Some(topic) => match command.find_subcommand_mut(topic) {
             Some(command) => command.render_long_help(),

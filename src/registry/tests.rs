@@ -48,7 +48,7 @@ fn rows(page: &str) -> Vec<(&str, &str)> {
 
 #[test]
 fn the_page_on_compatibility_names_every_plugin_and_denies_none() {
-    let page = include_str!("../../docs/compatibility.md");
+    let page = &crate::read_page("docs/compatibility.md");
     let registry = builtin();
     let known = [
         registry.drivers.keys().collect::<Vec<_>>(),
@@ -139,7 +139,7 @@ fn faults_that_a_driver_cannot_set_or_undo_are_obstacles() {
 /// What `docs/faults.md` says of each driver is what a plan says.
 #[test]
 fn the_page_on_faults_says_what_each_driver_can_do() {
-    let page = include_str!("../../docs/faults.md");
+    let page = &crate::read_page("docs/faults.md");
     let (_, table) = page.split_once("\n| driver | ").unwrap();
     let mut lines = table.lines();
     let head: Vec<&str> = lines.next().unwrap().split(" | ").collect();

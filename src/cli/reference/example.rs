@@ -1,19 +1,8 @@
 //! Examples of plugins: the first of its kind in the README of its technology.
 
-macro_rules! readmes {
-    ($($technology:literal)*) => {
-        &[$(($technology, include_str!(concat!("../../../plugins/", $technology, "/README.md")))),*]
-    };
-}
-
-/// The pages of the plugins that come with this program, each with its directory below `plugins/`.
-pub const READMES: &[(&str, &str)] = readmes![
-    "ansible" "bats" "busser" "chef" "docker" "dummy" "ec2" "exec" "external" "goss" "inspec"
-    "kubernetes" "openstack" "pester" "proxy" "puppet" "salt" "sandbox" "serverspec" "shell" "ssh"
-    "testinfra" "vagrant" "winrm"
-];
-
 use banquet_core::matrix::Kind;
+
+use super::excerpts::{Excerpts, TECHNOLOGIES};
 
 /// The directory below `plugins/` in which the plugin is; none where it is somebody else's.
 pub fn technology(kind: Kind, name: &str) -> Option<&'static str> {
@@ -25,18 +14,16 @@ pub fn technology(kind: Kind, name: &str) -> Option<&'static str> {
         (Kind::Provisioner, name) if name.starts_with("cinc_") => "chef",
         (_, name) => name.split('_').next().unwrap_or(name),
     };
-    let mut known = READMES.iter().map(|(technology, _)| *technology);
-    known.find(|technology| *technology == wanted)
+    TECHNOLOGIES.into_iter().find(|known| *known == wanted)
 }
 
 /// A part of a kitchen.yml with the plugin.
 pub fn example(kind: Kind, name: &str) -> Option<String> {
     let technology = technology(kind, name)?;
-    let (_, readme) = READMES.iter().find(|(known, _)| *known == technology)?;
-    let blocks = readme.split("```yaml\n").skip(1);
-    let blocks = blocks.filter_map(|rest| rest.split("```").next());
+    let blocks = Excerpts::embedded().examples.remove(technology)?;
     let named: Vec<(&str, &str)> = blocks
-        .filter_map(|block| Some((block, plugin(block, kind)?)))
+        .iter()
+        .filter_map(|block| Some((block.as_str(), plugin(block, kind)?)))
         .collect();
     if let Some((block, _)) = named.iter().find(|(_, own)| *own == name) {
         return Some((*block).to_owned());

@@ -8,7 +8,8 @@ use std::path::Path;
 use banquet_core::matrix::Kind;
 use banquet_core::registry::Registry;
 
-use super::example::{READMES, technology};
+use super::example::technology;
+use super::excerpts::{self, Excerpts, TECHNOLOGIES, readme_path};
 use super::key::Key;
 use super::steps::{self, Part};
 use super::{KINDS, section};
@@ -21,20 +22,23 @@ const END: &str = "<!-- End of the keys. -->";
 
 /// Writes the pages of the project in `directory`.
 pub fn write(registry: &Registry, directory: &Path) -> io::Result<()> {
-    for (name, text) in pages(registry) {
+    for (name, text) in pages(registry, directory)? {
         std::fs::write(directory.join(name), text)?;
     }
     Ok(())
 }
 
-/// Every page with its path in the project.
-pub(super) fn pages(registry: &Registry) -> Vec<(String, String)> {
+/// Every generated file of the repository at `root`, with its path there.
+pub(super) fn pages(registry: &Registry, root: &Path) -> io::Result<Vec<(String, String)>> {
     let mut pages = vec![("docs/steps.md".to_owned(), steps())];
-    for (home, page) in READMES {
-        let path = format!("plugins/{home}/README.md");
-        pages.push((path, with_keys(registry, home, page)));
+    for home in TECHNOLOGIES {
+        let path = readme_path(home);
+        let page = std::fs::read_to_string(root.join(&path))?;
+        pages.push((path, with_keys(registry, home, &page)));
     }
-    pages
+    let json = serde_json::to_string_pretty(&Excerpts::read_pages(root)?)?;
+    pages.push((excerpts::PATH.to_owned(), json + "\n"));
+    Ok(pages)
 }
 
 /// What precedes the table with the keys of this kind of plugin.

@@ -2,6 +2,7 @@
 //! `kitchen help steps`, and the same as pages of the documentation (`kitchen help --markdown .`).
 
 mod example;
+mod excerpts;
 mod key;
 mod markdown;
 mod steps;
@@ -12,6 +13,7 @@ use banquet_core::registry::Registry;
 use key::Key;
 use serde_json::Value;
 
+pub use excerpts::Excerpts;
 pub use markdown::write;
 pub use text::{plugin as page, steps};
 

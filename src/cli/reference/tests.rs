@@ -50,10 +50,10 @@ fn every_plugin_has_a_home_an_example_and_a_meaning_of_every_key() {
             let is_optional = ["ec2", "kubernetes"].contains(&name.as_str());
             if !section.keys.is_empty() && !is_optional {
                 let home = example::technology(section.kind, &name);
-                let page = example::READMES.iter().find(|(it, _)| Some(*it) == home);
+                let page = home.map(|home| crate::read_page(&excerpts::readme_path(home)));
                 let mark = markdown::mark(section.kind);
                 assert!(
-                    page.is_some_and(|(_, text)| text.contains(&mark)),
+                    page.is_some_and(|text| text.contains(&mark)),
                     "the page of {what} has no table of keys: {mark}"
                 );
             }
@@ -67,7 +67,7 @@ fn every_plugin_has_a_home_an_example_and_a_meaning_of_every_key() {
 #[test]
 fn the_pages_are_those_that_the_program_makes() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut old = markdown::pages(&crate::registry::builtin());
+    let mut old = markdown::pages(&crate::registry::builtin(), root).unwrap();
     old.retain(|(name, text)| {
         std::fs::read_to_string(root.join(name)).unwrap_or_default() != *text
     });
@@ -80,7 +80,7 @@ fn the_pages_are_those_that_the_program_makes() {
 
 #[test]
 fn the_index_of_plugins_has_all_of_them() {
-    let index = include_str!("../../../docs/plugins.md");
+    let index = &crate::read_page("docs/plugins.md");
     let registry = crate::registry::builtin();
     for name in names(&registry) {
         for section in sections(&registry, &name) {

@@ -1,0 +1,74 @@
+//! The parts of the documentation that `kitchen help` prints.
+//!
+//! The program embeds a generated copy of them instead of the pages, so that editing a page does
+//! not recompile this crate. `kitchen help --markdown .` writes the copy, and a test compares it.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+/// The path of the generated copy in the repository.
+pub const PATH: &str = "src/cli/reference/excerpts.json";
+
+/// The directories below `plugins/` that hold built-in plugins.
+pub const TECHNOLOGIES: [&str; 24] = [
+    "ansible",
+    "bats",
+    "busser",
+    "chef",
+    "docker",
+    "dummy",
+    "ec2",
+    "exec",
+    "external",
+    "goss",
+    "inspec",
+    "kubernetes",
+    "openstack",
+    "pester",
+    "proxy",
+    "puppet",
+    "salt",
+    "sandbox",
+    "serverspec",
+    "shell",
+    "ssh",
+    "testinfra",
+    "vagrant",
+    "winrm",
+];
+
+#[derive(Deserialize, Serialize)]
+pub struct Excerpts {
+    /// The text of docs/exit-codes.md.
+    pub exit_codes: String,
+    /// The YAML blocks of each plugin's README, by technology.
+    pub examples: BTreeMap<String, Vec<String>>,
+}
+
+impl Excerpts {
+    pub fn embedded() -> Self {
+        serde_json::from_str(include_str!("excerpts.json")).expect("excerpts.json is generated")
+    }
+
+    /// Extracts them from the pages of the repository at `root`.
+    pub fn read_pages(root: &Path) -> io::Result<Self> {
+        let mut examples = BTreeMap::new();
+        for technology in TECHNOLOGIES {
+            let page = std::fs::read_to_string(root.join(readme_path(technology)))?;
+            let blocks = page.split("```yaml\n").skip(1);
+            let blocks = blocks.filter_map(|rest| rest.split("```").next());
+            examples.insert(technology.to_owned(), blocks.map(str::to_owned).collect());
+        }
+        Ok(Self {
+            exit_codes: std::fs::read_to_string(root.join("docs/exit-codes.md"))?,
+            examples,
+        })
+    }
+}
+
+pub fn readme_path(technology: &str) -> String {
+    format!("plugins/{technology}/README.md")
+}
