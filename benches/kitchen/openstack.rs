@@ -19,7 +19,7 @@ up() {
 "#;
 
 pub fn measure(table: &mut Table, runs: usize) {
-    let Ok(cloud) = OpenStack::start() else {
+    let Ok(cloud) = OpenStack::shared() else {
         return println!("OpenStack is not measured");
     };
     let project = Project::cluster(

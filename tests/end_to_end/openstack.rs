@@ -12,11 +12,11 @@ use crate::support::{Project, needs, project_id};
 /// One cloud for the tests that run at the same time.
 fn cloud() -> Option<Arc<OpenStack>> {
     static SHARED: Mutex<Weak<OpenStack>> = Mutex::new(Weak::new());
-    needs("docker-openstack").then(|| {
+    needs("openstack").then(|| {
         let mut shared = SHARED.lock().unwrap();
         let cloud = shared
             .upgrade()
-            .unwrap_or_else(|| Arc::new(OpenStack::start().unwrap()));
+            .unwrap_or_else(|| Arc::new(OpenStack::shared().unwrap()));
         *shared = Arc::downgrade(&cloud);
         cloud
     })

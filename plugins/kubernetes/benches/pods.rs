@@ -31,7 +31,7 @@ struct Bench {
 fn main() {
     let smoke = std::env::args().any(|argument| argument == "--smoke");
     let beside = Path::new(env!("CARGO_BIN_EXE_kitchen-driver-kubernetes"));
-    let kubernetes = match banquet_chaos::Kubernetes::start(beside, &[("IMAGES", "busybox")]) {
+    let kubernetes = match banquet_chaos::Kubernetes::shared(beside) {
         Ok(kubernetes) => kubernetes,
         Err(reason) => return println!("Kubernetes is not measured: {reason}"),
     };

@@ -11,7 +11,8 @@ const SCRIPT: &str = concat!(
 
 /// The cluster ends when this is dropped, or when the process ends.
 pub struct Kubernetes {
-    process: Child,
+    /// `None` if another process runs the cluster.
+    process: Option<Child>,
     /// Path of the administrator's kubeconfig.
     pub kubeconfig: String,
     /// A PATH with `kubectl` and the executables of the plugin.
@@ -24,18 +25,30 @@ impl Kubernetes {
         programs().map(drop)
     }
 
+    /// The running cluster whose kubeconfig is in `BANQUET_KUBERNETES`, or else a new one. A test
+    /// that breaks the cluster must call [`Kubernetes::start`] instead.
+    pub fn shared(kitchen: &Path) -> Result<Self, String> {
+        let Ok(kubeconfig) = std::env::var("BANQUET_KUBERNETES") else {
+            return Self::start(kitchen, &[]);
+        };
+        Ok(Self {
+            process: None,
+            kubeconfig,
+            path: search_path(kitchen)?,
+        })
+    }
+
     /// Returns when the nodes are ready. The executables of the plugin are beside `kitchen`, and
     /// `variables` are for the script.
     pub fn start(kitchen: &Path, variables: &[(&str, &str)]) -> Result<Self, String> {
-        let (programs, beside) = (programs()?, kitchen.with_file_name(""));
-        let usual = std::env::var("PATH").unwrap_or_default();
+        let path = search_path(kitchen)?;
         let mut command = Command::new(SCRIPT);
         command.arg("serve").envs(variables.iter().copied());
         let started = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let mut it = Self {
-            process: started.map_err(|error| format!("{SCRIPT}: {error}"))?,
+            process: Some(started.map_err(|error| format!("{SCRIPT}: {error}"))?),
             kubeconfig: String::new(),
-            path: format!("{}:{programs}:{usual}", beside.display()),
+            path,
         };
         it.kubeconfig = it.answer().ok_or("Kubernetes has not started")?;
         Ok(it)
@@ -50,9 +63,8 @@ impl Kubernetes {
     pub fn order(&mut self, order: &str) -> Result<(), String> {
         let sent = self
             .process
-            .stdin
             .as_mut()
-            .and_then(|it| writeln!(it, "{order}").ok());
+            .and_then(|it| writeln!(it.stdin.as_mut()?, "{order}").ok());
         sent.and_then(|()| self.answer())
             .map(drop)
             .ok_or(format!("{order}: no answer"))
@@ -81,7 +93,7 @@ impl Kubernetes {
     }
 
     fn answer(&mut self) -> Option<String> {
-        BufReader::new(self.process.stdout.as_mut()?)
+        BufReader::new(self.process.as_mut()?.stdout.as_mut()?)
             .lines()
             .next()?
             .ok()
@@ -90,9 +102,17 @@ impl Kubernetes {
 
 impl Drop for Kubernetes {
     fn drop(&mut self) {
-        // This closes its input first.
-        let _ = self.process.wait();
+        if let Some(process) = &mut self.process {
+            // This closes its input first.
+            let _ = process.wait();
+        }
     }
+}
+
+fn search_path(kitchen: &Path) -> Result<String, String> {
+    let (programs, beside) = (programs()?, kitchen.with_file_name(""));
+    let usual = std::env::var("PATH").unwrap_or_default();
+    Ok(format!("{}:{programs}:{usual}", beside.display()))
 }
 
 fn programs() -> Result<String, String> {

@@ -22,12 +22,21 @@ const LISTS: [(&str, &str); 6] = [
 
 /// The cloud ends when this is dropped, or when the process ends.
 pub struct OpenStack {
-    process: Child,
+    /// `None` if another process runs the cloud.
+    process: Option<Child>,
     /// `OS_AUTH_URL`.
     pub url: String,
 }
 
 impl OpenStack {
+    /// The running cloud whose address is in `BANQUET_OPENSTACK`, or else a new one.
+    pub fn shared() -> Result<Self, String> {
+        match std::env::var("BANQUET_OPENSTACK") {
+            Ok(url) => Ok(Self { process: None, url }),
+            Err(_) => Self::start(),
+        }
+    }
+
     /// Returns when the cloud is ready.
     pub fn start() -> Result<Self, String> {
         let started = Command::new(SCRIPT)
@@ -41,7 +50,7 @@ impl OpenStack {
             .and_then(|out| BufReader::new(out).lines().next()?.ok());
         Ok(Self {
             url: url.ok_or("the cloud has not started")?,
-            process,
+            process: Some(process),
         })
     }
 
@@ -131,7 +140,9 @@ impl OpenStack {
 
 impl Drop for OpenStack {
     fn drop(&mut self) {
-        drop(self.process.stdin.take());
-        let _ = self.process.wait();
+        if let Some(process) = &mut self.process {
+            // This closes its input first.
+            let _ = process.wait();
+        }
     }
 }

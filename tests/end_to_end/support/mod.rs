@@ -25,7 +25,11 @@ pub fn project_id(root: &std::path::Path) -> String {
 /// Whether this machine has what a test needs; where not it is skipped, saying why, or fails if
 /// `BANQUET_REQUIRE` names the need.
 pub fn needs(need: &str) -> bool {
-    let found = match need {
+    banquet_sdk_testing::requires_with(need, || check_requirement(need)).is_some()
+}
+
+fn check_requirement(need: &str) -> Result<(), String> {
+    match need {
         "sandbox" if is_root() => Ok(()),
         "sandbox" => succeeds("unshare", &["-Urnm", "true"]),
         // Only root mounts what all processes see.
@@ -46,11 +50,11 @@ pub fn needs(need: &str) -> bool {
         "docker" => images(&["busybox", "debian-redis"]),
         "ansible" => succeeds("ansible-playbook", &["--version"]),
         "vagrant" => succeeds("vagrant", &["--version"]).and_then(|()| images(&["debian-vagrant"])),
+        "openstack" => images(&["debian-openstack"]),
         // An image on top of Debian, with what the need is named after: `docker-ssh`.
         image if image.starts_with("docker-") => images(&[&image.replace("docker", "debian")]),
         other => Err(format!("{other} is no requirement that tests know")),
-    };
-    banquet_sdk_testing::requires(need, found)
+    }
 }
 
 /// Whether Docker has these images of `fixtures/images`.

@@ -41,15 +41,9 @@ impl StandIn {
                 variables: serde_json::from_str(&line).ok()?,
             })
         };
-        let started = starting();
-        banquet_sdk_testing::requires(
-            "winrm",
-            started
-                .as_ref()
-                .map(drop)
-                .ok_or("see fixtures/windows-cluster/README.md"),
-        );
-        started
+        banquet_sdk_testing::requires_with("winrm", || {
+            starting().ok_or("see fixtures/windows-cluster/README.md")
+        })
     }
 
     /// A path on drive C:.

@@ -23,7 +23,8 @@ pub const DEBIAN: &str = "ami-0000000000debian2";
 
 /// Where the cloud is. It goes when this process does: its input ends then.
 pub struct Cloud {
-    _process: Mutex<Child>,
+    /// `None` if another process runs the cloud.
+    _process: Option<Mutex<Child>>,
     facts: Value,
 }
 
@@ -37,7 +38,15 @@ pub fn cloud() -> Option<&'static Cloud> {
 }
 
 impl Cloud {
+    /// `BANQUET_EC2` can hold the first line of a `cloud.py` that already runs.
     fn start() -> Result<Self, String> {
+        if let Ok(line) = std::env::var("BANQUET_EC2") {
+            return Ok(Self {
+                _process: None,
+                facts: serde_json::from_str(&line)
+                    .map_err(|error| format!("BANQUET_EC2: {error}"))?,
+            });
+        }
         let script = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/moto/cloud.py");
         let python = std::env::var("BANQUET_MOTO").unwrap_or_else(|_| "python3".into());
         let mut process = Command::new(&python)
@@ -54,7 +63,7 @@ impl Cloud {
         let facts = serde_json::from_str(&line)
             .map_err(|_| "BANQUET_MOTO names no Python with moto[server,ec2]".to_owned())?;
         Ok(Self {
-            _process: Mutex::new(process),
+            _process: Some(Mutex::new(process)),
             facts,
         })
     }

@@ -30,7 +30,7 @@ pub fn can_run() -> bool {
 /// The Kubernetes that all tests share which do not break it.
 pub fn shared() -> Option<&'static Kubernetes> {
     static SHARED: OnceLock<Result<Kubernetes, String>> = OnceLock::new();
-    let started = can_run().then(|| SHARED.get_or_init(|| Kubernetes::start(&kitchen(), &[])));
+    let started = can_run().then(|| SHARED.get_or_init(|| Kubernetes::shared(&kitchen())));
     started.map(|it| it.as_ref().unwrap())
 }
 

@@ -13,12 +13,12 @@ async fn the_driver_holds_to_the_contract() {
         .output();
     let found = image.is_ok_and(|it| it.status.success()).then_some(());
     if !requires(
-        "docker-openstack",
+        "openstack",
         found.ok_or("no image: fixtures/images/build debian-openstack"),
     ) {
         return;
     }
-    let cloud = banquet_chaos::OpenStack::start().unwrap();
+    let cloud = banquet_chaos::OpenStack::shared().unwrap();
     let settings = json!({
         "openstack_auth_url": cloud.url, "openstack_username": "demo", "openstack_tenant": "demo",
         "openstack_api_key": "secret-of-demo", "image_ref": "debian-12", "consistency_wait": 8,

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use banquet_sdk::{Context, Driver, Error, Identity, Peer, Peers, Result, State, Status};
-use banquet_sdk_testing::{requires, settings, unique};
+use banquet_sdk_testing::{requires, requires_with, settings, unique};
 use banquet_vagrant::Vagrant;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -14,7 +14,7 @@ pub const IMAGE: &str = "banquet/debian-vagrant:1";
 
 /// Whether the real Vagrant, Docker and the image are here.
 pub fn vagrant() -> bool {
-    requires("vagrant", there("vagrant", &["--version"]))
+    requires_with("vagrant", || there("vagrant", &["--version"])).is_some()
         && requires("docker", there("docker", &["image", "inspect", IMAGE]))
 }
 
