@@ -1,0 +1,115 @@
+# shellcheck shell=bash
+# Functions of .ci/run that install what the tests need. They do nothing that is already done.
+# Tools that are not from Debian go below the directory $tools.
+: "${tools:?}"
+
+install_debian_packages() {
+    local package missing=()
+    for package in "$@"; do
+        dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'install ok installed' || missing+=("$package")
+    done
+    [ ${#missing[@]} -gt 0 ] || return 0
+    apt-get update -qq
+    apt-get install -qqy --no-install-recommends -o Dpkg::Options::=--force-unsafe-io "${missing[@]}" >/dev/null
+}
+
+# usage: install_python_packages NAME PIP_ARGUMENT…
+install_python_packages() {
+    local venv=$tools/$1
+    shift
+    [ -x "$venv/bin/pip" ] || python3 -m venv "$venv"
+    "$venv/bin/pip" install -q --disable-pip-version-check "$@"
+}
+
+# usage: install_conda_package PACKAGE PROGRAM. The program is then on the PATH.
+install_conda_package() {
+    ! command -v "$2" >/dev/null || return 0
+    micromamba create -qy -p "$tools/$1" -c conda-forge "$1" >/dev/null
+    ln -sf "$tools/$1/bin/$2" "$tools/bin/"
+}
+
+start_docker() {
+    ! docker info >/dev/null 2>&1 || return 0
+    setsid -f dockerd >"$tools/dockerd.log" 2>&1 </dev/null 9>&-
+    for _ in $(seq 300); do
+        ! docker info >/dev/null 2>&1 || return 0
+        sleep 0.1
+    done
+    tail -20 "$tools/dockerd.log"
+    echo "the Docker engine did not start" >&2
+    return 1
+}
+
+install_common() {
+    local packages=(perl curl openssl util-linux mmdebstrap iproute2 nftables procps openssh-client git python3 python3-venv)
+    command -v dockerd >/dev/null || packages+=(docker.io containerd iptables)
+    install_debian_packages "${packages[@]}"
+    mkdir -p "$tools/bin"
+    install_conda_package cargo-nextest cargo-nextest
+    start_docker
+}
+
+install_testinfra() {
+    install_python_packages testinfra pytest pytest-testinfra pywinrm
+    ln -sf "$tools/testinfra/bin/pytest" "$tools/bin/"
+}
+
+# Each of the following functions installs the needs of one suite, and adds to the array `images`.
+
+install_for_first_level() {
+    install_debian_packages openssh-server ruby rake make libxml2-utils chromium bats ruby-serverspec \
+        tcsh csh fish ansible-core sshpass r10k librarian-puppet shellcheck
+    install_testinfra
+    install_python_packages linters 'ruff==0.14.*' 'mypy==1.18.*'
+    ln -sf "$tools"/linters/bin/{ruff,mypy} "$tools/bin/"
+    install_conda_package cargo-deny cargo-deny
+    images+=(busybox debian-{redis,haproxy,etcd,stores,ssh,links,tests,systemd,ansible,puppet,salt})
+}
+
+install_for_openstack() {
+    images+=(debian-ssh debian-openstack)
+}
+
+install_for_kubernetes() {
+    [ -x /usr/lib/cni/bridge ] || apt-get update -qq
+    fixtures/kubernetes/cluster install
+    images+=(busybox busybox-pause debian-pod)
+}
+
+install_for_ec2() {
+    install_python_packages moto 'moto[server,ec2]'
+    export BANQUET_MOTO=$tools/moto/bin/python
+    images+=(debian-ssh)
+}
+
+install_for_vagrant() {
+    install_debian_packages vagrant
+    images+=(busybox debian-vagrant)
+}
+
+install_for_windows() {
+    install_debian_packages openssh-server
+    install_testinfra
+    install_python_packages winrm -r fixtures/windows-cluster/stand-in/requirements.txt
+    export BANQUET_WINRM=$tools/winrm/bin/python
+    images+=(busybox)
+    ! command -v pwsh >/dev/null || return 0
+    local prefix=$tools/powershell
+    micromamba create -qy -p "$prefix" -c conda-forge powershell >/dev/null
+    printf '#!/bin/sh\nDOTNET_ROOT=%q/lib/dotnet exec %q/bin/pwsh "$@"\n' "$prefix" "$prefix" >"$tools/bin/pwsh"
+    chmod +x "$tools/bin/pwsh"
+}
+
+install_for_packages() {
+    install_debian_packages binutils chromium python3-pyte
+    install_conda_package mdbook mdbook
+    images+=(debian)
+}
+
+install_for_benches() {
+    install_debian_packages chromium
+    install_for_openstack
+    install_for_kubernetes
+    install_for_windows
+    images+=(debian-redis)
+}
