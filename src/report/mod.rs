@@ -14,14 +14,14 @@ mod log_files;
 mod logs;
 mod outputs;
 mod printer;
-mod progress;
+
 mod renderer;
 mod replay;
 mod structured;
 mod summary;
 mod tap;
 mod text;
-pub mod verdict;
+
 mod view;
 
 #[cfg(test)]
@@ -35,6 +35,7 @@ use std::time::{Duration, Instant};
 
 use banquet_core::record::{self, Keep, Runs, Writer};
 use banquet_core::run::{Cause, Event, EventKind, Place};
+pub use banquet_core::verdict;
 use blocks::Blocks;
 use ending::More;
 pub use ending::SHORT;
@@ -42,12 +43,12 @@ pub use format::{Format, prepare, put};
 use live::Live;
 use logs::Logs;
 use printer::Printer;
-use progress::Progress;
 pub use renderer::Level;
 use renderer::{Line, Renderer, banner};
 pub use replay::Replay;
 pub use text::{capital, minutes, safe};
 use verdict::Verdict;
+use verdict::progress::{self, Progress};
 
 /// How a run is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

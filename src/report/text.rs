@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use banquet_core::matrix::actions::Form;
+pub use banquet_core::verdict::text::{doing, left_out, named, path, reused};
 use banquet_sdk::names::is_harmful;
 use banquet_sdk_tools::escapes::{self, Piece};
 
@@ -24,21 +25,6 @@ pub fn elapsed(duration: Duration) -> String {
     }
 }
 
-/// What an action is called while it runs, as in Test Kitchen; none for those it does not have.
-pub fn doing(action: &str) -> Option<&'static str> {
-    Form::named(action)?.doing
-}
-
-/// Says that a result is that of an earlier run.
-pub fn reused(since: jiff::Timestamp) -> String {
-    format!("reused: valid since {since:.0}")
-}
-
-/// What a command left out of a block of steps.
-pub fn left_out(steps: &[String]) -> String {
-    format!("left out: {}", steps.join(", "))
-}
-
 /// With a capital letter in front.
 pub fn capital(word: &str) -> String {
     let mut letters = word.chars();
@@ -54,24 +40,12 @@ pub fn after(action: &str) -> &str {
     form.and_then(|form| form.done).unwrap_or(action)
 }
 
-/// A name as names of instances have it: `_`, `,` and `/` become `-`, dots vanish
-/// (lib/kitchen/instance.rb, `name_for`).
-pub fn named(text: &str) -> String {
-    text.replace(['_', ',', '/'], "-").replace('.', "")
-}
-
 /// The name of a cluster or instance without its platform, where a run has only one.
 pub fn short<'a>(name: &'a str, platforms: &[String]) -> &'a str {
     let [only] = platforms else { return name };
     let suite = name.strip_suffix(&named(only));
     let suite = suite.and_then(|suite| suite.strip_suffix('-'));
     suite.filter(|suite| !suite.is_empty()).unwrap_or(name)
-}
-
-/// `1`, `2.1`: a step's path.
-pub fn path(step: &[usize]) -> String {
-    let numbers: Vec<String> = step.iter().map(ToString::to_string).collect();
-    numbers.join(".")
 }
 
 /// A line of a command's output that cannot harm a terminal: control characters and escape

@@ -4,6 +4,7 @@
 //! without being meant to. A [`Session`] leads through all of it.
 
 pub mod config;
+pub mod event;
 pub mod expression;
 pub mod leftovers;
 pub mod matrix;
@@ -15,6 +16,7 @@ pub mod run;
 mod session;
 pub mod snapshots;
 pub mod state;
+pub mod verdict;
 
 pub use banquet_erb::Environment;
 pub use session::{Session, SessionOptions};

@@ -5,7 +5,7 @@ use banquet_sdk::Stream;
 use indexmap::IndexMap;
 use jiff::{SignedDuration, Timestamp};
 
-use crate::run::{Event, EventKind, Place};
+use crate::event::{Event, EventKind, Place};
 
 /// Lines are joined that come within this time, up to so many bytes.
 const NEAR: SignedDuration = SignedDuration::from_millis(100);

@@ -53,5 +53,5 @@ pub enum Line {
     /// The first line.
     Header(Header),
     /// Any other line. Kinds of events that are not listed here are to be passed over.
-    Event(crate::run::Event),
+    Event(crate::event::Event),
 }

@@ -7,7 +7,7 @@ use banquet_sdk::Stream;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::run::{Event, EventKind, Place};
+use crate::event::{Event, EventKind, Place};
 
 /// What a line of output begins with, behind its time.
 pub const MARK: &str = r#""event":"printed""#;

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use super::parts::{self, Joined};
 use super::printed::{MARK, Printed};
 use super::{Header, VERSION};
-use crate::run::{Event, EventKind};
+use crate::event::{Event, EventKind};
 
 /// What was found beside events.
 #[derive(Clone, Debug, Default, PartialEq)]

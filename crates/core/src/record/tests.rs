@@ -4,7 +4,7 @@ use std::fs;
 use std::time::{Duration, SystemTime};
 
 use super::*;
-use crate::run::{Event, EventKind, Place};
+use crate::event::{Event, EventKind, Place};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 

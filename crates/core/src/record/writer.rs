@@ -12,7 +12,7 @@ use super::joined::Joined;
 use super::parts;
 use super::printed::Printed;
 use super::{EVENTS, Header, VERDICT, VERSION};
-use crate::run::{Event, EventKind};
+use crate::event::{Event, EventKind};
 
 /// Bytes that wait to be written.
 const WAITING: usize = 64 << 10;

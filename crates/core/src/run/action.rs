@@ -7,13 +7,13 @@ use tokio::time::Instant;
 use super::converge::converge;
 use super::create::create;
 use super::destroy::destroy;
-use super::event::{Cause, EventKind, Failure, Outcome};
 use super::hooks;
 use super::job::{BESIDE, Job};
 use super::member::Member;
 use super::scope::Scope;
 use super::verify::run_tests;
 use super::work::Work;
+use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::matrix::Action;
 use crate::state::unique_id;
 

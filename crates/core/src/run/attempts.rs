@@ -8,13 +8,13 @@ use futures::future::BoxFuture;
 use tokio::time::Instant;
 
 use super::block::run_block;
-use super::event::{Cause, EventKind, Failure, Outcome, Place};
 use super::job::Job;
 use super::member::Member;
 use super::mistake::Mistake;
 use super::node::RunNode;
 use super::scope::{Enough, Scope, sleep};
 use super::step::perform;
+use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::matrix::{Action, Repeat, Shape, StepNode, StepOptions};
 use crate::plan::title;
 

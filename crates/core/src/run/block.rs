@@ -5,10 +5,10 @@ use futures::future::join_all;
 use futures::stream::FuturesOrdered;
 use tokio_util::sync::CancellationToken;
 
-use super::event::{Cause, Failure, Outcome};
 use super::node::RunNode;
 use super::rollout::rolling;
 use super::scope::{Enough, Scope};
+use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::{Action, Block, Shape, Step, StepNode};
 use crate::plan::title;
 

@@ -7,11 +7,11 @@ use banquet_sdk_tools::private;
 use futures::StreamExt;
 
 use super::connect::connect;
-use super::event::{Cause, EventKind, Failure, Place};
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::work::Work;
+use crate::event::{Cause, EventKind, Failure, Place};
 use crate::matrix::{Action, TimeLimit};
 
 /// Reports link so many files of one path. For more, they link the directory.

@@ -9,13 +9,13 @@ use banquet_sdk_tools::process::{self, Collect};
 
 use super::connect::{connect, local_prefix};
 use super::context::{on_member, on_workstation};
-use super::event::{Cause, Failure};
 use super::expression::Expressions;
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::sink::Printed;
 use super::work::Work;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Expect, Step};
 use crate::reuse::{Marks, Point};
 

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use banquet_sdk::{Connection, State};
 
 use super::context::context;
-use super::event::{Cause, Failure};
 use super::job::Job;
 use super::logged::Logged;
 use super::member::Member;
 use super::scope::Scope;
 use super::sink::Printed;
 use super::work::Work;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Kind};
 
 /// The connection to a member: the one that is open, or a new one. A step that has settings of its

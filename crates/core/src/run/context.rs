@@ -6,13 +6,13 @@ use std::sync::Arc;
 use banquet_sdk::{Context, Environment, Section, State};
 use banquet_sdk_tools::shell::Commands;
 
-use super::event::{Cause, Failure};
 use super::expression::has_expressions;
 use super::job::Job;
 use super::scope::Scope;
 use super::sink::Printed;
 use super::work::Work;
 use super::workstation;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Instance, Kind};
 use crate::plan;
 

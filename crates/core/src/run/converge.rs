@@ -4,12 +4,12 @@ use banquet_sdk::{Changes, Error, ExitStatus, Retry, State, wording};
 
 use super::connect::connect;
 use super::context::context;
-use super::event::{Cause, EventKind, Failure};
 use super::files::Files;
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::work::Work;
+use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::Kind;
 
 /// Converges, and fails where that changes something and must not.

@@ -7,11 +7,11 @@ use serde_json::Value;
 use super::connect::connect;
 use super::context::context;
 use super::destroy::destroy;
-use super::event::{Cause, EventKind, Failure};
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::work::Work;
+use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::Kind;
 use crate::plan::Subject;
 

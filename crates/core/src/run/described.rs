@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::event::{EventKind, Planned};
+use crate::event::{EventKind, Planned};
 use crate::matrix::{ActionKind, Cluster, StepNode};
 use crate::plan::{Item, Subject, Task, case, title};
 

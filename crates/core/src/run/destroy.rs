@@ -9,13 +9,13 @@ use banquet_sdk_tools::cleanup;
 use tokio::time::Instant;
 
 use super::context::context;
-use super::event::{Cause, Failure};
 use super::fault::unlink;
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::work::Work;
 use super::workstation;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Instance, Kind, limits};
 use crate::plan::Command;
 use crate::state::{ClusterRecord, Maker, StateFile};

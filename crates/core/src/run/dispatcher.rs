@@ -13,7 +13,6 @@ use futures::{FutureExt, StreamExt};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict};
 use super::executor::Executor;
 use super::job::Job;
 use super::kitchen::{Kitchen, Options, Run, Stop};
@@ -23,6 +22,7 @@ use super::secrets::secrets;
 use super::sink::Sink;
 use super::summary::{StepSummary, SubjectSummary, Summary};
 use super::{described, own};
+use crate::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict};
 use crate::plan::{Plan, Task};
 use crate::state::{ClusterRecord, Lock, unique_id};
 

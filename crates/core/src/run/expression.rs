@@ -9,8 +9,8 @@ use handlebars::{Context, Handlebars, RenderErrorReason};
 use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
-use super::event::{Cause, Failure};
 use crate::config::escaped;
+use crate::event::{Cause, Failure};
 use crate::expression::{Names, Template, Wrong, exact, read};
 use crate::matrix::{Cluster, Instance};
 

@@ -2,7 +2,7 @@
 
 use banquet_sdk::{Context, Error, ErrorKind, Residue, wording};
 
-use super::event::{Cause, Failure};
+use crate::event::{Cause, Failure};
 use crate::matrix::{Kind, Step};
 
 impl Failure {

@@ -10,11 +10,11 @@ use banquet_sdk_tools::tool::Watch;
 
 use super::connect::connect;
 use super::context::context;
-use super::event::{Cause, Failure};
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::work::Work;
+use crate::event::{Cause, Failure};
 use crate::matrix::Kind;
 
 /// What changes on every running machine.

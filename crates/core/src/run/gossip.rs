@@ -11,12 +11,12 @@ use tokio::time::Instant;
 
 use super::connect::connect;
 use super::context::context;
-use super::event::{Cause, EventKind, Failure, Outcome};
 use super::job::Job;
 use super::member::Member;
 use super::peer_files::{PeerFiles, is_host_name};
 use super::scope::Scope;
 use super::work::Work;
+use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::matrix::{Action, ActionKind, Instance, Kind};
 
 /// How long a member may take to say its host name.

@@ -11,11 +11,11 @@ use serde_json::Value;
 
 use super::connect::connect;
 use super::context::{context, name_peers_file};
-use super::event::{Cause, Failure};
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::work::Work;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Filter, Instance, Kind};
 
 /// The variable with the address of the machine, for hooks; empty before it is known.

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use banquet_sdk::{Driver, Target};
 
-use super::event::{Cause, EventKind, Failure, Outcome, Place};
 use super::expression::{Expressions, Own};
 use super::journal::Journal;
 use super::kitchen::Run;
@@ -14,6 +13,7 @@ use super::ledger::Ledger;
 use super::member::Member;
 use super::members::Members;
 use super::scope::Scope;
+use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::expression::Names;
 use crate::matrix::{Action, Instance, Step};
 use crate::plan::{self, Item, Task, made_otherwise};

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use banquet_sdk::TestCase;
 use banquet_sdk_tools::Secrets;
 
-use super::event::{EventKind, Outcome};
+use crate::event::{EventKind, Outcome};
 use crate::reuse::Passed;
 
 /// It is none once anything has not simply passed: an allowed failure runs again.

@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use jiff::Timestamp;
 
-use super::seconds::now;
+use crate::event::seconds::now;
 use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, Site};
 
 /// What is broken in one cluster. An instance without a cluster has an empty ledger, which is never

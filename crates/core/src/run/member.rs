@@ -9,8 +9,8 @@ use banquet_sdk_tools::Secrets;
 use serde_json::{Map, Value};
 
 use super::connection::SharedConnection;
-use super::event::{Cause, Failure};
 use super::secrets::learn_state;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Instance, Plugins};
 use crate::plan::as_made;
 use crate::state::{Error, Maker, StateFile};

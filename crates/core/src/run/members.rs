@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::{Peer, Peers, Target};
 
-use super::event::{Cause, Failure};
 use super::member::Member;
+use crate::event::{Cause, Failure};
 use crate::matrix::Instance;
 
 /// The machines of a cluster, or one instance alone.

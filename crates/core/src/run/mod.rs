@@ -16,7 +16,7 @@ mod create;
 mod described;
 mod destroy;
 mod dispatcher;
-mod event;
+
 mod executor;
 mod expression;
 mod failure;
@@ -43,7 +43,7 @@ mod rollout;
 mod runner;
 mod running;
 mod scope;
-mod seconds;
+
 mod secrets;
 mod service;
 mod sink;
@@ -56,13 +56,12 @@ mod work;
 mod workload;
 mod workstation;
 
-pub use dispatcher::{RunHandle, start};
-pub use event::{
-    Cause, Event, EventKind, Failure, HeartbeatSummary, Outage, Outcome, Place, Planned,
+pub use crate::event::{
+    Cause, Event, EventKind, Failure, HeartbeatSummary, NO_TEST, Outage, Outcome, Place, Planned,
     RunVerdict, Sample,
 };
+pub use dispatcher::{RunHandle, start};
 pub use heartbeat::asker_main;
 pub use hooks::check as check_hook;
 pub use kitchen::{Kitchen, Options, Stop};
 pub use summary::{StepSummary, SubjectSummary, Summary};
-pub use verify::NO_TEST;

@@ -2,8 +2,8 @@
 
 use futures::future::BoxFuture;
 
-use super::event::{Failure, Outcome};
 use super::scope::Scope;
+use crate::event::{Failure, Outcome};
 use crate::matrix::StepNode;
 
 /// Runs a step or a block, with all its attempts.

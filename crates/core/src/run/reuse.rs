@@ -8,13 +8,13 @@ use futures::future::try_join_all;
 use jiff::Timestamp;
 use tokio::time::{Instant, sleep};
 
-use super::event::{Cause, EventKind, Failure, Outcome};
 use super::fault::status;
 use super::job::Job;
 use super::member::Member;
 use super::running::running;
 use super::scope::Scope;
 use super::{service, snapshot};
+use crate::event::{Cause, EventKind, Failure, Outcome};
 use crate::matrix::{Action, StepNode, TimeLimit};
 use crate::plan::title;
 use crate::reuse::{Assessment, Done, Files, Inputs, Marks, Point, Reader, Running, Stage, Start};

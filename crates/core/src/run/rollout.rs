@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use futures::StreamExt;
 use tokio::sync::Mutex;
 
-use super::event::{Failure, Outcome};
 use super::node::RunNode;
 use super::scope::Scope;
+use crate::event::{Failure, Outcome};
 use crate::matrix::{Rollout, StepNode};
 use crate::plan::title;
 

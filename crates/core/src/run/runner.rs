@@ -9,12 +9,12 @@ use banquet_sdk_tools::process::{self, Collect};
 
 use super::connect::{connect, local_prefix};
 use super::context::{on_member, on_workstation};
-use super::event::Failure;
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::wait::Seen;
 use super::work::Work;
+use crate::event::Failure;
 use crate::matrix::Action;
 
 #[derive(Clone)]

@@ -7,11 +7,11 @@ use std::time::Duration;
 use banquet_sdk::{Exec, Shell};
 use banquet_sdk_tools::process::Collect;
 
-use super::event::Failure;
 use super::job::Job;
 use super::member::Member;
 use super::runner::Runner;
 use super::scope::Scope;
+use crate::event::Failure;
 use crate::matrix::TimeLimit;
 use crate::reuse::Running;
 

@@ -7,8 +7,8 @@ use banquet_sdk_tools::cleanup;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::event::{Cause, Failure};
 use super::mistake::Mistake;
+use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
 
 /// The limits of a piece of work, and its step.

@@ -4,11 +4,11 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 
 use super::command::exec;
-use super::event::{Cause, Failure};
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
 use super::wait::wait;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Step};
 
 /// Runs the commands of `start`.

@@ -7,9 +7,9 @@ use banquet_sdk_tools::{Seams, Secrets};
 use jiff::Timestamp;
 use tokio::sync::mpsc;
 
-use super::event::{Event, EventKind, Failure, Outcome, Place};
 use super::mistake::Mistake;
 use super::scope::Scope;
+use crate::event::{Event, EventKind, Failure, Outcome, Place};
 
 /// Takes what happened. Cheap to clone.
 #[derive(Clone, Debug)]

@@ -9,7 +9,6 @@ use futures::future::join_all;
 
 use super::context::context;
 use super::destroy::{destroy, dissolve};
-use super::event::{Cause, Failure};
 use super::fault::{abandon, none_outlives, powered, status};
 use super::gossip::{as_phase, gossip, late_gossip};
 use super::job::Job;
@@ -17,6 +16,7 @@ use super::member::{Member, names};
 use super::scope::Scope;
 use super::service;
 use super::work::Work;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, ActionKind, Kind};
 use crate::snapshots::{Knowledge, SavedMember, Snapshot};
 use crate::state::{Damage, Ended};

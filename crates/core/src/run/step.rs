@@ -5,7 +5,6 @@ use futures::FutureExt;
 use super::action::action;
 use super::collect::fetch;
 use super::command::{exec, run_step};
-use super::event::Failure;
 use super::fault::{chaos, fault_step, heal_step, lost, none_outlives, relink_all};
 use super::gossip::{gossip, late_gossip};
 use super::heartbeat::heartbeat;
@@ -16,6 +15,7 @@ use super::snapshot;
 use super::wait::wait;
 use super::work::Work;
 use super::workload::workload;
+use crate::event::Failure;
 use crate::matrix::{Action, Step};
 
 /// One step, within its limits. An action of an instance limits itself, so that its hooks and

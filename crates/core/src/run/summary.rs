@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::event::{Outcome, RunVerdict};
+use crate::event::{Outcome, RunVerdict};
 use banquet_sdk::names::RunId;
 
 /// How a run ended.

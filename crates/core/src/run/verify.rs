@@ -7,17 +7,14 @@ use banquet_sdk_tools::lookup::{Lookup, look_up, shown};
 
 use super::connect::connect;
 use super::context::{TESTS_NAME, context};
-use super::event::{Cause, EventKind, Failure};
 use super::job::Job;
 use super::member::Member;
 use super::no_machine::NoMachine;
 use super::scope::Scope;
 use super::work::Work;
+use crate::event::NO_TEST;
+use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::{Action, Kind, TimeLimit};
-
-/// The case that stands for tests that were not there, so that reports count a skipped test and
-/// never a passed one.
-pub const NO_TEST: &str = "no test";
 
 /// `setup` and `verify`.
 pub(super) async fn run_tests(

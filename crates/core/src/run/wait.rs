@@ -8,13 +8,13 @@ use banquet_sdk_tools::shell::Commands;
 
 use super::connect::connect;
 use super::context::on_member;
-use super::event::{Cause, Failure};
 use super::expression::Expressions;
 use super::http;
 use super::job::Job;
 use super::mistake::is_mistake;
 use super::scope::Scope;
 use super::work::Work;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Condition, Step};
 
 /// The time for the first look. It doubles after each look that gets no answer: the machine may be

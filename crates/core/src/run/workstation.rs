@@ -10,7 +10,7 @@ use banquet_sdk::{Context, PluginInfo, Section};
 use banquet_sdk_tools::outside::file::own_directory;
 use serde_json::Value;
 
-use super::event::{Cause, Failure};
+use crate::event::{Cause, Failure};
 use crate::matrix::Kind;
 
 /// Gives a provisioner or verifier a place in a directory of this user and instance, where the

@@ -5,9 +5,9 @@ use futures::stream::FuturesUnordered;
 use tokio::time::Instant;
 
 use super::set::for_a_time;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Chaos, Fault, Step};
 use crate::plan::{Strike, schedule};
-use crate::run::event::{Cause, Failure};
 use crate::run::job::Job;
 use crate::run::member::Member;
 use crate::run::scope::{Scope, sleep};

@@ -5,8 +5,8 @@ use std::time::Duration;
 use banquet_sdk::Exec;
 use futures::future::{BoxFuture, join_all};
 
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Choice, Step};
-use crate::run::event::{Cause, Failure};
 use crate::run::job::Job;
 use crate::run::member::Member;
 use crate::run::runner::Runner;

@@ -7,8 +7,8 @@ use banquet_sdk::Exec;
 use tokio::time::Instant;
 
 use super::report::{report_healed, report_set};
+use crate::event::{Cause, Failure};
 use crate::matrix::{Inside, Instance, OwnFault};
-use crate::run::event::{Cause, Failure};
 use crate::run::job::Job;
 use crate::run::ledger::left;
 use crate::run::member::{Member, names};

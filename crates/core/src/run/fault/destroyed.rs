@@ -6,9 +6,9 @@ use banquet_sdk::Links;
 
 use super::links::{is_cut_off, put_those, set_links};
 use super::power::undo_power;
+use crate::event::Failure;
 use crate::matrix::TimeLimit;
 use crate::run::connect::network_of;
-use crate::run::event::Failure;
 use crate::run::job::Job;
 use crate::run::member::Member;
 use crate::run::scope::Scope;

@@ -11,9 +11,9 @@ use futures::future::join_all;
 use tokio::time::Instant;
 
 use super::report::{report_healed, report_set};
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Kind, Packets};
 use crate::run::context::context;
-use crate::run::event::{Cause, Failure};
 use crate::run::job::Job;
 use crate::run::member::{Member, names};
 use crate::run::scope::Scope;

@@ -2,7 +2,7 @@
 
 use tokio::time::Instant;
 
-use crate::run::event::{EventKind, Place};
+use crate::event::{EventKind, Place};
 use crate::run::job::Job;
 use crate::run::scope::Scope;
 use crate::state::Broken;

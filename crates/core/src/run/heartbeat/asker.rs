@@ -18,10 +18,10 @@ use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
-use super::super::event::Sample;
 use super::super::http::{self, Question};
-use super::super::seconds::now;
 use super::super::wait::check_answer;
+use crate::event::Sample;
+use crate::event::seconds::now;
 
 /// First argument of a process that asks and is not a kitchen.
 pub const ASKER: &str = "__heartbeat";

@@ -13,14 +13,14 @@ use tokio::time::Instant;
 
 use super::asker::Http;
 use super::record::{OFTEN, Record};
+use crate::event::seconds::now;
+use crate::event::{Cause, Failure, Sample};
 use crate::matrix::Heartbeat;
-use crate::run::event::{Cause, Failure, Sample};
 use crate::run::http::Target;
 use crate::run::job::Job;
 use crate::run::member::Member;
 use crate::run::runner::Runner;
 use crate::run::scope::Scope;
-use crate::run::seconds::now;
 
 /// Runs `line` at fixed moments, however long each takes.
 pub(super) async fn ask_by_command(

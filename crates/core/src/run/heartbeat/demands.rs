@@ -5,8 +5,8 @@ use std::time::Duration;
 use banquet_sdk::wording;
 
 use super::statistics::Statistics;
+use crate::event::{Cause, Failure};
 use crate::matrix::Heartbeat;
-use crate::run::event::{Cause, Failure};
 use crate::run::ledger::Begun;
 
 /// Whether the answers were what the heartbeat demands.

@@ -26,13 +26,13 @@ pub(super) use record::{OFTEN, Record};
 pub(super) use statistics::Statistics;
 
 use super::connect::{local_prefix, network_of};
-use super::event::{Cause, EventKind, Failure, Sample};
 use super::expression::living;
 use super::http::{self, Question, Target};
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
-use super::seconds::now;
+use crate::event::seconds::now;
+use crate::event::{Cause, EventKind, Failure, Sample};
 use crate::matrix::{Heartbeat, Probe, Step};
 
 /// How long a name may take to resolve.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::statistics::Statistics;
-use crate::run::event::{EventKind, Place, Sample};
+use crate::event::{EventKind, Place, Sample};
 use crate::run::job::Job;
 
 /// Samples are reported in lots of at most so many, at least so often.

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use hdrhistogram::Histogram;
 
-use super::super::event::{HeartbeatSummary, Outage, Sample};
 use super::super::ledger::Begun;
+use crate::event::{HeartbeatSummary, Outage, Sample};
 
 /// Most outages that are reported.
 const MOST: usize = 1000;

@@ -9,10 +9,10 @@ use banquet_sdk_tools::{Owner, cleanup};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use crate::run::event::{Cause, Failure};
+use crate::event::seconds::now;
+use crate::event::{Cause, Failure};
 use crate::run::runner::Runner;
 use crate::run::scope::Scope;
-use crate::run::seconds::now;
 
 /// Lists all that descends from a process.
 const BELOW: &str = "below() { for id in $(cat /proc/$1/task/*/children || pgrep -P $1); do echo $id; below $id; done; }";

@@ -10,11 +10,11 @@ use banquet_sdk::Exec;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use super::event::{Cause, Failure};
 use super::job::Job;
 use super::runner::Runner;
 use super::scope::Scope;
 use super::sink::Printed;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Checker, Step, TimeLimit, Workload};
 use reader::{Reader, WAITING};
 

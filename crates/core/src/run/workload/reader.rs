@@ -11,12 +11,12 @@ use banquet_sdk_tools::private;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
+use crate::event::seconds::now;
+use crate::event::{Cause, EventKind, Failure, Place, Sample};
 use crate::run::collect;
-use crate::run::event::{Cause, EventKind, Failure, Place, Sample};
 use crate::run::heartbeat::{OFTEN, Record, Statistics};
 use crate::run::job::Job;
 use crate::run::scope::Scope;
-use crate::run::seconds::now;
 use crate::run::sink::Printed;
 
 /// Transports cut long lines into pieces of at least so many bytes.

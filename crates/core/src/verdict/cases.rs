@@ -4,13 +4,13 @@
 
 use std::collections::{HashMap, HashSet};
 
-use banquet_core::run::{Cause, NO_TEST, Planned};
+use crate::event::{Cause, NO_TEST, Planned};
 
-use super::super::text::named;
 use super::Subject;
 use super::case::{Case, Kind};
 use super::lasting::lasting;
 use super::part::{Ended, Part, Test};
+use super::text::named;
 
 /// What is done for all members together is one case a cluster, by the actions that are in it.
 const FOLDED: [(&str, &[&str]); 3] = [

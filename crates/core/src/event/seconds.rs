@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Deserializer, Serializer};
 
 /// Microseconds since 1970.
-pub(super) fn now() -> u64 {
+pub fn now() -> u64 {
     let now = SystemTime::now().duration_since(UNIX_EPOCH);
     u64::try_from(now.unwrap_or_default().as_micros()).unwrap_or(u64::MAX)
 }
@@ -67,7 +67,7 @@ pub mod moment {
 
 #[cfg(test)]
 mod tests {
-    use super::super::event::Sample;
+    use crate::event::Sample;
 
     #[test]
     fn times_are_written_as_seconds_and_moments_and_read_again_exactly() {

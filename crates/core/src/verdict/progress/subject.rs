@@ -4,13 +4,13 @@ use std::collections::HashMap;
 use std::hash::Hash;
 use std::time::Duration;
 
-use banquet_core::run::{EventKind, Failure, Outcome, Place, Planned};
+use crate::event::{EventKind, Failure, Outcome, Place, Planned};
 use banquet_sdk::TestCase;
 use jiff::Timestamp;
 
 use super::faults::FaultsAndHeartbeats;
 use super::running::{AllRunning, Running};
-use crate::report::text::doing;
+use crate::verdict::text::doing;
 
 /// A cluster, or an instance by itself.
 #[derive(Clone, Debug)]

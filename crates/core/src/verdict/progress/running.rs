@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use banquet_core::run::{Failure, Place};
+use crate::event::{Failure, Place};
 use jiff::Timestamp;
 
 /// An action or a step that runs now.

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use banquet_core::run::{EventKind, HeartbeatSummary, Place};
+use crate::event::{EventKind, HeartbeatSummary, Place};
 use jiff::Timestamp;
 
 /// Faults and heartbeats of a subject, each in the order in which they began.

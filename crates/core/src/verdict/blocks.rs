@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use banquet_core::run::Cause;
+use crate::event::Cause;
 
 use super::part::{Ended, Part, Test};
 

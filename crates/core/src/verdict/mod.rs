@@ -8,10 +8,12 @@ mod faults;
 mod lasting;
 mod of;
 mod part;
+pub mod progress;
+pub mod text;
 
 use std::collections::HashSet;
 
-use banquet_core::run::{Cause, Failure};
+use crate::event::{Cause, Failure};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use banquet_core::run::{Cause, Failure, Outcome};
+use crate::event::{Cause, Failure, Outcome};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::report::text::path;
+use crate::verdict::text::path;
 
 /// How something ended.
 #[derive(

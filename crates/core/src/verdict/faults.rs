@@ -1,12 +1,12 @@
 //! What a cluster was put through, as plain data. Times are seconds.
 
-use banquet_core::run::HeartbeatSummary;
+use crate::event::HeartbeatSummary;
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::super::progress;
 use super::part::seconds;
+use super::progress;
 
 /// A fault that was set on purpose, and until when.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -149,7 +149,7 @@ impl Latency {
 }
 
 impl Outage {
-    fn of(outage: &banquet_core::run::Outage) -> Self {
+    fn of(outage: &crate::event::Outage) -> Self {
         Self {
             since: moment(outage.since),
             seconds: micros(outage.lasted),

@@ -9,7 +9,7 @@ mod tails;
 use std::collections::HashMap;
 use std::time::Duration;
 
-use banquet_core::run::{Cause, Event, EventKind, Place};
+use crate::event::{Cause, Event, EventKind, Place};
 use jiff::Timestamp;
 
 pub use faults::{Fault, Heartbeat};

@@ -1,6 +1,8 @@
 //! Everything that happens, in the past tense. The one source of what a person reads: terminal,
 //! log files and reports are made from it.
 
+pub(crate) mod seconds;
+
 use std::time::Duration;
 
 use banquet_sdk::names::RunId;
@@ -10,6 +12,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::matrix::ActionKind;
+
+/// The case that stands for tests that were not there, so that reports count a skipped test and
+/// never a passed one.
+pub const NO_TEST: &str = "no test";
 
 /// Something that happened.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -112,15 +118,15 @@ pub struct Sample {
     /// Counts from 0.
     pub number: u64,
     /// When it was to be asked; here microseconds since 1970.
-    #[serde(with = "super::seconds::moment")]
+    #[serde(with = "seconds::moment")]
     #[schemars(with = "Timestamp")]
     pub planned: u64,
     /// How much later it was asked.
-    #[serde(with = "super::seconds::micros")]
+    #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub late: u64,
     /// From `planned` to the end of the answer, or until it was given up.
-    #[serde(with = "super::seconds::micros")]
+    #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub took: u64,
     /// Why it is lost; none: it was answered.
@@ -132,11 +138,11 @@ pub struct Sample {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Outage {
     /// When its first question was to be asked; here microseconds since 1970.
-    #[serde(with = "super::seconds::moment")]
+    #[serde(with = "seconds::moment")]
     #[schemars(with = "Timestamp")]
     pub since: u64,
     /// How long; here in microseconds.
-    #[serde(with = "super::seconds::micros")]
+    #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub lasted: u64,
     /// How many were lost.
@@ -162,27 +168,27 @@ pub struct HeartbeatSummary {
     /// Questions without the demanded answer.
     pub lost: u64,
     /// Half of the answers took no longer.
-    #[serde(with = "super::seconds::micros")]
+    #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub p50: u64,
     /// Nine of ten.
-    #[serde(with = "super::seconds::micros")]
+    #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub p90: u64,
     /// 99 of 100.
-    #[serde(with = "super::seconds::micros")]
+    #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub p99: u64,
     /// The slowest answer.
-    #[serde(with = "super::seconds::micros")]
+    #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub max: u64,
     /// 99 of 100 questions were asked no later than this after they were to be.
-    #[serde(with = "super::seconds::micros")]
+    #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub late_p99: u64,
     /// The longest outage, of all.
-    #[serde(default, with = "super::seconds::micros")]
+    #[serde(default, with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub longest: u64,
     /// In order; at most the first 1000.
@@ -270,7 +276,7 @@ pub enum EventKind {
         attempts: u32,
         outcome: Outcome,
         /// How long all attempts took.
-        #[serde(with = "super::seconds")]
+        #[serde(with = "seconds")]
         #[schemars(with = "f64")]
         duration: Duration,
     },
@@ -311,7 +317,7 @@ pub enum EventKind {
         place: Place,
         action: ActionKind,
         outcome: Outcome,
-        #[serde(with = "super::seconds")]
+        #[serde(with = "seconds")]
         #[schemars(with = "f64")]
         duration: Duration,
     },
@@ -326,7 +332,7 @@ pub enum EventKind {
         /// Names of the instances.
         members: Vec<String>,
         /// From the start of its step until it was in force.
-        #[serde(with = "super::seconds")]
+        #[serde(with = "seconds")]
         #[schemars(with = "f64")]
         took: Duration,
     },
@@ -341,7 +347,7 @@ pub enum EventKind {
         /// Names of the instances.
         members: Vec<String>,
         /// How long it took to undo.
-        #[serde(with = "super::seconds")]
+        #[serde(with = "seconds")]
         #[schemars(with = "f64")]
         took: Duration,
     },
@@ -385,7 +391,7 @@ pub enum EventKind {
     SubjectFinished {
         subject: String,
         outcome: Outcome,
-        #[serde(with = "super::seconds")]
+        #[serde(with = "seconds")]
         #[schemars(with = "f64")]
         duration: Duration,
     },
@@ -393,7 +399,7 @@ pub enum EventKind {
     Interrupted,
     /// The run ended.
     RunFinished {
-        #[serde(with = "super::seconds")]
+        #[serde(with = "seconds")]
         #[schemars(with = "f64")]
         duration: Duration,
         /// What it came to.

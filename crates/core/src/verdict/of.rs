@@ -3,14 +3,14 @@
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use banquet_core::record;
-use banquet_core::run::{Cause, Failure, Outcome, Place, Planned};
+use crate::event::{Cause, Failure, Outcome, Place, Planned};
+use crate::record;
 use banquet_sdk::CaseStatus;
 use jiff::Timestamp;
 
-use super::super::progress::{self, Done, Progress, Running};
-use super::super::text::{left_out, reused};
 use super::part::{Ended, Part, Test, seconds};
+use super::progress::{self, Done, Progress, Running};
+use super::text::{left_out, reused};
 use super::{Counts, Fault, Heartbeat, Subject, Verdict, blocks, cases};
 
 impl Verdict {

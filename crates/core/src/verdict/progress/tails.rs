@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, VecDeque};
 
-use banquet_core::run::Place;
+use crate::event::Place;
 
 /// Last lines that are kept of each place.
 const TAIL: usize = 12;
