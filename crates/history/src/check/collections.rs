@@ -1,11 +1,11 @@
-//! Sets and queues: what went in must come out.
+//! Queues: what went in must come out.
 
 use std::collections::{HashMap, HashSet};
 
 use super::verdict::Verdict;
 use crate::history::{Operation, Outcome};
 
-fn acknowledged<'a>(all: &[&'a Operation], name: &str) -> Vec<&'a Operation> {
+pub(super) fn acknowledged<'a>(all: &[&'a Operation], name: &str) -> Vec<&'a Operation> {
     all.iter().copied().filter(|it| it.is_ok(name)).collect()
 }
 
@@ -17,7 +17,7 @@ fn attempted<'a>(all: &[&'a Operation], name: &str) -> HashSet<&'a str> {
         .collect()
 }
 
-fn loss(lost: &[&Operation], of: usize) -> String {
+pub(super) fn loss(lost: &[&Operation], of: usize) -> String {
     let first: Vec<_> = lost.iter().take(20).map(|it| it.value()).collect();
     let more = if first.len() < lost.len() { " …" } else { "" };
     format!(
@@ -25,35 +25,6 @@ fn loss(lost: &[&Operation], of: usize) -> String {
         lost.len(),
         first.join(" ")
     )
-}
-
-pub(super) fn set(all: &[&Operation]) -> Verdict {
-    let added = acknowledged(all, "add");
-    let Some(read) = acknowledged(all, "read").pop() else {
-        return Verdict::Undecided("no `read` has ended with `ok`".into());
-    };
-    let (seen, attempted): (HashSet<_>, _) = (read.values().collect(), attempted(all, "add"));
-    let missing = added
-        .iter()
-        .copied()
-        .filter(|it| !seen.contains(it.value()));
-    let (lost, late): (Vec<_>, Vec<_>) = missing.partition(|it| it.end < read.call);
-    if !lost.is_empty() {
-        return Verdict::broken(loss(&lost, added.len()), [read].into_iter().chain(lost));
-    }
-    if let Some(value) = read.values().find(|it| !attempted.contains(it)) {
-        return Verdict::broken(
-            format!("{value} was read, but nobody added it, or only with `fail`"),
-            [read],
-        );
-    }
-    if late.iter().any(|it| it.call > read.end) {
-        return Verdict::Undecided(format!(
-            "{} acknowledged writes came after the last `read`",
-            late.len()
-        ));
-    }
-    Verdict::Holds(added.len() - late.len())
 }
 
 pub(super) fn queue(all: &[&Operation]) -> Verdict {

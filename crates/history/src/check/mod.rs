@@ -3,6 +3,7 @@
 mod collections;
 mod counter;
 mod register;
+mod set;
 mod verdict;
 
 use std::collections::{BTreeMap, HashSet};
@@ -13,7 +14,8 @@ pub use verdict::Verdict;
 /// What a store promises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Check {
-    /// The last `read` has each acknowledged `add`, and nothing that nobody added.
+    /// The last `read` has each value that was acknowledged or read before, and no `read` has a value
+    /// that nobody added.
     Set,
     /// Each `read` is between the sum of the certain `add`s and the sum of the possible ones.
     Counter,
@@ -81,6 +83,21 @@ impl Check {
                 || history.operations.iter().all(|it| keys.contains(it.key())))
     }
 
+    /// For a set that [holds](Verdict::Holds): describes the reads that lacked a known value, which a
+    /// later read had again.
+    pub fn describe_stale_reads(self, history: &History) -> Option<String> {
+        let mut keys: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
+        for operation in history.operations.iter().filter(|_| self == Self::Set) {
+            keys.entry(operation.key()).or_default().push(operation);
+        }
+        keys.iter().find_map(|(key, operations)| {
+            let stale = set::stale_values(operations);
+            let more = if stale.len() > 10 { " …" } else { "" };
+            let first = stale[..stale.len().min(10)].join(" ");
+            (!stale.is_empty()).then(|| format!("key {key}: some reads lacked values that were acknowledged or read before: {first}{more}"))
+        })
+    }
+
     /// Checks `history`. A long search asks `give_up` from time to time.
     pub fn run(self, history: &History, give_up: &dyn Fn() -> bool) -> Verdict {
         let mut keys: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
@@ -96,7 +113,7 @@ impl Check {
         let (mut checked, mut doubt) = (0, None);
         for (key, operations) in keys {
             let verdict = match self {
-                Self::Set => collections::set(&operations),
+                Self::Set => set::check(&operations),
                 Self::Counter => counter::check(&operations),
                 Self::Queue => collections::queue(&operations),
                 Self::Register => register::check(&operations, give_up),

@@ -210,6 +210,13 @@ impl<'a> Search<'a> {
 }
 
 pub(super) fn check(all: &[&Operation], give_up: &dyn Fn() -> bool) -> Verdict {
+    if let Some(read) = find_unwritten_value(all) {
+        let why = format!(
+            "not linearizable: {} was read, but nobody wrote it",
+            read.value()
+        );
+        return Verdict::broken(why, witnesses(all, read.end));
+    }
     let mut register = Register::of(all);
     // Most histories need no guess at all.
     let possible = std::mem::take(&mut register.possible);
@@ -239,6 +246,29 @@ pub(super) fn check(all: &[&Operation], give_up: &dyn Fn() -> bool) -> Verdict {
             "the search needs too much time or memory: use more keys, or fewer processes".into(),
         ),
     }
+}
+
+/// A `read` or `cas` that saw a value before any write of it had begun. This takes linear time, so it
+/// decides histories that are too large for the search.
+fn find_unwritten_value<'a>(all: &[&'a Operation]) -> Option<&'a Operation> {
+    let mut first_write = HashMap::from([("nil", 0)]);
+    for write in all
+        .iter()
+        .filter(|it| it.name() != "read" && it.outcome != Outcome::Fail)
+    {
+        first_write
+            .entry(write.values().last().unwrap_or("nil"))
+            .or_insert(write.call);
+    }
+    let mut readers = all
+        .iter()
+        .copied()
+        .filter(|it| it.is_ok("read") || it.is_ok("cas"));
+    readers.find(|it| {
+        first_write
+            .get(it.value())
+            .is_none_or(|call| *call > it.end)
+    })
 }
 
 /// The operation that ends in `line`, the last write and the last operation before it, and the writes beside it.
