@@ -221,6 +221,11 @@ pub trait Driver: Send + Sync {
         Ok(Vec::new())
     }
 
+    /// The TCP ports of the workstation that lead to this machine.
+    async fn published_ports(&self, _cx: &Context, _state: &State) -> Result<Vec<u16>> {
+        Ok(Vec::new())
+    }
+
     /// Absolute paths on the machine that were written or removed since it was made from its image,
     /// as `docker diff` lists them. A path that ends with `/` stands for all below it (a volume).
     async fn diff(&self, _cx: &Context, _state: &State) -> Result<Vec<String>> {

@@ -10,6 +10,9 @@ use crate::wording;
 /// Shorthand for the result of every call of a plugin.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
+/// Changes travel as a hint, so that they reach the user and pass through the plugin protocol.
+const CHANGES_HINT: &str = "Before it failed, it changed: ";
+
 /// The cause of an error. It decides the exit code of the kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
@@ -140,6 +143,17 @@ impl Error {
     pub fn with_hints(mut self, hints: Vec<String>) -> Self {
         self.hints.extend(hints);
         self
+    }
+
+    /// Reports what a converge changed before it failed. `idempotent` then fails without a retry.
+    #[must_use]
+    pub fn with_changes(self, changes: &[String]) -> Self {
+        self.hint(format!("{CHANGES_HINT}{}", changes.join("; ")))
+    }
+
+    /// Whether it was made with [`Error::with_changes`].
+    pub fn has_changes(&self) -> bool {
+        self.hints.iter().any(|hint| hint.starts_with(CHANGES_HINT))
     }
 
     /// Says what is left behind.

@@ -40,7 +40,7 @@ pub use output::{Discard, Line, Output, Stream};
 pub use peers::{Peer, Peers};
 pub use provisioner::{Changes, Converged, Provisioner};
 pub use retry::Retry;
-pub use section::{Origin, PluginInfo, Section, WeakSetting};
+pub use section::{Alternative, Origin, PluginInfo, Section, WeakSetting};
 pub use snapshot::{Disk, DiskAction, Reads, Snapshots};
 pub use state::{MemoryStore, State, StateStore};
 pub use target::{ContainerTarget, SshTarget, Target, WinrmTarget};

@@ -133,6 +133,41 @@ pub struct PluginInfo {
     pub private_keys: &'static [&'static str],
     /// Settings that name something of the workstation, which must be there before a machine is made.
     pub paths: Vec<LocalPath>,
+    /// Pairs of settings of which one replaces the other.
+    pub alternatives: &'static [Alternative],
+}
+
+/// Two settings of which the plugin uses only `winner` if both are set. A step that sets `loser`
+/// does not inherit `winner`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Alternative {
+    /// The key that takes precedence.
+    pub winner: &'static str,
+    /// The key that it replaces.
+    pub loser: &'static str,
+    /// Whether `loser` has no use at all beside `winner`. Then a step that sets `winner` does not
+    /// inherit `loser` either.
+    pub is_exclusive: bool,
+}
+
+impl Alternative {
+    /// Two keys that exclude each other.
+    pub const fn exclusive(winner: &'static str, loser: &'static str) -> Self {
+        Self {
+            winner,
+            loser,
+            is_exclusive: true,
+        }
+    }
+
+    /// `winner` replaces the effect of `loser`, which may still have another use.
+    pub const fn overriding(winner: &'static str, loser: &'static str) -> Self {
+        Self {
+            winner,
+            loser,
+            is_exclusive: false,
+        }
+    }
 }
 
 /// So many wrong settings of one section are reported.
@@ -152,6 +187,7 @@ impl PluginInfo {
             weaker: &[],
             private_keys: &[],
             paths: Vec::new(),
+            alternatives: &[],
         }
     }
 
@@ -159,6 +195,15 @@ impl PluginInfo {
     #[must_use]
     pub fn weaker(self, weaker: &'static [WeakSetting]) -> Self {
         Self { weaker, ..self }
+    }
+
+    /// Declares the settings that replace each other.
+    #[must_use]
+    pub fn alternatives(self, alternatives: &'static [Alternative]) -> Self {
+        Self {
+            alternatives,
+            ..self
+        }
     }
 
     /// Declares the settings that name files with private keys.
@@ -207,6 +252,7 @@ impl PluginInfo {
             weaker: &[],
             private_keys: &[],
             paths: Vec::new(),
+            alternatives: &[],
         }
     }
 

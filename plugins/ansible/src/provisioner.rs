@@ -1,8 +1,8 @@
 //! The provisioner, under both of its names.
 
 use banquet_sdk::{
-    Connection, Context, Converged, Finding, LocalPath, PluginInfo, Provisioner, Result, State,
-    WeakSetting, async_trait,
+    Alternative, Connection, Context, Converged, Finding, LocalPath, PluginInfo, Provisioner,
+    Result, State, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::tool::{Base, Guest};
 use banquet_sdk_tools::weaker;
@@ -73,6 +73,14 @@ impl Provisioner for Ansible {
             .paths(Base::paths())
             .with::<WithoutEffect>()
             .weaker(&WEAKER)
+            .alternatives(
+                const {
+                    &[
+                        Alternative::overriding("ansible_playbook_command", "playbook"),
+                        Alternative::overriding("ansible_inventory", "ansible_inventory_file"),
+                    ]
+                },
+            )
             .paths(PATHS.map(LocalPath::any))
     }
 

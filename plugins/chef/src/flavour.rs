@@ -1,7 +1,7 @@
 //! The names under which Chef is called, and how they differ.
 
 use banquet_sdk::lenient::List;
-use banquet_sdk::{Context, LocalPath, PluginInfo, Result, Retry, Shell};
+use banquet_sdk::{Alternative, Context, LocalPath, PluginInfo, Result, Retry, Shell};
 use banquet_sdk_tools::tool::Base;
 use shell_words::quote;
 
@@ -107,6 +107,7 @@ impl Flavour {
             .without(unknown)
             .with::<Base>()
             .paths(Base::paths())
+            .alternatives(const { &[Alternative::overriding("policyfile_path", "policyfile")] })
             .paths(PATHS.map(LocalPath::any));
         match self.kind {
             Kind::Dokken => info

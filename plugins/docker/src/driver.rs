@@ -163,6 +163,20 @@ impl Driver for Docker {
         Ok(found.and_then(|found| namespace::prefix(&engine.endpoint, id, &found)))
     }
 
+    async fn published_ports(&self, cx: &Context, state: &State) -> Result<Vec<u16>> {
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, state).await?;
+        let found = find::noted(&engine, cx, state).await?;
+        let ports = found
+            .and_then(|it| it.network_settings?.ports)
+            .unwrap_or_default();
+        let tcp = ports.into_iter().filter(|(name, _)| name.ends_with("/tcp"));
+        let bindings = tcp.flat_map(|(_, bindings)| bindings.unwrap_or_default());
+        Ok(bindings
+            .filter_map(|it| it.host_port?.parse().ok())
+            .collect())
+    }
+
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
         let engine = self.engine(cx, &self.settings(cx)?, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;

@@ -97,6 +97,41 @@ pub fn explain(endpoint: &Endpoint, doing: &str, error: Bollard) -> Error {
     mapped
 }
 
+/// Whether the engine's message about a build blames an instruction of the Dockerfile.
+pub fn is_wrong_dockerfile(message: &str) -> bool {
+    const SIGNS: [&str; 8] = [
+        "returned a non-zero code",
+        "did not complete successfully",
+        "parse error",
+        "unknown instruction",
+        "no build stage",
+        "file not found in build context",
+        "no source files were specified",
+        "building at step",
+    ];
+    let message = message.to_lowercase();
+    SIGNS.iter().any(|sign| message.contains(sign)) && !is_network_error(&message)
+}
+
+/// Whether a line of a build's output reports a problem that a second build may not have.
+pub fn is_network_error(line: &str) -> bool {
+    const SIGNS: [&str; 11] = [
+        "temporary failure",
+        "could not resolve",
+        "could not connect",
+        "failed to fetch",
+        "failed to download",
+        "timed out",
+        "connection reset",
+        "network is unreachable",
+        "service unavailable",
+        "too many requests",
+        "no space left on device",
+    ];
+    let line = line.to_lowercase();
+    SIGNS.iter().any(|sign| line.contains(sign))
+}
+
 struct Rule {
     /// Parts of the engine's message, lower case.
     signs: &'static [&'static str],

@@ -1,8 +1,8 @@
 //! The provisioner `puppet_apply`.
 
 use banquet_sdk::{
-    Connection, Context, Converged, Error, Finding, LocalPath, PluginInfo, Provisioner, Result,
-    State, async_trait,
+    Alternative, Connection, Context, Converged, Error, Finding, LocalPath, PluginInfo,
+    Provisioner, Result, State, async_trait,
 };
 use banquet_sdk_tools::tool::{self, Base, Guest};
 
@@ -32,6 +32,7 @@ impl Provisioner for Puppet {
             .with::<Base>()
             .paths(Base::paths())
             .with::<WithoutEffect>()
+            .alternatives(const { &[Alternative::overriding("puppet_apply_command", "manifest")] })
             .paths(PATHS.map(LocalPath::any))
     }
 

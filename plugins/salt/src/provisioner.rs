@@ -1,8 +1,8 @@
 //! The provisioner `salt_solo`.
 
 use banquet_sdk::{
-    Connection, Context, Converged, Error, Finding, LocalPath, PluginInfo, Provisioner, Result,
-    State, async_trait,
+    Alternative, Connection, Context, Converged, Error, Finding, LocalPath, PluginInfo,
+    Provisioner, Result, State, async_trait,
 };
 use banquet_sdk_tools::tool::{self, Base, Guest};
 
@@ -32,6 +32,14 @@ impl Provisioner for Salt {
             .with::<Base>()
             .paths(Base::paths())
             .with::<WithoutEffect>()
+            .alternatives(
+                const {
+                    &[
+                        Alternative::overriding("state_top_from_file", "state_top"),
+                        Alternative::overriding("pillars-from-files", "pillars_from_files"),
+                    ]
+                },
+            )
             .paths(PATHS.map(LocalPath::any))
     }
 

@@ -7,8 +7,8 @@ mod remote;
 mod report;
 
 use banquet_sdk::{
-    Connection, Context, Finding, LocalPath, PluginInfo, Result, State, TestCase, Tests, Verifier,
-    async_trait, wording,
+    Alternative, Connection, Context, Finding, LocalPath, PluginInfo, Result, State, TestCase,
+    Tests, Verifier, async_trait, wording,
 };
 use banquet_sdk_tools::on_machine::{Bench, ROOT, base};
 use banquet_sdk_tools::tool::{self, Base};
@@ -52,6 +52,16 @@ impl Verifier for Serverspec {
             .with::<Base>()
             .paths(Base::paths())
             .default_of("root_path", ROOT)
+            .alternatives(
+                const {
+                    &[
+                        Alternative::overriding("custom_serverspec_command", "serverspec_command"),
+                        Alternative::overriding("custom_serverspec_command", "patterns"),
+                        Alternative::overriding("serverspec_command", "patterns"),
+                        Alternative::overriding("default_pattern", "patterns"),
+                    ]
+                },
+            )
             .paths([LocalPath::file("/gemfile").when("/remote_exec", true, true)])
             .paths(COMMANDS.map(|at| LocalPath::command(at).when("/remote_exec", false, true)))
     }

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{
-    Connection, Context, Converged, Environment, Error, Exec, ExitStatus, PluginInfo, Provisioner,
-    Result, State, async_trait,
+    Alternative, Changes, Connection, Context, Converged, Environment, Error, Exec, ExitStatus,
+    PluginInfo, Provisioner, Result, State, async_trait,
 };
 use banquet_sdk_tools::first_line;
-use banquet_sdk_tools::shell::Commands;
+use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
 use banquet_sdk_tools::tool::{self, Stage, Sudo};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -118,6 +118,7 @@ impl Provisioner for Shell {
     fn info(&self) -> PluginInfo {
         PluginInfo::of::<Config>("shell", "a script or command of your own")
             .paths(tool::Base::paths())
+            .alternatives(const { &[Alternative::exclusive("command", "script")] })
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
@@ -308,14 +309,21 @@ impl Run<'_> {
             "kitchen-changes-{}-{}",
             self.cx.identity.run, self.cx.identity.instance
         );
-        let exec = self.exec(self.code.run(work, &mark));
+        let code = match work {
+            Work::Command(command) => {
+                let command = stop_on_error_in_gate(command, self.code.shell, &self.cx.environment);
+                self.code.run(&Work::Command(&command), &mark)
+            }
+            script => self.code.run(script, &mark),
+        };
+        let exec = self.exec(code);
         let sieve = Sieve::new(&mark, &*self.cx.output);
         let status = self.connection.exec(&exec, &sieve).await?;
-        if !status.success() {
-            return Err(self.explained(status).await);
+        match sieve.changes() {
+            changes if status.success() => Ok(Converged { changes }),
+            Changes::Changed(changes) => Err(self.explained(status).await.with_changes(&changes)),
+            _ => Err(self.explained(status).await),
         }
-        let changes = sieve.changes();
-        Ok(Converged { changes })
     }
 
     /// What is run, for people.

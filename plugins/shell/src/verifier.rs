@@ -9,6 +9,7 @@ use banquet_sdk::{
     CaseStatus, Connection, Context, Environment, Error, Exec, ExitStatus, LocalPath, Output,
     PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
 };
+use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use banquet_sdk_tools::tool::Watch;
 use banquet_sdk_tools::{cases, first_line, process};
 use schemars::JsonSchema;
@@ -110,7 +111,8 @@ impl Verifier for Shell {
         let watch: Watch<'_, String> = Watch::new(&*cx.output, cases::keep);
         let output: &dyn Output = if config.tap { &watch } else { &*cx.output };
         let status = if config.remote_exec {
-            let exec = Exec::new(&config.command).env(&variables);
+            let command = stop_on_error_in_gate(&config.command, cx.shell(), &cx.environment);
+            let exec = Exec::new(command).env(&variables);
             connection.exec(&exec, output).await?
         } else {
             local(cx, &config, &variables, output).await?
@@ -223,7 +225,8 @@ async fn local(
     output: &dyn Output,
 ) -> Result<ExitStatus> {
     let options = &config.shellout_opts;
-    let mut command = process::local_command(cx, &config.command);
+    let line = stop_on_error_in_gate(&config.command, banquet_sdk::Shell::Posix, &cx.environment);
+    let mut command = process::local_command(cx, &line);
     command.envs(variables);
     command.current_dir(directory(cx, config));
     let stdin = match &options.input {

@@ -122,6 +122,10 @@ impl Driver for Vagrant {
         }
     }
 
+    async fn published_ports(&self, cx: &Context, _state: &State) -> Result<Vec<u16>> {
+        Ok(crate::vagrantfile::forwarded_host_ports(&lenient(cx)?))
+    }
+
     async fn snapshot(
         &self,
         cx: &Context,

@@ -161,6 +161,16 @@ fn parts(network: &Value) -> Option<(&str, &Map<String, Value>)> {
     ruby::is_word(kind).then_some((kind, options.as_object()?))
 }
 
+/// The ports of the workstation that the settings forward to the machine.
+pub fn forwarded_host_ports(settings: &Settings) -> Vec<u16> {
+    let networks = settings.network.iter().filter_map(parts);
+    let forwarded = networks.filter(|(kind, _)| *kind == "forwarded_port");
+    let hosts = forwarded.filter_map(|(_, options)| options.get("host"));
+    hosts
+        .filter_map(|port| port.to_string().trim_matches('"').parse().ok())
+        .collect()
+}
+
 /// The address that the section itself gives the machine in a private network.
 pub fn private_address(data: &Value) -> Option<&str> {
     let networks = data["networks"].as_array()?;

@@ -1,6 +1,6 @@
 //! The small commands that the kitchen and its plugins need on every machine, in both shells.
 
-use banquet_sdk::{Exec, Shell};
+use banquet_sdk::{Environment, Exec, Shell};
 use serde_json::json;
 use shell_words::quote;
 
@@ -157,6 +157,25 @@ fn on_paths(shell: Shell, posix: &str, each: &str, paths: &[String]) -> Exec {
             powershell::script(&text, &json!({"paths": paths}))
         }
     })
+}
+
+/// The variable that is `1` in all commands and plugins during `kitchen test --gate`.
+pub const GATE_VARIABLE: &str = "KITCHEN_GATE";
+
+/// The user's `command`, changed so that it ends at the first failure if `environment` is that of a
+/// gate. Its line numbers stay the same.
+pub fn stop_on_error_in_gate(command: &str, shell: Shell, environment: &Environment) -> String {
+    match shell {
+        _ if environment.get(GATE_VARIABLE) != Some("1") => command.to_owned(),
+        Shell::Posix => {
+            format!("(set -o pipefail) 2>/dev/null && set -o pipefail; set -e; {command}")
+        }
+        Shell::PowerShell => {
+            format!(
+                "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = $true; {command}"
+            )
+        }
+    }
 }
 
 #[cfg(test)]

@@ -27,6 +27,7 @@ use crate::labels::{self, Origin};
 use crate::settings::{BuildContext, Pull, Settings};
 use crate::{built, turn};
 
+use crate::errors::{is_network_error, is_wrong_dockerfile};
 use crate::labels::repository;
 use ignore::Ignored;
 
@@ -198,9 +199,11 @@ pub async fn run(
     );
     futures::pin_mut!(stream);
     let mut lines = process::LineSplitter::default();
+    let mut saw_network_error = false;
     while let Some(info) = stream.next().await {
-        let info = info.map_err(engine.doing("build the image"))?;
+        let info = info.map_err(|error| build_error(engine, error, saw_network_error))?;
         for text in lines.push(info.stream.unwrap_or_default().as_bytes()) {
+            saw_network_error |= is_network_error(&text);
             show(cx, text).await;
         }
     }
@@ -209,6 +212,15 @@ pub async fn run(
     }
     built::supersede(engine, cx, &tag, before.and_then(|image| image.id)).await?;
     Ok(tag)
+}
+
+/// A wrong Dockerfile is an error of the configuration, which a build server must not retry.
+fn build_error(engine: &Engine, error: bollard::errors::Error, saw_network_error: bool) -> Error {
+    let mut error = engine.error("build the image", error);
+    if !saw_network_error && is_wrong_dockerfile(&error.message) {
+        error.kind = banquet_sdk::ErrorKind::Config;
+    }
+    error
 }
 
 fn options(settings: &Settings, origin: &Origin, tag: &str) -> BuildImageOptions {

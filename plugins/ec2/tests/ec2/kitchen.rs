@@ -142,7 +142,7 @@ impl Kitchen {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_is_created_converged_rebooted_verified_and_destroyed() {
     let Some(kitchen) = kitchen("") else { return };
-    let result = kitchen.run("test");
+    let result = kitchen.run("test --gate");
     assert!(
         result.contains("asking for a spot machine of type t3.micro"),
         "{result}"

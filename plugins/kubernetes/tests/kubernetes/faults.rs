@@ -13,7 +13,7 @@ fn the_fixture_passes_across_two_nodes() {
         "cp -r {0}/kubernetes {0}/hello-db .",
         fixtures.display()
     ));
-    project.sh("kitchen -C kubernetes test --destroy=never");
+    project.sh("kitchen -C kubernetes test --gate --destroy=never");
     let nodes = project.sh("kubectl get pods -o 'jsonpath={.items[*].spec.nodeName}'");
     assert_eq!(nodes, "node1 node1 node2");
     project.sh("kitchen -C kubernetes destroy");
