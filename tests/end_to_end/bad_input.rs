@@ -221,7 +221,7 @@ fn output_that_is_not_utf8_and_output_without_end() {
     let running = project.start("converge");
     let peak = support::peak_kib(running.id());
     running
-        .wait()
+        .wait_while_it_prints()
         .succeeds()
         .prints("half \u{fffd} a word")
         .prints("the end");

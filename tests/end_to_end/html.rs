@@ -176,18 +176,32 @@ fn the_page_asks_for_nothing_else() {
 /// A run in which a member is frozen under a heartbeat, which is lost from soon after on: what was
 /// asked before the fault must not be overtaken by it on a busy machine.
 fn with_faults() -> (Project, PathBuf) {
-    let project = Project::new();
-    let down = project.path().join("down");
-    let down = down.display();
-    project.write(
-        "kitchen.yml",
-        &format!(
-            "driver: dummy\ntransport: dummy\nprovisioner: dummy\nverifier: dummy\n\
-             platforms: [{{name: x}}]\nsuites: [{{name: db}}, {{name: web}}]\nmultisuites:\n- name: app\n  steps:\n  \
-             - converge db\n  - during: {{heartbeat: {{exec: 'test ! -e {down}', every: 40ms, count: 40}}}}\n    steps:\n    \
-             - sleep 400ms\n    - pause web\n    - sleep 300ms\n    - {{step: run, command: 'touch {down}'}}\n"
-        ),
-    );
+    // Requests are lost from a number on that is chosen after the fault, so their order does not
+    // depend on the speed of the machine.
+    let file = "driver: dummy
+platforms: [{name: x}]
+suites: [{name: db}, {name: web}]
+multisuites:
+- name: app
+  steps:
+  - converge db
+  - {step: run, command: 'date +%s > start; : > requests'}
+  - during:
+      heartbeat:
+        exec: echo >> requests; test ! -s limit || test $(wc -l < requests) -le $(cat limit)
+        every: 100ms
+        concurrency: 1
+        timeout: 1m
+    steps:
+    - sleep 400ms
+    - pause web
+    - step: run
+      command: |
+        limit=$((($(date +%s) - $(cat start) + 2) * 10))
+        echo $limit > limit
+        until test $(wc -l < requests) -gt $((limit + limit / 3)); do sleep 0.1; done
+";
+    let project = Project::new().file("kitchen.yml", file);
     project.kitchen("test --html report.html").exits(10);
     let path = project.path().join("report.html");
     (project, path)
@@ -208,7 +222,6 @@ fn heartbeats_are_plotted_with_their_outage_and_the_fault_before_it() {
     };
     let (fault, strike, outage) = (of(".fault"), of(".beats .strike"), of(".beats .outage"));
     let (beats, answered) = (of(".beats .track"), of(".beats .latency"));
-    // Probes of a busy machine overtake each other: a late one is lost, some after it are answered.
     let few = 5.0 * (beats[1] - beats[0]) / 40.0;
     // One clock: the fault begins at one place in the lane and under it, then beats are lost.
     assert!((fault[0] - strike[0]).abs() < 1.5, "{fault:?} {strike:?}");

@@ -337,7 +337,7 @@ kitchen: {step_timeout: 300ms}
 multisuites:
 - name: one
   steps:
-  - create a
+  - {step: create a, timeout: 5m}
 ";
 
 #[test]

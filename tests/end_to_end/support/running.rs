@@ -18,6 +18,7 @@ pub struct Running {
     out: Stream,
     err: Stream,
     started: Instant,
+    deadline: Instant,
 }
 
 impl Running {
@@ -37,6 +38,7 @@ impl Running {
             out: Stream::new(out),
             err: Stream::new(err),
             started: Instant::now(),
+            deadline: Instant::now() + DEADLINE,
         }
     }
 
@@ -104,9 +106,23 @@ impl Running {
         }
     }
 
+    /// Like [`Running::wait`], but the deadline counts from the latest output. The time of a command
+    /// that prints very much depends only on its share of the processor.
+    #[track_caller]
+    pub fn wait_while_it_prints(mut self) -> Ran {
+        let mut length = 0;
+        while self.out.more() | self.err.more() {
+            if self.out.text.len() > length {
+                (length, self.deadline) = (self.out.text.len(), Instant::now() + DEADLINE);
+            }
+            self.check_deadline();
+        }
+        self.wait()
+    }
+
     #[track_caller]
     fn check_deadline(&mut self) {
-        if self.started.elapsed() > DEADLINE {
+        if Instant::now() > self.deadline {
             let _ = self.child.kill();
             panic!(
                 "{} did not end in {DEADLINE:?}\n{}\n{}",
