@@ -36,13 +36,32 @@ pub fn test(test: &Test) -> Result<Exit, CliError> {
     if test.auto_init {
         init_where_missing()?;
     }
-    let options = test.part.options(test.destroy);
+    let loaded = load_for_test(test)?;
+    let (act, options) = test_options(test, &loaded);
+    run_prepared(
+        &loaded,
+        prepare_run(&loaded, Command::Test, &act, &options, test.require_tests)?,
+    )
+}
+
+pub fn load_for_test(test: &Test) -> Result<Loaded, CliError> {
+    forget_reports(&test.pace.reporting);
+    Loaded::read_for_test(&test.common, &test.part)
+}
+
+pub fn test_options(test: &Test, loaded: &Loaded) -> (Act, plan::Options) {
     let act = Act {
         names: test.names.clone(),
         pace: test.pace.clone(),
         common: test.common.clone(),
     };
-    perform(Command::Test, &act, &options, test.require_tests)
+    (
+        act,
+        plan::Options {
+            gate: loaded.is_gate,
+            ..test.part.options(test.destroy)
+        },
+    )
 }
 
 pub fn perform(
@@ -51,13 +70,40 @@ pub fn perform(
     how: &plan::Options,
     require_tests: bool,
 ) -> Result<Exit, CliError> {
+    forget_reports(&act.pace.reporting);
+    let loaded = match command {
+        Command::Destroy => Loaded::read_for_removal(&act.common)?,
+        _ => Loaded::read(&act.common)?,
+    };
+    run_prepared(
+        &loaded,
+        prepare_run(&loaded, command, act, how, require_tests)?,
+    )
+}
+
+/// A plan that can run, with the options of the run and of its reports.
+pub struct PreparedRun {
+    pub plan: Plan,
+    pub options: Options,
+    pub shown: Shown,
+}
+
+pub fn run_prepared(loaded: &Loaded, run: PreparedRun) -> Result<Exit, CliError> {
+    carry_out(&loaded.session, run.plan, run.options, run.shown)
+}
+
+pub fn prepare_run(
+    loaded: &Loaded,
+    command: Command,
+    act: &Act,
+    how: &plan::Options,
+    require_tests: bool,
+) -> Result<PreparedRun, CliError> {
     let Act {
         names,
         pace,
         common,
     } = act;
-    forget_reports(&pace.reporting);
-    let loaded = Loaded::read(common)?;
     let selection = pace.split.of(loaded.choose_for(command, names)?)?;
     if matches!(command, Command::Test | Command::Verify) && names.are_all() {
         loaded.print_left_out();
@@ -72,7 +118,8 @@ pub fn perform(
         members: pace.at_once().max(Options::default().members),
         fail_fast: pace.fail_fast,
         wait: pace.wait,
-        require_tests,
+        require_tests: require_tests || how.gate,
+        gate: how.gate,
         debug: pace.debug,
         ..Options::default()
     };
@@ -95,13 +142,17 @@ pub fn perform(
         _ => {}
     }
     if shown.ci.server == report::ci::Server::Github {
-        shown.ci.places = places::of(&plan, &places::root(root));
+        shown.ci.places = places::of(&plan, &report::workspace_root(root));
     }
     let shown = Shown {
         report: shown,
         out: Box::new(io::stdout()),
     };
-    carry_out(&loaded.session, plan, goes, shown)
+    Ok(PreparedRun {
+        plan,
+        options: goes,
+        shown,
+    })
 }
 
 /// Removes the reports of an earlier run: where this one is refused, a build server must not read them.
@@ -190,7 +241,7 @@ fn keep(report: &Settings) -> Keep {
 }
 
 /// The first signal stops the run in order, the second at once. Without signals nothing does.
-async fn obey(signals: std::io::Result<Signals>, stop: &Stop) {
+pub async fn obey(signals: std::io::Result<Signals>, stop: &Stop) {
     if let Ok(mut signals) = signals {
         signals.next().await;
         stop.soon.cancel();

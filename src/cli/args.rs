@@ -226,6 +226,10 @@ pub struct Test {
     /// Find the fewest faults of `chaos` with which the test still fails
     #[arg(long, conflicts_with_all = ["from", "resume", "failed", "no_recreate", "destroy", "junit", "html"])]
     pub shrink: bool,
+    /// After a pass, repeat the test without one converge or one member at a time, and report
+    /// the changes that no check notices
+    #[arg(long, conflicts_with_all = ["shrink", "from", "until", "resume", "failed", "no_recreate", "reuse", "destroy"])]
+    pub mutate: bool,
     /// Write a configuration if there is none
     #[arg(long, hide = true)]
     pub auto_init: bool,
@@ -260,6 +264,12 @@ pub struct Part {
     /// Run all steps, even if the configuration has `reuse`
     #[arg(long)]
     pub no_reuse: bool,
+    /// For release gates: a weak or flaky pass fails; implies `--strict` and `--require-tests`
+    #[arg(long, overrides_with = "no_gate")]
+    pub gate: bool,
+    /// Accept weak passes, even if the configuration has `gate`
+    #[arg(long)]
+    pub no_gate: bool,
 }
 
 impl Part {
@@ -274,7 +284,23 @@ impl Part {
             failed: self.failed,
             reuse: (self.reuse || self.no_reuse).then_some(self.reuse),
             snapshot: String::new(),
+            gate: self.gate,
         }
+    }
+
+    /// The first option that leaves out a part of the test.
+    pub fn partial_option(&self) -> Option<&'static str> {
+        let options = [
+            (self.reuse, "--reuse"),
+            (self.resume, "--resume"),
+            (self.failed, "--failed"),
+            (self.no_recreate, "--no-recreate"),
+            (self.from.is_some(), "--from"),
+            (self.until.is_some(), "--until"),
+        ];
+        options
+            .into_iter()
+            .find_map(|(is_given, name)| is_given.then_some(name))
     }
 }
 

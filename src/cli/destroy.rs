@@ -21,7 +21,7 @@ pub struct Destroy {
 pub fn destroy(Destroy { snapshots, act }: &Destroy) -> Result<Exit, CliError> {
     let exit = act::act(Command::Destroy, act)?;
     if *snapshots && exit == Exit::Success {
-        let loaded = Loaded::quietly(&act.common)?;
+        let loaded = Loaded::quietly_for_removal(&act.common)?;
         for subject in snapshot::subjects(&loaded, &act.names)? {
             snapshot::remove(&loaded, &subject, act.pace.wait, |store| store.of(&subject))?;
         }

@@ -50,7 +50,7 @@ pub fn parse(text: &str) -> Result<Duration, String> {
 
 /// Lists what was left behind, or removes it.
 pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
-    let loaded = Loaded::read(&gc.common)?;
+    let loaded = Loaded::read_for_removal(&gc.common)?;
     let how = How {
         remove: gc.yes,
         all: gc.all,

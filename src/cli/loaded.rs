@@ -7,6 +7,7 @@ use banquet_core::matrix::{Instance, Selection};
 use banquet_core::plan::Command;
 use banquet_core::{Environment, Session, SessionOptions};
 
+use super::args::Part;
 use super::args::{Common, Names};
 use super::error::{CliError, print};
 use super::exit::Exit;
@@ -22,26 +23,75 @@ pub struct Loaded {
     pub session: Session,
     /// As asked for, for what is reported later.
     colour: Option<bool>,
+    /// Whether the command is a test in the mode for release gates.
+    pub is_gate: bool,
 }
 
 impl Loaded {
     /// Reads the project in the working directory; warnings are reported on standard error.
     pub fn read(common: &Common) -> Result<Self, CliError> {
-        let loaded = Self::quietly(common)?;
-        let warnings = loaded
-            .session
-            .configuration()
-            .warnings
-            .iter()
-            .chain(&loaded.session.matrix().warnings);
-        warnings.for_each(|warning| print(warning, loaded.colour));
+        Ok(Self::quietly(common)?.with_warnings_printed())
+    }
+
+    /// For `test` and its plan. A gate refuses partial runs, and treats warnings as errors.
+    pub fn read_for_test(common: &Common, part: &Part) -> Result<Self, CliError> {
+        let mut loaded = Self::quietly(common)?;
+        loaded.is_gate = part.gate || (loaded.session.matrix().gate && !part.no_gate);
+        if !loaded.is_gate {
+            return Ok(loaded.with_warnings_printed());
+        }
+        if let Some(option) = part.partial_option() {
+            let hint = if part.gate {
+                "Leave out one of them."
+            } else {
+                "The configuration has `gate: true`. Add `--no-gate` for this run."
+            };
+            return Err(CliError::usage(
+                format!("a gate runs all steps on new machines, so it refuses {option}"),
+                [hint],
+            ));
+        }
+        config::Problems {
+            list: loaded.warnings().cloned().collect(),
+        }
+        .finish(true)?;
         Ok(loaded)
+    }
+
+    /// For `destroy` and `gc`, which work whatever is wrong with the steps.
+    pub fn read_for_removal(common: &Common) -> Result<Self, CliError> {
+        Ok(Self::quietly_for_removal(common)?.with_warnings_printed())
+    }
+
+    pub fn quietly_for_removal(common: &Common) -> Result<Self, CliError> {
+        Self::open(common, Session::open_for_removal)
     }
 
     /// As [`Loaded::read`], without a word.
     pub fn quietly(common: &Common) -> Result<Self, CliError> {
+        Self::open(common, Session::open)
+    }
+
+    fn warnings(&self) -> impl Iterator<Item = &Problem> {
+        self.session
+            .configuration()
+            .warnings
+            .iter()
+            .chain(&self.session.matrix().warnings)
+    }
+
+    fn with_warnings_printed(self) -> Self {
+        self.warnings()
+            .for_each(|warning| print(warning, self.colour));
+        self
+    }
+
+    fn open(
+        common: &Common,
+        open_session: fn(SessionOptions) -> Result<Session, config::Error>,
+    ) -> Result<Self, CliError> {
         let configuration = options(common)?;
-        let opened = Session::open(SessionOptions {
+        let opened = open_session(SessionOptions {
             registry: crate::registry::of_project(&configuration.root),
             program: std::env::current_exe().ok(),
             secrets: mask::secrets().clone(),
@@ -57,6 +107,7 @@ impl Loaded {
         Ok(Self {
             session: opened?,
             colour: common.color,
+            is_gate: false,
         })
     }
 
@@ -222,7 +273,7 @@ impl Loaded {
         let unread = hooks(self.session.configuration()).into_iter();
         list.extend(unread.filter(|it| it.severity == Severity::Warning));
         let problems = config::Problems { list };
-        for warning in problems.finish(self.session.configuration().strict)? {
+        for warning in problems.finish(self.session.configuration().strict || self.is_gate)? {
             print(&warning, self.colour);
         }
         Ok(())

@@ -14,7 +14,7 @@ use super::{args, heal};
 /// Gives the terminal to the transport's login command.
 pub fn login(login: &args::Named) -> Result<Exit, CliError> {
     let loaded = Loaded::read(&login.common)?;
-    let selection = loaded.choose(&login.names)?;
+    let selection = narrow_to_existing(&loaded, loaded.choose(&login.names)?, &login.names.names);
     let instance = only(&selection, &login.names.names)?;
     Machine::living(&loaded, instance)?;
     // Whoever looks for what is wrong comes in all the same.
@@ -34,6 +34,29 @@ pub fn login(login: &args::Named) -> Result<Exit, CliError> {
         .by_hand(|| hand_over(&mut command.0).map_err(|error| failed(&instance.name, &error)))?;
     loaded.session.registry().end_processes();
     std::process::exit(code)
+}
+
+/// If several instances have the name of this suite and only one of them exists, that one is meant.
+fn narrow_to_existing(loaded: &Loaded, selection: Selection, arguments: &[String]) -> Selection {
+    let is_named = |instance: &&Arc<Instance>| arguments == [instance.suite.as_str()];
+    let exists =
+        |instance: &&Arc<Instance>| Machine::read(loaded, instance).is_ok_and(|it| it.lives());
+    let existing: Vec<_> = loaded
+        .session
+        .matrix()
+        .instances
+        .iter()
+        .filter(is_named)
+        .filter(exists)
+        .cloned()
+        .collect();
+    match existing.len() {
+        1 => Selection {
+            instances: existing,
+            ..Selection::default()
+        },
+        _ => selection,
+    }
 }
 
 /// The one instance that is meant.

@@ -27,6 +27,7 @@ mod machine;
 mod man;
 mod mask;
 mod migrate;
+mod mutate;
 mod package;
 mod partition;
 mod places;
@@ -136,6 +137,7 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         Some(Command::Gc(args)) => gc::gc(&args),
         Some(Command::Heal(args)) => act::act(Action::Heal, &args),
         Some(Command::Test(test)) if test.shrink => shrink::shrink(&test),
+        Some(Command::Test(test)) if test.mutate => mutate::mutate(&test),
         Some(Command::Test(test)) => act::test(&test),
         Some(Command::Plan(plan)) => plan::plan(&plan),
         Some(Command::Plugin(plugin)) => plugin::plugin(&plugin),

@@ -1,6 +1,6 @@
 //! Where the steps of a plan are written, for annotations of a build server.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use banquet_core::matrix::StepNode;
@@ -8,17 +8,6 @@ use banquet_core::plan::{Item, Plan, Subject};
 use banquet_sdk::Origin;
 
 use crate::report::ci::Places;
-
-/// The directory below which the build server looks for the files that annotations name: the
-/// repository's, else the nearest above `project` that is a repository, else `project`.
-pub fn root(project: &Path) -> PathBuf {
-    let workspace = std::env::var_os("GITHUB_WORKSPACE").map(PathBuf::from);
-    let workspace = workspace.filter(|workspace| project.starts_with(workspace));
-    let repository = || project.ancestors().find(|it| it.join(".git").exists());
-    workspace
-        .or_else(|| repository().map(Path::to_path_buf))
-        .unwrap_or_else(|| project.to_path_buf())
-}
 
 /// The places of all steps and subjects, with files as they are called in the directory `root`:
 /// that of the repository, as the build server has it.

@@ -47,7 +47,10 @@ pub enum Planned {
 
 /// Prints the plan, which changes nothing; one that could not run is an error all the same.
 pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
-    let loaded = Loaded::read(&plan.common)?;
+    let loaded = match plan.command {
+        Planned::Test => Loaded::read_for_test(&plan.common, &plan.part)?,
+        _ => Loaded::read(&plan.common)?,
+    };
     let command = match plan.command {
         Planned::Create => Command::Create,
         Planned::Converge => Command::Converge,
@@ -59,6 +62,7 @@ pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
     let selection = loaded.choose_for(command, &plan.names)?;
     let (mut options, why) = (plan.part.options(plan.destroy), plan.why.as_deref());
     options.reuse = options.reuse.or(why.map(|_| true));
+    options.gate = loaded.is_gate && why.is_none();
     let plan = loaded.session.plan(&selection, command, &options)?;
     if why.is_none() {
         mask::out().write_all(render(&plan).as_bytes())?;

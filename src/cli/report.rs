@@ -58,6 +58,7 @@ pub fn report(report: &Report) -> Result<Exit, CliError> {
     })?;
     let mut replay = read(&entry)?;
     replay.program = program(report.directory.as_deref());
+    replay.link_from(report.format, report.output.as_deref());
     remark(&entry, &replay);
     let failed = |error: io::Error| match error.kind() {
         io::ErrorKind::BrokenPipe => CliError::from(error),

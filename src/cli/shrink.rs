@@ -13,10 +13,11 @@ use super::loaded::Loaded;
 use super::show::options;
 
 pub fn shrink(test: &Test) -> Result<Exit, CliError> {
-    let loaded = Loaded::read(&test.common)?;
+    let loaded = Loaded::read_for_test(&test.common, &test.part)?;
     let (session, plan) = (&loaded.session, plan(&loaded, test)?);
     let mut goes = Options {
         wait: test.pace.wait,
+        gate: loaded.is_gate,
         ..Options::default()
     };
     goes.seed = test.pace.seed.unwrap_or(goes.seed);
@@ -63,6 +64,7 @@ fn plan(loaded: &Loaded, test: &Test) -> Result<Plan, CliError> {
     loaded.refuse(Command::Test, &selection)?;
     let mut how = test.part.options(test.destroy);
     how.destroy = DestroyPolicy::Always;
+    how.gate = loaded.is_gate;
     let mut plan = loaded.session.plan(&selection, Command::Test, &how)?;
     plan.tasks.retain(|task| !Suspect::all(task).is_empty());
     refuse(&plan, loaded.session.configuration())?;

@@ -7,6 +7,7 @@ use banquet_core::record::EVENTS;
 use super::progress::{Failed, Progress, Subject};
 use super::renderer::{Kind, Level, Line};
 use super::summary::{COLUMNS, rows, table};
+use super::text::count_of;
 use super::text::{capital, minutes, path, safe, short};
 use super::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration};
 
@@ -46,6 +47,7 @@ pub fn whole(progress: &Progress, verdict: &Verdict, program: &str) -> String {
         text.push('\n');
     }
     for lines in [
+        warnings(verdict),
         texts(failures(progress, More::Record)),
         last_words(verdict, program),
     ] {
@@ -64,10 +66,65 @@ fn texts(lines: Vec<Line>) -> Vec<String> {
     lines.into_iter().map(|line| line.text).collect()
 }
 
+/// Each weak pass with its advice.
+pub fn warnings(verdict: &Verdict) -> Vec<String> {
+    let mut lines = Vec::new();
+    for subject in &verdict.subjects {
+        let name = if verdict.subjects.len() > 1 {
+            format!("{}: ", subject.name)
+        } else {
+            String::new()
+        };
+        for warning in &subject.warnings {
+            lines.extend([format!("{name}{warning}"), format!("  {}", warning.help)]);
+        }
+    }
+    lines
+}
+
+/// What to do with the machines of the first failed test that still has them.
+fn kept_machines(verdict: &Verdict, program: &str) -> Vec<String> {
+    let is_kept = |(subject, part): &(&verdict::Subject, &verdict::Part)| {
+        let is_destroyed = subject.parts.iter().any(|it| {
+            it.number > part.number
+                && it.step.is_empty()
+                && it.action == "destroy"
+                && it.started.is_some()
+        });
+        let was_created =
+            !part.step.is_empty() || ["converge", "setup", "verify"].contains(&&*part.action);
+        subject.command == "test" && was_created && !is_destroyed
+    };
+    let Some((subject, part)) = verdict.failed().into_iter().find(is_kept) else {
+        return Vec::new();
+    };
+    let member = part.instance.as_ref().or(subject.members.first());
+    let mut lines = Vec::from_iter(member.map(|name| {
+        format!(
+            "The machines are kept. Look around: {program} login {}",
+            shell_words::quote(name)
+        )
+    }));
+    if subject.cluster {
+        lines.push(format!(
+            "Go on from the failed step: {program} test {} --resume",
+            shell_words::quote(&subject.name)
+        ));
+    }
+    lines
+}
+
 /// How the tests ended, what took longest, what to run again.
 pub fn last_words(verdict: &Verdict, program: &str) -> Vec<String> {
-    let mut lines: Vec<String> = counted(verdict).into_iter().collect();
+    let warnings = Some(verdict.warning_count())
+        .filter(|count| *count > 0)
+        .map(|count| count_of(count, "warning"));
+    let counts = [counted(verdict), warnings].into_iter().flatten();
+    let mut lines = Vec::from_iter(
+        counts.reduce(|tests, warnings| format!("{}; {warnings}", tests.trim_end_matches('.'))),
+    );
     lines.extend(slowest(verdict));
+    lines.extend(kept_machines(verdict, program));
     lines.extend(again(verdict, program));
     lines
 }
@@ -193,7 +250,7 @@ fn failure(progress: &Progress, subject: &Subject, failed: &Failed, more: More) 
     let indented = |text: &str| format!("  {text}").trim_end().to_owned();
     lines.extend(failed.failure.message.lines().map(indented));
     lines.extend(failed.failure.hints.iter().map(|hint| format!("  {hint}")));
-    let mut tail = progress.tail(&failed.place).peekable();
+    let mut tail = progress.last_output(failed).into_iter().peekable();
     if tail.peek().is_some() {
         lines.push("  Last output:".into());
         lines.extend(tail.map(|text| format!("    {}", safe(text, false)).trim_end().to_owned()));

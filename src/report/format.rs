@@ -63,6 +63,17 @@ fn beside(path: &Path) -> io::Result<NamedTempFile> {
 }
 
 impl Replay {
+    /// Makes the links to collected files relative, so that they work among the artifacts of a build.
+    /// A page links from its own `file`. Build servers read JUnit's attachments from the workspace.
+    pub fn link_from(&mut self, format: Format, file: Option<&Path>) {
+        let project = std::env::current_dir().unwrap_or_default();
+        self.link_base = match file.and_then(Path::parent) {
+            _ if format == Format::Junit => super::links::workspace_root(&project),
+            Some(directory) => project.join(directory).canonicalize().unwrap_or(project),
+            None => project,
+        };
+    }
+
     /// The report in a form for files.
     pub fn text(&self, format: Format) -> io::Result<String> {
         match format {
@@ -70,7 +81,7 @@ impl Replay {
                 let program = &self.program;
                 Ok(super::ending::whole(&self.progress, &self.verdict, program))
             }
-            Format::Junit => junit(&self.verdict, &self.outputs),
+            Format::Junit => junit(&self.verdict, &self.outputs, &self.link_base),
             Format::Json => Ok(format!(
                 "{}\n",
                 serde_json::to_string_pretty(&self.verdict)?

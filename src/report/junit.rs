@@ -3,13 +3,16 @@
 //! again has `flakyFailure` in it. Written by `quick-junit`.
 
 use std::io;
+use std::path::Path;
 
 use banquet_core::run::{Cause, Failure};
 use quick_junit::{
     NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestRerun, TestSuite,
 };
 
+use super::links::relative_path;
 use super::outputs::Outputs;
+use super::text::AS_EXPECTED;
 use super::text::safe;
 use super::verdict::{Case, Ended, Part, Subject, Test, UNTESTED, Verdict};
 
@@ -19,11 +22,11 @@ const PASSED: usize = 4 << 10;
 const FAILED: usize = 32 << 10;
 
 /// The report as XML.
-pub fn junit(verdict: &Verdict, outputs: &Outputs) -> io::Result<String> {
+pub fn junit(verdict: &Verdict, outputs: &Outputs, link_base: &Path) -> io::Result<String> {
     let mut report = Report::new("kitchen");
     report.set_time(super::verdict::duration(verdict.seconds));
     for (index, subject) in verdict.subjects.iter().enumerate() {
-        report.add_test_suite(suite(verdict, subject, index, outputs));
+        report.add_test_suite(suite(verdict, subject, index, outputs, link_base));
     }
     let text = report.to_string().map_err(io::Error::other)?;
     Ok(as_jenkins_takes_it(&text, &report))
@@ -36,7 +39,13 @@ fn as_jenkins_takes_it(text: &str, report: &Report) -> String {
     text.replacen(&refused, "", 1)
 }
 
-fn suite(verdict: &Verdict, subject: &Subject, index: usize, outputs: &Outputs) -> TestSuite {
+fn suite(
+    verdict: &Verdict,
+    subject: &Subject,
+    index: usize,
+    outputs: &Outputs,
+    link_base: &Path,
+) -> TestSuite {
     let mut suite = TestSuite::new(clean(&subject.name));
     suite.set_time(super::verdict::duration(subject.seconds));
     let started = subject.started.strftime("%Y-%m-%dT%H:%M:%S").to_string();
@@ -49,6 +58,19 @@ fn suite(verdict: &Verdict, subject: &Subject, index: usize, outputs: &Outputs) 
     ] {
         suite.add_property(Property::new(name, clean(value)));
     }
+    for warning in &subject.warnings {
+        suite.add_property(Property::new(
+            format!("warning.{}", clean(&warning.code)),
+            clean(&warning.message),
+        ));
+    }
+    if !subject.warnings.is_empty() {
+        let lines = subject
+            .warnings
+            .iter()
+            .map(|it| clean(&format!("{it}\n  {}", it.help)) + "\n");
+        suite.set_system_err(lines.collect::<String>());
+    }
     let cases = subject.cases.iter().map(|case| {
         let mut written = test_case(subject, case);
         let output = output(subject, case, index, outputs);
@@ -60,12 +82,9 @@ fn suite(verdict: &Verdict, subject: &Subject, index: usize, outputs: &Outputs) 
     suite.add_test_cases(cases.collect::<Vec<_>>());
     if !subject.files.is_empty() {
         // The form of Jenkins's plugin JUnit Attachments.
-        suite.set_system_out(String::from_iter(
-            subject
-                .files
-                .iter()
-                .map(|it| format!("[[ATTACHMENT|{}]]\n", clean(it))),
-        ));
+        suite.set_system_out(String::from_iter(subject.files.iter().map(|it| {
+            format!("[[ATTACHMENT|{}]]\n", clean(&relative_path(it, link_base)))
+        })));
     }
     suite
 }
@@ -119,6 +138,11 @@ fn test_case(subject: &Subject, case: &Case) -> TestCase {
     if let Some(reused) = passed.filter_map(|it| it.reason.as_deref()).next() {
         written.set_system_out(reused);
     }
+    if test.is_none()
+        && matches!(parts[..], [part] if part.expected_failure && part.result == Ended::Passed)
+    {
+        written.set_system_err(AS_EXPECTED);
+    }
     written.set_classname(clean(&case.class));
     written.set_time(super::verdict::duration(case.seconds));
     written
@@ -140,7 +164,7 @@ fn of_subject(subject: &Subject, case: &Case) -> TestCaseStatus {
 fn of_part(part: &Part) -> TestCaseStatus {
     let mut status = match (part.result, &part.failure) {
         (Ended::Passed, _) => TestCaseStatus::success(),
-        (Ended::Allowed, Some(failure)) => allowed(&failure.message),
+        (Ended::Allowed, Some(failure)) => allowed(&failure.message, part.expected_failure),
         (Ended::Partly | Ended::Skipped | Ended::Allowed, _) => {
             skipped(part.reason.as_deref().unwrap_or_default())
         }
@@ -173,7 +197,9 @@ fn of_parts(case: &Case, parts: &[&Part]) -> TestCaseStatus {
     let mut status = match (case.result, whole) {
         (Ended::Passed, _) => TestCaseStatus::success(),
         (Ended::Stopped | Ended::Failed, Some(failure)) => failed(&failure),
-        (Ended::Allowed, Some(failure)) => allowed(&failure.message),
+        (Ended::Allowed, Some(failure)) => {
+            allowed(&failure.message, bad.iter().all(|it| it.expected_failure))
+        }
         (Ended::Partly | Ended::Skipped, _) => skipped(&reasons(&bad)),
         (_, _) => return first.unwrap_or_else(TestCaseStatus::success),
     };
@@ -196,7 +222,7 @@ fn of_test(test: &Test) -> TestCaseStatus {
     let kind = Cause::Verify.word();
     let mut status = match test.result {
         Ended::Passed => TestCaseStatus::success(),
-        Ended::Allowed => allowed(message),
+        Ended::Allowed => allowed(message, test.expected_failure),
         Ended::Partly | Ended::Skipped | Ended::NotRun => skipped(message),
         Ended::Failed | Ended::Stopped | Ended::Unfinished => {
             with(NonSuccessKind::Failure, &clean(message), kind)
@@ -262,8 +288,13 @@ fn skipped(message: &str) -> TestCaseStatus {
     status
 }
 
-fn allowed(message: &str) -> TestCaseStatus {
-    skipped(&format!("failed, which is allowed here: {message}"))
+fn allowed(message: &str, is_expected: bool) -> TestCaseStatus {
+    let how = if is_expected {
+        AS_EXPECTED
+    } else {
+        "failed, which is allowed here"
+    };
+    skipped(&format!("{how}: {message}"))
 }
 
 fn unfinished() -> TestCaseStatus {

@@ -9,6 +9,7 @@ mod expected;
 mod format;
 mod html;
 mod junit;
+mod links;
 mod live;
 mod log_files;
 mod logs;
@@ -40,6 +41,7 @@ use blocks::Blocks;
 use ending::More;
 pub use ending::SHORT;
 pub use format::{Format, prepare, put};
+pub(crate) use links::workspace_root;
 use live::Live;
 use logs::Logs;
 use printer::Printer;
@@ -197,8 +199,16 @@ impl Report {
             let grouped = groups.before(&self.progress, event, &mut self.out);
             self.heard(grouped);
         }
-        for line in self.renderer.lines(&self.progress, event) {
-            self.log(|logs| logs.write(event.at, &line));
+        let lines = self.renderer.lines(&self.progress, event);
+        for line in &lines {
+            self.log(|logs| logs.write(event.at, line));
+        }
+        for line in self
+            .renderer
+            .headline
+            .take()
+            .map_or(lines, |headline| vec![headline])
+        {
             match (&self.screen, &event.kind) {
                 // What a run does not test no brevity hides.
                 (Screen::Quiet, EventKind::Warned { .. }) => {
@@ -296,9 +306,10 @@ impl Report {
         }
         let verdict = Verdict::of(&self.progress);
         let table = summary::table(&self.progress, quiet, self.columns.saturating_sub(MARGIN));
-        let plain = table.is_empty();
+        let plain = table.is_empty() && verdict.warning_count() == 0;
+        let summary = [table, ending::warnings(&verdict)].concat();
         if !plain {
-            self.say(event, "Summary", table);
+            self.say(event, "Summary", summary);
         }
         self.flush();
         if !program {
@@ -406,15 +417,17 @@ impl Report {
             return;
         }
         // Without a record there is still the verdict, without output.
-        let reported = reported.unwrap_or_else(|| Replay {
+        let mut reported = reported.unwrap_or_else(|| Replay {
             path: None,
             progress: self.progress.clone(),
             verdict,
             outputs: outputs::Outputs::default(),
             ending: record::Ending::default(),
             program: self.program.clone(),
+            link_base: PathBuf::new(),
         });
         for (format, path) in std::mem::take(&mut self.files) {
+            reported.link_from(format, Some(&path));
             let written = reported
                 .text(format)
                 .and_then(|text| put(&path, text.as_bytes()));

@@ -9,6 +9,7 @@ use banquet_sdk::{CaseStatus, Stream, TestCase, wording};
 use clap::ValueEnum;
 
 use super::progress::{Progress, Subject};
+use super::text::AS_EXPECTED;
 use super::text::{capital, doing, left_out, minutes, path, reused};
 
 /// How important a line is.
@@ -58,12 +59,19 @@ pub struct Renderer {
     tests: HashMap<Place, (usize, usize)>,
     /// The last failure that was reported for each subject.
     failed: HashMap<String, String>,
+    /// After an event about a failure whose reason is printed at the end of the run: the line for the
+    /// screen. Log files get the lines with the reason.
+    pub headline: Option<Line>,
 }
 
 impl Renderer {
     /// The lines of one event, which `progress` knows of already.
     pub fn lines(&mut self, progress: &Progress, event: &Event) -> Vec<Line> {
+        self.headline = None;
         match &event.kind {
+            EventKind::PassedWeakly { subject, warning } => {
+                vec![word(Level::Warn, &whole(subject), warning.to_string())]
+            }
             EventKind::RunStarted { .. } => {
                 let text = format!("Starting Test Kitchen (v{})", crate::TEST_KITCHEN);
                 vec![banner(&Place::default(), text)]
@@ -95,7 +103,7 @@ impl Renderer {
                 outcome,
                 duration,
                 ..
-            } => self.step_finished(place, title, outcome, *duration),
+            } => self.step_finished(progress, place, title, outcome, *duration),
             EventKind::ActionStarted { place, action } => {
                 self.tests.remove(place);
                 self.action_started(progress, place, action.word())
@@ -111,12 +119,16 @@ impl Renderer {
                 action,
                 outcome,
                 duration,
-            } => self.action_finished(place, action.word(), outcome, *duration),
+            } => self.action_finished(progress, place, action.word(), outcome, *duration),
             EventKind::TestFinished { place, case } => {
                 let (failed, all) = self.tests.entry(place.clone()).or_default();
                 *failed += usize::from(case.status == CaseStatus::Failed);
                 *all += 1;
-                test(place, case)
+                test(
+                    place,
+                    case,
+                    expects_failure(progress, place) && !case.broken,
+                )
             }
             EventKind::FaultSet {
                 place, what, took, ..
@@ -193,6 +205,7 @@ impl Renderer {
 
     fn action_finished(
         &mut self,
+        progress: &Progress,
         place: &Place,
         action: &str,
         outcome: &Outcome,
@@ -236,6 +249,17 @@ impl Renderer {
                 &format!("{} failed on instance <{who}>, as it may", capital(action)),
                 failure,
             ),
+            Outcome::Failed(failure) if failure.verdict && expects_failure(progress, place) => {
+                // The end of the step says whether it was the right failure.
+                self.shown
+                    .remove(&(place.subject.clone(), place.step.clone()));
+                failed(
+                    Level::Info,
+                    place,
+                    &format!("The {action} of <{who}> has not passed"),
+                    failure,
+                )
+            }
             Outcome::Failed(failure) => {
                 self.failed
                     .insert(place.subject.clone(), failure.message.clone());
@@ -246,7 +270,7 @@ impl Renderer {
                         let text = format!("{what}: {tests} of {all} tests failed");
                         vec![word(Level::Error, place, text)]
                     }
-                    _ => failed(Level::Error, place, &what, failure),
+                    _ => self.final_failure(place, &what, failure),
                 }
             }
         }
@@ -254,6 +278,7 @@ impl Renderer {
 
     fn step_finished(
         &mut self,
+        progress: &Progress,
         place: &Place,
         title: &str,
         outcome: &Outcome,
@@ -263,7 +288,28 @@ impl Renderer {
             .shown
             .remove(&(place.subject.clone(), place.step.clone()));
         let step = format!("step {}: {title}", path(&place.step));
+        let expecting = progress
+            .subject(&place.subject)
+            .and_then(|it| it.expecting_step(&place.step));
         match outcome {
+            Outcome::Passed if expecting == Some(&place.step) => {
+                let text = format!(
+                    "Step {} {AS_EXPECTED}: {title} ({}).",
+                    path(&place.step),
+                    minutes(duration)
+                );
+                vec![word(Level::Info, place, text)]
+            }
+            Outcome::Failed(failure)
+                if failure.verdict && expecting.is_some_and(|it| it.len() < place.step.len()) =>
+            {
+                failed(
+                    Level::Info,
+                    place,
+                    &format!("Step {} {AS_EXPECTED}", path(&place.step)),
+                    failure,
+                )
+            }
             Outcome::Passed if shown == Some(true) => Vec::new(),
             Outcome::Passed => {
                 let text = format!("Finished {step} ({}).", minutes(duration));
@@ -302,11 +348,22 @@ impl Renderer {
                     // A step within has said why.
                     vec![word(Level::Error, place, what)]
                 } else {
-                    failed(Level::Error, place, &what, failure)
+                    self.final_failure(place, &what, failure)
                 }
             }
         }
     }
+
+    fn final_failure(&mut self, place: &Place, what: &str, failure: &Failure) -> Vec<Line> {
+        self.headline = Some(word(Level::Error, place, what));
+        failed(Level::Error, place, what, failure)
+    }
+}
+
+fn expects_failure(progress: &Progress, place: &Place) -> bool {
+    progress
+        .subject(&place.subject)
+        .is_some_and(|it| it.expecting_step(&place.step).is_some())
 }
 
 /// A place that is a subject as a whole.
@@ -413,14 +470,15 @@ fn heartbeat(place: &Place, summary: &HeartbeatSummary) -> Vec<Line> {
     lines
 }
 
-fn test(place: &Place, case: &TestCase) -> Vec<Line> {
+fn test(place: &Place, case: &TestCase, is_failure_expected: bool) -> Vec<Line> {
     let mark = match case.status {
         CaseStatus::Passed => "ok",
+        CaseStatus::Failed if is_failure_expected => AS_EXPECTED,
         CaseStatus::Failed => "FAILED",
         CaseStatus::Skipped => "skipped",
     };
     let level = match case.status {
-        CaseStatus::Failed => Level::Error,
+        CaseStatus::Failed if !is_failure_expected => Level::Error,
         _ => Level::Info,
     };
     let took = case

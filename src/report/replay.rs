@@ -22,6 +22,8 @@ pub struct Replay {
     pub ending: Ending,
     /// How the kitchen was called, for commands that are recommended.
     pub program: String,
+    /// The directory from which the report links to collected files.
+    pub(super) link_base: PathBuf,
 }
 
 impl Replay {
@@ -47,6 +49,7 @@ impl Replay {
             outputs,
             ending,
             program: "kitchen".into(),
+            link_base: std::env::current_dir().unwrap_or_default(),
         })
     }
 }

@@ -44,6 +44,7 @@ fn action(word: &str) -> ActionKind {
 pub fn planned(step: &[usize], title: &str, word: &str, member: &str) -> Planned {
     let action = action(word);
     Planned {
+        expects_failure: false,
         step: step.into(),
         title: title.into(),
         case: title.into(),

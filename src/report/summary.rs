@@ -6,6 +6,7 @@ use banquet_core::run::{Cause, Outcome};
 use console::{measure_text_width, truncate_str};
 
 use super::progress::{Done, Progress, Subject};
+use super::text::AS_EXPECTED;
 use super::text::{left_out, minutes, path, safe, short};
 
 /// Columns of a table that is written to no terminal.
@@ -104,9 +105,15 @@ fn steps(subject: &Subject, platforms: &[String]) -> Vec<Row> {
     let mut rows = phases(subject, &done[..first], platforms);
     rows.extend(rounds(&steps).map(|round| {
         let row = row(subject, round.shown, platforms);
+        let is_expected = round.forgiven && subject.has_failed_as_expected(&round.shown.place.step);
         Row {
-            how: if round.forgiven { "allowed" } else { row.how },
+            how: match (is_expected, round.forgiven) {
+                (true, _) => "expected",
+                (_, true) => "allowed",
+                _ => row.how,
+            },
             note: match (round.times, row.note) {
+                _ if is_expected => AS_EXPECTED.into(),
                 (2.., note) if note.is_empty() => format!("{} times", round.times),
                 (_, note) => note,
             },
@@ -238,6 +245,11 @@ fn row(subject: &Subject, done: &Done, platforms: &[String]) -> Row {
     let note = match done.attempts {
         0 | 1 => match &done.outcome {
             Outcome::Reused(since) => format!("valid since {since:.0}"),
+            Outcome::Passed
+                if subject.expecting_step(&done.place.step) == Some(&done.place.step) =>
+            {
+                AS_EXPECTED.into()
+            }
             Outcome::Partly(left) => left_out(left),
             _ => String::new(),
         },

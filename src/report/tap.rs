@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use super::text::AS_EXPECTED;
 use super::text::safe;
 use super::verdict::{Case, Ended, Part, Subject, UNTESTED, Verdict};
 
@@ -15,6 +16,15 @@ pub fn tap(verdict: &Verdict) -> String {
     for (number, point) in (1..).zip(&points) {
         point.write(number, &mut text);
     }
+    for subject in &verdict.subjects {
+        for warning in &subject.warnings {
+            let _ = writeln!(
+                text,
+                "# {}",
+                one_line(&format!("{}: {warning}", subject.name))
+            );
+        }
+    }
     if verdict.result == Ended::Unfinished {
         text.push_str("Bail out! The record of the run ends before the run did.\n");
     }
@@ -27,6 +37,7 @@ struct Point {
     what: String,
     message: Option<String>,
     attempts: u32,
+    is_expected: bool,
 }
 
 /// The line of a case: its class and its name, which are the same in the next run.
@@ -36,6 +47,7 @@ fn of_case(subject: &Subject, case: &Case) -> Point {
         let attempts = u32::try_from(test.retried.len() + 1).unwrap_or(u32::MAX);
         return Point {
             attempts,
+            is_expected: test.expected_failure,
             ..Point::new(case.result, what, test.message.as_deref())
         };
     }
@@ -67,6 +79,7 @@ fn of_case(subject: &Subject, case: &Case) -> Point {
     let message = (!messages.is_empty()).then(|| messages.join(between));
     Point {
         attempts: parts().map(|part| part.attempts).max().unwrap_or(1),
+        is_expected: parts().any(|part| part.expected_failure),
         ..Point::new(case.result, what, message.as_deref())
     }
 }
@@ -78,6 +91,7 @@ impl Point {
             what,
             message: message.map(ToOwned::to_owned),
             attempts: 1,
+            is_expected: false,
         }
     }
 
@@ -91,6 +105,7 @@ impl Point {
         let directive = match self.result {
             Ended::Partly | Ended::Skipped => format!(" # SKIP {reason}"),
             Ended::NotRun => " # SKIP not run".into(),
+            Ended::Allowed if self.is_expected => format!(" # TODO {AS_EXPECTED}: {reason}"),
             Ended::Allowed => format!(" # TODO allowed to fail: {reason}"),
             _ => String::new(),
         };

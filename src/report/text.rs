@@ -4,7 +4,9 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use banquet_core::matrix::actions::Form;
-pub use banquet_core::verdict::text::{doing, left_out, named, path, reused};
+pub use banquet_core::verdict::text::{
+    AS_EXPECTED, count_of, doing, left_out, named, path, reused,
+};
 use banquet_sdk::names::is_harmful;
 use banquet_sdk_tools::escapes::{self, Piece};
 

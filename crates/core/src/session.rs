@@ -7,6 +7,7 @@ use std::time::Instant;
 use banquet_sdk_tools::Secrets;
 
 use crate::config::{self, Config, LoadOptions, Problem};
+use crate::matrix::load_without_steps;
 use crate::matrix::{Matrix, Selection};
 use crate::plan::{self, Command, Facts, Plan, Planner, Strays, Subject};
 use crate::record::Runs;
@@ -15,6 +16,7 @@ use crate::reuse::{Files, Marks, Reader};
 use crate::run::{self, Kitchen, RunHandle};
 use crate::snapshots::Store;
 use crate::state::Project;
+use crate::verdict::rules::review_plan;
 
 /// All that a session takes from outside.
 #[derive(Clone, Debug, Default)]
@@ -45,20 +47,52 @@ impl Session {
     ///
     /// All mistakes in the configuration that keep it from being used.
     pub fn open(options: SessionOptions) -> Result<Self, config::Error> {
+        let configuration = config::load(&options.configuration)?;
+        Self::with_configuration(options, configuration, None)
+    }
+
+    /// Like [`Session::open`], for commands that only remove machines: if the multisuites have mistakes,
+    /// their steps are ignored, and one warning says so.
+    ///
+    /// # Errors
+    ///
+    /// Mistakes in other parts of the configuration.
+    pub fn open_for_removal(options: SessionOptions) -> Result<Self, config::Error> {
+        Self::open(options.clone()).or_else(|error| {
+            let Some((configuration, mut matrix)) =
+                load_without_steps(&options.configuration, &options.registry)
+            else {
+                return Err(error);
+            };
+            let problem = Problem::warning(format!(
+                "the steps are ignored because of a mistake: {error}"
+            ));
+            matrix
+                .warnings
+                .push(problem.help("`kitchen validate` shows it."));
+            Self::with_configuration(options, configuration, Some(matrix))
+        })
+    }
+
+    fn with_configuration(
+        options: SessionOptions,
+        configuration: Config,
+        matrix: Option<Matrix>,
+    ) -> Result<Self, config::Error> {
         let SessionOptions {
             configuration: files,
             registry,
             program,
             secrets,
         } = options;
-        let configuration = config::load(&files)?;
+
         secrets.learn(configuration.secrets());
         let tests = Some(configuration.test_base_path.as_path());
         let mut project = Project::new(&files.root, tests, &files.environment);
         project.file = files.project.map(|file| files.root.join(file));
         // The matrix asks plugins, and their answers are kept in `.kitchen`.
         let found_empty = (!project.kitchen().exists()).then(Instant::now);
-        let mut matrix = Matrix::build(&configuration, &registry)?;
+        let mut matrix = matrix.map_or_else(|| Matrix::build(&configuration, &registry), Ok)?;
         if let Some(original) = project.copied_from() {
             let done = match project.disown() {
                 Ok(()) => "they were moved to .kitchen/copied".into(),
@@ -142,7 +176,14 @@ impl Session {
             registry: self.registry(),
             facts: &facts,
         };
-        planner.plan(&subjects, command, options)
+        let mut plan = planner.plan(&subjects, command, options)?;
+        for task in &mut plan.tasks {
+            task.weak_passes = review_plan(task, self.matrix(), command);
+            if options.gate {
+                task.refuse_weak_passes();
+            }
+        }
+        Ok(plan)
     }
 
     /// A run of `plan`, which begins when its future is awaited or spawned.

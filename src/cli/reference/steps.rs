@@ -1,7 +1,7 @@
 //! The reference of steps: its parts in order, for every form in which it is shown.
 
-use banquet_core::matrix::OPTIONS;
 use banquet_core::matrix::actions::{ACTIONS, Form};
+use banquet_core::matrix::{OPTIONS, VERDICT_OPTIONS};
 
 use super::key::{self, Key};
 use crate::cli::schema;
@@ -34,7 +34,7 @@ pub fn parts() -> Vec<Part> {
     let mut parts = vec![
         Part::Words(FORMS),
         Part::Chapter("Options of every step and block"),
-        Part::Keys(named(&all, &OPTIONS)),
+        Part::Keys(named(&all, &[&OPTIONS[..], &VERDICT_OPTIONS].concat())),
         Part::Words(OWN_KEYS),
         Part::Chapter("Actions"),
     ];

@@ -101,6 +101,8 @@ pub struct Program {
     /// Time limit for a driver that destroys a machine, or what the members of a cluster share
     /// [default: 15m].
     destroy_timeout: Option<Time>,
+    /// Whether `kitchen test` runs as with `--gate` [default: false].
+    gate: Option<bool>,
 }
 
 /// Sections that may stand at the top, on a platform and on a suite. Maps are merged deeply, the
@@ -212,6 +214,8 @@ pub struct Suite {
     process: Option<String>,
     /// Paths that are copied to the files of a run that fails; or `{paths: […], when: always}`.
     collect: Option<Value>,
+    /// `false`: `kitchen test --mutate` leaves this suite alone [default: true].
+    mutate: Option<bool>,
     /// Directory with data, moved to the provisioner.
     data_path: Option<Value>,
     /// Directory with data bags, moved to the provisioner.
@@ -256,6 +260,8 @@ pub struct Multisuite {
     create: Option<Create>,
     /// Roles that are asked for when a fault needs them: `kill role:leader`.
     roles: Option<BTreeMap<String, Role>>,
+    /// Codes of the warnings about weak passes that are not reported for this multisuite.
+    accept_warnings: Option<Names>,
     /// What is done, in order. The first failure ends the test.
     steps: Vec<Entry>,
 }

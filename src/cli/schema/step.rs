@@ -83,8 +83,13 @@ pub struct Step {
     retry_wait: Option<Time>,
     /// A failure is only a warning [default: false].
     allow_failure: Option<bool>,
-    /// The step must fail [default: false].
-    expect_failure: Option<bool>,
+    /// The step must fail. With `{exit_code, contains, matches}` it must fail for this reason
+    /// [default: false].
+    expect_failure: Option<ExpectFailure>,
+    /// Codes of the warnings about weak passes that are not reported for this step.
+    accept_warnings: Option<Names>,
+    /// `false`: `kitchen test --mutate` never leaves out this step [default: true].
+    mutate: Option<bool>,
     /// With `--reuse`, a later run can go on after this step [default: false].
     checkpoint: Option<bool>,
     /// `false`: with `--reuse`, this step and all after it still run [default: true].
@@ -196,6 +201,28 @@ pub struct ExpectAll {
     /// Text in the standard output.
     contains: Option<TextOrNumber>,
     /// A regular expression that matches the standard output.
+    matches: Option<String>,
+}
+
+/// Whether a step must fail, or how.
+#[derive(JsonSchema)]
+#[serde(untagged)]
+pub enum ExpectFailure {
+    /// For any reason.
+    Any(bool),
+    /// For this reason.
+    Reason(FailureReason),
+}
+
+/// How a step must fail.
+#[derive(JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FailureReason {
+    /// The exit code of its command.
+    exit_code: Option<i32>,
+    /// Text in its standard output or standard error.
+    contains: Option<TextOrNumber>,
+    /// A regular expression that matches its standard output or standard error.
     matches: Option<String>,
 }
 

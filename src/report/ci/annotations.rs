@@ -1,5 +1,8 @@
 //! What failed, beside the line of the file that asked for it: GitHub's annotations.
 
+use banquet_core::matrix::WeakPass;
+use banquet_core::run::Place;
+
 use super::{Options, Server};
 use crate::report::progress::{Failed, Progress, Subject};
 use crate::report::text::{capital, path, safe};
@@ -19,15 +22,49 @@ pub fn annotations(progress: &Progress, options: &Options) -> Vec<String> {
         let failures = subject.failures.iter();
         failures.map(move |failed| annotation(subject, failed, options))
     });
-    failures.take(SHOWN).collect()
+    let warnings = progress.subjects.iter().flat_map(|subject| {
+        subject
+            .weak_passes
+            .iter()
+            .map(move |warning| warning_annotation(subject, warning, options))
+    });
+    failures.take(SHOWN).chain(warnings.take(SHOWN)).collect()
+}
+
+fn warning_annotation(subject: &Subject, warning: &WeakPass, options: &Options) -> String {
+    let place = Place {
+        subject: subject.name.clone(),
+        instance: None,
+        step: warning.step.clone(),
+    };
+    let title = property(&safe(
+        &format!("Weak pass on {} [{}]", subject.name, warning.code),
+        false,
+    ));
+    let text = format!(
+        "{}\n{}",
+        safe(&warning.message, false),
+        safe(&warning.help, false)
+    );
+    let text: String = text.chars().take(LONGEST).collect();
+    format!(
+        "::warning {}title={title}::{}",
+        location(&place, options),
+        data(&text)
+    )
+}
+
+/// The keys of an annotation that name the line of the file, each with its comma.
+fn location(place: &Place, options: &Options) -> String {
+    let keys = options.places.of(place).map(|origin| {
+        let file = property(&origin.file.display().to_string());
+        format!("file={file},line={},col={},", origin.line, origin.column)
+    });
+    keys.unwrap_or_default()
 }
 
 fn annotation(subject: &Subject, failed: &Failed, options: &Options) -> String {
-    let mut keys = String::new();
-    if let Some(origin) = options.places.of(&failed.place) {
-        let file = property(&origin.file.display().to_string());
-        keys = format!("file={file},line={},col={},", origin.line, origin.column);
-    }
+    let keys = location(&failed.place, options);
     let lines = failed.failure.message.lines();
     let lines = lines.chain(failed.failure.hints.iter().flat_map(|hint| hint.lines()));
     let text = lines

@@ -51,6 +51,13 @@ pub(super) fn text(progress: &Progress, room: usize) -> String {
                 .iter()
                 .map(|failed| failure(subject, failed)),
         );
+        lines.extend(subject.weak_passes.iter().map(|it| {
+            format!(
+                "- ⚠ {}<br>{}",
+                clean(&format!("{}: {it}", subject.name)),
+                clean(&it.help)
+            )
+        }));
     }
     lines.push(String::new());
     let mut text = String::new();

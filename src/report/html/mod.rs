@@ -80,6 +80,7 @@ fn write(
     head(page, verdict, &title)?;
     page.push_str("<main>\n");
     failures::write(page, replay, log, clock)?;
+    warnings(page, verdict)?;
     page.push_str("<section id=\"timeline\" aria-labelledby=\"h-timeline\">\n");
     page.push_str("<h2 id=\"h-timeline\">Timeline</h2>\n");
     timeline::legend(page)?;
@@ -89,13 +90,33 @@ fn write(
     page.push_str("</section>\n<section id=\"steps\" aria-labelledby=\"h-steps\">\n");
     page.push_str("<h2 id=\"h-steps\">Steps</h2>\n");
     for (index, subject) in verdict.subjects.iter().enumerate() {
-        steps::write(page, index, subject, log, clock)?;
+        steps::write(page, index, subject, log, clock, &replay.link_base)?;
     }
     page.push_str("</section>\n");
     log.write(page)?;
     page.push_str("</main>\n<script>\n");
     page.push_str(SCRIPT);
     page.push_str("</script>\n</body>\n</html>\n");
+    Ok(())
+}
+
+fn warnings(page: &mut String, verdict: &Verdict) -> fmt::Result {
+    if verdict.warning_count() == 0 {
+        return Ok(());
+    }
+    page.push_str("<section id=\"warnings\" aria-labelledby=\"h-warnings\">\n<h2 id=\"h-warnings\">Warnings</h2>\n");
+    for subject in &verdict.subjects {
+        for warning in &subject.warnings {
+            let text = format!("{}: {warning}", subject.name);
+            writeln!(
+                page,
+                "<pre class=\"message\">{}</pre>\n<p class=\"hint\">{}</p>",
+                Safe(&text),
+                Safe(&warning.help)
+            )?;
+        }
+    }
+    page.push_str("</section>\n");
     Ok(())
 }
 
@@ -154,6 +175,7 @@ fn head(page: &mut String, verdict: &Verdict, title: &str) -> fmt::Result {
         ("Steps", steps),
         ("Tests", tested.join(", ")),
         ("Flaky", flaky.to_string()),
+        ("Warnings", verdict.warning_count().to_string()),
         ("Run", verdict.run.clone()),
     ] {
         if !value.is_empty() && value != "0" {

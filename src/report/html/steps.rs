@@ -1,9 +1,12 @@
 //! Every step and every test as a table, for those who search and for readers without scripts.
 
 use std::fmt::{self, Write};
+use std::path::Path;
 
 use super::log::Log;
 use super::markup::{Class, Clock, Safe, moment, took};
+use crate::report::links::relative_path;
+use crate::report::text::AS_EXPECTED;
 use crate::report::text::path;
 use crate::report::verdict::{Ended, Part, Subject, Test};
 
@@ -13,6 +16,7 @@ pub fn write(
     subject: &Subject,
     log: &Log,
     clock: Clock,
+    link_base: &Path,
 ) -> fmt::Result {
     let class = Class(subject.result, subject.flaky);
     writeln!(
@@ -31,14 +35,15 @@ pub fn write(
         )?;
     }
     for file in &subject.files {
+        let file = &relative_path(file, link_base);
         let url = file
-            .trim_start_matches('/')
             .replace('%', "%25")
+            .replace(':', "%3A")
             .replace('#', "%23")
             .replace('?', "%3F");
         writeln!(
             page,
-            "<div><a href=\"file:///{}\">{}</a></div>",
+            "<div><a href=\"{}\">{}</a></div>",
             Safe(&url),
             Safe(file)
         )?;
@@ -173,7 +178,8 @@ fn row(
     }
     write!(
         page,
-        "</td><td>{spent}</td><td class=\"result\">{class}</td><td>"
+        "</td><td>{spent}</td><td class=\"result\">{}</td><td>",
+        result_text(&class, part.expected_failure)
     )?;
     if part.attempts > 1 {
         write!(page, "{} attempts. ", part.attempts)?;
@@ -196,9 +202,10 @@ fn test(page: &mut String, test: &Test) -> fmt::Result {
     write!(
         page,
         "<tr class=\"test {class}\"><th scope=\"row\">{}</th><td>{}</td><td></td><td>{spent}</td>\
-         <td class=\"result\">{class}</td><td>",
+         <td class=\"result\">{}</td><td>",
         Safe(&test.name),
-        Safe(member)
+        Safe(member),
+        result_text(&class, test.expected_failure)
     )?;
     if let Some(message) = &test.message {
         write!(page, "{}", Safe(message))?;
@@ -208,4 +215,12 @@ fn test(page: &mut String, test: &Test) -> fmt::Result {
     }
     page.push_str("</td></tr>\n");
     Ok(())
+}
+
+fn result_text(class: &Class, is_expected_failure: bool) -> String {
+    if is_expected_failure {
+        AS_EXPECTED.into()
+    } else {
+        class.to_string()
+    }
 }

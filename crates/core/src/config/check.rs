@@ -63,9 +63,18 @@ impl Keys {
             Self::Platform => &["name", "os_type", "shell_type"],
             Self::Suite => &[
                 "name", "includes", "excludes", "roles", "start", "ready", "process", "collect",
+                "mutate",
             ],
             Self::Multisuite => {
-                return vec!["name", "includes", "excludes", "steps", "create", "roles"];
+                return vec![
+                    "name",
+                    "includes",
+                    "excludes",
+                    "steps",
+                    "create",
+                    "roles",
+                    "accept_warnings",
+                ];
             }
         };
         let mut known = [own, &ANYWHERE].concat();

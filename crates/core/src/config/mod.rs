@@ -15,6 +15,7 @@ mod report;
 mod scalar;
 mod secrets;
 mod source;
+mod spelling;
 #[cfg(test)]
 mod tests;
 mod yaml;

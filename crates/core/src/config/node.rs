@@ -1,6 +1,7 @@
 //! A tree of values that remember where they were written.
 
 use std::borrow::Cow;
+use std::collections::HashSet;
 
 use banquet_sdk::Section;
 use indexmap::IndexMap;
@@ -120,6 +121,21 @@ impl Node {
             },
             Value::List(_) => "a list".into(),
             Value::Map(_) => "a map".into(),
+        }
+    }
+
+    /// Adds the places of this value, and of all keys and values in it.
+    pub(crate) fn collect_spans(&self, spans: &mut HashSet<Span>) {
+        spans.insert(self.span);
+        match &self.value {
+            Value::Scalar(_) => {}
+            Value::List(list) => list.iter().for_each(|item| item.collect_spans(spans)),
+            Value::Map(map) => {
+                for entry in map.values() {
+                    spans.insert(entry.key);
+                    entry.node.collect_spans(spans);
+                }
+            }
         }
     }
 

@@ -19,6 +19,8 @@ const VALUES_LIMIT: usize = 1_000_000;
 /// How the message about a key ends that is given twice.
 const TWICE: &str = " is given twice";
 
+/// How the message about a dropped `!` or tag begins.
+const DROPS: &str = "YAML drops the ";
 /// Keys at the top that hold multisuites.
 const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
 
@@ -45,42 +47,31 @@ pub fn parse(
         values: 0,
         warnings,
     };
-    let document = reader.document()?;
+    let mut document = reader.document()?;
     if !warnings.is_empty() {
-        refuse_twice(&document, file, warnings);
+        refuse_losses_in_multisuites(&document, file, warnings);
     }
+    super::spelling::preserve_variables(&mut document, source, warnings);
     Ok(document)
 }
 
-/// Of a key that is given twice in a multisuite the value that is lost may be a step's check, or
-/// the steps themselves: there it is an error.
-fn refuse_twice(document: &Node, file: u16, warnings: &mut [Problem]) {
-    let mut keys = HashSet::new();
+/// A repeated key or a dropped tag may lose a step's check or invert it, so in a multisuite it is
+/// an error. Elsewhere the file is read as Test Kitchen reads it.
+fn refuse_losses_in_multisuites(document: &Node, file: u16, warnings: &mut Vec<Problem>) {
+    let mut spans = HashSet::new();
     let top = document.as_map().into_iter().flatten();
     for (_, entry) in top.filter(|(key, _)| MULTISUITES.contains(&key.as_str())) {
-        keys.insert(entry.key);
-        spans_of_keys(&entry.node, &mut keys);
+        spans.insert(entry.key);
+        entry.node.collect_spans(&mut spans);
     }
     for warning in warnings.iter_mut() {
-        let twice = warning.message.ends_with(TWICE);
+        let is_loss = warning.message.ends_with(TWICE) || warning.message.starts_with(DROPS);
         let at = warning.place().map(|place| place.span);
-        if twice && at.is_some_and(|at| at.file == file && keys.contains(&at)) {
+        if is_loss && at.is_some_and(|at| at.file == file && spans.contains(&at)) {
             warning.severity = miette::Severity::Error;
         }
     }
-}
-
-fn spans_of_keys(node: &Node, into: &mut HashSet<Span>) {
-    match &node.value {
-        Value::Scalar(_) => {}
-        Value::List(list) => list.iter().for_each(|item| spans_of_keys(item, into)),
-        Value::Map(map) => {
-            for entry in map.values() {
-                into.insert(entry.key);
-                spans_of_keys(&entry.node, into);
-            }
-        }
-    }
+    warnings.retain(|it| it.severity != miette::Severity::Advice);
 }
 
 struct Reader<'a> {
@@ -240,7 +231,7 @@ impl<'a> Reader<'a> {
     }
 
     fn scalar(
-        &self,
+        &mut self,
         text: &str,
         style: ScalarStyle,
         tag: Option<&Tag>,
@@ -251,21 +242,32 @@ impl<'a> Reader<'a> {
             Some(tag) if matches!(tag.suffix(), "" | "!") => (true, None),
             other => (false, other),
         };
-        // Before quotes it means nothing, and old versions of Psych write it there.
-        if empty_tag && style == ScalarStyle::Plain {
-            let message = "YAML drops the `!` before this text, which would invert a command";
-            let problem = self.problem(message, span, "after a `!`");
-            return Err(problem.help("Put the `!` and the text in quotes: '! COMMAND'."));
+        if empty_tag {
+            let message = format!("{DROPS}`!` before this text, which would invert a command");
+            // Old versions of Psych write it before quoted words such as `'*'`.
+            let is_command = style == ScalarStyle::Plain || text.contains(' ');
+            self.report_dropped_tag(message, span, is_command);
+        } else if let Some(tag) = tag.filter(|tag| !is_known_tag(tag)) {
+            self.report_dropped_tag(
+                format!(
+                    "{DROPS}`!{}` before this text, as an unknown tag",
+                    tag.suffix()
+                ),
+                span,
+                true,
+            );
         }
         let value = match (style, tag) {
-            (ScalarStyle::Plain, None) => scalar::resolve(text).map_err(|refused| {
-                self.problem(
+            (ScalarStyle::Plain, None) => scalar::resolve(text).unwrap_or_else(|refused| {
+                let problem = self.problem(
                     format!("`{text}` is {} and not text", refused.0),
                     span,
                     "read by YAML's rules",
-                )
-                .help(format!("Put it in quotes: '{text}'."))
-            })?,
+                );
+                self.warnings
+                    .push(problem.help(format!("Put it in quotes: '{text}'.")));
+                text.into()
+            }),
             (_, Some(tag)) => tagged(text, tag),
             _ => text.into(),
         };
@@ -273,6 +275,19 @@ impl<'a> Reader<'a> {
             value: Value::Scalar(value),
             span,
         })
+    }
+
+    /// Outside of multisuites it stays a warning if `warns_everywhere`, and is removed otherwise.
+    fn report_dropped_tag(&mut self, message: String, span: Span, warns_everywhere: bool) {
+        let mut problem = self
+            .problem(message, span, "after a `!`")
+            .help("Put the `!` and the text in quotes: '! COMMAND'.");
+        problem.severity = if warns_everywhere {
+            miette::Severity::Warning
+        } else {
+            miette::Severity::Advice
+        };
+        self.warnings.push(problem);
     }
 
     fn refuse_objects(&self, tag: Option<&Tag>, span: Span) -> Result<(), Problem> {
@@ -362,6 +377,10 @@ impl<'a> Reader<'a> {
             }
         }
     }
+}
+
+fn is_known_tag(tag: &Tag) -> bool {
+    tag.core_suffix().is_some() || ["binary", "str", "float"].contains(&tag.suffix())
 }
 
 /// What Psych makes of an explicit tag on a scalar.

@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::matrix::ActionKind;
+use crate::matrix::{ActionKind, WeakPass};
 
 /// The case that stands for tests that were not there, so that reports count a skipped test and
 /// never a passed one.
@@ -237,6 +237,12 @@ pub enum EventKind {
         /// What a person should know.
         message: String,
     },
+    /// A check passed without showing what it claims.
+    PassedWeakly {
+        /// The cluster, or the instance that is worked on by itself.
+        subject: String,
+        warning: WeakPass,
+    },
     /// A step of a multisuite, or a block of them, began.
     StepStarted {
         #[serde(flatten)]
@@ -437,6 +443,9 @@ pub struct Planned {
     /// fail.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub checks: bool,
+    /// Whether it has `expect_failure`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expects_failure: bool,
     /// The instance that it acts on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instance: Option<String>,

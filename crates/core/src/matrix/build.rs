@@ -37,6 +37,10 @@ impl Matrix {
         };
         matrix.destroy_limit = limits::of_destroy(config, &mut problems);
         matrix.keeping = Keeping::of(config, &mut problems);
+        if let Some(section) = config.tree.get("kitchen").and_then(|it| it.node.as_map()) {
+            matrix.gate =
+                super::fields::Fields::new(section, &config.sources, &mut problems).flag("gate");
+        }
         matrix.conflicts = conflicts(&matrix, &suites, &platforms, &config.sources);
         clusters::add(
             &mut matrix,

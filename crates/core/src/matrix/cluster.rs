@@ -1,5 +1,6 @@
 //! One multisuite on one platform, and all that a configuration describes.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use banquet_sdk::{Origin, Section};
@@ -7,7 +8,9 @@ use banquet_sdk::{Origin, Section};
 use super::by_suite::BySuite;
 use super::instance::Instance;
 use super::keeping::Keeping;
+use super::omissions::Omission;
 use super::step::{Step, StepNode, TimeLimit};
+use super::weak_pass::{ACCEPT_KEY, WarningCode};
 use crate::config::Problem;
 
 /// One multisuite on one platform.
@@ -32,6 +35,40 @@ pub struct Cluster {
 }
 
 impl Cluster {
+    /// The step or block at `path`, whose numbers count from 1.
+    pub fn node_at(&self, path: &[usize]) -> Option<&StepNode> {
+        let (first, rest) = path.split_first()?;
+        rest.iter().try_fold(
+            self.steps.get(first.checked_sub(1)?)?,
+            |node, number| match node {
+                StepNode::Block(block) => block.shape.children().nth(number.checked_sub(1)?),
+                StepNode::Step(_) => None,
+            },
+        )
+    }
+
+    /// Calls `visitor` with the path of each block and step, in order.
+    pub fn visit_nodes(&self, visitor: &mut dyn FnMut(&[usize], &StepNode)) {
+        for (node, number) in self.steps.iter().zip(1..) {
+            node.visit(&mut vec![number], visitor);
+        }
+    }
+
+    /// Whether the step at `path`, a block around it or the multisuite accepts this warning.
+    pub fn accepts(&self, code: WarningCode, path: &[usize]) -> bool {
+        let listed = self
+            .settings
+            .values
+            .get(ACCEPT_KEY)
+            .map(ToString::to_string)
+            .unwrap_or_default();
+        let mut nodes = (1..=path.len()).filter_map(|end| self.node_at(&path[..end]));
+        listed
+            .split(['"', ' ', ','])
+            .any(|name| name == code.name())
+            || nodes.any(|node| node.options().accepted_warnings.contains(&code))
+    }
+
     /// The member of suite `suite`.
     pub fn member(&self, suite: &str) -> Option<&Arc<Instance>> {
         let index = self
@@ -79,4 +116,8 @@ pub struct Matrix {
     pub destroy_limit: Option<TimeLimit>,
     /// What is kept from run to run.
     pub keeping: Keeping,
+    /// `kitchen: {gate: true}`.
+    pub gate: bool,
+    /// What each cluster leaves out, by its name.
+    pub omissions: HashMap<String, Vec<Omission>>,
 }

@@ -4,13 +4,17 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::cluster::{Cluster, Matrix};
+use super::fields::Fields;
 use super::fields::unknown;
 use super::levels::Item;
 use super::limits;
 use super::names::{Filter, filter, joined, name_span};
+use super::omissions::Omission;
 use super::plugins::Plugins;
 use super::step::StepNode;
+use super::step::{Action, Step};
 use super::steps::{Cast, Parsed, Reader, Suites};
+use super::weak_pass::read_accepted_codes;
 use crate::config::{
     self, Config, Entry, Keys, Map, Node, Problem, Problems, Severity, Sources, Span, keys_of,
     named_item, section,
@@ -81,6 +85,7 @@ pub fn add(
             builder.cluster(multisuite, platform.name);
         }
     }
+    matrix.omissions = find_omissions(matrix, &multisuites, suites, sources);
     // A platform without a name has its own error.
     let sound = platforms.len() == config::items(&config.tree, "platforms").len()
         && !problems
@@ -95,6 +100,47 @@ pub fn add(
         }
     }
     matrix.refusals = refusals;
+}
+
+fn find_omissions(
+    matrix: &Matrix,
+    multisuites: &[Multisuite<'_>],
+    suites: &[Item<'_>],
+    sources: &Sources,
+) -> HashMap<String, Vec<Omission>> {
+    let mut all = HashMap::new();
+    for cluster in &matrix.clusters {
+        let unverified = suites
+            .iter()
+            .filter(|suite| omits_verifier(cluster, suite.name, suite.node));
+        let mut omissions: Vec<_> = unverified
+            .map(|suite| Omission::Verifier {
+                suite: suite.name.into(),
+            })
+            .collect();
+        let outsiders = matrix
+            .instances
+            .iter()
+            .filter(|it| it.cluster.is_none() && it.platform == cluster.platform);
+        let outsiders: Vec<_> = outsiders.map(AsRef::as_ref).collect();
+        let steps = multisuites
+            .iter()
+            .filter(|it| it.name == cluster.multisuite)
+            .flat_map(|it| &it.steps);
+        for step in steps.filter(|_| !outsiders.is_empty()) {
+            for (pattern, suite, span) in step.matching_outsiders(cluster, &outsiders) {
+                omissions.push(Omission::Suite {
+                    suite,
+                    pattern,
+                    origin: sources.origin(span),
+                });
+            }
+        }
+        if !omissions.is_empty() {
+            all.insert(cluster.name.clone(), omissions);
+        }
+    }
+    all
 }
 
 /// A multisuite that is a cluster on no platform.
@@ -150,6 +196,7 @@ fn read<'a>(node: &'a Node, reader: &mut Reader<'_>) -> Option<Multisuite<'a>> {
     let name = node.get("name")?.as_str()?;
     keys_of(map, Keys::Multisuite, reader.sources, reader.problems);
     created(map, reader.sources, reader.problems);
+    read_accepted_codes(&mut Fields::new(map, reader.sources, reader.problems));
     let filter = filter(node, reader.sources, reader.problems)?;
     let strange = reader.strangers(node);
     let steps = node.get("steps").and_then(Node::as_list);
@@ -406,4 +453,23 @@ fn settings(node: &Node) -> Map {
         .filter(|(key, _)| own(key))
         .map(|(key, entry)| (key.clone(), entry.clone()))
         .collect()
+}
+
+/// Whether `suite_node` configures a verifier that no step of `cluster` runs.
+fn omits_verifier(cluster: &Cluster, suite: &str, suite_node: &Node) -> bool {
+    let Some(member) = cluster.member(suite) else {
+        return false;
+    };
+    let own = &member.verifier;
+    if suite_node.get("verifier").is_none_or(Node::is_null) || own.name == "dummy" {
+        return false;
+    }
+    let runs_it = |step: &Step| {
+        let used = member.for_step(step).verifier;
+        let command = own.section.values.get("command");
+        step.action == Action::Verify
+            && used.name == own.name
+            && (command.is_none() || used.section.values.get("command") == command)
+    };
+    !cluster.verifies(suite).iter().any(|step| runs_it(step))
 }

@@ -219,6 +219,18 @@ impl<'a, 'p> Fields<'a, 'p> {
         self.report(Problem::error(message), node, "here")
     }
 
+    /// Reports that `name` in `node` is not one of the `known` names of a `what`.
+    pub fn report_unknown_name<'n>(
+        &mut self,
+        node: &Node,
+        what: &str,
+        name: &str,
+        known: impl IntoIterator<Item = &'n str>,
+    ) {
+        let problem = Problem::error(format!("unknown {what} `{name}`")).suggest(name, known);
+        self.report::<()>(problem, node, "here");
+    }
+
     fn report<T>(&mut self, problem: Problem, node: &Node, label: &str) -> Option<T> {
         let known = self
             .map

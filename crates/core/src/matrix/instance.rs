@@ -35,6 +35,8 @@ pub struct Service {
     pub collect: Vec<String>,
     /// Whether they are copied after a run that passes too.
     pub collects_always: bool,
+    /// `mutate: false`.
+    pub is_exempt_from_mutation: bool,
 }
 
 /// One suite on one platform.

@@ -20,7 +20,7 @@ pub const LAST_WORD: Duration = Duration::from_millis(500);
 /// The limit of all steps; what is wrong with it is reported.
 pub fn of_steps(config: &Config, problems: &mut Problems) -> Option<TimeLimit> {
     let section = config.tree.get("kitchen")?.node.as_map()?;
-    let keys = [OF_STEPS, OF_DESTROY];
+    let keys = [OF_STEPS, OF_DESTROY, "gate"];
     for (key, entry) in section
         .iter()
         .filter(|(key, _)| !keys.contains(&key.as_str()))

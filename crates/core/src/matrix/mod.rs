@@ -16,15 +16,18 @@ mod kind;
 mod levels;
 pub mod limits;
 mod names;
+mod omissions;
 mod overrides;
 pub mod pattern;
 mod plugins;
+mod salvage;
 mod select;
 mod settings;
 mod step;
 mod steps;
 #[cfg(test)]
 pub(crate) mod tests;
+mod weak_pass;
 mod workload;
 
 pub use by_suite::BySuite;
@@ -36,13 +39,16 @@ pub use keeping::{Keeping, snapshot_name};
 pub use kind::Kind;
 pub(crate) use names::Filter;
 pub use names::strangers;
+pub use omissions::Omission;
 pub use plugins::{NoPlugins, Plugins};
+pub(crate) use salvage::load_without_steps;
 pub use select::{SelectError, Selection};
 pub use settings::Settings;
 pub use step::{
-    Action, Block, Condition, Expect, Part, Repeat, Rollout, Shape, Step, StepNode, StepOptions,
-    TimeLimit, each,
+    Action, Block, Condition, Expect, FailureReason, Part, Repeat, Rollout, Shape, Step, StepNode,
+    StepOptions, TimeLimit, each,
 };
-pub use steps::OPTIONS;
 pub use steps::actions::{self, ActionKind};
+pub use steps::{OPTIONS, VERDICT_OPTIONS};
+pub use weak_pass::{WarningCode, WeakPass};
 pub use workload::{Checker, Workload};

@@ -46,7 +46,13 @@ impl Instance {
                 Kind::Provisioner => &mut instance.provisioner,
                 Kind::Verifier => &mut instance.verifier,
             };
-            *plugin = overridden(plugin, over);
+            let replaced = step.options.replaced_settings.iter();
+            let replaced = replaced.filter(|(of, name, _)| of == kind && *name == plugin.name);
+            *plugin = overridden(
+                plugin,
+                over,
+                &Vec::from_iter(replaced.map(|(.., key)| *key)),
+            );
         }
         instance
     }
@@ -77,7 +83,7 @@ fn overrides_of(kind: Kind, first: bool, overrides: &Section) -> Section {
     over
 }
 
-fn overridden(plugin: &PluginUse, mut over: Section) -> PluginUse {
+fn overridden(plugin: &PluginUse, mut over: Section, replaced: &[&str]) -> PluginUse {
     let named = over.values.shift_remove("name");
     let name = named.and_then(|name| name.as_str().map(str::to_owned));
     match name {
@@ -86,10 +92,16 @@ fn overridden(plugin: &PluginUse, mut over: Section) -> PluginUse {
             named: true,
             section: over.into(),
         },
-        _ => PluginUse {
-            section: plugin.section.overlaid(&over).into(),
-            ..plugin.clone()
-        },
+        _ => {
+            let mut section = plugin.section.overlaid(&over);
+            section
+                .values
+                .retain(|key, _| !replaced.contains(&key.as_str()));
+            PluginUse {
+                section: section.into(),
+                ..plugin.clone()
+            }
+        }
     }
 }
 
@@ -138,10 +150,44 @@ impl Keyed<'_> {
         found
     }
 
+    /// The inherited settings for which the step sets an alternative.
+    pub fn replaced_settings(&self) -> Vec<(Kind, String, &'static str)> {
+        let mut replaced = Vec::new();
+        for (index, kind) in self
+            .form
+            .plugins
+            .iter()
+            .copied()
+            .enumerate()
+            .filter(|_| !self.settings.is_empty())
+        {
+            let sections = CONFIGS
+                .iter()
+                .filter(|(_, of)| *of == kind)
+                .filter_map(|(key, _)| self.settings.get(*key));
+            let is_set = |key: &str| {
+                (index == 0 && self.settings.contains_key(key))
+                    || sections.clone().any(|it| it.node.get(key).is_some())
+            };
+            for name in self.names(kind) {
+                for pair in self.plugins.alternatives(kind, &name) {
+                    match (is_set(pair.winner), is_set(pair.loser)) {
+                        (false, true) => replaced.push((kind, name.clone(), pair.winner)),
+                        (true, false) if pair.is_exclusive => {
+                            replaced.push((kind, name.clone(), pair.loser));
+                        }
+                        _ => {}
+                    }
+                }
+            }
+        }
+        replaced
+    }
+
     /// The keys that the action has whatever the plugins are.
     fn own(&self) -> impl Iterator<Item = &str> {
         let own = self.form.keys.iter().chain(self.further).copied();
-        own.chain(OPTIONS)
+        own.chain(OPTIONS).chain(super::steps::VERDICT_OPTIONS)
     }
 
     /// A key beside `step:` that is no option.

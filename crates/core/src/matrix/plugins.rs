@@ -9,6 +9,11 @@ pub trait Plugins {
 
     /// The keys that a plugin knows; none where the plugin or its keys are unknown.
     fn keys(&self, kind: Kind, name: &str) -> Option<Vec<String>>;
+
+    /// The settings of a plugin that replace each other.
+    fn alternatives(&self, _kind: Kind, _name: &str) -> &'static [banquet_sdk::Alternative] {
+        &[]
+    }
 }
 
 /// A build without plugins.

@@ -8,6 +8,8 @@ use banquet_sdk::{Origin, Section};
 
 use super::fault::{Chaos, Choice, Fault};
 use super::heartbeat::Heartbeat;
+use super::kind::Kind;
+use super::weak_pass::WarningCode;
 use super::workload::Workload;
 
 /// A step or a block of steps.
@@ -20,6 +22,32 @@ pub enum StepNode {
 }
 
 impl StepNode {
+    pub fn options(&self) -> &StepOptions {
+        match self {
+            Self::Step(step) => &step.options,
+            Self::Block(block) => &block.options,
+        }
+    }
+
+    pub fn origin(&self) -> Option<&Origin> {
+        match self {
+            Self::Step(step) => step.origin.as_ref(),
+            Self::Block(block) => block.origin.as_ref(),
+        }
+    }
+
+    /// Calls `visitor` with this node, whose path is `path`, and with each node in it.
+    pub fn visit(&self, path: &mut Vec<usize>, visitor: &mut dyn FnMut(&[usize], &Self)) {
+        visitor(path, self);
+        if let Self::Block(block) = self {
+            for (index, child) in block.shape.children().enumerate() {
+                path.push(block.number(index));
+                child.visit(path, visitor);
+                path.pop();
+            }
+        }
+    }
+
     /// Its options, and those of all blocks and steps in it.
     pub fn all_options(&self) -> Vec<&StepOptions> {
         match self {
@@ -258,6 +286,24 @@ pub struct StepOptions {
     pub always: bool,
     /// More files and directories of the workstation on which the step depends.
     pub reads: Option<Vec<String>>,
+    /// The map form of `expect_failure`.
+    pub failure_reason: Option<FailureReason>,
+    /// Weak passes in this step that are not reported.
+    pub accepted_warnings: Vec<WarningCode>,
+    /// `mutate: false`.
+    pub is_exempt_from_mutation: bool,
+    /// Settings that the step does not inherit, because it sets their alternative: the kind and the
+    /// name of the plugin, and the key.
+    pub replaced_settings: Vec<(Kind, String, &'static str)>,
+}
+
+/// How a step must fail. Texts may hold expressions, and are searched in both output streams.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FailureReason {
+    pub exit_code: Option<i32>,
+    pub contains: Option<String>,
+    /// A regular expression.
+    pub matches: Option<String>,
 }
 
 /// What a step does.

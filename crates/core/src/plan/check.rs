@@ -74,8 +74,12 @@ impl Planner<'_> {
         task.doubts = maker.doubts;
         let message = task.doubts.iter().map(|doubt| doubt.message.clone());
         task.warnings.extend(message);
-        task.warnings
-            .extend(pretended(task).filter(|_| command != Command::Destroy));
+        // For `test` and `verify` it is a weak pass.
+        if task.cluster.is_some()
+            && !matches!(command, Command::Destroy | Command::Test | Command::Verify)
+        {
+            task.warnings.extend(task.missing_driver());
+        }
         task.obstacles = found;
     }
 
@@ -345,18 +349,4 @@ fn checked(kind: Kind, used: &PluginUse, error: Error, found: &mut Vec<Obstacle>
     if !open && !found.contains(&obstacle) {
         found.push(obstacle);
     }
-}
-
-/// A warning of the members that have no machine. The examples of the RFC name no driver, and must run.
-fn pretended(task: &Task) -> Option<String> {
-    let members = task.cluster.as_ref()?.members.iter();
-    let mut names = members.filter(|it| it.has_no_machine()).map(|it| &it.name);
-    let first = names.next()?;
-    let others = match names.count() {
-        0 => String::new(),
-        count => format!(" and {count} more"),
-    };
-    Some(format!(
-        "no `driver` is set for {first}{others}: converges, hooks and faults there only pretend"
-    ))
 }

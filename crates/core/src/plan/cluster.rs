@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::inputs::inputs;
 use super::planner::Planner;
+use super::request::DestroyPolicy;
 use super::request::{Command, Error, Options};
 use super::task::{Item, Subject, Task};
 use super::title::title;
@@ -30,6 +31,10 @@ impl Planner<'_> {
             warnings: Vec::new(),
             obstacles: Vec::new(),
             doubts: Vec::new(),
+            shadowed: HashMap::new(),
+            gaps: Vec::new(),
+            weak_passes: Vec::new(),
+            resumes: options.resume,
         };
         let members = &cluster.members;
         match command {
@@ -61,6 +66,9 @@ impl Planner<'_> {
                     from = fault::last_healthy(cluster, from);
                 }
                 task.warnings.extend(fault::missed(cluster, from));
+                if until < cluster.steps.len() && options.destroy != DestroyPolicy::Never {
+                    task.warnings.push(format!("the machines are destroyed after step {until}: add `--destroy=never` to keep them"));
+                }
                 let steps = cluster.steps.iter().enumerate();
                 task.items.extend(
                     steps
@@ -123,27 +131,42 @@ impl Planner<'_> {
         task.items.extend(steps);
     }
 
-    /// All `verify` steps, and nothing else.
+    /// The `verify` steps and the waits after the last converge, unless they depend on a fault.
     fn verify(&self, cluster: &Cluster, task: &mut Task) {
+        let independent = super::verify::independent_checks(cluster);
+        let exists = |step: &Step| {
+            step.suites()
+                .filter_map(|it| cluster.member(it))
+                .all(|it| self.facts.exists(&it.name))
+        };
+        let is_kept = |step: &Step| {
+            independent.contains(&std::ptr::from_ref(step))
+                && (step.action == Action::Verify || exists(step))
+        };
         let mut suites = HashSet::new();
         task.items = numbered(cluster, &mut |step| {
-            let verify = step.action == Action::Verify;
-            suites.extend(step.suite.clone().filter(|_| verify));
-            verify
+            suites.extend(step.suite.clone().filter(|_| is_kept(step)));
+            is_kept(step)
         });
         if suites.is_empty() {
             let name = &cluster.multisuite;
-            task.warnings.push(format!(
-                "nothing is tested: `{name}` has no `verify` step on {}; `kitchen test` runs all its steps",
-                cluster.platform
-            ));
+            let has_verify = cluster
+                .steps
+                .iter()
+                .any(|node| node.has(&|it| it.action == Action::Verify));
+            let kind = if has_verify {
+                " that works without its faults"
+            } else {
+                ""
+            };
+            task.warnings.push(format!("nothing is tested: `{name}` has no `verify` step on {}{kind}; `kitchen test` runs all its steps", cluster.platform));
         }
         let named = |member: &&Arc<Instance>| suites.contains(&member.suite);
         self.must_exist(cluster.members.iter().filter(named), task);
         let (mut skipped, mut seen) = (Vec::new(), HashSet::new());
         for node in &cluster.steps {
             each(node, &mut |step| {
-                if matters(step) {
+                if matters(step) && !is_kept(step) {
                     let title = title(&StepNode::Step(step.clone()));
                     if seen.insert(title.clone()) {
                         skipped.push(title);
@@ -264,7 +287,7 @@ impl Planner<'_> {
 /// what the tests then meet.
 fn matters(step: &Step) -> bool {
     let effect = step.action.kind().form().effect;
-    step.action != Action::Verify && (step.checks() || effect != Effect::None)
+    step.checks() || effect != Effect::None
 }
 
 fn all(action: Action, members: Vec<Arc<Instance>>) -> Item {

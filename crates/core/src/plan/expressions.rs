@@ -102,7 +102,15 @@ impl Search {
             .as_deref()
             .and_then(|suite| cluster.member(suite));
         let names = Names::of(Some(cluster), member.map(Arc::as_ref), step.rolling);
-        for text in texts(&step.action) {
+        let reason = step
+            .options
+            .failure_reason
+            .iter()
+            .flat_map(|it| it.contains.iter().chain(&it.matches));
+        for text in texts(&step.action)
+            .into_iter()
+            .chain(reason.map(String::as_str))
+        {
             self.text(text, &names, step.origin.as_ref());
         }
         if step.action.kind().user_code().is_some() {

@@ -9,8 +9,9 @@ use super::planner::Planner;
 use super::task::Task;
 use super::{Obstacle, Strike, context, schedule};
 use crate::matrix::{
-    Action, Checker, Cluster, Fault, Heartbeat, Inside, Instance, Kind, Packets, Probe, Step, each,
+    Action, Checker, Cluster, Fault, Heartbeat, Inside, Instance, Kind, Packets, Probe, Step,
 };
+use crate::matrix::{Shape, StepNode};
 
 /// So many faults of a chaos are listed.
 const SHOWN: usize = 20;
@@ -268,16 +269,28 @@ fn cannot(driver: &dyn Driver, member: &Instance, power: Power) -> Obstacle {
 fn in_force(cluster: &Cluster, from: usize) -> Vec<(usize, Arc<Step>)> {
     let mut in_force: Vec<(usize, Arc<Step>)> = Vec::new();
     for (node, number) in cluster.steps.iter().zip(1..from) {
-        each(node, &mut |step| {
+        node.visit(&mut vec![number], &mut |path, node| {
+            let StepNode::Step(step) = node else { return };
             in_force.retain(|(_, set)| !ends(step, set));
             if let Action::Fault { fault, lasts: None } = &step.action
                 && fault.lasts()
+                && !ends_with_block(cluster, path)
             {
                 in_force.push((number, step.clone()));
             }
         });
     }
     in_force
+}
+
+/// Whether the step at `path` is in the `during` of a block.
+fn ends_with_block(cluster: &Cluster, path: &[usize]) -> bool {
+    (1..path.len()).any(|depth| match cluster.node_at(&path[..depth]) {
+        Some(StepNode::Block(block)) => {
+            matches!(&block.shape, Shape::During { beside, .. } if path[depth] <= beside.len())
+        }
+        _ => false,
+    })
 }
 
 /// The last step up to number `from` before which no fault is in force. A run undoes its faults when
@@ -299,7 +312,7 @@ pub(super) fn missed(cluster: &Cluster, from: usize) -> Vec<String> {
 }
 
 /// Whether `later` ends what `set` has broken.
-fn ends(later: &Step, set: &Step) -> bool {
+pub(super) fn ends(later: &Step, set: &Step) -> bool {
     let Action::Fault { fault, .. } = &set.action else {
         return false;
     };
@@ -322,7 +335,7 @@ fn ends(later: &Step, set: &Step) -> bool {
 }
 
 /// What a step about faults means, in lines for a person.
-pub(super) fn described(step: &Step, cluster: Option<&Cluster>) -> Vec<String> {
+pub(super) fn described(step: &Step, cluster: Option<&Cluster>, path: &[usize]) -> Vec<String> {
     let name = |suite: &String| match cluster.and_then(|cluster| cluster.member(suite)) {
         Some(member) => member.name.clone(),
         None => suite.clone(),
@@ -350,8 +363,15 @@ pub(super) fn described(step: &Step, cluster: Option<&Cluster>) -> Vec<String> {
             };
             let until = match lasts {
                 Some(lasts) => format!(", for {}", time(*lasts)),
-                None if fault.lasts() => ", until it is healed".into(),
-                None => String::new(),
+                None if !fault.lasts() => String::new(),
+                None if cluster.is_some_and(|it| ends_with_block(it, path)) => {
+                    ", until the end of `during`".into()
+                }
+                None => match fault {
+                    Fault::Power(Power::Pause) => ", until `resume`".into(),
+                    Fault::Power(_) => ", until `start`".into(),
+                    _ => ", until it is healed".into(),
+                },
             };
             vec![format!("{whom}: {}{how}{until}", fault.word())]
         }

@@ -93,6 +93,10 @@ impl Planner<'_> {
             warnings: Vec::new(),
             obstacles: Vec::new(),
             doubts: Vec::new(),
+            shadowed: HashMap::new(),
+            gaps: Vec::new(),
+            weak_passes: Vec::new(),
+            resumes: false,
         }
     }
 }

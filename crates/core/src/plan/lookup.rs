@@ -1,6 +1,7 @@
 //! Where the tests of a verify are looked for: the names of directories, whether there must be a
 //! test, and what is there before anything runs.
 
+use std::path::PathBuf;
 use std::path::{Component, Path};
 use std::sync::Arc;
 
@@ -107,6 +108,14 @@ fn verified(instance: &str, step: Option<&Step>) -> Verified {
 }
 
 impl Task {
+    pub(super) fn shadowed_tests(
+        &self,
+        instance: &str,
+        step: Option<&Step>,
+    ) -> Option<&(PathBuf, Vec<PathBuf>)> {
+        self.shadowed.get(&verified(instance, step))
+    }
+
     /// What there is to run for `step` of `instance`.
     pub fn found_tests(&self, instance: &str, step: Option<&Step>) -> Option<&FoundTests> {
         self.tests.get(&verified(instance, step))
@@ -158,6 +167,21 @@ impl Planner<'_> {
                 lines: lines(&lookup, &self.project.root),
                 name,
             };
+            let directory = |tests: &Tests| match tests {
+                Tests::Directory { directory, .. } => Some(directory.clone()),
+                _ => None,
+            };
+            let shadowed: Vec<_> = lookup.passed_over().filter_map(directory).collect();
+            if let Some(chosen) = lookup
+                .taken()
+                .and_then(directory)
+                .filter(|_| !shadowed.is_empty())
+            {
+                task.shadowed.insert(
+                    verified(&instance.name, step.as_deref()),
+                    (chosen, shadowed),
+                );
+            }
             let key = verified(&instance.name, step.as_deref());
             task.tests.entry(key).or_insert(found);
         }
@@ -165,7 +189,11 @@ impl Planner<'_> {
 
     /// What the verifier of `instance` finds; none where it cannot be known yet, which is an obstacle
     /// or not known before the run.
-    fn looked_up(&self, instance: &Instance, sought: &Sought) -> Option<(String, Lookup)> {
+    pub(super) fn looked_up(
+        &self,
+        instance: &Instance,
+        sought: &Sought,
+    ) -> Option<(String, Lookup)> {
         let used = &instance.verifier;
         let verifier = self.registry.verifier(&used.name).ok()?;
         let mut cx = context(self.project, instance, used.section.shared(), "");

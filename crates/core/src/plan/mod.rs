@@ -9,11 +9,13 @@ mod context;
 mod expressions;
 mod facts;
 mod fault;
+mod gaps;
 mod inputs;
 mod instance;
 mod living;
 mod lookup;
 mod maker;
+mod mutation;
 mod obstacle;
 mod planner;
 mod render;
@@ -25,6 +27,7 @@ mod task;
 #[cfg(test)]
 mod tests;
 mod title;
+mod verify;
 
 pub use chaos::{Strike, schedule};
 pub use cluster::number;
@@ -33,12 +36,14 @@ pub use expressions::{Misnamed, misnamed};
 pub use facts::Facts;
 pub use inputs::inputs;
 pub use lookup::Sought;
+pub use mutation::Mutation;
 pub use obstacle::Obstacle;
 pub(crate) use obstacle::no_machine;
 pub use render::render;
 pub use shrink::{Suspect, fewest};
 pub use strays::{Strays, as_made, made_otherwise};
 pub use task::FoundTests;
+pub(crate) use task::Gap;
 
 pub use planner::Planner;
 pub use request::{Command, DestroyPolicy, Error, Options};

@@ -45,8 +45,10 @@ impl Planner<'_> {
             task.reuse = command == Command::Test
                 && !options.keeps_machines()
                 && !subject.is_member()
+                && !options.gate
                 && options.reuse.unwrap_or(self.matrix.keeping.reuse);
             self.look_for_tests(&mut task);
+            task.gaps = self.find_gaps(&task, command);
             self.check(&mut task, command);
             tasks.push(task);
         }

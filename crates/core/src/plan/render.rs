@@ -47,6 +47,10 @@ impl Printer<'_> {
         for warning in &task.warnings {
             self.line(1, format_args!("warning: {warning}"));
         }
+        for warning in &task.weak_passes {
+            self.line(1, warning);
+            self.line(2, &warning.help);
+        }
         self.line(1, "members");
         for member in task.subject.members() {
             self.member(member);
@@ -148,7 +152,7 @@ impl Printer<'_> {
                     depth,
                     format_args!("{number} {text}{}", options(&step.options)),
                 );
-                self.step(depth + 2, task, step);
+                self.step(depth + 2, task, step, number);
             }
             StepNode::Block(block) => {
                 let kind = match &block.shape {
@@ -197,13 +201,14 @@ impl Printer<'_> {
     }
 
     /// What a step resolves to.
-    fn step(&mut self, depth: usize, task: &Task, step: &Step) {
+    fn step(&mut self, depth: usize, task: &Task, step: &Step, number: &str) {
         let suite = step.suite.as_deref().unwrap_or_default();
         let cluster = task.cluster.as_ref();
         let member = cluster.and_then(|cluster| cluster.member(suite));
         let member = member.map(|member| member.for_step(step));
         if step.is_fault() || matches!(step.action, Action::Heartbeat(_) | Action::Workload(_)) {
-            let lines = super::fault::described(step, cluster.map(AsRef::as_ref));
+            let path: Vec<usize> = number.split('.').filter_map(|it| it.parse().ok()).collect();
+            let lines = super::fault::described(step, cluster.map(AsRef::as_ref), &path);
             for line in &lines {
                 self.line(depth, line);
             }

@@ -69,6 +69,8 @@ pub struct Options {
     pub reuse: Option<bool>,
     /// The name for the commands `snapshot` and `restore`.
     pub snapshot: String,
+    /// The mode for release gates: a weak pass that the plan shows is an obstacle, and nothing is reused.
+    pub gate: bool,
 }
 
 impl Options {

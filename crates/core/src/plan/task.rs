@@ -1,10 +1,12 @@
 //! A plan as data: one task for each cluster or instance.
 
 use std::collections::HashMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::obstacle::Obstacle;
 use super::request::{Command, DestroyPolicy};
+use crate::matrix::WeakPass;
 use crate::matrix::{Action, Cluster, Instance, StepNode};
 use crate::state::Broken;
 
@@ -76,9 +78,88 @@ pub struct Task {
     pub obstacles: Vec<Obstacle>,
     /// Paths that are missing and may be there in time; each is among the warnings as well.
     pub doubts: Vec<Obstacle>,
+    /// For each verify, the directory whose tests run and the directories that it hides.
+    pub(crate) shadowed: HashMap<Verified, (PathBuf, Vec<PathBuf>)>,
+    pub(crate) gaps: Vec<Gap>,
+    /// The weak passes that the plan alone shows. [`Session::plan`](crate::Session::plan) finds them.
+    pub weak_passes: Vec<WeakPass>,
+    /// Whether it goes on after steps that passed in an earlier run.
+    pub(crate) resumes: bool,
+}
+
+/// Something that a task does not run. Directories are as they are shown to the user.
+#[derive(Clone, Debug)]
+pub(crate) enum Gap {
+    ShadowedTests {
+        step: Vec<usize>,
+        directory: String,
+        chosen: String,
+    },
+    UnverifiedTests {
+        suite: String,
+        directory: String,
+    },
+    IgnoredSetting {
+        step: Vec<usize>,
+        instance: String,
+        ignored: &'static str,
+        winner: &'static str,
+    },
+    NotConverged {
+        instance: String,
+        converge_step: usize,
+    },
 }
 
 impl Task {
+    /// For a gate: turns the weak passes that the plan shows into obstacles.
+    pub(crate) fn refuse_weak_passes(&mut self) {
+        for warning in std::mem::take(&mut self.weak_passes) {
+            let node = self
+                .cluster
+                .as_ref()
+                .and_then(|it| it.node_at(&warning.step));
+            let mut hints = vec![warning.help];
+            if self.cluster.is_some() {
+                let place = if node.is_some() { "step" } else { "multisuite" };
+                hints.push(format!(
+                    "Or write `accept_warnings: [{}]` on the {place}.",
+                    warning.code
+                ));
+            }
+            self.obstacles.push(Obstacle {
+                message: format!(
+                    "a gate allows no weak pass [{}]: {}",
+                    warning.code, warning.message
+                ),
+                hints,
+                at: node.and_then(StepNode::origin).cloned(),
+                of_files: true,
+                missing: false,
+            });
+        }
+    }
+
+    /// Names the members that have no machine. The examples of the RFC name no driver, and must run.
+    pub(crate) fn missing_driver(&self) -> Option<String> {
+        let members = self
+            .cluster
+            .as_ref()
+            .map_or(self.subject.members(), |it| &it.members);
+        let mut names = members
+            .iter()
+            .filter(|it| it.has_no_machine())
+            .map(|it| &it.name);
+        let first = names.next()?;
+        let others = match names.count() {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        Some(format!(
+            "no `driver` is set for {first}{others}: converges, hooks and faults there only pretend"
+        ))
+    }
+
     /// Whether anything in it gives a verdict.
     pub fn checks(&self) -> bool {
         self.items.iter().any(|item| match item {

@@ -235,6 +235,14 @@ impl std::fmt::Debug for Registry {
 }
 
 impl Plugins for Registry {
+    fn alternatives(&self, kind: Kind, name: &str) -> &'static [banquet_sdk::Alternative] {
+        // The protocol has no such list, so a plugin in another process need not be started.
+        match self.outside(kind, name) {
+            Ok(None) => self.info(kind, name).map_or(&[], |info| info.alternatives),
+            _ => &[],
+        }
+    }
+
     fn own_transport(&self, driver: &str) -> Option<String> {
         let transport = self.driver(driver).ok()?.capabilities().transport?;
         Some(transport.into_owned())

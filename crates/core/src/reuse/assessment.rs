@@ -7,6 +7,7 @@ use banquet_sdk::wording::time;
 use banquet_sdk_tools::lookup::shown;
 use jiff::Timestamp;
 
+use super::failed::FailedRun;
 use super::inputs::{Inputs, Reader, differences};
 use super::point::{Marks, Point};
 use super::stage::{Stage, stages};
@@ -83,6 +84,14 @@ impl Assessment {
         });
         if let Some(nearest) = all.first() {
             it.changes = it.differences(&nearest.point, reader);
+        }
+        let failed = FailedRun::read(&Marks::of(&store.project.kitchen(), name));
+        if let Some(index) = failed.and_then(|failed| failed.unchanged_stage(&it.inputs)) {
+            let title = &it.stages[index].title;
+            it.loss = Some(format!(
+                "`{title}` failed with the same inputs, and only new machines can confirm a pass"
+            ));
+            return it;
         }
         for start in all {
             let length = start.point.stages.len();

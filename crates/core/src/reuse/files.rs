@@ -32,6 +32,8 @@ pub(super) struct LeftOut {
     pub paths: BTreeSet<PathBuf>,
     /// Also what Git and Python keep for themselves, at any depth.
     pub caches: bool,
+    /// Also the targets of links. Those in the root file system of a machine mean its own files.
+    pub link_targets: bool,
 }
 
 impl LeftOut {
@@ -78,6 +80,11 @@ impl Files {
             counts_noise: false,
             ..Self::new([0; 32])
         }
+    }
+
+    #[must_use]
+    pub(crate) fn with_key(self, key: [u8; 32]) -> Self {
+        Self { key, ..self }
     }
 
     pub(super) fn ignores(&self, path: &Path) -> bool {
@@ -147,7 +154,10 @@ impl Files {
             if self.ignores(&inner) || left_out.has(path, &name) {
                 continue;
             }
-            let digest = self.walk(&inner, left_out, above)?;
+            let digest = match inner.read_link() {
+                Ok(target) if left_out.link_targets => self.of_text(&format!("{target:?}")),
+                _ => self.walk(&inner, left_out, above)?,
+            };
             content
                 .update(name.as_encoded_bytes())
                 .update(b"/")
@@ -259,7 +269,14 @@ mod tests {
     fn changes(mut files: Files, caches: bool, commands: &[(&str, bool)]) {
         let directory = tempfile::tempdir().unwrap();
         let paths = [directory.path().join("left-out")].into();
-        let (left_out, mut last) = (LeftOut { paths, caches }, String::new());
+        let (left_out, mut last) = (
+            LeftOut {
+                paths,
+                caches,
+                link_targets: false,
+            },
+            String::new(),
+        );
         for (command, changes) in commands {
             let status = std::process::Command::new("sh")
                 .args(["-ec", command])

@@ -88,7 +88,7 @@ impl<'a> Reader<'a> {
         paths.insert(store.project.root.join(".git"));
         let own = LeftOut {
             paths,
-            caches: false,
+            ..LeftOut::default()
         };
         let mut own_and_tests = own.clone();
         own_and_tests.caches = true;
@@ -280,7 +280,9 @@ impl<'a> Reader<'a> {
         let mut cx = context(self.store.project, member, used.section.shared(), "");
         let owner = format!("the {} of {}", kind.key(), member.suite);
         self.text(owner.clone(), &used.name);
+        self.own.link_targets = kind == Kind::Driver;
         self.section(&owner, &used.section);
+        self.own.link_targets = false;
         let declared = match kind {
             Kind::Driver | Kind::Transport => return,
             Kind::Provisioner => registry.provisioner(&used.name).map(|it| it.inputs(&cx)),

@@ -3,12 +3,14 @@
 //! a snapshot. An `assessment` finds the furthest point whose inputs are still the same.
 
 mod assessment;
+mod failed;
 mod files;
 mod inputs;
 mod point;
 mod stage;
 
 pub use assessment::{Assessment, Start};
+pub(crate) use failed::FailedRun;
 pub use files::Files;
 pub use inputs::{Inputs, Reader};
 pub use point::{Done, Marks, Passed, Point, Running};

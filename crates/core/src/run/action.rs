@@ -10,6 +10,7 @@ use super::destroy::destroy;
 use super::hooks;
 use super::job::{BESIDE, Job};
 use super::member::Member;
+use super::observe::blame_timeout;
 use super::scope::Scope;
 use super::verify::run_tests;
 use super::work::Work;
@@ -100,7 +101,7 @@ async fn hooked(
         if job.ended_with_others(&failure) {
             failure.message = BESIDE.into();
         }
-        failure
+        blame_timeout(failure, &work.action, Some(member), scope)
     });
     let ended = match ended {
         Ok(()) if work.action == Action::Destroy => member.forget(),

@@ -8,15 +8,21 @@ use futures::future::BoxFuture;
 use tokio::time::Instant;
 
 use super::block::run_block;
+use super::expected_failure::Captured;
+use super::fault::undo_faults_of;
 use super::job::Job;
 use super::member::Member;
 use super::mistake::Mistake;
 use super::node::RunNode;
+use super::observe::observe_check;
 use super::scope::{Enough, Scope, sleep};
 use super::step::perform;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
+use crate::matrix::FailureReason;
 use crate::matrix::{Action, Repeat, Shape, StepNode, StepOptions};
 use crate::plan::title;
+use crate::verdict::rules::Fact;
+use crate::verdict::text::OTHER_REASON;
 
 /// A step or block, and how often it was tried.
 struct Tries<'a> {
@@ -35,6 +41,15 @@ impl RunNode for Job<'_> {
 
     fn room(&self) -> BoxFuture<'_, ()> {
         self.run.sink.room().boxed()
+    }
+
+    fn end_faults<'a>(
+        &'a self,
+        steps: &'a [Scope],
+        scope: &'a Scope,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        let paths: Vec<_> = steps.iter().map(|it| &it.step[..]).collect();
+        async move { undo_faults_of(self, &paths, scope).await }.boxed()
     }
 
     fn in_service<'a>(
@@ -64,10 +79,7 @@ impl<'a> Tries<'a> {
         Self {
             job,
             node,
-            options: match node {
-                StepNode::Step(step) => &step.options,
-                StepNode::Block(block) => &block.options,
-            },
+            options: node.options(),
             place,
             title: title(node),
             attempts: AtomicU32::new(0),
@@ -91,6 +103,9 @@ impl<'a> Tries<'a> {
             }
             Err(failure) => self.job.failed(failure),
         };
+        if !matches!(outcome, Outcome::Failed(_)) {
+            self.job.baselines.forgive(&scope.step);
+        }
         let finished = EventKind::StepFinished {
             place: self.place,
             title: self.title,
@@ -114,8 +129,15 @@ impl<'a> Tries<'a> {
                 attempt,
             };
             self.job.send(began).await;
+            let (began, changes) = (
+                self.job.clock.now(),
+                self.job.baselines.count_changes(&scope.step),
+            );
             let ended = self.attempt(scope).await;
-            let again = attempt <= self.options.retries && !scope.cancel.is_cancelled();
+            // Another attempt of `idempotent` would find nothing left to change.
+            let has_changed = self.job.baselines.count_changes(&scope.step) > changes;
+            let again =
+                attempt <= self.options.retries && !scope.cancel.is_cancelled() && !has_changed;
             match ended {
                 // There is no time for another attempt: what the last whole one found holds.
                 Err(failure) if self.job.ended_with_others(&failure) => {
@@ -129,6 +151,7 @@ impl<'a> Tries<'a> {
                         failure: failure.clone(),
                     };
                     last = Some(failure);
+                    self.job.recorder.discard_attempt(&scope.step, began);
                     self.job.send(retried).await;
                     attempt += 1;
                     // What is cancelled between two attempts has failed all the same.
@@ -138,6 +161,12 @@ impl<'a> Tries<'a> {
                             .filter(|_| self.job.ended_with_others(&ended))
                             .unwrap_or(ended));
                     }
+                }
+                Ok(()) if attempt > 1 => {
+                    self.job
+                        .recorder
+                        .add_fact(&scope.step, Fact::Flaky { attempts: attempt });
+                    return Ok(());
                 }
                 ended => return ended,
             }
@@ -149,7 +178,11 @@ impl<'a> Tries<'a> {
     async fn rounds(&self, repeat: Repeat, scope: &Scope) -> Result<(), Failure> {
         let limit = self.options.limit.as_ref();
         let limit = limit.filter(|limit| repeat.times.is_none() && !limit.common);
-        let scope = &scope.within(limit);
+        let mut scope = scope.within(limit);
+        if limit.is_some() {
+            scope.rounds_deadline = scope.deadline;
+        }
+        let scope = &scope;
         let over = || limit.is_some() && scope.deadline.is_some_and(|at| Instant::now() >= at);
         let mut failed: Vec<(u32, Failure)> = Vec::new();
         let mut round = 0;
@@ -177,6 +210,10 @@ impl<'a> Tries<'a> {
                 Err(failure) if failure.cause == Cause::Timeout && over() => {
                     round -= 1;
                     if round == 0 {
+                        let failure = Failure {
+                            cause: Cause::Verify,
+                            ..failure
+                        };
                         return Err(failure.hint("No round ended within the step's `timeout`."));
                     }
                 }
@@ -201,10 +238,20 @@ impl<'a> Tries<'a> {
 
     /// One attempt, with `expect_failure` applied to its result.
     async fn attempt(&self, scope: &Scope) -> Result<(), Failure> {
-        let mut scope = scope.within(self.options.limit.as_ref());
+        // A heartbeat takes its own `timeout` as its normal end.
+        let is_heartbeat = matches!(self.node, StepNode::Step(step) if matches!(step.action, Action::Heartbeat(_)));
+        let limit = self
+            .options
+            .limit
+            .as_ref()
+            .filter(|_| !is_heartbeat || self.options.timeout.is_none());
+        let mut scope = scope.within(limit);
+        let outer_output = scope.captured.clone();
         if self.options.expect_failure || scope.mistake.is_some() {
             scope.mistake = Some(Mistake::default());
+            scope.captured = Some(Captured::default());
         }
+        let began = self.job.clock.now();
         let mut ended = match scope.enough.clone() {
             Some(enough) => self.beside(enough, &scope).await,
             None => self.once(&scope).await,
@@ -219,23 +266,67 @@ impl<'a> Tries<'a> {
             // The way may be broken: the next attempt finds a new one.
             member.connection.forget().await;
         }
-        // A verify counts its tests by itself.
+        let reason = self.failure_reason()?;
+        let output = scope.captured.clone().unwrap_or_default();
+        // A stated exit code makes any end of the command its answer, also 127.
+        if reason
+            .as_ref()
+            .is_some_and(|it| it.exit_code.is_some() && it.exit_code == output.summary().exit_code)
+        {
+            ended = ended.map_err(|failure| {
+                let is_answer = matches!(failure.cause, Cause::Verify | Cause::Converge);
+                failure.with_verdict(is_answer)
+            });
+        }
         if let StepNode::Step(step) = self.node
             && step.checks()
-            && step.action != Action::Verify
-            && ended.as_ref().map_or_else(|it| it.verdict, |()| true)
         {
-            self.job.tested();
+            observe_check(self.job, step, &scope, began, &ended);
+            // A verify counts its tests by itself.
+            if step.action != Action::Verify
+                && ended.as_ref().map_or_else(|it| it.verdict, |()| true)
+            {
+                self.job.tested();
+            }
         }
         if self.options.expect_failure {
-            self.inverted(ended)
-        } else {
-            ended
+            ended = self.inverted(ended, reason.as_ref(), &output);
         }
+        if let Some(outer) = outer_output.filter(|_| ended.is_err() && !self.options.allow_failure)
+        {
+            outer.absorb(&output);
+        }
+        ended
+    }
+
+    /// The map form of `expect_failure`, with its expressions replaced.
+    fn failure_reason(&self) -> Result<Option<FailureReason>, Failure> {
+        let Some(reason) = &self.options.failure_reason else {
+            return Ok(None);
+        };
+        let instance = member_of(self.job, self.node).map(|member| &*member.instance);
+        let expressions = self
+            .job
+            .expressions(instance, self.node.has(&|step| step.rolling));
+        let replace = |text: &Option<String>| {
+            text.as_ref()
+                .map(|it| expressions.text(it, self.node.origin()))
+                .transpose()
+        };
+        Ok(Some(FailureReason {
+            exit_code: reason.exit_code,
+            contains: replace(&reason.contains)?,
+            matches: replace(&reason.matches)?,
+        }))
     }
 
     /// The result of what must fail.
-    fn inverted(&self, ended: Result<(), Failure>) -> Result<(), Failure> {
+    fn inverted(
+        &self,
+        ended: Result<(), Failure>,
+        reason: Option<&FailureReason>,
+        output: &Captured,
+    ) -> Result<(), Failure> {
         const OTHER: &str =
             "`expect_failure` expects that the step itself says no, and this is another failure.";
         match ended {
@@ -245,7 +336,18 @@ impl<'a> Tries<'a> {
                 Cause::Verify,
                 format!("{} was expected to fail, and passed", self.title),
             )),
-            Err(failure) if failure.verdict => Ok(()),
+            Err(failure) if failure.verdict => match reason
+                .map(|it| output.find_mismatch(it))
+                .transpose()?
+                .flatten()
+            {
+                None => Ok(()),
+                Some(mismatch) => {
+                    let message = format!("{} {OTHER_REASON}: {mismatch}", self.title);
+                    Err(Failure::new(Cause::Verify, message)
+                        .hint(format!("The failure was: {}", failure.message)))
+                }
+            },
             Err(failure) => Err(failure.hint(OTHER)),
         }
     }

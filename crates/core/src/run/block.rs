@@ -94,6 +94,7 @@ async fn during(
         })
         .collect();
     let sides: Vec<Side<'_>> = beside.iter().map(Side::new).collect();
+    let side_scopes = aside;
     let aside = sides.iter().zip(aside).map(|(side, scope)| {
         let inner = Scope {
             enough: Some(enough.clone()),
@@ -119,7 +120,11 @@ async fn during(
             }
         }
         let ended = sequence(run, steps, &scopes, &main).await;
-        let ended = ended.and_then(|()| sides.iter().try_for_each(Side::was_in_time));
+        let mut ended = ended.and_then(|()| sides.iter().try_for_each(Side::was_in_time));
+        // Heartbeats and workloads must see the recovery, so the faults end before they do.
+        if ended.is_ok() && beside.iter().any(|node| node.has(&is_watcher)) {
+            ended = run.end_faults(side_scopes, scope).await;
+        }
         if ended.is_err() {
             enough.failed.cancel();
         }
@@ -127,11 +132,12 @@ async fn during(
         ended
     };
     let (aside, steps) = tokio::join!(join_all(aside), steps);
+    let undone = run.end_faults(side_scopes, scope).await;
     match (first_failure(aside), steps) {
         // The steps were ended because the other side had failed.
         (Err(failure), Err(ended)) if ended.cause == Cause::Interrupted => Err(failure),
         (Err(aside), Err(steps)) => Err(steps.or_worse(aside)),
-        (aside, steps) => steps.and(aside),
+        (aside, steps) => steps.and(aside).and(undone),
     }
 }
 
@@ -159,6 +165,10 @@ impl<'a> Side<'a> {
         Err(Failure::new(Cause::Verify, message)
             .hint("Let the steps take longer, or put the fault first: the steps then wait for it."))
     }
+}
+
+fn is_watcher(step: &Step) -> bool {
+    matches!(step.action, Action::Heartbeat(_) | Action::Workload(_))
 }
 
 fn sets_fault(step: &Step) -> bool {
@@ -209,6 +219,14 @@ mod tests {
     }
 
     impl RunNode for Fake {
+        fn end_faults<'a>(
+            &'a self,
+            _: &'a [Scope],
+            _: &'a Scope,
+        ) -> BoxFuture<'a, Result<(), Failure>> {
+            Box::pin(async { Ok(()) })
+        }
+
         fn room(&self) -> BoxFuture<'_, ()> {
             Box::pin(async {
                 while self.is_read_slowly && self.running.lock().unwrap().0 > 0 {

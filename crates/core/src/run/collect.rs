@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use banquet_sdk::Discard;
 use banquet_sdk_tools::private;
+use banquet_sdk_tools::shell::Commands;
 use futures::StreamExt;
 
 use super::connect::connect;
@@ -59,10 +61,22 @@ pub(super) async fn fetch(
             .collect();
         let name = names.pop().unwrap_or_default();
         let parent = directory(job, Path::new(&member.instance.name).join(names.join("/")))?;
-        connection
-            .download(&[path], &parent)
-            .await
-            .map_err(|error| Failure::of(Cause::Infrastructure, error))?;
+        if let Err(error) = connection.download(&[path], &parent).await {
+            // A file that the service never wrote is no fault of the infrastructure.
+            let exists = connection
+                .exec(&member.instance.shell().exists(path), &Discard)
+                .await;
+            let is_missing = exists.is_ok_and(|status| status.0 == 1);
+            let failure = Failure::of(Cause::Infrastructure, error);
+            return Err(if is_missing {
+                Failure {
+                    cause: Cause::Verify,
+                    ..failure
+                }
+            } else {
+                failure
+            });
+        }
         let mut files = Vec::new();
         list(&parent.join(name), &mut files);
         if files.len() > LINKED {

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use banquet_sdk::Shell;
 use banquet_sdk::{Exec, ExitStatus, Line, Output, Stdin, async_trait};
 use banquet_sdk_tools::first_line;
 use banquet_sdk_tools::process::{self, Collect};
+use banquet_sdk_tools::shell::stop_on_error_in_gate;
 
 use super::connect::{connect, local_prefix};
 use super::context::{on_member, on_workstation};
@@ -61,11 +63,24 @@ pub(super) async fn exec(
     }
     let connection = connect(job, member, &work, &state, scope).await?;
     let output = Both::new(cx.output.clone());
-    let exec = Exec::new(command.as_str()).env(&cx.environment);
+    // `start` of a suite is not a check, and runs the same way in a gate.
+    let is_start = member
+        .instance
+        .service
+        .start
+        .iter()
+        .any(|it| std::ptr::eq(it, step));
+    let line = if is_start {
+        command.clone()
+    } else {
+        stop_on_error_in_gate(&command, cx.shell(), &cx.environment)
+    };
+    let exec = Exec::new(line).env(&cx.environment);
     let status = connection
         .exec(&exec, &output)
         .await
         .map_err(|error| Failure::of(Cause::Infrastructure, error))?;
+    scope.capture(Some(status.0), "");
     let Err(mut failure) = expected(expect, status, output, &expressions, step) else {
         return Ok(());
     };
@@ -89,11 +104,13 @@ pub(super) async fn run_step(
     let expressions = job.expressions(None, step.rolling);
     let text = |text: &str| expressions.text(text, step.origin.as_ref());
     let command = expressions.command(command, step.origin.as_ref())?;
-    let mut process = process::shell(&local_prefix(job, scope).await?, &command);
+    let variables = on_workstation(job);
+    let line = stop_on_error_in_gate(&command, Shell::Posix, &variables);
+    let mut process = process::shell(&local_prefix(job, scope).await?, &line);
     let root = &job.run.kitchen.project.root;
     let directory = cwd.map_or_else(|| root.clone(), |cwd| root.join(cwd));
     process.current_dir(&directory);
-    process.envs(&on_workstation(job));
+    process.envs(&variables);
     for (name, value) in environment {
         process.env(name, text(value)?);
     }
@@ -101,6 +118,7 @@ pub(super) async fn run_step(
     process::run(process, &Stdin::Empty, &output)
         .await
         .and_then(|status| {
+            scope.capture(Some(status.0), "");
             let ended = status.into_result(&format!("`{command}`"));
             let why = || first_line::of_command(&command, &directory, status);
             ended.map_err(|error| error.with_hints(why()))

@@ -24,6 +24,11 @@ impl SharedConnection {
         Ok(opened)
     }
 
+    /// Whether the machine has been reached.
+    pub fn is_established(&self) -> bool {
+        self.0.try_lock().is_ok_and(|kept| kept.is_some())
+    }
+
     /// The next action opens a new one.
     pub async fn forget(&self) {
         *self.0.lock().await = None;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use banquet_sdk::{Context, Environment, Section, State};
 use banquet_sdk_tools::shell::Commands;
+use banquet_sdk_tools::shell::GATE_VARIABLE;
 
 use super::expression::has_expressions;
 use super::job::Job;
@@ -47,6 +48,9 @@ pub(super) async fn context(
         cx.environment.share(known.environment.clone());
     }
     cx.environment.insert(TESTS_NAME, cx.tests_name.as_str());
+    if job.run.options.gate {
+        cx.environment.insert(GATE_VARIABLE, "1");
+    }
     let user = instance
         .transport
         .section
@@ -145,6 +149,9 @@ pub(super) fn name_peers_file(job: &Job<'_>, instance: &Instance, cx: &mut Conte
 /// The variables of a command of the workstation that is no member's.
 pub(super) fn on_workstation(job: &Job<'_>) -> Environment {
     let cluster = job.task.subject.name().to_owned();
-    let own = BTreeMap::from([("KITCHEN_CLUSTER".to_owned(), cluster)]);
+    let mut own = BTreeMap::from([("KITCHEN_CLUSTER".to_owned(), cluster)]);
+    if job.run.options.gate {
+        own.insert(GATE_VARIABLE.into(), "1".into());
+    }
     Environment::new(job.members.known().environment.clone(), own)
 }

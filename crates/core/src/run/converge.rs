@@ -20,16 +20,29 @@ pub(super) async fn converge(
     state: &mut State,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let before = Files::of(job, member, work, scope).await?;
+    let before = match job.baselines.take_files(&scope.step) {
+        Some(files) => Some(Files(files)),
+        None => Files::of(job, member, work, scope).await?,
+    };
+    if let Some(before) = &before {
+        // If this attempt fails or runs out of time, the next one compares with the same files.
+        job.baselines.keep_files(&scope.step, before.0.clone());
+    }
     let reported = provision(job, member, work, state, scope).await?;
     let after = Files::of(job, member, work, scope).await?;
-    match (before.zip(after), reported) {
+    job.baselines.take_files(&scope.step);
+    let result = match (before.zip(after), reported) {
         _ if !work.idempotent => Ok(()),
         (None, reported) | (_, reported @ Changes::Changed(_)) => unchanged(&reported),
         (Some((before, after)), _) => unchanged(&after.since(&before)).map_err(|failure| {
             failure.hint("`idempotent: {files: true, except: [PATH]}` lets a path change.")
         }),
+    };
+    if let Err(failure @ Failure { verdict: true, .. }) = &result {
+        job.baselines.mark_changed(&scope.step);
+        scope.capture(None, &failure.message);
     }
+    result
 }
 
 /// Converges, up to `max_retries` times more where an exit code or a lost connection asks for
@@ -64,6 +77,11 @@ async fn provision(
             Ok(converged) => break converged,
             Err(error) => error,
         };
+        scope.capture(error.exit_code, "");
+        if work.idempotent && error.has_changes() {
+            job.baselines.mark_changed(&scope.step);
+            return Err(failure(error));
+        }
         if !retry.is_asked_by(&error) || retries == retry.max_retries {
             return Err(failure(advised(error, &retry, retries)));
         }

@@ -76,6 +76,7 @@ fn add(cluster: &Cluster, node: &StepNode, step: &[usize], all: &mut Vec<Planned
         case: case(node),
         action,
         checks,
+        expects_failure: node.options().expect_failure,
         instance: member.map(|member| member.name.clone()),
     });
     if let StepNode::Block(block) = node {

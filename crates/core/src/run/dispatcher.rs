@@ -238,6 +238,10 @@ impl Dispatcher<'_> {
         for warning in &task.warnings {
             self.run.sink.warn(task.subject.name(), warning).await;
         }
+        self.run
+            .sink
+            .report_weak_passes(task.subject.name(), &task.weak_passes)
+            .await;
         let lock = match self.lock(task, task.subject.lock()).await {
             Ok(lock) => lock,
             Err(failure) => return (Outcome::Failed(failure), Vec::new()),

@@ -1,5 +1,6 @@
 //! What is done next on one subject: item after item, then the cleanup.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use futures::{FutureExt, StreamExt};
@@ -9,6 +10,7 @@ use super::action::action;
 use super::collect;
 use super::destroy::dissolve;
 use super::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier};
+use super::freshness;
 use super::gossip::{gossip, late_gossip};
 use super::job::Job;
 use super::node::RunNode;
@@ -21,12 +23,15 @@ use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::{Action, Instance, StepNode};
 use crate::plan::{Command, DestroyPolicy, Item, Subject, inputs, title};
 use crate::state::Ended;
+use crate::verdict::rules;
 
 /// Does the work of one job.
 pub(super) struct Executor<'a> {
     job: Job<'a>,
     /// Those that have ended, in order.
     steps: Vec<StepSummary>,
+    /// The index of the item of the task that began last.
+    last_item: usize,
 }
 
 impl<'a> Executor<'a> {
@@ -34,6 +39,7 @@ impl<'a> Executor<'a> {
         Self {
             job,
             steps: Vec::new(),
+            last_item: 0,
         }
     }
 
@@ -60,12 +66,52 @@ impl<'a> Executor<'a> {
         if ended.is_ok() && self.lacks_verdict() {
             ended = self.without_test().await;
         }
+        if ended.is_ok() {
+            ended = self.judge().await;
+        }
+        self.remember_inputs(&ended).await;
         let ended = self.clean_up(ended, heals).await;
         let outcome = match ended {
             Ok(()) => Outcome::Passed,
             Err(failure) => Outcome::Failed(failure),
         };
         (outcome, self.steps)
+    }
+
+    /// Reports the weak passes that the observations show. In a gate they fail the task.
+    async fn judge(&self) -> Result<(), Failure> {
+        let (job, run) = (&self.job, self.job.run);
+        let judgement = rules::judge(job.task, &job.recorder.take_evidence(), run.options.gate);
+        run.sink
+            .report_weak_passes(job.task.subject.name(), &judgement.warnings)
+            .await;
+        judgement.failure.map_or(Ok(()), Err)
+    }
+
+    /// Stores what a later `--resume` or `--reuse` must know about this test.
+    async fn remember_inputs(&self, ended: &Result<(), Failure>) {
+        let job = &self.job;
+        let Some(cleanup) = job
+            .task
+            .cleanup
+            .filter(|_| !job.run.stop.now.is_cancelled())
+        else {
+            return;
+        };
+        let keeps_machines = cleanup == DestroyPolicy::Never
+            || (cleanup == DestroyPolicy::Passing && ended.is_err());
+        let passed = self.steps.iter().filter(|it| {
+            keeps_machines && !matches!(it.outcome, Outcome::Failed(_) | Outcome::Partly(_))
+        });
+        let passed: Vec<_> = passed.map(|it| it.number).collect();
+        let stored = freshness::store_resume_inputs(job, &passed)
+            .and_then(|()| freshness::store_result_for_reuse(job, ended, self.last_item));
+        if let Err(error) = stored {
+            job.warn(&format!(
+                "the inputs of the steps are not stored for the next run: {error}"
+            ))
+            .await;
+        }
     }
 
     /// Undoes faults, collects files, and destroys, each as far as it is asked for.
@@ -159,6 +205,9 @@ impl<'a> Executor<'a> {
                 Item::Step { number, .. } => Some(*number),
                 _ => None,
             });
+            if task.resumes {
+                freshness::find_changed_inputs(&self.job, first.unwrap_or(usize::MAX));
+            }
             self.job.ledger.begin_with(first)?;
         }
         if task.reuse {
@@ -168,17 +217,17 @@ impl<'a> Executor<'a> {
         if !looks {
             self.job.marks().touch()?;
         }
-        self.each(&task.items, scope, undone).await
+        self.each(0..task.items.len(), scope, undone).await
     }
 
     /// Reports the stages that are still valid, and runs the others.
     async fn reusing(&mut self, scope: &Scope) -> Result<(), Failure> {
         let (task, mut reuse) = (self.job.task, Reuse::begin(&self.job, scope).await?);
         for (index, stage) in reuse.stages.clone().into_iter().enumerate() {
-            let items = &task.items[stage.items];
+            let items = &task.items[stage.items.clone()];
             let Some(done) = reuse.point.stages.get(index) else {
                 reuse.before(&self.job, index).await?;
-                self.each(items, scope, false).await?;
+                self.each(stage.items, scope, false).await?;
                 reuse.after(&self.job, index, scope).await?;
                 continue;
             };
@@ -192,8 +241,15 @@ impl<'a> Executor<'a> {
         Ok(())
     }
 
-    async fn each(&mut self, items: &[Item], scope: &Scope, undone: bool) -> Result<(), Failure> {
-        for item in items {
+    async fn each(
+        &mut self,
+        items: Range<usize>,
+        scope: &Scope,
+        undone: bool,
+    ) -> Result<(), Failure> {
+        for index in items {
+            let item = &self.job.task.items[index];
+            self.last_item = index;
             if scope.cancel.is_cancelled() {
                 return Err(Failure::interrupted());
             }

@@ -57,7 +57,8 @@ impl Failure {
     /// Of a step that asks the driver for something. A refusal is the step's answer only where the
     /// step itself must fail: a block that must fail expects that of its checks.
     pub(super) fn of_driver(self, step: &Step) -> Self {
-        let verdict = self.cause == Cause::Infrastructure && step.options.expect_failure;
+        let verdict = matches!(self.cause, Cause::Infrastructure | Cause::Verify)
+            && step.options.expect_failure;
         self.with_verdict(verdict)
     }
 

@@ -1,13 +1,14 @@
 //! `idempotent: {files: true}`: the files of a machine before and after a converge. The driver says
 //! which paths were ever written, and the machine says what they hold now.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use banquet_sdk::{Changes, Discard, Exec};
 use banquet_sdk_tools::cases;
 use banquet_sdk_tools::tool::Watch;
 
+use super::baselines::FileFacts;
 use super::connect::connect;
 use super::context::context;
 use super::job::Job;
@@ -48,7 +49,7 @@ const SHOWN: usize = 20;
 
 /// The facts of each path that was written; one that was removed has none.
 #[derive(Debug, Default)]
-pub(super) struct Files(BTreeMap<String, BTreeSet<String>>);
+pub(super) struct Files(pub FileFacts);
 
 impl Files {
     /// The files of `member` as they are now; none unless `work` compares them.

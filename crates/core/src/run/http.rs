@@ -60,6 +60,13 @@ impl Target {
     }
 }
 
+/// Whether `host` means the machine that asks.
+pub(super) fn is_loopback(host: &str) -> bool {
+    let address = host.trim_matches(['[', ']']).parse::<std::net::IpAddr>();
+    host.eq_ignore_ascii_case("localhost")
+        || address.is_ok_and(|it| it.is_loopback() || it.is_unspecified())
+}
+
 /// Reads `http://HOST[:PORT][/PATH]`, `:PORT[/PATH]` or `/PATH`.
 pub(super) fn target(url: &str) -> Result<Target> {
     let wrong = |why: &str| {

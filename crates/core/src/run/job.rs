@@ -6,12 +6,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use banquet_sdk::{Driver, Target};
 
+use super::baselines::Baselines;
+use super::clock::Clock;
 use super::expression::{Expressions, Own};
 use super::journal::Journal;
 use super::kitchen::Run;
 use super::ledger::Ledger;
+use super::log_marks::LogMarks;
 use super::member::Member;
 use super::members::Members;
+use super::recorder::Recorder;
 use super::scope::Scope;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::expression::Names;
@@ -37,6 +41,10 @@ pub(super) struct Job<'a> {
     pub made_otherwise: Vec<Arc<Instance>>,
     pub ledger: Ledger,
     pub journal: Journal,
+    pub clock: Clock,
+    pub recorder: Recorder,
+    pub log_marks: LogMarks,
+    pub baselines: Baselines,
     /// Names of the snapshots that this run has saved or restored. No limit removes them now.
     pub snapshots: tokio::sync::Mutex<Vec<String>>,
     /// Whether anything has given a verdict.
@@ -111,6 +119,7 @@ impl<'a> Job<'a> {
             members.push(member);
         }
         let cluster = task.cluster.as_ref().map(|it| it.name.as_str());
+        let clock = Clock::start();
         let job = Self {
             run,
             task,
@@ -118,7 +127,11 @@ impl<'a> Job<'a> {
             is_first: lock.is_new,
             members: Members::new(members, cluster.is_some()),
             made_otherwise: otherwise,
-            ledger: Ledger::open(&project.kitchen(), cluster, &run.id, destroys)?,
+            ledger: Ledger::open(&project.kitchen(), cluster, &run.id, destroys, clock)?,
+            clock,
+            recorder: Recorder::new(clock),
+            log_marks: LogMarks::default(),
+            baselines: Baselines::default(),
             journal: Journal::default(),
             snapshots: Default::default(),
             tested: AtomicBool::new(false),
@@ -201,7 +214,7 @@ impl<'a> Job<'a> {
                 };
                 let (name, since) = (&member.instance.name, &broken.step);
                 let message = format!("{}: {name} is {how} since `{since}`", step.text);
-                Err(Failure::new(Cause::Infrastructure, message))
+                Err(Failure::new(Cause::Verify, message))
             }
         }
     }

@@ -91,6 +91,8 @@ pub struct Options {
     pub seed: u32,
     /// Whether the caller keeps a record. Without one, files of members go to the logs.
     pub is_recorded: bool,
+    /// The mode for release gates: a weak or flaky pass fails, and shell commands end at the first error.
+    pub gate: bool,
 }
 
 impl Default for Options {
@@ -106,6 +108,7 @@ impl Default for Options {
             reports: Vec::new(),
             seed: rand::random(),
             is_recorded: false,
+            gate: false,
         }
     }
 }

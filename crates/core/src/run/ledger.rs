@@ -7,8 +7,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use jiff::Timestamp;
 
-use crate::event::seconds::now;
+use super::clock::Clock;
 use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, Site};
+pub(super) use crate::verdict::rules::statistics::Begun;
 
 /// What is broken in one cluster. An instance without a cluster has an empty ledger, which is never
 /// written.
@@ -17,6 +18,7 @@ pub(super) struct Ledger {
     place: Option<(PathBuf, String)>,
     /// Id of this run.
     run: String,
+    clock: Clock,
     record: Mutex<ClusterRecord>,
     /// The faults of this run, in the order in which they were set.
     begun: Mutex<Vec<Begun>>,
@@ -24,15 +26,6 @@ pub(super) struct Ledger {
     undoing: Mutex<Vec<u64>>,
     /// What was broken from each moment on, in microseconds since 1970.
     timeline: Mutex<Vec<(u64, Vec<String>)>>,
-}
-
-/// When a fault began to be set, for heartbeats to name it.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) struct Begun {
-    /// Microseconds since 1970.
-    pub at: u64,
-    /// The step, as written.
-    pub what: String,
 }
 
 /// Faults that are being undone, until it is dropped.
@@ -69,6 +62,7 @@ impl Ledger {
         cluster: Option<&str>,
         run: &str,
         anew: bool,
+        clock: Clock,
     ) -> Result<Self, Error> {
         let record = match cluster.map(|name| ClusterRecord::read(kitchen, name)) {
             None => ClusterRecord::default(),
@@ -78,6 +72,7 @@ impl Ledger {
         Ok(Self {
             place: cluster.map(|name| (kitchen.into(), name.into())),
             run: run.into(),
+            clock,
             record: Mutex::new(record),
             begun: Mutex::default(),
             undoing: Mutex::default(),
@@ -94,7 +89,10 @@ impl Ledger {
         let before = record.broken.len();
         change(&mut record);
         if record.broken.len() != before {
-            locked(&self.timeline).push((now(), record.broken.iter().take(8).map(named).collect()));
+            locked(&self.timeline).push((
+                self.clock.now(),
+                record.broken.iter().take(8).map(named).collect(),
+            ));
         }
         record.run.clone_from(&self.run);
         record.write(kitchen, cluster)
@@ -127,7 +125,7 @@ impl Ledger {
     /// Notes for heartbeats and workloads that `step` disturbs the cluster now.
     pub fn begins(&self, step: &str) {
         locked(&self.begun).push(Begun {
-            at: now(),
+            at: self.clock.now(),
             what: step.into(),
         });
     }
@@ -290,7 +288,7 @@ mod tests {
     use super::*;
 
     fn open(kitchen: &Path) -> Ledger {
-        Ledger::open(kitchen, Some("shop"), "run", false).unwrap()
+        Ledger::open(kitchen, Some("shop"), "run", false, Clock::start()).unwrap()
     }
 
     fn on_disk(kitchen: &Path) -> ClusterRecord {
@@ -370,7 +368,7 @@ mod tests {
     #[test]
     fn an_instance_without_a_cluster_has_no_file() {
         let kitchen = tempfile::tempdir().unwrap();
-        let ledger = Ledger::open(kitchen.path(), None, "run", false).unwrap();
+        let ledger = Ledger::open(kitchen.path(), None, "run", false, Clock::start()).unwrap();
         ledger.set_all_heard(true).unwrap();
         ledger.remove().unwrap();
         assert!(!ledger.all_heard());
@@ -382,7 +380,15 @@ mod tests {
         let kitchen = tempfile::tempdir().unwrap();
         std::fs::create_dir(kitchen.path().join("clusters")).unwrap();
         std::fs::write(kitchen.path().join("clusters/shop.yml"), "broken: [").unwrap();
-        let open = |anew| Ledger::open(kitchen.path(), Some("shop"), "run", anew);
+        let open = |anew| {
+            Ledger::open(
+                kitchen.path(),
+                Some("shop"),
+                "run",
+                anew,
+                crate::run::clock::Clock::start(),
+            )
+        };
         assert!(open(false).is_err());
         assert!(open(true).unwrap().broken().is_empty());
     }

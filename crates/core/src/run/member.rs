@@ -166,7 +166,7 @@ impl Member {
         }
         let Instance { name, suite, .. } = &*self.instance;
         let message = format!("{step}: {name} does not exist");
-        Err(Failure::new(Cause::Infrastructure, message)
+        Err(Failure::new(Cause::Verify, message)
             .hint(format!("Let a step `create {suite}` come before.")))
     }
 

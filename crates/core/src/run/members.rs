@@ -90,6 +90,18 @@ impl Members {
         index.and_then(|index| self.all.get(*index))
     }
 
+    /// The member that has `host` as a name or as its address.
+    pub fn by_host(&self, host: &str) -> Option<&Member> {
+        self.of_suite(host)
+            .or_else(|| self.named(host))
+            .or_else(|| {
+                self.all.iter().find(|member| {
+                    let peer = member.peer();
+                    peer.address.as_deref() == Some(host) || peer.names().contains(&host)
+                })
+            })
+    }
+
     /// All members as peers, also those that do not exist yet.
     pub fn peers(&self) -> Peers {
         Peers(self.all.iter().map(Member::peer).collect())

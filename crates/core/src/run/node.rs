@@ -13,6 +13,13 @@ pub(super) trait RunNode: Sync {
     /// Waits until the reader of the events can take another one.
     fn room(&self) -> BoxFuture<'_, ()>;
 
+    /// Undoes the faults without `for` that the steps with these scopes have set.
+    fn end_faults<'a>(
+        &'a self,
+        steps: &'a [Scope],
+        scope: &'a Scope,
+    ) -> BoxFuture<'a, Result<(), Failure>>;
+
     /// Waits until `least` of these suites are in service.
     fn in_service<'a>(
         &'a self,

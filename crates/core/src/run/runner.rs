@@ -4,15 +4,17 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use banquet_sdk::Shell;
 use banquet_sdk::{Connection, Environment, Error, Exec, ExitStatus, Output, wording};
 use banquet_sdk_tools::process::{self, Collect};
+use banquet_sdk_tools::shell::stop_on_error_in_gate;
 
 use super::connect::{connect, local_prefix};
 use super::context::{on_member, on_workstation};
 use super::job::Job;
 use super::member::Member;
+use super::probe::Seen;
 use super::scope::Scope;
-use super::wait::Seen;
 use super::work::Work;
 use crate::event::Failure;
 use crate::matrix::Action;
@@ -77,6 +79,11 @@ impl Runner {
                 process::run(command, &exec.stdin, output).await
             }
         }
+    }
+
+    /// The command of a check, which ends at its first error in a gate.
+    pub fn check_command(&self, line: &str, shell: Shell) -> Exec {
+        Exec::new(stop_on_error_in_gate(line, shell, &self.environment))
     }
 
     /// The standard output of a command that succeeds within `timeout`.

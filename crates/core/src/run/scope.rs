@@ -7,6 +7,7 @@ use banquet_sdk_tools::cleanup;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::expected_failure::Captured;
 use super::mistake::Mistake;
 use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
@@ -28,6 +29,10 @@ pub(super) struct Scope {
     pub in_force: Option<CancellationToken>,
     /// Where it must fail, or is in a block that must: looks at its output.
     pub mistake: Option<Mistake>,
+    /// Where it must fail, or is in a block that must: keeps its output and its exit code.
+    pub captured: Option<Captured>,
+    /// When the rounds of `until: failure` end.
+    pub rounds_deadline: Option<Instant>,
 }
 
 /// The end of the steps that something runs beside.
@@ -51,6 +56,8 @@ impl Scope {
             enough: None,
             in_force: None,
             mistake: None,
+            captured: None,
+            rounds_deadline: None,
         }
     }
 
@@ -58,6 +65,14 @@ impl Scope {
     pub fn is_cut_off(&self) -> bool {
         let over = |enough: &Enough| enough.over.is_cancelled();
         self.enough.as_ref().is_some_and(over) && !self.cancel.is_cancelled()
+    }
+
+    /// Keeps the result of a command for `expect_failure`, with `text` that it did not print itself.
+    pub fn capture(&self, exit_code: Option<i32>, text: &str) {
+        if let Some(captured) = &self.captured {
+            captured.set_exit_code(exit_code);
+            captured.add_line(text);
+        }
     }
 
     /// Lets the steps begin that wait for a fault beside them.

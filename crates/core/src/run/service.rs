@@ -6,10 +6,12 @@ use futures::stream::FuturesUnordered;
 use super::command::exec;
 use super::job::Job;
 use super::member::Member;
+use super::observe::{blame_timeout, observe};
 use super::scope::Scope;
 use super::wait::wait;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Step};
+use crate::verdict::rules::{Timing, Viewpoint};
 
 /// Runs the commands of `start`.
 pub(super) async fn start(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
@@ -40,7 +42,7 @@ pub(super) async fn start(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
                     )),
                 )
                 .await;
-            ran.map_err(|failure| no_test(failure, Cause::Converge))?;
+            ran.map_err(|failure| no_recovery(failure, member, &scope))?;
         }
     }
     Ok(())
@@ -65,9 +67,17 @@ pub(super) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
         return Ok(());
     }
     let scope = scope.within(step.options.limit.as_ref());
-    Box::pin(wait(job, step, condition, *interval, &scope))
-        .await
-        .map_err(|failure| no_test(failure, Cause::Timeout))
+    let began = job.clock.now();
+    let waited = Box::pin(wait(job, step, condition, *interval, &scope)).await;
+    waited.map_err(|failure| no_recovery(failure, member, &scope))?;
+    observe(
+        job,
+        &scope,
+        (Viewpoint::default(), Timing::Recovery),
+        began,
+        &Ok(()),
+    );
+    Ok(())
 }
 
 /// Waits until `least` of `suites` are switched on and `ready`.
@@ -118,9 +128,7 @@ fn is_installed(job: &Job<'_>, member: &Member) -> bool {
     member.lives() && (member.last_action().as_deref() != Some("create") || never_converges())
 }
 
-fn no_test(mut failure: Failure, cause: Cause) -> Failure {
-    if failure.cause == Cause::Verify {
-        failure.cause = cause;
-    }
-    failure.with_verdict(false)
+/// A service that does not come back fails the test, but not in the way that `expect_failure` expects.
+fn no_recovery(failure: Failure, member: &Member, scope: &Scope) -> Failure {
+    blame_timeout(failure, &Action::Verify, Some(member), scope).with_verdict(false)
 }

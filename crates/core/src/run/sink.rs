@@ -7,9 +7,11 @@ use banquet_sdk_tools::{Seams, Secrets};
 use jiff::Timestamp;
 use tokio::sync::mpsc;
 
+use super::expected_failure::Captured;
 use super::mistake::Mistake;
 use super::scope::Scope;
 use crate::event::{Event, EventKind, Failure, Outcome, Place};
+use crate::matrix::WeakPass;
 
 /// Takes what happened. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -57,6 +59,16 @@ impl Sink {
         .await;
     }
 
+    pub async fn report_weak_passes(&self, subject: &str, warnings: &[WeakPass]) {
+        for warning in warnings {
+            self.send(EventKind::PassedWeakly {
+                subject: subject.into(),
+                warning: warning.clone(),
+            })
+            .await;
+        }
+    }
+
     /// Masks all text that a configuration, a tool or a machine had a part in; names of subjects and
     /// instances, by which events belong together, are none.
     fn mask(&self, kind: &mut EventKind) {
@@ -71,6 +83,10 @@ impl Sink {
                     .iter_mut()
                     .flat_map(|it| [&mut it.title, &mut it.case]);
                 texts.for_each(|text| self.mask_text(text));
+            }
+            EventKind::PassedWeakly { warning, .. } => {
+                self.mask_text(&mut warning.message);
+                self.mask_text(&mut warning.help);
             }
             EventKind::StepStarted { title, .. } => self.mask_text(title),
             EventKind::HeartbeatSampled { samples, .. } => {
@@ -152,6 +168,7 @@ pub(super) struct Printed {
     pub place: Place,
     seams: Arc<Seams>,
     mistake: Option<Mistake>,
+    captured: Option<Captured>,
 }
 
 impl Printed {
@@ -161,6 +178,7 @@ impl Printed {
             place,
             seams: Arc::default(),
             mistake: scope.mistake.clone(),
+            captured: scope.captured.clone(),
         }
     }
 }
@@ -200,6 +218,9 @@ impl Output for Printed {
             }
         } else if let Some(mistake) = &self.mistake {
             mistake.look_at(&line.text);
+        }
+        if let (Some(captured), Stream::Out | Stream::Err) = (&self.captured, line.stream) {
+            captured.add_line(&line.text);
         }
         let line = self.seams.line(&self.sink.secrets, line);
         self.sink

@@ -12,6 +12,7 @@ use super::destroy::{destroy, dissolve};
 use super::fault::{abandon, none_outlives, powered, status};
 use super::gossip::{as_phase, gossip, late_gossip};
 use super::job::Job;
+use super::log_marking::mark_for_snapshot;
 use super::member::{Member, names};
 use super::scope::Scope;
 use super::service;
@@ -32,6 +33,7 @@ pub(super) async fn save(job: &Job<'_>, name: &str, scope: &Scope) -> Result<Sna
         );
     }
     job.note(scope, format!("saving snapshot {name}")).await;
+    mark_for_snapshot(job, name, scope).await;
     let mut snapshot = store.begin(subject, name);
     snapshot.members = living
         .iter()
@@ -162,6 +164,7 @@ pub(super) async fn restore(
     )
     .await;
     job.snapshots.lock().await.push(snapshot.name.clone());
+    job.log_marks.restore_snapshot(&snapshot.name);
     for member in job.members.iter() {
         abandon(job, member, scope).await;
         none_outlives(job, std::slice::from_ref(&member.instance))?;

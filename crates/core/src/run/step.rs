@@ -10,6 +10,7 @@ use super::gossip::{gossip, late_gossip};
 use super::heartbeat::heartbeat;
 use super::job::Job;
 use super::member::Member;
+use super::observe::{blame_timeout, can_lose_data};
 use super::scope::{Scope, sleep};
 use super::snapshot;
 use super::wait::wait;
@@ -24,6 +25,19 @@ use crate::matrix::{Action, Step};
 /// Each action is boxed by itself: ten thousand steps at once must not each have the size of the
 /// largest.
 pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
+    let is_change = can_lose_data(step);
+    if is_change {
+        job.recorder.record_change(&step.text);
+    }
+    let result = perform_action(job, step, scope).await;
+    // A step that is cut off ends at the same time as the workload beside it.
+    if is_change && !scope.cancel.is_cancelled() {
+        job.recorder.record_change(&step.text);
+    }
+    result.map_err(|failure| blame_timeout(failure, &step.action, job.of_step(step).ok(), scope))
+}
+
+async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
     let limited = |work| scope.limit(&step.text, work);
     let of_driver = |failure: Failure| failure.of_driver(step);
     match &step.action {

@@ -33,11 +33,8 @@ pub(super) async fn run_tests(
     let looked = look_up(&*verifier, &mut cx);
     let lookup = looked.map_err(|error| failed(error, &cx))?;
     cx.environment.insert(TESTS_NAME, cx.tests_name.as_str());
-    if work.action == Action::Verify {
-        passed_over(job, &cx, &lookup, work, scope).await;
-        if lookup.is_vain() {
-            return untested(job, &cx, &keys, &lookup, &[], work, scope).await;
-        }
+    if work.action == Action::Verify && lookup.is_vain() {
+        return untested(job, &cx, &keys, &lookup, &[], work, scope).await;
     }
     let connection = if work.action == Action::Verify && work.instance.has_no_machine() {
         Arc::new(NoMachine)
@@ -73,24 +70,21 @@ pub(super) async fn run_tests(
         return untested(job, &cx, &keys, &lookup, &cases, work, scope).await;
     }
     job.tested();
+    capture_failures(&cases, scope);
     check_cases(&cases)
 }
 
-/// Reports directories that hold tests which are not run.
-async fn passed_over(job: &Job<'_>, cx: &Context, lookup: &Lookup, work: &Work, scope: &Scope) {
-    let Some(Tests::Directory { directory, .. }) = lookup.taken() else {
-        return;
-    };
-    let taken = shown(directory, &cx.root);
-    for tests in lookup.passed_over() {
-        if let Tests::Directory { directory, .. } = tests {
-            let other = shown(directory, &cx.root);
-            let message = format!(
-                "the tests in {other} are not run: {taken} holds tests as well, and comes first"
-            );
-            let place = job.place(&work.instance, scope);
-            job.send(EventKind::Warned { place, message }).await;
-        }
+/// Keeps the messages of the failed tests, and the exit code that a verifier gives as its message.
+fn capture_failures(cases: &[TestCase], scope: &Scope) {
+    let failed = cases
+        .iter()
+        .filter(|case| case.status == CaseStatus::Failed);
+    for message in failed.filter_map(|case| case.message.as_deref()) {
+        let code = message
+            .lines()
+            .next()
+            .and_then(|line| line.strip_prefix("exit code ")?.parse().ok());
+        scope.capture(code, message);
     }
 }
 

@@ -1,27 +1,34 @@
 //! `wait`: a condition is looked at until it holds or its time is up.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Connection, Environment, ErrorKind, Exec, ExitStatus, Peer, Result, Shell};
+use banquet_sdk::{Connection, Exec, ExitStatus, PortStream};
 use banquet_sdk_tools::process::Collect;
-use banquet_sdk_tools::shell::Commands;
+use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
+use tokio::time::Instant;
 
 use super::connect::connect;
-use super::context::on_member;
-use super::expression::Expressions;
-use super::http;
+use super::context::{context, on_member};
+use super::heartbeat::{Http, ask_once};
+use super::http::{self, Question, Target};
 use super::job::Job;
-use super::mistake::is_mistake;
+use super::listeners::is_loopback_only;
+use super::member::Member;
+use super::probe::{Seen, check_answer, last_line};
 use super::scope::Scope;
 use super::work::Work;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Condition, Step};
+use crate::matrix::{Action, Condition, Kind, Step, WarningCode};
+use crate::verdict::rules::Fact;
 
 /// The time for the first look. It doubles after each look that gets no answer: the machine may be
 /// slow, and not stuck.
 const LOOK: Duration = Duration::from_secs(10);
 /// The first pause between two looks; each further one is twice as long, up to the interval.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
+/// Outside of a gate, a wait that finds only an old line of a log waits this long for a new one.
+const NEW_LINE_LIMIT: Duration = Duration::from_secs(5);
 
 /// A step `wait`.
 pub(super) async fn wait(
@@ -33,40 +40,46 @@ pub(super) async fn wait(
 ) -> Result<(), Failure> {
     let member = job.living(step)?;
     let work = Work::step(step, &member.instance, job.task);
-    let expressions = job.expressions(Some(&work.instance), step.rolling);
-    let mut wanted = Wanted::new(condition, step, &expressions, &member.peer())?;
+    let wanted = Wanted::new(job, member, step, condition, &work, scope).await?;
     let state = member.state();
-    if let Wanted::Command { environment, .. } = &mut wanted {
-        *environment = on_member(job, &work, &state, scope).await?.environment;
-    }
-    let connecting = connect(job, member, &work, &state, scope);
-    let connecting = scope.limit(&step.text, connecting).await;
+    let connecting = scope
+        .limit(&step.text, connect(job, member, &work, &state, scope))
+        .await;
     // Of a member that a step has switched off, no answer is the answer.
-    let off = job.ledger.silenced(&member.instance.name).is_some();
-    let connection = connecting.map_err(|failure| failure.with_verdict(off))?;
-    wanted
-        .poll(
-            &*connection,
-            work.instance.shell(),
-            interval,
-            &step.text,
-            scope,
-        )
-        .await
+    let connection = connecting.map_err(|failure| match failure.cause {
+        Cause::Infrastructure | Cause::Timeout
+            if job.ledger.silenced(&member.instance.name).is_some() =>
+        {
+            Failure {
+                cause: Cause::Verify,
+                verdict: true,
+                ..failure
+            }
+        }
+        _ => failure,
+    })?;
+    let waiter = Waiter {
+        job,
+        member,
+        connection,
+        wanted,
+        scope,
+    };
+    waiter.poll(interval, &step.text).await?;
+    waiter.check_listeners().await;
+    Ok(())
 }
 
 /// A condition with its expressions replaced.
-pub(super) enum Wanted {
+enum Wanted {
     Port(u16),
     Http {
-        url: http::Target,
+        route: Route,
+        target: Target,
         status: Option<u16>,
         body: Option<regex::Regex>,
     },
-    Command {
-        line: String,
-        environment: Environment,
-    },
+    Command(Exec),
     File(String),
     Log {
         file: String,
@@ -74,16 +87,29 @@ pub(super) enum Wanted {
     },
 }
 
+/// How a request gets to the host of a URL.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Route {
+    /// The member itself, through its transport.
+    Own,
+    /// Another member, through the network of the cluster.
+    Peer,
+    /// A host outside of the cluster, or a port that the member publishes on the workstation.
+    Workstation,
+}
+
 impl Wanted {
-    /// The condition for `member`: its own address in an URL is the member itself.
-    pub fn new(
-        condition: &Condition,
+    async fn new(
+        job: &Job<'_>,
+        member: &Member,
         step: &Step,
-        known: &Expressions,
-        member: &Peer,
+        condition: &Condition,
+        work: &Work,
+        scope: &Scope,
     ) -> Result<Self, Failure> {
-        let text = |text: &str| known.text(text, step.origin.as_ref());
-        let expression = |written: &str| {
+        let expressions = job.expressions(Some(&work.instance), step.rolling);
+        let text = |text: &str| expressions.text(text, step.origin.as_ref());
+        let pattern = |written: &str| {
             let text = &text(written)?;
             http::pattern(text).map_err(|error| {
                 Failure::new(Cause::Config, format!("{}: {text:?}: {error}", step.text))
@@ -91,205 +117,333 @@ impl Wanted {
         };
         Ok(match condition {
             Condition::Port(port) => Self::Port(*port),
-            Condition::Http { url, status, body } => Self::Http {
-                url: http::target(&text(url)?)
+            Condition::Http { url, status, body } => {
+                let target = http::target(&text(url)?)
                     .map_err(|it| Failure::of(Cause::Config, it))?
-                    .seen_by(member),
-                status: *status,
-                body: body.as_deref().map(expression).transpose()?,
-            },
-            Condition::Command(command) => Self::Command {
-                line: known.command(command, step.origin.as_ref())?,
-                environment: Environment::default(),
-            },
+                    .seen_by(&member.peer());
+                Self::Http {
+                    route: choose_route(job, member, work, &target, scope).await?,
+                    target,
+                    status: *status,
+                    body: body.as_deref().map(pattern).transpose()?,
+                }
+            }
+            Condition::Command(command) => {
+                let line = expressions.command(command, step.origin.as_ref())?;
+                let cx = on_member(job, work, &member.state(), scope).await?;
+                Self::Command(
+                    Exec::new(stop_on_error_in_gate(&line, cx.shell(), &cx.environment))
+                        .env(&cx.environment),
+                )
+            }
             Condition::File(file) => Self::File(text(file)?),
             Condition::Log { file, matches } => Self::Log {
                 file: text(file)?,
-                matches: expression(matches)?,
+                matches: pattern(matches)?,
+            },
+        })
+    }
+}
+
+async fn choose_route(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    target: &Target,
+    scope: &Scope,
+) -> Result<Route, Failure> {
+    let Some(host) = &target.host else {
+        return Ok(Route::Own);
+    };
+    if !http::is_loopback(host) {
+        return Ok(job
+            .members
+            .by_host(host)
+            .map_or(Route::Workstation, |_| Route::Peer));
+    }
+    let state = member.state();
+    let cx = context(job, work, Kind::Driver, &state, scope).await?;
+    let published = job.driver_of(member)?.published_ports(&cx, &state).await?;
+    Ok(
+        if published.contains(&target.port) || job.is_workstation(&member.instance) {
+            Route::Workstation
+        } else {
+            Route::Own
+        },
+    )
+}
+
+enum Look {
+    Holds,
+    /// Only lines from before the last restart match.
+    OldLine,
+    Lacks(Seen),
+}
+
+impl From<Option<Seen>> for Look {
+    fn from(seen: Option<Seen>) -> Self {
+        seen.map_or(Self::Holds, Self::Lacks)
+    }
+}
+
+struct Waiter<'a> {
+    job: &'a Job<'a>,
+    member: &'a Member,
+    connection: Arc<dyn Connection>,
+    wanted: Wanted,
+    scope: &'a Scope,
+}
+
+impl Waiter<'_> {
+    /// Looks until it holds, soon again at first, then every `interval`. Fails with what was seen last.
+    async fn poll(&self, interval: Duration, what: &str) -> Result<(), Failure> {
+        let mut last = Look::Lacks(Seen {
+            answered: false,
+            ..Seen::no("there was no time to look")
+        });
+        let result = self
+            .scope
+            .limit(what, self.look_until_found(interval, &mut last))
+            .await;
+        match (result, last) {
+            (
+                Ok(())
+                | Err(Failure {
+                    cause: Cause::Timeout,
+                    ..
+                }),
+                Look::OldLine,
+            ) => {
+                if let Wanted::Log { file, .. } = &self.wanted {
+                    let member = self.member.instance.name.clone();
+                    self.job.recorder.add_fact(
+                        &self.scope.step,
+                        Fact::StaleLogLine {
+                            member,
+                            file: file.clone(),
+                        },
+                    );
+                }
+                Ok(())
+            }
+            (
+                Err(
+                    mut failure @ Failure {
+                        cause: Cause::Timeout,
+                        ..
+                    },
+                ),
+                Look::Lacks(seen),
+            ) => {
+                failure.message = format!("{}; last seen: {}", failure.message, seen.text);
+                // Its own limit is part of what it asks for; that of all steps is none.
+                if !self.scope.limit.as_ref().is_some_and(|limit| limit.common) {
+                    failure.cause = Cause::Verify;
+                    failure.verdict = seen.answered;
+                }
+                self.scope
+                    .capture(seen.exit_code, &(seen.output + &seen.text));
+                Err(failure)
+            }
+            (result, _) => result,
+        }
+    }
+
+    async fn look_until_found(&self, interval: Duration, last: &mut Look) -> Result<(), Failure> {
+        let (mut pause, mut patience) = (FIRST_PAUSE.min(interval), LOOK);
+        let started = Instant::now();
+        loop {
+            *last = match tokio::time::timeout(patience, self.look(patience)).await {
+                Ok(Ok(look)) => look,
+                Ok(Err(failure)) if failure.cause == Cause::Infrastructure => {
+                    Look::Lacks(Seen::no(failure.message))
+                }
+                Ok(Err(failure)) => return Err(failure),
+                Err(_) => {
+                    patience *= 2;
+                    Look::Lacks(Seen::no("no answer in time"))
+                }
+            };
+            match last {
+                Look::Holds => return Ok(()),
+                Look::OldLine
+                    if !self.job.run.options.gate && started.elapsed() > NEW_LINE_LIMIT =>
+                {
+                    return Ok(());
+                }
+                _ => tokio::time::sleep(pause).await,
+            }
+            pause = (pause * 2).min(interval);
+        }
+    }
+
+    async fn look(&self, patience: Duration) -> Result<Look, Failure> {
+        let shell = self.member.instance.shell();
+        Ok(match &self.wanted {
+            Wanted::Port(port) => self
+                .connection
+                .dial(*port)
+                .await
+                .err()
+                .map(|error| Seen::no(error.message))
+                .into(),
+            Wanted::Http {
+                route,
+                target,
+                status,
+                body,
+            } => {
+                let host = target.host.as_deref().unwrap_or("localhost");
+                let question = Question::get(host, &target.path);
+                let stream: banquet_sdk::Result<Box<dyn PortStream>> = match route {
+                    Route::Own => self.connection.dial(target.port).await,
+                    Route::Workstation => Ok(Box::new(
+                        tokio::net::TcpStream::connect((
+                            host.trim_matches(['[', ']']),
+                            target.port,
+                        ))
+                        .await?,
+                    )),
+                    Route::Peer => {
+                        let peer = self.job.members.by_host(host).filter(|peer| peer.lives());
+                        let Some(peer) = peer else {
+                            return Ok(Look::Lacks(Seen::no(format!("{host} does not exist"))));
+                        };
+                        let body = body.as_ref().map(|it| it.as_str().to_owned());
+                        let http = Http {
+                            question: question.clone(),
+                            status: *status,
+                            body,
+                        };
+                        match ask_once(self.job, self.member, target, http, patience, self.scope)
+                            .await?
+                        {
+                            Some(Seen {
+                                exit_code: Some(127),
+                                ..
+                            }) => self.dial_without_curl(peer, target.port).await?,
+                            seen => return Ok(seen.into()),
+                        }
+                    }
+                };
+                let answer = async { http::ask(stream?, &question).await }.await;
+                answer
+                    .map_or_else(
+                        |error| Some(error.message),
+                        |it| check_answer(&it, *status, body.as_ref()),
+                    )
+                    .map(Seen::no)
+                    .into()
+            }
+            Wanted::Command(exec) => {
+                let (status, out, err) = self.run(exec).await?;
+                (!status.success())
+                    .then(|| Seen::exit(status, &out, &err))
+                    .into()
+            }
+            Wanted::File(file) => {
+                let (status, ..) = self.run(&shell.exists(file)).await?;
+                (!status.success())
+                    .then(|| Seen::no(format!("{file} does not exist")))
+                    .into()
+            }
+            Wanted::Log { file, matches } => match self.run(&shell.read(file)).await? {
+                (ExitStatus(0), out, _) if matches.is_match(&out) => {
+                    self.look_at_new_lines(file, matches).await?
+                }
+                (ExitStatus(0), out, _) => Look::Lacks(Seen::no(format!(
+                    "the last line is {:?}",
+                    last_line(&out, "")
+                ))),
+                (_, _, err) => Look::Lacks(Seen::no(last_line("", &err))),
             },
         })
     }
 
-    /// Looks until it holds, soon again at first, then every `interval`. Fails with what was seen
-    /// last.
-    pub async fn poll(
+    /// If the member cannot send the request, the peer's own transport gives the same answer, unless
+    /// the network has a fault.
+    async fn dial_without_curl(
         &self,
-        connection: &dyn Connection,
-        shell: Shell,
-        interval: Duration,
-        what: &str,
-        scope: &Scope,
-    ) -> Result<(), Failure> {
-        let mut seen = Seen {
-            text: "there was no time to look".into(),
-            answered: false,
+        peer: &Member,
+        port: u16,
+    ) -> Result<banquet_sdk::Result<Box<dyn PortStream>>, Failure> {
+        if let Some(fault) = self
+            .job
+            .ledger
+            .broken()
+            .iter()
+            .find(|it| it.what.is_of_links())
+        {
+            let message = format!(
+                "{} needs curl to ask a peer while `{}` is in force",
+                self.member.instance.name, fault.step
+            );
+            return Err(Failure::new(Cause::Config, message)
+                .hint("Install curl there, or wait for a `command`."));
+        }
+        let work = Work::of(Action::Create, &peer.instance, self.job.task);
+        Ok(connect(self.job, peer, &work, &peer.state(), self.scope)
+            .await?
+            .dial(port)
+            .await)
+    }
+
+    async fn look_at_new_lines(&self, file: &str, matches: &regex::Regex) -> Result<Look, Failure> {
+        let accepts_old_lines = self
+            .job
+            .task
+            .cluster
+            .as_ref()
+            .is_some_and(|it| it.accepts(WarningCode::StaleLogLine, &self.scope.step));
+        let exec = self
+            .job
+            .log_marks
+            .read_new_part(&self.member.instance.name, file);
+        let Some(exec) = exec.filter(|_| !accepts_old_lines) else {
+            return Ok(Look::Holds);
         };
-        let looking = async {
-            let (mut pause, mut patience) = (FIRST_PAUSE.min(interval), LOOK);
-            loop {
-                let look = tokio::time::timeout(patience, self.look(connection, shell)).await;
-                if look.is_err() {
-                    patience *= 2;
-                }
-                match look.unwrap_or_else(|_| Ok(Some(Seen::no("no answer in time")))) {
-                    Ok(None) => return Ok(()),
-                    Ok(Some(found)) => seen = found,
-                    Err(error) if error.kind == ErrorKind::Machine => {
-                        seen = Seen::no(error.message);
-                    }
-                    Err(error) => return Err(Failure::of(Cause::Verify, error)),
-                }
-                tokio::time::sleep(pause).await;
-                pause = (pause * 2).min(interval);
-            }
+        let (_, new_part, _) = self.run(&exec).await?;
+        Ok(if matches.is_match(&new_part) {
+            Look::Holds
+        } else {
+            Look::OldLine
+        })
+    }
+
+    async fn check_listeners(&self) {
+        let port = match &self.wanted {
+            Wanted::Port(port) => *port,
+            Wanted::Http {
+                route: Route::Own,
+                target,
+                ..
+            } => target.port,
+            _ => return,
         };
-        match scope.limit(what, looking).await {
-            Err(mut failure) if failure.cause == Cause::Timeout => {
-                failure.message = format!("{}; last seen: {}", failure.message, seen.text);
-                // Its own limit is part of what it asks for; that of all steps is none.
-                if !scope.limit.as_ref().is_some_and(|limit| limit.common) {
-                    failure.cause = Cause::Verify;
-                    failure.verdict = seen.answered;
-                }
-                Err(failure)
-            }
-            other => other,
+        let instance = &self.member.instance;
+        let has_peers = self.job.task.cluster.is_some() && !self.job.is_workstation(instance);
+        if has_peers
+            && instance.shell() == banquet_sdk::Shell::Posix
+            && is_loopback_only(&*self.connection, port).await
+        {
+            self.job.recorder.add_fact(
+                &self.scope.step,
+                Fact::LoopbackOnly {
+                    member: instance.name.clone(),
+                    port,
+                },
+            );
         }
     }
 
-    /// None where it holds, else what is in its place.
-    async fn look(&self, connection: &dyn Connection, shell: Shell) -> Result<Option<Seen>> {
-        match self {
-            Self::Port(port) => {
-                let dialed = connection.dial(*port).await;
-                Ok(dialed.err().map(|error| Seen::no(error.message)))
-            }
-            Self::Http { url, status, body } => {
-                let answer = match &url.host {
-                    None => match connection.dial(url.port).await {
-                        Ok(stream) => {
-                            let question = http::Question::get("localhost", &url.path);
-                            http::ask(stream, &question).await
-                        }
-                        Err(error) => Err(error),
-                    },
-                    Some(host) => other(host, url).await,
-                };
-                Ok(match answer {
-                    Err(error) => Some(Seen::no(error.message)),
-                    Ok(answer) => check_answer(&answer, *status, body.as_ref()).map(Seen::no),
-                })
-            }
-            Self::Command { line, environment } => {
-                let exec = Exec::new(line.as_str()).env(environment);
-                let (status, out, err) = asked(connection, exec).await?;
-                Ok((!status.success()).then(|| Seen::exit(status, &out, &err)))
-            }
-            Self::File(file) => {
-                let (status, ..) = asked(connection, shell.exists(file)).await?;
-                Ok((!status.success()).then(|| Seen::no(format!("{file} does not exist"))))
-            }
-            Self::Log { file, matches } => {
-                let (status, out, err) = asked(connection, shell.read(file)).await?;
-                Ok(match status.0 {
-                    0 if matches.is_match(&out) => None,
-                    0 => Some(Seen::no(format!(
-                        "the last line is {:?}",
-                        last_line(&out, "")
-                    ))),
-                    _ => Some(Seen::no(last_line("", &err))),
-                })
-            }
-        }
-    }
-}
-
-async fn other(host: &str, url: &http::Target) -> Result<http::Answer> {
-    let stream = tokio::net::TcpStream::connect((host, url.port)).await?;
-    http::ask(Box::new(stream), &http::Question::get(host, &url.path)).await
-}
-
-pub(super) fn check_answer(
-    answer: &http::Answer,
-    status: Option<u16>,
-    body: Option<&regex::Regex>,
-) -> Option<String> {
-    let good = status.map_or(answer.status < 400, |status| status == answer.status);
-    if !good {
-        return Some(format!("status {}", answer.status));
-    }
-    let matched = body.is_none_or(|body| body.is_match(&answer.body));
-    (!matched).then(|| {
-        format!(
-            "a body that begins {:?}",
-            answer.body.chars().take(80).collect::<String>()
-        )
-    })
-}
-
-/// What was there in place of what is asked for.
-pub(super) struct Seen {
-    pub text: String,
-    /// Whether it answers the question: a command that could not be started does not.
-    pub answered: bool,
-}
-
-impl Seen {
-    pub fn no(text: impl Into<String>) -> Self {
-        let text = text.into();
-        Self {
-            text,
-            answered: true,
-        }
-    }
-
-    /// A command that did not exit with 0.
-    pub fn exit(status: ExitStatus, out: &str, err: &str) -> Self {
-        Self {
-            text: format!("exit code {}: {}", status.0, last_line(out, err)),
-            answered: status.is_own_code() && !err.lines().any(is_mistake),
-        }
-    }
-}
-
-async fn asked(connection: &dyn Connection, exec: Exec) -> Result<(ExitStatus, String, String)> {
-    let text = Collect::default();
-    let status = connection.exec(&exec, &text).await?;
-    let (out, err) = text.into_parts();
-    Ok((status, out, err))
-}
-
-fn last_line(out: &str, err: &str) -> String {
-    let lines = err.lines().rev().chain(out.lines().rev());
-    lines
-        .map(str::trim)
-        .find(|line| !line.is_empty())
-        .unwrap_or("no output")
-        .into()
-}
-
-#[cfg(test)]
-mod tests {
-    use banquet_sdk::{Context, Identity, State, Transport};
-    use tokio_util::sync::CancellationToken;
-
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn a_machine_that_answers_slowly_is_heard() {
-        let settings = banquet_sdk_testing::settings(serde_json::json!({"sleep": 25}));
-        let cx = Context::for_tests(Identity::for_tests(), "/".into(), settings);
-        let state = State::in_memory();
-        let connection = banquet_dummy::transport::Dummy
-            .connect(&cx, &state)
+    async fn run(&self, exec: &Exec) -> Result<(ExitStatus, String, String), Failure> {
+        let text = Collect::default();
+        let status = self
+            .connection
+            .exec(exec, &text)
             .await
-            .unwrap();
-        let (wanted, scope) = (
-            Wanted::File("/ready".into()),
-            Scope::new(&CancellationToken::new()),
-        );
-        let waiting = wanted.poll(&*connection, Shell::Posix, FIRST_PAUSE, "wait", &scope);
-        let ended = tokio::time::timeout(Duration::from_secs(60), waiting).await;
-        assert!(matches!(ended, Ok(Ok(()))));
+            .map_err(|error| Failure::of(Cause::Verify, error))?;
+        let (out, err) = text.into_parts();
+        Ok((status, out, err))
     }
 }

@@ -1,5 +1,6 @@
-//! What came of a run, as plain data: made of the summary, put beside the record, printed by
-//! `kitchen report --format json`, and what JUnit, TAP and HTML are made of.
+//! Decides what has passed. The [`rules`] judge the plan and the observations of a run, and their
+//! results become events. [`progress`] folds all events, and a [`Verdict`] is the result as plain data:
+//! it is stored beside the record, and the exit code and all reports are made from it.
 
 mod blocks;
 mod case;
@@ -9,11 +10,13 @@ mod lasting;
 mod of;
 mod part;
 pub mod progress;
+pub mod rules;
 pub mod text;
 
 use std::collections::HashSet;
 
 use crate::event::{Cause, Failure};
+use crate::matrix::WeakPass;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -95,6 +98,9 @@ pub struct Subject {
     /// Absolute paths of the histories of workloads, and of the files from `collect` and `fetch`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<String>,
+    /// Checks that passed without showing what they claim.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<WeakPass>,
 }
 
 impl Verdict {
@@ -114,6 +120,13 @@ impl Verdict {
             failed.extend(innermost.map(|part| (subject, part)));
         }
         failed
+    }
+
+    pub fn warning_count(&self) -> usize {
+        self.subjects
+            .iter()
+            .map(|subject| subject.warnings.len())
+            .sum()
     }
 
     /// Whether anything passed only when it was tried again.

@@ -91,7 +91,9 @@ impl Subject {
         };
         let reported = parts.iter().any(|part| part.result >= Ended::Stopped);
         let planned = subject.planned.iter().map(|it| (&it.step[..], it));
+        let progress = subject;
         let mut subject = Self {
+            warnings: subject.weak_passes.clone(),
             name: subject.name.clone(),
             cluster: subject.cluster,
             suite: subject.suite.clone(),
@@ -119,10 +121,26 @@ impl Subject {
                 .collect(),
         };
         blocks::forgive(&mut subject.parts, &mut subject.tests);
+        mark_expected_failures(progress, &mut subject.parts, &mut subject.tests);
         let again = blocks::done_again(&subject.parts);
         blocks::mark_flaky(&again, &mut subject.parts, &mut subject.tests);
         subject.cases = cases::of(&subject, &planned.collect(), &again);
         subject
+    }
+}
+
+fn mark_expected_failures(subject: &progress::Subject, parts: &mut [Part], tests: &mut [Test]) {
+    let mut expected = HashSet::new();
+    for part in parts
+        .iter_mut()
+        .filter(|it| subject.has_failed_as_expected(&it.step))
+    {
+        part.expected_failure =
+            part.result == Ended::Allowed || subject.expecting_step(&part.step) == Some(&part.step);
+        expected.insert(part.number);
+    }
+    for test in tests.iter_mut().filter(|it| it.result == Ended::Allowed) {
+        test.expected_failure = test.part.is_some_and(|part| expected.contains(&part));
     }
 }
 
@@ -182,6 +200,7 @@ impl Part {
             failure: None,
             reason: None,
             retried: Vec::new(),
+            expected_failure: false,
         }
     }
 
@@ -240,6 +259,7 @@ fn tests(all: &[progress::Test]) -> Vec<Test> {
             message: test.case.message.clone(),
             flaky: false,
             retried: Vec::new(),
+            expected_failure: false,
         };
         // Tests of one attempt may share a name: they are several.
         let key = (test.part, &test.place, &test.case.name);

@@ -70,6 +70,9 @@ pub struct Part {
     /// Why earlier attempts failed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub retried: Vec<Failure>,
+    /// Whether it failed as `expect_failure` demands.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expected_failure: bool,
 }
 
 /// A test as the verifier's tool counts them. Of several attempts the last counts.
@@ -96,6 +99,9 @@ pub struct Test {
     /// What the tool said in earlier attempts, in which it failed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub retried: Vec<String>,
+    /// Whether it failed as `expect_failure` demands.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expected_failure: bool,
 }
 
 impl Ended {

@@ -28,3 +28,13 @@ pub fn path(step: &[usize]) -> String {
     let numbers: Vec<String> = step.iter().map(ToString::to_string).collect();
     numbers.join(".")
 }
+
+/// `1 warning`, `2 warnings`.
+pub fn count_of(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// A part of the message of a step that failed, but not as `expect_failure` says.
+pub const OTHER_REASON: &str = "failed for another reason than expected";
+
+pub const AS_EXPECTED: &str = "failed as expected";

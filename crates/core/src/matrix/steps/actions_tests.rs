@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::super::super::tests::load;
 use super::super::super::{Matrix, NoPlugins, StepNode};
-use super::super::options::OPTIONS;
+use super::super::options::{OPTIONS, VERDICT_OPTIONS};
 use super::super::{MAPS, wait};
 use super::*;
 
@@ -148,10 +148,11 @@ fn is_taken(form: &Form, key: &str) -> bool {
 #[test]
 fn the_reader_takes_from_a_step_the_keys_that_are_reported_and_no_others() {
     let own = lines().flat_map(|form| form.keys);
-    let universe: BTreeSet<&str> = own.copied().chain(OPTIONS).collect();
+    let universe: BTreeSet<&str> = own.copied().chain(OPTIONS).chain(VERDICT_OPTIONS).collect();
     for form in lines() {
         for key in universe.iter().filter(|key| **key != "excludes") {
-            let reported = form.keys.contains(key) || OPTIONS.contains(key);
+            let reported =
+                form.keys.contains(key) || OPTIONS.contains(key) || VERDICT_OPTIONS.contains(key);
             assert_eq!(is_taken(form, key), reported, "{key} of {}", form.word);
         }
     }
@@ -183,6 +184,7 @@ fn no_key_of_the_reader_is_missing_from_what_is_reported() {
     let reported: BTreeSet<&str> = own
         .copied()
         .chain(OPTIONS)
+        .chain(VERDICT_OPTIONS)
         .chain(MAPS)
         .chain(inner)
         .chain(of_heartbeat)

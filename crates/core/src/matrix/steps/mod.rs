@@ -32,7 +32,7 @@ use super::step::TimeLimit;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span, nearest};
 
 use options::Incomplete;
-pub use options::OPTIONS;
+pub use options::{OPTIONS, VERDICT_OPTIONS};
 pub use parsed::{Cast, Parsed};
 pub use service::service;
 

@@ -2,6 +2,8 @@
 
 use super::super::fields::Fields;
 use super::super::step::{Repeat, StepOptions};
+use crate::matrix::step::FailureReason;
+use crate::matrix::weak_pass::read_accepted_codes;
 
 /// Options of every step and block.
 pub const OPTIONS: [&str; 13] = [
@@ -20,11 +22,15 @@ pub const OPTIONS: [&str; 13] = [
     "excludes",
 ];
 
+/// Further options. They are apart because the length of [`OPTIONS`] is a part of its public type.
+pub const VERDICT_OPTIONS: [&str; 2] = ["accept_warnings", "mutate"];
+
 /// Takes the options out of `fields`.
 pub(super) fn options(fields: &mut Fields<'_, '_>) -> Result<StepOptions, Incomplete> {
     fields.take("includes");
     fields.take("excludes");
     let limit = fields.limit("timeout");
+    let failure_reason = failure_reason(fields)?;
     let mut options = StepOptions {
         name: fields.text("name").map(|name| name.replace('\n', " ")),
         timeout: limit.as_ref().map(|limit| limit.length),
@@ -33,7 +39,7 @@ pub(super) fn options(fields: &mut Fields<'_, '_>) -> Result<StepOptions, Incomp
         retry_wait: fields.duration("retry_wait").unwrap_or_default(),
         repeat: None,
         allow_failure: fields.flag("allow_failure"),
-        expect_failure: fields.flag("expect_failure"),
+        expect_failure: failure_reason.is_some() || fields.flag("expect_failure"),
         idempotent: false,
         files_except: None,
         tests_dir: None,
@@ -41,9 +47,36 @@ pub(super) fn options(fields: &mut Fields<'_, '_>) -> Result<StepOptions, Incomp
         checkpoint: fields.flag("checkpoint"),
         always: fields.take("reuse").is_some() && !fields.flag("reuse"),
         reads: fields.texts("reads"),
+        failure_reason,
+        accepted_warnings: read_accepted_codes(fields),
+        is_exempt_from_mutation: fields.take("mutate").is_some() && !fields.flag("mutate"),
+        replaced_settings: Vec::new(),
     };
     options.repeat = repeat(fields, &options)?;
     Ok(options)
+}
+
+/// `expect_failure: {exit_code, contains, matches}`; `None` for `true` and `false`.
+fn failure_reason(fields: &mut Fields<'_, '_>) -> Result<Option<FailureReason>, Incomplete> {
+    let is_map = fields
+        .take("expect_failure")
+        .is_some_and(|it| it.as_map().is_some());
+    let Some(mut inner) = is_map.then(|| fields.inner("expect_failure")).flatten() else {
+        return Ok(None);
+    };
+    let reason = FailureReason {
+        exit_code: inner.number("exit_code"),
+        contains: inner.text("contains"),
+        matches: inner.pattern("matches"),
+    };
+    inner.finish("`expect_failure`");
+    if reason == FailureReason::default() {
+        return Err(incomplete(
+            "`expect_failure` has no reason",
+            "give `exit_code`, `contains` or `matches`, or write `expect_failure: true`",
+        ));
+    }
+    Ok(Some(reason))
 }
 
 /// `idempotent: true`, or `idempotent: {files: true, except: [PATH, …]}`.

@@ -9,6 +9,7 @@ use super::super::names::Filter;
 use super::super::step::{Action, Block, Rollout, Shape, Step, StepNode, StepOptions};
 use super::names::{is_pattern, meant, plain, share};
 use crate::config::Span;
+use crate::matrix::cluster::Cluster;
 use banquet_sdk::Origin;
 
 /// A step or block, and on which platforms it counts.
@@ -138,6 +139,45 @@ impl Parsed {
             part: None,
             origin: origin.clone(),
         })))
+    }
+
+    /// Each pattern or role that matches one of `outsiders`, with that suite and its own place.
+    pub fn matching_outsiders(
+        &self,
+        cluster: &Cluster,
+        outsiders: &[&Instance],
+    ) -> Vec<(String, String, Span)> {
+        let mut names = Vec::new();
+        self.suites(Some(&cluster.platform), &mut names);
+
+        let mut found = Vec::new();
+        for (written, span) in names {
+            let name = share(written).map_or(written, |(_, name)| name);
+            // These words mean the members, whoever they are. `*` is also the default of `chaos`.
+            let means_members =
+                ["all", "rest"].contains(&name) || (name == "*" && self.has_chaos());
+            if !means_members && cluster.member(name).is_none() {
+                found.extend(
+                    meant(name, outsiders)
+                        .into_iter()
+                        .map(|suite| (written.to_owned(), suite.to_owned(), span)),
+                );
+            }
+        }
+        found
+    }
+
+    fn has_chaos(&self) -> bool {
+        match &self.body {
+            Body::Step(step, _) => matches!(step.action, Action::Chaos(_)),
+            Body::Block { kind, .. } => match kind {
+                Kind::Concurrent(steps) | Kind::Sequence(steps) => {
+                    steps.iter().any(Self::has_chaos)
+                }
+                Kind::During(beside, steps) => beside.iter().chain(steps).any(Self::has_chaos),
+                Kind::Rolling { turns, .. } => turns.iter().any(|(_, turn)| turn.has_chaos()),
+            },
+        }
     }
 
     /// Every suite called by its own name, with the place, in order; on `platform` only where one

@@ -44,6 +44,7 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
         service.start.push(step("start", action, limit.clone()));
     }
     service.process = fields.pattern("process");
+    service.is_exempt_from_mutation = fields.take("mutate").is_some() && !fields.flag("mutate");
     collect(&mut fields, &mut service);
     service
 }

@@ -86,6 +86,7 @@ impl Reader<'_> {
             plugins: self.plugins,
             sources: self.sources,
         };
+        let replaced_settings = keyed.replaced_settings();
         keyed.problems().into_iter().for_each(|it| self.push(it));
         let (options, action) = match read {
             Ok(read) => read,
@@ -100,7 +101,10 @@ impl Reader<'_> {
             suite,
             groups,
             choices: Vec::new(),
-            options,
+            options: StepOptions {
+                replaced_settings,
+                ..options
+            },
             overrides: Arc::new(section(&settings, self.sources)),
             rolling: self.rolling,
             origin: self.sources.origin(span),

@@ -119,7 +119,7 @@ impl Commands {
                 if run(&self.undo).await.is_ok() {
                     job.ledger.strike_off(&[broken.id])?;
                 }
-                return Err(failed(part, Cause::Infrastructure, failure));
+                return Err(failed(part, failure.cause, failure));
             }
         }
         report_set(job, &broken, started, scope).await;
@@ -149,14 +149,23 @@ async fn run(
         ]);
         Runner::local(job, Vec::new())
     } else if let Some(broken) = job.ledger.silenced(name) {
-        return Err(failed(format!("it cannot answer since `{}`", broken.step)));
+        let message = format!("{name}: it cannot answer since `{}`", broken.step);
+        return Err(Failure::new(Cause::Verify, message));
     } else {
         Runner::new(job, Some(member), scope).await?
     };
+    // An exit code is the answer of the command, for example that the process to kill has crashed
+    // already. Another run of the same test does not help against that.
     runner
         .ask(exec, timeout)
         .await
-        .map_err(|seen| failed(seen.text))
+        .map_err(|seen| match seen.exit_code {
+            Some(_) => Failure {
+                cause: Cause::Verify,
+                ..failed(seen.text)
+            },
+            None => failed(seen.text),
+        })
 }
 
 /// A call of a function of `inside.sh`.

@@ -17,4 +17,4 @@ pub(super) use destroyed::{lost, unlink};
 pub(super) use links::relink_all;
 pub(super) use power::{powered, status};
 pub(super) use set::fault_step;
-pub(super) use undo::{heal_step, nothing_to_heal, undo_all, undo_earlier};
+pub(super) use undo::{heal_step, nothing_to_heal, undo_all, undo_earlier, undo_faults_of};

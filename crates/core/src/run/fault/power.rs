@@ -12,6 +12,7 @@ use crate::run::connect::connect;
 use crate::run::context::context;
 use crate::run::gossip::{late_gossip, remind};
 use crate::run::job::Job;
+use crate::run::log_marking::mark_before_restart;
 use crate::run::member::{Member, names};
 use crate::run::scope::Scope;
 use crate::run::service;
@@ -27,6 +28,15 @@ pub(super) async fn switch(
     scope: &Scope,
 ) -> Result<Option<u64>, Failure> {
     let (started, signalled) = (Instant::now(), command::at(job, member, &[Site::Processes]));
+    match power {
+        Power::Stop | Power::Kill | Power::Reboot => mark_before_restart(job, member, scope).await,
+        Power::Start | Power::Resume => {
+            job.recorder
+                .undo_began(&job.ledger.silences(&member.instance.name));
+            job.recorder.undo_began(&signalled);
+        }
+        Power::Pause => {}
+    }
     match power {
         Power::Start | Power::Resume
             if !signalled.is_empty() && job.ledger.silenced(&member.instance.name).is_none() =>
@@ -51,6 +61,7 @@ pub(super) async fn switch(
         }
         Power::Reboot => {
             let broken = job.ledger.note(text, Damage::Off, names(&[vec![member]]))?;
+            job.recorder.fault_set(&broken, &scope.step);
             on(job, member, Power::Reboot, scope).await?;
             ended_with_power(job, member, scope).await?;
             struck(job, &[broken], started, scope).await?;
@@ -65,7 +76,7 @@ pub(super) async fn switch(
         Power::Resume => {
             if status(job, member, scope).await? != Status::Paused {
                 return Err(Failure::new(
-                    Cause::Infrastructure,
+                    Cause::Verify,
                     format!("{text}: {} is not paused", member.instance.name),
                 )
                 .hint("Only what a step `pause` froze can be resumed."));

@@ -8,6 +8,7 @@ use crate::run::scope::Scope;
 use crate::state::Broken;
 
 pub(super) async fn report_set(job: &Job<'_>, broken: &Broken, started: Instant, scope: &Scope) {
+    job.recorder.fault_set(broken, &scope.step);
     job.send(EventKind::FaultSet {
         place: place_of(job, broken, scope),
         fault: broken.id,
@@ -19,6 +20,7 @@ pub(super) async fn report_set(job: &Job<'_>, broken: &Broken, started: Instant,
 }
 
 pub(super) async fn report_healed(job: &Job<'_>, broken: &Broken, started: Instant, scope: &Scope) {
+    job.recorder.fault_undone(broken);
     job.send(EventKind::FaultHealed {
         place: place_of(job, broken, scope),
         fault: broken.id,

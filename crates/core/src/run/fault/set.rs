@@ -12,6 +12,7 @@ use super::undo::undo;
 use crate::event::Failure;
 use crate::matrix::{Fault, Inside, Step};
 use crate::run::job::Job;
+use crate::run::log_marking::mark_before_restart;
 use crate::run::member::Member;
 use crate::run::scope::{Scope, sleep};
 use crate::state::Damage;
@@ -29,7 +30,8 @@ pub(in crate::run) async fn fault_step(
         Some(lasts) => for_a_time(job, &step.text, fault, &groups, lasts, scope).await,
         None => {
             let set = set(job, &step.text, fault, &groups, scope);
-            scope.limit(&step.text, set).await?;
+            let ids = scope.limit(&step.text, set).await?;
+            job.recorder.add_untimed_faults(&scope.step, &ids);
             scope.fault_is_set();
             Ok(())
         }
@@ -65,6 +67,16 @@ pub(super) async fn set(
     let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
     let damage = match *fault {
         Fault::Inside(ref inside) => {
+            if matches!(inside, Inside::Signal { signal, .. } if ["KILL", "TERM", "INT"].contains(&signal.as_str()))
+            {
+                join_all(
+                    groups
+                        .iter()
+                        .flatten()
+                        .map(|member| mark_before_restart(job, member, scope)),
+                )
+                .await;
+            }
             let text = match inside {
                 Inside::Signal { pattern, .. } => {
                     format!("{text} ({})", pattern.as_deref().unwrap_or("process"))

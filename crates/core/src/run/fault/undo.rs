@@ -48,6 +48,25 @@ pub(in crate::run) async fn heal_step(
     scope.limit(&step.text, undo(job, &broken, scope)).await
 }
 
+/// Undoes the faults without `for` that these steps have set, at the end of their `during` block.
+pub(in crate::run) async fn undo_faults_of(
+    job: &Job<'_>,
+    steps: &[&[usize]],
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let ids = job.recorder.take_untimed_faults(steps);
+    // After an interruption, the cleanup undoes everything.
+    if ids.is_empty() || job.run.stop.soon.is_cancelled() {
+        return Ok(());
+    }
+    undo(
+        job,
+        &ids,
+        &Scope::new(&job.run.stop.now).at_step(&scope.step),
+    )
+    .await
+}
+
 /// Undoes these faults, and waits until the members that were off or paused are `ready`.
 pub(super) async fn undo(job: &Job<'_>, ids: &[u64], scope: &Scope) -> Result<(), Failure> {
     let mut broken = job.ledger.broken();
@@ -72,6 +91,7 @@ async fn in_service(job: &Job<'_>, mended: &[Broken], scope: &Scope) -> Result<(
 /// Undoes these faults: power first, so that machines can be reached, then the others. All are
 /// tried; what could not be undone stays on the record.
 async fn mend(job: &Job<'_>, broken: Vec<Broken>, scope: &Scope) -> Result<(), Failure> {
+    job.recorder.undo_began(&broken);
     let (power, others): (Vec<_>, Vec<_>) =
         broken.into_iter().partition(|it| it.what.is_of_power());
     let (links, commands): (Vec<_>, Vec<_>) =

@@ -19,7 +19,7 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
 use super::super::http::{self, Question};
-use super::super::wait::check_answer;
+use super::super::probe::check_answer;
 use crate::event::Sample;
 use crate::event::seconds::now;
 
@@ -39,7 +39,7 @@ pub(super) struct Task {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Http {
+pub(in crate::run) struct Http {
     pub question: Question,
     pub status: Option<u16>,
     /// A regular expression, valid.

@@ -13,9 +13,10 @@ use tokio::time::Instant;
 
 use super::asker::Http;
 use super::record::{OFTEN, Record};
-use crate::event::seconds::now;
+
 use crate::event::{Cause, Failure, Sample};
 use crate::matrix::Heartbeat;
+use crate::matrix::Probe;
 use crate::run::http::Target;
 use crate::run::job::Job;
 use crate::run::member::Member;
@@ -34,18 +35,25 @@ pub(super) async fn ask_by_command(
 ) -> Result<(), Failure> {
     let runner = &Runner::new(job, from, scope).await?;
     let slots = &Semaphore::new(beat.concurrency);
-    let (started, began) = (Instant::now(), now());
+    let (started, began) = (Instant::now(), job.clock.now());
+    let first_number = record.statistics.sent();
+    let shell = from.map(|it| it.instance.shell()).unwrap_or_default();
+    let exec = &if matches!(beat.probe, Probe::Exec(_)) {
+        runner.check_command(line, shell)
+    } else {
+        Exec::new(line)
+    };
     let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
     let answered = &AtomicBool::new(false);
     let one = |number: u64, due: Instant| async move {
         let _slot = slots.acquire().await;
         let late = micros(due.elapsed());
-        let lost = runner.ask(Exec::new(line), beat.timeout).await.err();
+        let lost = runner.ask(exec.clone(), beat.timeout).await.err();
         if lost.as_ref().is_none_or(|seen| seen.answered) {
             answered.store(true, Ordering::Relaxed);
         }
         Sample {
-            number,
+            number: first_number + number,
             planned: began + micros(due - started),
             late,
             took: micros(due.elapsed()),
@@ -56,14 +64,14 @@ pub(super) async fn ask_by_command(
     let mut running = FuturesUnordered::new();
     let mut often = tokio::time::interval(OFTEN);
     let (mut number, mut more, mut last) = (0, true, None);
-    let mut over = None;
+
     while more || !running.is_empty() {
         let offset = beat.every.as_secs_f64() * number as f64;
         let due = started + Duration::try_from_secs_f64(offset).unwrap_or(Duration::MAX / 4);
         tokio::select! {
             () = enough.failed.cancelled(), if more => more = false,
-            () = enough.over.cancelled(), if more && over.is_none() && beat.count.is_none() => {
-                over = Some(began + micros(started.elapsed()));
+            () = enough.over.cancelled(), if more && record.over.is_none() => {
+                record.over = Some(began + micros(started.elapsed()));
                 running.push(one(number, Instant::now()));
                 number += 1;
             }
@@ -74,8 +82,7 @@ pub(super) async fn ask_by_command(
             }
             Some(sample) = running.next() => {
                 last.clone_from(&sample.error);
-                record.add(sample.clone()).await;
-                if over.is_some_and(|over| record.is_last(&sample, over, beat.max_outage)) {
+                if record.add_and_check_end(sample, beat).await {
                     more = false;
                 }
             }

@@ -1,11 +1,10 @@
 //! Heartbeats: questions at fixed moments, whatever becomes of the answers. `asker` asks over the
-//! network, `command` by commands, `statistics` counts.
+//! network, `command` by commands. The rules of the verdict count and judge the answers.
 
 mod asker;
 mod command;
-mod demands;
+
 mod record;
-mod statistics;
 
 use std::ffi::OsString;
 use std::net::SocketAddr;
@@ -13,17 +12,17 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
-use banquet_sdk::{Peers, wording};
+use banquet_sdk::{Exec, Peers, wording};
 use banquet_sdk_tools::process;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
 
+pub(super) use asker::Http;
 pub use asker::asker_main;
-use asker::{ASKER, Http, Task};
+use asker::{ASKER, Task};
 use command::ask_by_command;
-use demands::demands;
+
 pub(super) use record::{OFTEN, Record};
-pub(super) use statistics::Statistics;
 
 use super::connect::{local_prefix, network_of};
 use super::expression::living;
@@ -31,15 +30,19 @@ use super::http::{self, Question, Target};
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
-use crate::event::seconds::now;
+
+use super::observe::{observe, target_member};
+use super::probe::Seen;
+use super::runner::Runner;
+use super::scope::Enough;
 use crate::event::{Cause, EventKind, Failure, Sample};
 use crate::matrix::{Heartbeat, Probe, Step};
+use crate::verdict::rules::heartbeat::{can_still_pass, demands};
+use crate::verdict::rules::statistics::Statistics;
+use crate::verdict::rules::{Fact, Timing, Viewpoint};
 
 /// How long a name may take to resolve.
 const NAME: Duration = Duration::from_secs(5);
-
-const UNWATCHED: &str = "the heartbeat has ended before the steps beside it, and does not see the \
-                         rest of them. Without `count`, it lasts as long as they do";
 
 /// Asks until all is asked, or the steps beside it have ended and the service has answered after them;
 /// then gives the verdict.
@@ -50,16 +53,18 @@ pub(super) async fn heartbeat(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let from = step.suite.as_ref().map(|_| job.living(step)).transpose()?;
-    let mut record = Record {
+    let place = from.map_or_else(
+        || job.place_of_subject(scope),
+        |member| job.place(&member.instance, scope),
+    );
+    let every = u64::try_from(beat.every.as_micros()).unwrap_or(u64::MAX);
+    let mut record = Record::new(
         job,
-        place: match from {
-            Some(member) => job.place(&member.instance, scope),
-            None => job.place_of_subject(scope),
-        },
-        statistics: Statistics::new(u64::try_from(beat.every.as_micros()).unwrap_or(u64::MAX)),
-        lot: Vec::new(),
-    };
-    let asking = asked(job, step, beat, from, &mut record, scope);
+        place,
+        Statistics::new(every).with_max_outage(beat.max_outage),
+    );
+    let (began, outer) = (job.clock.now(), scope.enough.clone().unwrap_or_default());
+    let asking = ask_until_end(job, step, beat, from, &mut record, scope);
     let asked = scope.limit(&step.text, asking).await;
     record.report().await;
     let summary = record.statistics.summary(&job.ledger.begun());
@@ -68,15 +73,150 @@ pub(super) async fn heartbeat(
         job.send(EventKind::HeartbeatFinished { place, summary })
             .await;
     }
-    asked.and_then(|()| demands(beat, &record.statistics, &job.ledger.begun()))?;
-    let steps_go_on = scope
-        .enough
-        .as_ref()
-        .is_some_and(|it| !it.over.is_cancelled());
-    if beat.count.is_some() && steps_go_on {
-        job.warn(UNWATCHED).await;
+    // If the steps have failed, nobody waited for the service.
+    let is_back =
+        record.has_final_answer || !record.statistics.is_last_lost() || outer.failed.is_cancelled();
+    let result =
+        asked.and_then(|()| demands(beat, &record.statistics, &job.ledger.begun(), is_back));
+    if let Err(failure) = &result {
+        scope.capture(None, &failure.message);
+    } else if scope.enough.is_some() && !outer.over.is_cancelled() {
+        job.recorder.add_fact(
+            &scope.step,
+            Fact::EndedEarly {
+                observer: "heartbeat",
+            },
+        );
     }
-    Ok(())
+    let timing = Timing::Continuous(record.met_faults);
+    observe(
+        job,
+        scope,
+        (viewpoint(job, step, beat, from), timing),
+        began,
+        &result,
+    );
+    result
+}
+
+fn viewpoint(job: &Job<'_>, step: &Step, beat: &Heartbeat, from: Option<&Member>) -> Viewpoint {
+    let url = match &beat.probe {
+        Probe::Http { url, .. } => Some(url.clone()),
+        Probe::Tcp(address) => Some(format!("http://{address}")),
+        Probe::Exec(_) => None,
+    };
+    let expressions = job.expressions(from.map(|it| &*it.instance), step.rolling);
+    let target = url.and_then(|url| http::target(&expressions.text(&url, None).ok()?).ok());
+    Viewpoint {
+        observer: from.map(|member| member.instance.name.clone()),
+        target: target.and_then(|target| target_member(job, target.host.as_deref(), from)),
+        only_connects: matches!(beat.probe, Probe::Tcp(_)),
+    }
+}
+
+/// Asks until `count`, the step's `timeout` or the end of the steps beside it. If the last request is
+/// lost, it goes on until the service answers or cannot pass any more.
+async fn ask_until_end(
+    job: &Job<'_>,
+    step: &Step,
+    beat: &Heartbeat,
+    from: Option<&Member>,
+    record: &mut Record<'_>,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let outer = scope.enough.clone().unwrap_or_default();
+    let own = Enough {
+        failed: outer.failed.clone(),
+        ..Enough::default()
+    };
+    let inner = Scope {
+        enough: Some(own.clone()),
+        ..scope.clone()
+    };
+    let signal_end = async {
+        tokio::select! {
+            () = outer.over.cancelled(), if beat.count.is_none() => {}
+            () = tokio::time::sleep(step.options.timeout.unwrap_or_default()), if step.options.timeout.is_some() => {}
+            else => std::future::pending().await,
+        }
+        own.over.cancel();
+        std::future::pending::<()>().await;
+    };
+    tokio::select! {
+        biased;
+        () = signal_end => {}
+        asked = asked(job, step, beat, from, record, &inner) => asked?,
+    }
+    let statistics = &record.statistics;
+    let is_down = statistics.is_last_lost()
+        && !record.has_final_answer
+        && statistics.lost() < statistics.sent();
+    if !is_down || !can_still_pass(beat, statistics) || outer.failed.is_cancelled() {
+        return Ok(());
+    }
+    record.over = Some(0);
+    asked(
+        job,
+        step,
+        &Heartbeat {
+            count: None,
+            ..beat.clone()
+        },
+        from,
+        record,
+        &inner,
+    )
+    .await
+}
+
+/// One GET from the network of `from`, for a `wait`. Returns what is wrong with the answer, if anything.
+pub(super) async fn ask_once(
+    job: &Job<'_>,
+    from: &Member,
+    target: &Target,
+    http: Http,
+    timeout: Duration,
+    scope: &Scope,
+) -> Result<Option<Seen>, Failure> {
+    let Some((prefix, program)) = network_of(job, from, scope)
+        .await?
+        .zip(job.run.kitchen.program.as_ref())
+    else {
+        let line = match from.instance.shell() {
+            banquet_sdk::Shell::Posix => command::asking(target, Some(&http), timeout),
+            banquet_sdk::Shell::PowerShell => command::asking_by_powershell(target, Some(&http)),
+        };
+        return Ok(Runner::new(job, Some(from), scope)
+            .await?
+            .ask(Exec::new(line), timeout)
+            .await
+            .err());
+    };
+    let task = Task {
+        target: resolved(target, Some(from), &job.members.known().peers).await?,
+        http: Some(http),
+        every: timeout,
+        count: Some(1),
+        concurrency: 1,
+        timeout,
+    };
+    let (mut child, _bond) = started(&prefix, program)?;
+    // The end of its input would end it before it has asked.
+    let mut input = child.stdin.take();
+    if let Some(input) = &mut input {
+        let line = serde_json::to_string(&task).map_err(std::io::Error::other)? + "\n";
+        // One that has ended already says why.
+        let _ = input.write_all(line.as_bytes()).await;
+    }
+    let output = child.wait_with_output().await?;
+    let sample: Sample = serde_json::from_slice(&output.stdout).map_err(|_| {
+        let reason = String::from_utf8_lossy(&output.stderr);
+        Failure::new(
+            Cause::Infrastructure,
+            format!("ask from {}: {}", from.instance.name, reason.trim()),
+        )
+    })?;
+    Ok(sample.error.map(Seen::no))
 }
 
 async fn asked(
@@ -143,7 +283,7 @@ async fn asked(
                 concurrency: beat.concurrency,
                 timeout: beat.timeout,
             };
-            ask_over_network(job, &prefix, &task, beat.max_outage, record, scope).await
+            ask_over_network(job, &prefix, &task, beat, record, scope).await
         }
         None => {
             let line = match from.map(|it| it.instance.shell()).unwrap_or_default() {
@@ -161,7 +301,7 @@ async fn ask_over_network(
     job: &Job<'_>,
     prefix: &[String],
     task: &Task,
-    max_outage: Option<Duration>,
+    beat: &Heartbeat,
     record: &mut Record<'_>,
     scope: &Scope,
 ) -> Result<(), Failure> {
@@ -186,14 +326,14 @@ async fn ask_over_network(
     let mut lines = BufReader::new(output).lines();
     let mut often = tokio::time::interval(OFTEN);
     let enough = scope.enough.clone().unwrap_or_default();
-    let mut over = None;
+    let (first_number, clock_offset) = (record.statistics.sent(), job.clock.offset_from_system());
     loop {
         let going = input.is_some();
         tokio::select! {
             biased;
             () = enough.failed.cancelled(), if going => input = None,
-            () = enough.over.cancelled(), if over.is_none() && task.count.is_none() => {
-                over = Some(now());
+            () = enough.over.cancelled(), if record.over.is_none() => {
+                record.over = Some(job.clock.now());
                 if let Some(input) = &mut input {
                     // One that has ended already says why.
                     let _ = input.write_all(b"\n").await;
@@ -203,10 +343,11 @@ async fn ask_over_network(
                 let Some(line) = line.map_err(|error| failed("read", &error))? else {
                     break;
                 };
-                let sample: Sample =
+                let mut sample: Sample =
                     serde_json::from_str(&line).map_err(|error| failed("read", &error))?;
-                record.add(sample.clone()).await;
-                if over.is_some_and(|over| record.is_last(&sample, over, max_outage)) {
+                sample.number += first_number;
+                sample.planned = sample.planned.saturating_add_signed(clock_offset);
+                if record.add_and_check_end(sample, beat).await {
                     input = None;
                 }
             }

@@ -1,10 +1,13 @@
 //! Samples on their way: they are counted, and reported in lots.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::statistics::Statistics;
 use crate::event::{EventKind, Place, Sample};
+use crate::matrix::Heartbeat;
 use crate::run::job::Job;
+use crate::verdict::rules::heartbeat::can_still_pass;
+use crate::verdict::rules::statistics::Statistics;
 
 /// Samples are reported in lots of at most so many, at least so often.
 const LOT: usize = 500;
@@ -16,14 +19,33 @@ pub(in crate::run) struct Record<'a> {
     pub place: Place,
     pub statistics: Statistics,
     pub lot: Vec<Sample>,
+    /// The indices of the faults that were in force during a request.
+    pub met_faults: BTreeSet<usize>,
+    /// From this moment on, the heartbeat only waits for one more answer.
+    pub over: Option<u64>,
+    /// Whether that answer has come.
+    pub has_final_answer: bool,
 }
 
-impl Record<'_> {
-    /// Whether `sample`, which was added last, says how the service is after the steps beside it, which
-    /// ended at `over` (microseconds since 1970): it answers, or no outage may last as long as this one.
-    pub fn is_last(&self, sample: &Sample, over: u64, max_outage: Option<Duration>) -> bool {
-        let too_long = || max_outage.is_none_or(|most| self.statistics.silence() > most);
-        sample.planned >= over && (sample.error.is_none() || too_long())
+impl<'a> Record<'a> {
+    pub fn new(job: &'a Job<'a>, place: Place, statistics: Statistics) -> Self {
+        Self {
+            job,
+            place,
+            statistics,
+            lot: Vec::new(),
+            met_faults: BTreeSet::new(),
+            over: None,
+            has_final_answer: false,
+        }
+    }
+
+    /// Adds a sample of `beat`. Returns whether the heartbeat can end, because its result is known.
+    pub async fn add_and_check_end(&mut self, sample: Sample, beat: &Heartbeat) -> bool {
+        let is_final = self.over.is_some_and(|over| sample.planned >= over);
+        self.has_final_answer |= is_final && sample.error.is_none();
+        self.add(sample).await;
+        is_final && (self.has_final_answer || !can_still_pass(beat, &self.statistics))
     }
 
     pub async fn add(&mut self, sample: Sample) {
@@ -38,6 +60,9 @@ impl Record<'_> {
         if self.lot.is_empty() {
             return;
         }
+        self.job
+            .recorder
+            .find_overlapping_faults(&self.lot, &mut self.met_faults);
         let (place, samples) = (self.place.clone(), std::mem::take(&mut self.lot));
         self.job
             .send(EventKind::HeartbeatSampled { place, samples })

@@ -9,8 +9,8 @@ use banquet_sdk_tools::{Owner, cleanup};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use crate::event::seconds::now;
 use crate::event::{Cause, Failure};
+use crate::run::clock::Clock;
 use crate::run::runner::Runner;
 use crate::run::scope::Scope;
 
@@ -19,6 +19,7 @@ const BELOW: &str = "below() { for id in $(cat /proc/$1/task/*/children || pgrep
 
 /// Passes on each line with the time of its arrival, in microseconds since 1970.
 struct Stamps {
+    clock: Clock,
     lines: mpsc::Sender<(u64, Line)>,
     /// The process that keeps the input open, and the one above the command.
     processes: OnceLock<(u32, u32)>,
@@ -36,7 +37,7 @@ impl Output for Stamps {
             .filter(|_| line.stream == Stream::Out);
         if ids.is_none_or(|ids| self.processes.set(ids).is_err()) {
             // A reader that has failed ends the client.
-            let _ = self.lines.send((now(), line)).await;
+            let _ = self.lines.send((self.clock.now(), line)).await;
         }
     }
 }
@@ -66,16 +67,26 @@ impl Drop for Apart {
     }
 }
 
+pub(super) fn grace_hint(grace: Duration) -> String {
+    format!(
+        "The workload got SIGTERM {} (`grace`) after the end of its input. If its last reads need longer, raise `grace`.",
+        wording::time(grace)
+    )
+}
+
 /// Runs `command` until it ends. When the steps beside it have ended, its input is closed; SIGTERM follows.
+/// Returns whether it got SIGTERM.
 pub(super) async fn run(
     runner: &Runner,
     command: &str,
     grace: Duration,
+    clock: Clock,
     lines: mpsc::Sender<(u64, Line)>,
     scope: &Scope,
-) -> Result<(), Failure> {
+) -> Result<bool, Failure> {
     let (stamps, is_signalled) = (
         Arc::new(Stamps {
+            clock,
             lines,
             processes: OnceLock::new(),
         }),
@@ -114,10 +125,10 @@ pub(super) async fn run(
             tokio::time::sleep(grace).await;
         }
         let message = format!(
-            "the workload had not ended {} after SIGTERM",
+            "the workload had not ended {} (`grace`) after SIGTERM",
             wording::time(grace)
         );
-        Failure::new(Cause::Timeout, message)
+        Failure::new(Cause::Verify, message)
             .hint("Let it end when its input ends, or give it more `grace`.")
     };
     let status = tokio::select! {
@@ -125,8 +136,13 @@ pub(super) async fn run(
         failure = end => return Err(failure),
     };
     match status.0 {
-        0 => Ok(()),
-        143 if is_signalled.load(Ordering::Relaxed) => Ok(()),
+        0 => Ok(is_signalled.load(Ordering::Relaxed)),
+        143 if is_signalled.load(Ordering::Relaxed) => Ok(true),
+        code if is_signalled.load(Ordering::Relaxed) => Err(Failure::new(
+            Cause::Verify,
+            format!("the workload ended with exit code {code} after SIGTERM"),
+        )
+        .hint(grace_hint(grace))),
         code => Err(Failure::new(
             Cause::Verify,
             format!("the workload ended with exit code {code}"),

@@ -10,12 +10,17 @@ use banquet_sdk::Exec;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
+use super::context::on_workstation;
 use super::job::Job;
+use super::observe::observe;
 use super::runner::Runner;
 use super::scope::Scope;
 use super::sink::Printed;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Checker, Step, TimeLimit, Workload};
+use crate::verdict::rules::{Fact, Timing, Viewpoint};
+use banquet_sdk::Shell;
+use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use reader::{Reader, WAITING};
 
 pub(super) async fn workload(
@@ -40,15 +45,23 @@ pub(super) async fn workload(
     )?;
     let (sender, lines) = mpsc::channel(WAITING);
     // The output of a client that has failed is still read to its end.
-    let client = async { Ok(client::run(&runner, &command, workload.grace, sender, scope).await) };
+    let client = async {
+        Ok(client::run(&runner, &command, workload.grace, job.clock, sender, scope).await)
+    };
     let ran = tokio::try_join!(client, reader.read(lines, scope)).and_then(|it| it.0);
-    ran.and(reader.finish().await)?;
+    let finished = reader.finish().await;
+    let was_terminated = ran.and_then(|it| finished.map(|()| it))?;
     if let Some(enough) = scope.enough.as_ref().filter(|it| !it.over.is_cancelled()) {
-        job.warn("the workload has ended before the steps beside it")
-            .await;
+        job.recorder.add_fact(
+            &scope.step,
+            Fact::EndedEarly {
+                observer: "workload",
+            },
+        );
         enough.over.cancelled().await;
     }
-    match &workload.check {
+    let (began, timing) = (reader.began, Timing::Continuous(reader.met_faults()));
+    let result = match &workload.check {
         Checker::BuiltIn(check) => {
             built_in(job, *check, reader, workload.check_timeout, scope).await
         }
@@ -64,7 +77,22 @@ pub(super) async fn workload(
                 )
                 .await
         }
+    };
+    if let Err(failure) = &result {
+        scope.capture(None, &failure.message);
     }
+    let viewpoint = Viewpoint {
+        observer: instance.map(|it| it.name.clone()),
+        ..Viewpoint::default()
+    };
+    observe(job, scope, (viewpoint, timing), began, &result);
+    result.map_err(|failure| {
+        if was_terminated {
+            failure.hint(client::grace_hint(workload.grace))
+        } else {
+            failure
+        }
+    })
 }
 
 async fn built_in(
@@ -75,17 +103,19 @@ async fn built_in(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let (Reader { history, began, .. }, name) = (reader, check.name());
-    let unseen = job
-        .ledger
-        .begun()
-        .pop()
-        .filter(|it| !check.reads_since(&history, it.at));
+    let last_fault = job.ledger.begun().pop().map(|it| (it.at, it.what));
+    let last_change = last_fault
+        .into_iter()
+        .chain(job.recorder.last_change())
+        .max();
+    let unseen = last_change.filter(|(at, _)| *at >= began && !check.reads_since(&history, *at));
     let (started, dropped) = (Instant::now(), CancellationToken::new());
     let _guard = dropped.clone().drop_guard();
     let verdict = tokio::task::spawn_blocking(move || {
-        check.run(&history, &|| {
+        let verdict = check.run(&history, &|| {
             dropped.is_cancelled() || started.elapsed() > timeout
-        })
+        });
+        (verdict, check.describe_stale_reads(&history))
     });
     let undecided = |why: String| {
         Failure::new(Cause::Verify, format!("check {name} is undecided: {why}"))
@@ -101,15 +131,18 @@ async fn built_in(
             .collect();
         format!("\n  {from:.3}s to {to:.3}s  {it}{faults}")
     };
-    match verdict
+    let (verdict, stale_reads) = verdict
         .await
-        .map_err(|error| Failure::new(Cause::Internal, error.to_string()))?
-    {
-        Verdict::Holds(_) if let Some(fault) = unseen => Err(undecided(format!(
-            "a key was not read after `{}`",
-            fault.what
-        ))),
+        .map_err(|error| Failure::new(Cause::Internal, error.to_string()))?;
+    match verdict {
+        Verdict::Holds(_) if let Some((_, step)) = unseen => {
+            Err(undecided(format!("a key was not read after `{step}`")))
+        }
         Verdict::Holds(count) => {
+            if let Some(description) = stale_reads {
+                job.recorder
+                    .add_fact(&scope.step, Fact::StaleReads(description));
+            }
             job.note(scope, format!("check {name} holds for {count} operations"))
                 .await;
             Ok(())
@@ -140,7 +173,11 @@ async fn by_command(
     }
     let mut exec = Exec::new(format!(
         "cut -d ' ' -f 2- \"$KITCHEN_HISTORY\" | sh -c {}",
-        shell_words::quote(command)
+        shell_words::quote(&stop_on_error_in_gate(
+            command,
+            Shell::Posix,
+            &on_workstation(job)
+        ))
     ));
     exec.environment
         .insert("KITCHEN_HISTORY", reader.path.display().to_string());

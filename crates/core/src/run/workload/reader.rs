@@ -1,5 +1,6 @@
 //! Turns the output of a client into a history, a file, and samples for the plots.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::PathBuf;
@@ -11,13 +12,13 @@ use banquet_sdk_tools::private;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use crate::event::seconds::now;
 use crate::event::{Cause, EventKind, Failure, Place, Sample};
 use crate::run::collect;
-use crate::run::heartbeat::{OFTEN, Record, Statistics};
+use crate::run::heartbeat::{OFTEN, Record};
 use crate::run::job::Job;
 use crate::run::scope::Scope;
 use crate::run::sink::Printed;
+use crate::verdict::rules::statistics::Statistics;
 
 /// Transports cut long lines into pieces of at least so many bytes.
 const PIECE: usize = (64 << 10) - 3;
@@ -59,15 +60,10 @@ impl<'a> Reader<'a> {
         Ok(Self {
             history: History::default(),
             path,
-            began: now(),
+            began: job.clock.now(),
             is_masked: false,
             file,
-            record: Record {
-                job,
-                place,
-                statistics: Statistics::new(0),
-                lot: Vec::new(),
-            },
+            record: Record::new(job, place, Statistics::new(0)),
             completed: 0,
         })
     }
@@ -92,7 +88,9 @@ impl<'a> Reader<'a> {
                 }
             };
             if count == 0 {
-                return self.take(&mut begun, now(), scope).await;
+                return self
+                    .take(&mut begun, self.record.job.clock.now(), scope)
+                    .await;
             }
             for (at, line) in batch.drain(..) {
                 let begins = History::takes(&line.text);
@@ -160,6 +158,11 @@ impl<'a> Reader<'a> {
         }
         line.clear();
         Ok(())
+    }
+
+    /// The indices of the faults that were in force during an operation.
+    pub fn met_faults(&self) -> BTreeSet<usize> {
+        self.record.met_faults.clone()
     }
 
     /// Reports the counts and the file.

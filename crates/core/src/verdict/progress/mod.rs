@@ -9,6 +9,7 @@ mod tails;
 use std::collections::HashMap;
 use std::time::Duration;
 
+use crate::event::Outcome;
 use crate::event::{Cause, Event, EventKind, Place};
 use jiff::Timestamp;
 
@@ -92,6 +93,11 @@ impl Progress {
                 items: items.clone(),
                 ..Subject::unstarted(subject, event.at)
             }),
+            EventKind::PassedWeakly { subject, warning } => {
+                if let Some(subject) = self.subject_mut(subject) {
+                    subject.weak_passes.push(warning.clone());
+                }
+            }
             EventKind::Printed {
                 stream: banquet_sdk::Stream::Debug,
                 ..
@@ -134,10 +140,15 @@ impl Progress {
         self.subjects.get_mut(*self.by_name.get(name)?)
     }
 
-    /// The last lines that were printed in the step at `place`, in its last attempt; outside of
-    /// steps those of the last action there.
-    pub fn tail(&self, place: &Place) -> impl Iterator<Item = &str> {
-        self.tails.of(place)
+    /// The last lines that the step or action printed before this failure.
+    pub fn last_output(&self, failed: &Failed) -> Vec<&str> {
+        if failed.place.step.is_empty() {
+            self.tails
+                .of_failed_action(&failed.place, &failed.what)
+                .collect()
+        } else {
+            self.tails.of(&failed.place).collect()
+        }
     }
 
     /// What goes on at `place`: the subject's index, and the number of its step or action.
@@ -168,6 +179,14 @@ impl Progress {
             EventKind::StepStarted { place, .. } => self.tails.forget(place),
             EventKind::ActionStarted { place, .. } if place.step.is_empty() => {
                 self.tails.forget(place);
+            }
+            EventKind::ActionFinished {
+                place,
+                action,
+                outcome: Outcome::Failed(_),
+                ..
+            } if place.step.is_empty() => {
+                self.tails.keep_failed_action(place, action.word());
             }
             EventKind::RoundFailed { place, .. } => self.tails.hold(place),
             EventKind::StepRetried { place, .. } => self.tails.release(place),

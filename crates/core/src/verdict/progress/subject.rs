@@ -1,6 +1,7 @@
 //! How far one cluster or instance is.
 
 use std::collections::HashMap;
+use std::collections::HashSet;
 use std::hash::Hash;
 use std::time::Duration;
 
@@ -10,6 +11,8 @@ use jiff::Timestamp;
 
 use super::faults::FaultsAndHeartbeats;
 use super::running::{AllRunning, Running};
+use crate::matrix::WeakPass;
+use crate::verdict::text::OTHER_REASON;
 use crate::verdict::text::doing;
 
 /// A cluster, or an instance by itself.
@@ -44,9 +47,12 @@ pub struct Subject {
     pub tests: Vec<Test>,
     /// Faults and heartbeats.
     pub faults: FaultsAndHeartbeats,
+    pub weak_passes: Vec<WeakPass>,
     /// Paths of the steps of which a round has failed: what failed in it is reported, whatever later
     /// rounds do.
     pub(super) failed_rounds: Vec<Vec<usize>>,
+    /// Paths of the steps with `expect_failure` that have passed.
+    pub(super) expected_failures: HashSet<Vec<usize>>,
     /// Actions outside of steps and steps that have begun.
     pub(super) begun: usize,
     /// Indices in `planned` and in `members`, and how many steps are in no block.
@@ -142,7 +148,9 @@ impl Subject {
             failures: Vec::new(),
             tests: Vec::new(),
             faults: FaultsAndHeartbeats::default(),
+            weak_passes: Vec::new(),
             failed_rounds: Vec::new(),
+            expected_failures: HashSet::new(),
             begun: 0,
             by_path: HashMap::new(),
             by_member: HashMap::new(),
@@ -231,6 +239,12 @@ impl Subject {
                 let begun = self.running.take_step(&place.step);
                 let begun = begun.unwrap_or_else(|| self.unheard_of(at));
                 self.failed_rounds.retain(|it| *it != place.step);
+                if self.expecting_step(&place.step) == Some(&place.step) {
+                    match outcome {
+                        Outcome::Passed => self.expected_failures.insert(place.step.clone()),
+                        _ => self.expected_failures.remove(&place.step),
+                    };
+                }
                 match outcome {
                     Outcome::Failed(failure) => self.fail_step(place, title, failure),
                     _ => self.forgive(&place.step),
@@ -267,6 +281,22 @@ impl Subject {
                 [number] => Some((number, planned.title.as_str())),
                 _ => None,
             })
+    }
+
+    /// The innermost step with `expect_failure` that is `step` or has it.
+    pub fn expecting_step<'a>(&self, step: &'a [usize]) -> Option<&'a [usize]> {
+        let expects = |path: &&[usize]| {
+            self.by_path
+                .get(*path)
+                .is_some_and(|index| self.planned[*index].expects_failure)
+        };
+        (1..=step.len()).rev().map(|end| &step[..end]).find(expects)
+    }
+
+    /// Whether the step at `step` had to fail, or is in a block that had to, and that has passed.
+    pub fn has_failed_as_expected(&self, step: &[usize]) -> bool {
+        self.expecting_step(step)
+            .is_some_and(|path| self.expected_failures.contains(path))
     }
 
     /// How many steps are in no block.
@@ -344,11 +374,19 @@ impl Subject {
     /// Notes a failed step, unless a failure within it says so already. Of its own action the step
     /// may have more hints.
     fn fail_step(&mut self, place: &Place, title: &str, failure: &Failure) {
+        let expects_failure = self.expecting_step(&place.step) == Some(&place.step);
         let mut known = self.failures.iter_mut();
         match known.find(|failed| failed.place.step.starts_with(&place.step)) {
             None => self.fail(place, title, failure),
             Some(known) if known.failure.message == failure.message => {
                 known.failure.hints.clone_from(&failure.hints);
+                known.failure.cause = failure.cause;
+            }
+            // The failure in it was expected, but not for this reason.
+            Some(_) if expects_failure && failure.message.contains(OTHER_REASON) => {
+                self.failures
+                    .retain(|failed| !failed.place.step.starts_with(&place.step));
+                self.fail(place, title, failure);
             }
             Some(_) => {}
         }

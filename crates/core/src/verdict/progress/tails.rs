@@ -18,6 +18,8 @@ pub struct Tails {
     recent: usize,
     /// Where a round of a step has failed: what was printed in it by then.
     held: Vec<(Place, HashMap<Place, VecDeque<String>>)>,
+    /// The lines of actions outside of steps that have failed, by place and action.
+    failed_actions: HashMap<(Place, String), VecDeque<String>>,
 }
 
 impl Tails {
@@ -71,6 +73,22 @@ impl Tails {
             self.held.push((place.clone(), lines));
         }
         self.release(place);
+    }
+
+    /// The next action on the same instance, such as `destroy`, replaces the lines at `place`.
+    pub fn keep_failed_action(&mut self, place: &Place, action: &str) {
+        let lines = self.lines(place).cloned().unwrap_or_default();
+        self.failed_actions
+            .insert((place.clone(), action.into()), lines);
+    }
+
+    pub fn of_failed_action(
+        &self,
+        place: &Place,
+        action: &str,
+    ) -> impl Iterator<Item = &str> + use<'_> {
+        let lines = self.failed_actions.get(&(place.clone(), action.into()));
+        lines.into_iter().flatten().map(String::as_str)
     }
 
     /// What is in the step at `place` begins anew.

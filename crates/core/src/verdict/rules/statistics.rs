@@ -5,14 +5,23 @@ use std::time::Duration;
 
 use hdrhistogram::Histogram;
 
-use super::super::ledger::Begun;
+use super::silences::Silences;
 use crate::event::{HeartbeatSummary, Outage, Sample};
 
 /// Most outages that are reported.
 const MOST: usize = 1000;
 
+/// When a fault began to be set, for heartbeats to name it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Begun {
+    /// Microseconds since 1970.
+    pub at: u64,
+    /// The step, as written.
+    pub what: String,
+}
+
 /// Samples so far.
-pub(in crate::run) struct Statistics {
+pub struct Statistics {
     every: u64,
     sent: u64,
     lost: u64,
@@ -22,6 +31,9 @@ pub(in crate::run) struct Statistics {
     runs: BTreeMap<u64, Run>,
     /// Number of the last question of all.
     newest: u64,
+    silences: Silences,
+    /// Late answers count as an outage if they last longer than this, in microseconds.
+    tolerated_silence: u64,
 }
 
 /// Questions that were lost one after another.
@@ -46,7 +58,34 @@ impl Statistics {
             late: Quantiles::default(),
             runs: BTreeMap::new(),
             newest: 0,
+            silences: Silences::new(every),
+            tolerated_silence: u64::MAX,
         }
+    }
+
+    /// With `max_outage`, late answers are an outage too. Zero cannot mean that answers take no time,
+    /// so it tolerates one interval.
+    pub fn with_max_outage(mut self, max_outage: Option<Duration>) -> Self {
+        self.tolerated_silence =
+            match max_outage.map(|it| u64::try_from(it.as_micros()).unwrap_or(u64::MAX)) {
+                Some(0) => self.every,
+                limit => limit.unwrap_or(u64::MAX),
+            };
+        self
+    }
+
+    pub fn sent(&self) -> u64 {
+        self.sent
+    }
+
+    pub fn lost(&self) -> u64 {
+        self.lost
+    }
+
+    pub fn is_last_lost(&self) -> bool {
+        self.runs
+            .last_key_value()
+            .is_some_and(|(_, run)| run.last == self.newest)
     }
 
     /// Takes a sample; they come in the order in which they ended.
@@ -54,6 +93,9 @@ impl Statistics {
         self.sent += 1;
         self.newest = self.newest.max(sample.number);
         self.late.add(sample.late);
+        if self.tolerated_silence < u64::MAX {
+            self.silences.add(sample);
+        }
         let Some(error) = &sample.error else {
             self.took.add(sample.took);
             return;
@@ -114,6 +156,29 @@ impl Statistics {
                 follows: before.map(|fault| fault.what.clone()),
             }
         };
+        let mut outages: Vec<_> = self.runs.iter().take(MOST).map(outage).collect();
+        let mut longest = self
+            .runs
+            .iter()
+            .map(|run| outage(run).lasted)
+            .max()
+            .unwrap_or(0);
+        let silence = self.silences.longest;
+        if silence.lasted > self.tolerated_silence && longest <= self.tolerated_silence {
+            let before = faults
+                .iter()
+                .rev()
+                .find(|fault| fault.at <= silence.since + self.tolerated_silence);
+            let late = Outage {
+                since: silence.since,
+                lasted: silence.lasted,
+                lost: 0,
+                error: "the answers came too late".into(),
+                follows: before.map(|fault| fault.what.clone()),
+            };
+            outages.insert(outages.partition_point(|it| it.since < late.since), late);
+            longest = silence.lasted;
+        }
         HeartbeatSummary {
             workload: self.every == 0,
             sent: self.sent,
@@ -124,13 +189,8 @@ impl Statistics {
             p99: self.took.at(0.99),
             max: self.took.largest,
             late_p99: self.late.at(0.99),
-            longest: self
-                .runs
-                .iter()
-                .map(|run| outage(run).lasted)
-                .max()
-                .unwrap_or(0),
-            outages: self.runs.iter().take(MOST).map(outage).collect(),
+            longest,
+            outages,
         }
     }
 

@@ -1,0 +1,113 @@
+//! Keeps or reports the spelling of variables, which YAML changes: `1.10` is 1.1, and `NO` is false.
+
+use serde_json::Value as Json;
+
+use super::node::{Node, Value};
+use super::problem::Problem;
+use super::scalar;
+use super::source::Source;
+
+use std::sync::Arc;
+
+/// Keys whose value is a map of variables.
+const VARIABLE_KEYS: [&str; 5] = [
+    "environment",
+    "env",
+    "env_vars",
+    "environment_vars",
+    "environment_variables",
+];
+
+/// Keys that lead to such maps. Below other keys, such as `attributes`, `environment` is data.
+const STRUCTURE_KEYS: [&str; 19] = [
+    "platforms",
+    "suites",
+    "lifecycle",
+    "provisioner",
+    "provisioner_config",
+    "verifier",
+    "verifier_config",
+    "shellout_opts",
+    "multisuites",
+    "supersuites",
+    "steps",
+    "concurrent",
+    "during",
+    "rolling",
+    "before",
+    "after",
+    "back",
+    "wait",
+    "ready",
+];
+
+/// In multisuites, turns the values of variables into the text that was written. Elsewhere the
+/// values stay as Test Kitchen reads them, with a warning if that changes the text.
+pub(super) fn preserve_variables(
+    document: &mut Node,
+    source: &Arc<Source>,
+    warnings: &mut Vec<Problem>,
+) {
+    Walker { source, warnings }.visit(document, false);
+}
+
+struct Walker<'a> {
+    source: &'a Arc<Source>,
+    warnings: &'a mut Vec<Problem>,
+}
+
+impl Walker<'_> {
+    fn visit(&mut self, node: &mut Node, in_multisuite: bool) {
+        match &mut node.value {
+            Value::Scalar(_) => {}
+            Value::List(list) => list
+                .iter_mut()
+                .for_each(|item| self.visit(item, in_multisuite)),
+            Value::Map(map) => {
+                for (key, entry) in map {
+                    let key = key.as_str();
+                    let is_hook = ["pre_", "post_", "finally_"]
+                        .iter()
+                        .any(|it| key.starts_with(it));
+                    if let (true, Value::Map(variables)) =
+                        (VARIABLE_KEYS.contains(&key), &mut entry.node.value)
+                    {
+                        for (name, variable) in variables {
+                            self.check_variable(name, &mut variable.node, in_multisuite);
+                        }
+                    } else if is_hook || STRUCTURE_KEYS.contains(&key) {
+                        let is_multisuites = matches!(key, "multisuites" | "supersuites");
+                        self.visit(&mut entry.node, in_multisuite || is_multisuites);
+                    }
+                }
+            }
+        }
+    }
+
+    fn check_variable(&mut self, name: &str, node: &mut Node, in_multisuite: bool) {
+        let Value::Scalar(value @ (Json::Number(_) | Json::Bool(_) | Json::Null)) = &node.value
+        else {
+            return;
+        };
+        let start = node.span.start as usize;
+        let written = self.source.text.get(start..start + node.span.len as usize);
+        let is_source_of_value =
+            |text: &&str| !text.is_empty() && scalar::resolve(text).is_ok_and(|it| it == *value);
+        let Some(written) = written.filter(is_source_of_value) else {
+            return;
+        };
+        if in_multisuite {
+            node.value = Value::Scalar(written.into());
+        } else if !value.is_null() && value.to_string().as_str() != written {
+            let is_known = |it: &Problem| it.place().is_some_and(|place| place.span == node.span);
+            if !self.warnings.iter().any(is_known) {
+                let problem =
+                    Problem::warning(format!("YAML changes the value of the variable {name}"));
+                let problem =
+                    problem.in_source(self.source.clone(), node.span, &format!("read as {value}"));
+                self.warnings
+                    .push(problem.help("Put the value in quotes to keep its spelling."));
+            }
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! Warnings about checks that passed without showing what they claim.
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::fields::Fields;
+
+/// The key with which a step, a block or a multisuite accepts warnings.
+pub const ACCEPT_KEY: &str = "accept_warnings";
+
+macro_rules! warning_codes {
+    ($($variant:ident $name:literal,)*) => {
+        /// The kind of a weak pass. The names are stable; docs/verdict.md explains each.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+        #[non_exhaustive]
+        pub enum WarningCode {
+            $($variant,)*
+        }
+
+        impl WarningCode {
+            pub const ALL: &[Self] = &[$(Self::$variant,)*];
+
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $name,)*
+                }
+            }
+        }
+    };
+}
+
+warning_codes! {
+    LoopbackOnly "loopback-only",
+    FaultNotObserved "fault-not-observed",
+    FaultOutOfReach "fault-out-of-reach",
+    PassedAfterFault "passed-after-fault",
+    EndedEarly "ended-early",
+    StaleRead "stale-read",
+    IgnoredExpect "ignored-expect",
+    FailedByMistake "failed-by-mistake",
+    ChecksNotReached "checks-not-reached",
+    PartialFailure "partial-failure",
+    TestsNotRun "tests-not-run",
+    VerifierNotRun "verifier-not-run",
+    SuiteLeftOut "suite-left-out",
+    IgnoredSetting "ignored-setting",
+    NoDriver "no-driver",
+    StaleSnapshot "stale-snapshot",
+    StaleLogLine "stale-log-line",
+    NotConverged "not-converged",
+    ChangedInput "changed-input",
+    Flaky "flaky",
+}
+
+impl WarningCode {
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|code| code.name() == name)
+    }
+}
+
+/// A pass that lacks evidence. It fails the run only in the mode for release gates.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WeakPass {
+    /// A stable name such as `no-driver`. Later versions may add names.
+    pub code: String,
+    /// Path of the step; empty if the warning is about the whole cluster or instance.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub step: Vec<usize>,
+    /// What the run did not show.
+    pub message: String,
+    /// How to fix the file.
+    pub help: String,
+}
+
+impl WeakPass {
+    pub fn new(
+        code: WarningCode,
+        step: &[usize],
+        message: String,
+        help: impl Into<String>,
+    ) -> Self {
+        Self {
+            code: code.name().into(),
+            step: step.to_vec(),
+            message,
+            help: help.into(),
+        }
+    }
+}
+
+impl fmt::Display for WeakPass {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "warning[{}]: ", self.code)?;
+        if !self.step.is_empty() {
+            let numbers: Vec<String> = self.step.iter().map(usize::to_string).collect();
+            write!(f, "step {}: ", numbers.join("."))?;
+        }
+        f.write_str(&self.message)
+    }
+}
+
+/// Reads `accept_warnings`, and reports unknown codes.
+pub(super) fn read_accepted_codes(fields: &mut Fields<'_, '_>) -> Vec<WarningCode> {
+    let Some((node, names)) = fields.take(ACCEPT_KEY).zip(fields.words(ACCEPT_KEY)) else {
+        return Vec::new();
+    };
+    let known = || WarningCode::ALL.iter().map(|code| code.name());
+    let read_code = |name: &String| {
+        let code = WarningCode::from_name(name);
+        if code.is_none() {
+            fields.report_unknown_name(node, "warning code", name, known());
+        }
+        code
+    };
+    names.iter().filter_map(read_code).collect()
+}

@@ -1,0 +1,83 @@
+//! Chooses the steps that `kitchen verify` runs on a cluster.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use super::fault::ends;
+use crate::matrix::{Action, Cluster, Shape, Step, StepNode};
+
+/// The `verify` steps, and the waits after the last converge, that do not depend on a fault or on a
+/// destroyed member. Steps are known by their addresses, because two can be written alike.
+pub(super) fn independent_checks(cluster: &Cluster) -> HashSet<*const Step> {
+    let mut walk = Walk::default();
+    for node in &cluster.steps {
+        walk.visit(node, false);
+    }
+    if walk.verifies.is_empty() {
+        return HashSet::new();
+    }
+    walk.verifies.into_iter().chain(walk.waits).collect()
+}
+
+#[derive(Default)]
+struct Walk {
+    /// Faults without an end of their own, and destroyed members.
+    in_force: Vec<Arc<Step>>,
+    verifies: Vec<*const Step>,
+    waits: Vec<*const Step>,
+}
+
+impl Walk {
+    fn visit(&mut self, node: &StepNode, is_beside_fault: bool) {
+        let block = match node {
+            StepNode::Step(step) => return self.visit_step(step, is_beside_fault),
+            StepNode::Block(block) => block,
+        };
+        let is_parallel = matches!(block.shape, Shape::Concurrent(_) | Shape::During { .. });
+        // A block that must fail may need any of its other steps for that.
+        let needs_other_steps = block.options.expect_failure && node.has(&breaks);
+        let is_beside_fault =
+            is_beside_fault || needs_other_steps || (is_parallel && node.has(&breaks));
+        for child in block.shape.children() {
+            self.visit(child, is_beside_fault);
+        }
+        if let Shape::During { beside, .. } = &block.shape {
+            let ends_with_block = |set: &Arc<Step>| {
+                set.action != Action::Destroy
+                    && beside
+                        .iter()
+                        .any(|it| it.has(&|step| std::ptr::eq(step, &**set)))
+            };
+            self.in_force.retain(|set| !ends_with_block(set));
+        }
+    }
+
+    fn visit_step(&mut self, step: &Arc<Step>, is_beside_fault: bool) {
+        let recreates = |set: &Step| {
+            set.action == Action::Destroy
+                && step.action == Action::Create
+                && set.suite == step.suite
+        };
+        let restores = matches!(step.action, Action::Restore(_));
+        self.in_force
+            .retain(|set| !restores && !ends(step, set) && !recreates(set));
+        let is_independent = !is_beside_fault && self.in_force.is_empty();
+        match &step.action {
+            Action::Fault { fault, lasts: None } if fault.lasts() => {
+                self.in_force.push(step.clone());
+            }
+            Action::Destroy => self.in_force.push(step.clone()),
+            Action::Converge if !step.options.idempotent => self.waits.clear(),
+            Action::Verify if is_independent => self.verifies.push(Arc::as_ptr(step)),
+            Action::Wait { .. } if is_independent => self.waits.push(Arc::as_ptr(step)),
+            _ => {}
+        }
+    }
+}
+
+fn breaks(step: &Step) -> bool {
+    matches!(
+        step.action,
+        Action::Fault { .. } | Action::Chaos(_) | Action::Destroy
+    )
+}

@@ -1,0 +1,250 @@
+//! An expected failure must have the right reason, and must concern everything in its block.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::evidence::{Evidence, FailureOutput, FaultClass, Observation};
+use crate::matrix::{
+    Action, Cluster, Condition, Probe, Shape, Step, StepNode, WarningCode, WeakPass,
+};
+use crate::plan::title;
+
+/// What common tools print if a name does not resolve.
+const RESOLVER_ERRORS: [&str; 9] = [
+    "could not resolve host",
+    "name or service not known",
+    "temporary failure in name resolution",
+    "name does not resolve",
+    "bad address",
+    "unknown host",
+    "unable to resolve host",
+    "could not translate host name",
+    "failed to lookup address",
+];
+
+/// What they print if their arguments are wrong.
+const USAGE_ERRORS: [&str; 5] = [
+    "unrecognized option",
+    "invalid option",
+    "illegal option",
+    "unknown option",
+    ": is unknown",
+];
+
+pub(super) fn doubtful_failures(cluster: &Cluster, evidence: &Evidence) -> Vec<WeakPass> {
+    let mut warnings = Vec::new();
+    cluster.visit_nodes(&mut |path, node| {
+        let options = node.options();
+        if !options.expect_failure {
+            return;
+        }
+        let inside = evidence.observations.iter().filter(|it| {
+            it.step.starts_with(path) && it.timing != super::evidence::Timing::Recovery
+        });
+        let inside: Vec<&Observation> = inside.collect();
+        if inside.is_empty() {
+            return;
+        }
+        if options.failure_reason.is_none() {
+            warnings.extend(
+                inside
+                    .iter()
+                    .find_map(|it| mistake_warning(cluster, evidence, it)),
+            );
+        }
+        if let StepNode::Block(block) = node {
+            let unreached = unreached_warning(path, node, &inside);
+            let is_per_member = matches!(block.shape, Shape::Concurrent(_) | Shape::Rolling { .. });
+            warnings.extend(
+                unreached.or_else(|| partial_warning(path, &inside).filter(|_| is_per_member)),
+            );
+        }
+    });
+    warnings
+}
+
+fn unreached_warning(
+    path: &[usize],
+    block: &StepNode,
+    observations: &[&Observation],
+) -> Option<WeakPass> {
+    let reached: HashSet<&[usize]> = observations.iter().map(|it| &it.step[..]).collect();
+    let mut unreached = Vec::new();
+    block.visit(&mut path.to_vec(), &mut |path, node| {
+        if matches!(node, StepNode::Step(step) if step.checks()) && !reached.contains(path) {
+            unreached.push(title(node));
+        }
+    });
+    let first = unreached.first()?;
+    let others = match unreached.len() - 1 {
+        0 => String::new(),
+        count => format!(" and {count} more"),
+    };
+    Some(WeakPass::new(
+        WarningCode::ChecksNotReached,
+        path,
+        format!("the block failed as expected before it reached `{first}`{others}"),
+        "Put `expect_failure` on each step that must fail, not on the block.",
+    ))
+}
+
+fn partial_warning(path: &[usize], observations: &[&Observation]) -> Option<WeakPass> {
+    let branches = |has_failed: bool| -> BTreeSet<usize> {
+        let chosen = observations
+            .iter()
+            .filter(|it| it.failure.is_some() == has_failed);
+        chosen
+            .filter_map(|it| it.step.get(path.len()).copied())
+            .collect()
+    };
+    let (failed, passed) = (branches(true), branches(false));
+    let branch = passed
+        .difference(&failed)
+        .next()
+        .filter(|_| !failed.is_empty())?;
+    Some(WeakPass::new(
+        WarningCode::PartialFailure,
+        path,
+        format!("the block failed as expected, but its part {branch} passed"),
+        "A block fails if one step fails. Put `expect_failure` on each step that must fail.",
+    ))
+}
+
+fn mistake_warning(
+    cluster: &Cluster,
+    evidence: &Evidence,
+    observation: &Observation,
+) -> Option<WeakPass> {
+    let failure = observation.failure.as_ref()?;
+    let StepNode::Step(step) = cluster.node_at(&observation.step)? else {
+        return None;
+    };
+    let command = command_of(cluster, step);
+    let is_dns_down = evidence.faults.iter().any(|span| {
+        span.class == FaultClass::Dns && span.overlaps(observation.began, observation.ended)
+    });
+    let mistake = misspelt_expression(&command)
+        .or_else(|| usage_error(&command, failure))
+        .or_else(|| unknown_name(cluster, evidence, &command, failure).filter(|_| !is_dns_down))?;
+    Some(WeakPass::new(
+        WarningCode::FailedByMistake,
+        &observation.step,
+        format!("the step failed as expected, but perhaps only because {mistake}"),
+        "Correct the step. If this is the failure that you expect, write `expect_failure: {contains: TEXT}`.",
+    ))
+}
+
+/// The command or URL of a check, as written.
+fn command_of(cluster: &Cluster, step: &Step) -> String {
+    match &step.action {
+        Action::Exec { command, .. } | Action::Run { command, .. } => command.clone(),
+        Action::Wait {
+            condition: Condition::Command(text) | Condition::Http { url: text, .. },
+            ..
+        } => text.clone(),
+        Action::Heartbeat(beat) => match &beat.probe {
+            Probe::Http { url: text, .. } | Probe::Tcp(text) | Probe::Exec(text) => text.clone(),
+        },
+        Action::Verify => {
+            let member = step.suite.as_ref().and_then(|suite| cluster.member(suite));
+            let verifier = member.map(|member| member.for_step(step).verifier);
+            let command = verifier
+                .as_ref()
+                .and_then(|it| it.section.values.get("command")?.as_str());
+            command.unwrap_or_default().to_owned()
+        }
+        _ => String::new(),
+    }
+}
+
+/// Braces with an unknown first word stay in the command as text, for the sake of other tools.
+fn misspelt_expression(command: &str) -> Option<String> {
+    static EXPRESSION: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"(?:^|[^\\])(\{\{\s*([A-Za-z_][\w-]*)\.[\w.-]+\s*\}\})")
+            .expect("a constant pattern")
+    });
+    const ROOTS: [&str; 7] = [
+        "peers", "cluster", "instance", "member", "suite", "platform", "this",
+    ];
+    let found = EXPRESSION
+        .captures_iter(command)
+        .find(|it| !ROOTS.contains(&&it[2]))?;
+    Some(format!(
+        "`{}` is not an expression, and stayed in the command as text",
+        &found[1]
+    ))
+}
+
+fn usage_error(command: &str, failure: &FailureOutput) -> Option<String> {
+    if let Some(line) = find_line(&failure.text, &USAGE_ERRORS) {
+        return Some(format!("a program refused its arguments: {line}"));
+    }
+    let is_curl_usage = has_word(command, "curl") && failure.exit_code == Some(3);
+    is_curl_usage.then(|| "the URL is malformed (exit code 3 of curl)".into())
+}
+
+fn unknown_name(
+    cluster: &Cluster,
+    evidence: &Evidence,
+    command: &str,
+    failure: &FailureOutput,
+) -> Option<String> {
+    let is_member = |host: &str| {
+        cluster
+            .members
+            .iter()
+            .any(|it| it.suite == host || it.name == host)
+    };
+    if let Some(host) = short_host_names(command).find(|host| !is_member(host)) {
+        let was_resolved =
+            failure.text.to_lowercase().contains("refused") || failure.exit_code == Some(7);
+        if !was_resolved {
+            return Some(format!("`{host}` is not a member of the cluster"));
+        }
+    }
+    let is_curl_dns = has_word(command, "curl") && failure.exit_code == Some(6);
+    let line = find_line(&failure.text, &RESOLVER_ERRORS)
+        .or(is_curl_dns.then_some("exit code 6 of curl"))?;
+    // The name of a member stops resolving while it is destroyed, and on some engines while it is off.
+    let may_be_absent = cluster.members.iter().filter(|member| {
+        let is_removed = |step: &Step| {
+            matches!(step.action, Action::Create | Action::Destroy)
+                && step.suite.as_ref() == Some(&member.suite)
+        };
+        let is_switched = |span: &super::FaultSpan| {
+            span.class == FaultClass::Machine && span.groups.concat().contains(&member.name)
+        };
+        cluster.steps.iter().any(|node| node.has(&is_removed))
+            || evidence.faults.iter().any(is_switched)
+    });
+    let mut names = may_be_absent.flat_map(|member| [&member.suite, &member.name]);
+    let is_explained = names.any(|name| has_word(command, name) || has_word(line, name));
+    (!is_explained).then(|| format!("a name does not resolve: {line}"))
+}
+
+/// Hosts without a dot in the URLs of a command, which can only be meant as members.
+fn short_host_names(command: &str) -> impl Iterator<Item = &str> {
+    static URL: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"://(?:[^/@\s]*@)?([A-Za-z][\w-]*)(?:[:/\s'"]|$)"#)
+            .expect("a constant pattern")
+    });
+    let hosts = URL
+        .captures_iter(command)
+        .filter_map(|found| Some(found.get(1)?.as_str()));
+    hosts.filter(|host| *host != "localhost")
+}
+
+fn find_line<'a>(text: &'a str, needles: &[&str]) -> Option<&'a str> {
+    let has_needle = |line: &&str| {
+        let line = line.to_lowercase();
+        needles.iter().any(|needle| line.contains(needle))
+    };
+    text.lines().rfind(has_needle).map(str::trim)
+}
+
+fn has_word(text: &str, word: &str) -> bool {
+    text.split(|it: char| !it.is_alphanumeric() && it != '-' && it != '_')
+        .any(|it| it == word)
+}

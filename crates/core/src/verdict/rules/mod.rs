@@ -1,0 +1,105 @@
+//! The rules by which a pass needs evidence (docs/verdict.md). All functions here are pure.
+//!
+//! [`Session::plan`](crate::Session::plan) calls [`review_plan`] for what the file alone shows. The run
+//! collects [`Evidence`], and calls [`judge`] when all steps have passed. Their results become
+//! events, from which every report and the exit code are made.
+
+mod evidence;
+mod expected_failure;
+mod faults;
+pub(crate) mod heartbeat;
+mod plan;
+mod silences;
+pub(crate) mod statistics;
+
+pub use evidence::{
+    Evidence, Fact, FailureOutput, FaultClass, FaultSpan, Observation, Timing, Viewpoint,
+};
+pub use plan::review_plan;
+
+use super::text::count_of;
+use crate::event::{Cause, Failure};
+use crate::matrix::{WarningCode, WeakPass};
+use crate::plan::Task;
+
+const GATE_REFUSAL: &str = "a gate allows no weak or flaky pass, and this one has";
+
+/// The result of a task whose steps have all passed.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Judgement {
+    /// The weak passes that the observations show, without those that the file accepts.
+    pub warnings: Vec<WeakPass>,
+    /// Set if the task fails as a release gate.
+    pub failure: Option<Failure>,
+}
+
+/// Decides whether `evidence` backs the pass of `task`. With `gate`, a weak or flaky pass fails.
+pub fn judge(task: &Task, evidence: &Evidence, gate: bool) -> Judgement {
+    let facts = evidence
+        .facts
+        .iter()
+        .filter(|(_, fact)| gate || !matches!(fact, Fact::Flaky { .. }));
+    let mut warnings: Vec<_> = facts
+        .map(|(step, fact)| warning_for_fact(step, fact))
+        .collect();
+    if let Some(cluster) = &task.cluster {
+        warnings.extend(faults::unobserved_faults(cluster, evidence));
+        warnings.extend(expected_failure::doubtful_failures(cluster, evidence));
+    }
+    let warnings = plan::without_accepted(task, warnings);
+    let count = warnings.len() + task.weak_passes.len();
+    let failure = (gate && count > 0).then(|| Failure {
+        cause: Cause::Verify,
+        message: format!("{GATE_REFUSAL} {}", count_of(count, "warning")),
+        hints: vec!["Follow the advice of each warning, or accept it with `accept_warnings: [CODE]` on its step.".into()],
+        verdict: false,
+    });
+    Judgement { warnings, failure }
+}
+
+/// Whether all steps passed, and only the gate failed the task.
+pub fn is_weak_pass(failure: &Failure) -> bool {
+    failure.message.starts_with(GATE_REFUSAL)
+}
+
+fn warning_for_fact(step: &[usize], fact: &Fact) -> WeakPass {
+    let (code, message, help) = match fact {
+        Fact::LoopbackOnly { member, port } => (
+            WarningCode::LoopbackOnly,
+            format!("port {port} of {member} is open only on loopback, so no peer can reach it"),
+            "Let the service listen on the member's address or on 0.0.0.0.",
+        ),
+        Fact::StaleLogLine { member, file } => (
+            WarningCode::StaleLogLine,
+            format!(
+                "the only matching lines of {file} are from before the last restart of {member}"
+            ),
+            "Start the service again with `start` of the suite, or wait for its port instead.",
+        ),
+        Fact::StaleReads(description) => (
+            WarningCode::StaleRead,
+            description.clone(),
+            "If the store is only eventually consistent, accept this warning.",
+        ),
+        Fact::EndedEarly { observer } => (
+            WarningCode::EndedEarly,
+            format!(
+                "the {observer} has ended before the steps beside it, and does not see the rest of them"
+            ),
+            "A heartbeat without `count` and `timeout` lasts as long as they do. A workload must go on until its input ends.",
+        ),
+        Fact::ChangedInput { input } => (
+            WarningCode::ChangedInput,
+            format!(
+                "{input} has changed since this step ran, and `--resume` does not run it again"
+            ),
+            "Run `kitchen test` without `--resume`, or begin at this step with `--from`.",
+        ),
+        Fact::Flaky { attempts } => (
+            WarningCode::Flaky,
+            format!("the step passed only in attempt {attempts}"),
+            "Fix the cause. If the step only needs time, use `wait` instead of `retries`.",
+        ),
+    };
+    WeakPass::new(code, step, message, help)
+}

@@ -1,0 +1,185 @@
+//! Weak passes that the plan shows before anything runs.
+
+use std::collections::HashSet;
+
+use crate::matrix::{Action, Cluster, Expect, Matrix, Omission, StepNode, WarningCode, WeakPass};
+use crate::plan::{Command, Gap, Item, Subject, Task};
+
+/// The weak passes of `task` that need no observation, without those that the file accepts.
+pub fn review_plan(task: &Task, matrix: &Matrix, command: Command) -> Vec<WeakPass> {
+    if !matches!(command, Command::Test | Command::Verify) {
+        return Vec::new();
+    }
+    let mut warnings: Vec<_> = missing_driver(task).into_iter().collect();
+    warnings.extend(task.gaps.iter().map(warning_for_gap));
+    warnings.extend(step_warnings(task));
+    if let (Subject::Cluster(cluster), Command::Test) = (&task.subject, command) {
+        let omissions = matrix.omissions.get(&cluster.name).into_iter().flatten();
+        warnings.extend(omissions.map(|omission| warning_for_omission(cluster, omission)));
+        warnings.extend(unused_shared_verifier(cluster, &warnings));
+    }
+    without_accepted(task, warnings)
+}
+
+/// Removes duplicates, and the warnings that their step, a block around it or the multisuite accepts.
+pub(super) fn without_accepted(task: &Task, mut warnings: Vec<WeakPass>) -> Vec<WeakPass> {
+    let is_accepted = |warning: &WeakPass| {
+        let code = WarningCode::from_name(&warning.code);
+        task.cluster
+            .as_ref()
+            .zip(code)
+            .is_some_and(|(cluster, code)| cluster.accepts(code, &warning.step))
+    };
+    let mut seen = HashSet::new();
+    warnings.retain(|it| !is_accepted(it) && seen.insert(it.to_string()));
+    warnings.sort_by(|a, b| a.step.cmp(&b.step));
+    warnings
+}
+
+fn missing_driver(task: &Task) -> Option<WeakPass> {
+    Some(WeakPass::new(
+        WarningCode::NoDriver,
+        &[],
+        task.missing_driver()?,
+        "Add `driver: sandbox`, `driver: docker` or another one. Write `driver: dummy` if you want no machine.",
+    ))
+}
+
+fn warning_for_gap(gap: &Gap) -> WeakPass {
+    match gap {
+        Gap::ShadowedTests {
+            step,
+            directory,
+            chosen,
+        } => WeakPass::new(
+            WarningCode::TestsNotRun,
+            step,
+            format!(
+                "the tests in {directory} are not run: {chosen} holds tests as well, and comes first"
+            ),
+            "Add a `verify` step with `tests_dir` for them, or remove them.",
+        ),
+        Gap::UnverifiedTests { suite, directory } => WeakPass::new(
+            WarningCode::TestsNotRun,
+            &[],
+            format!("no step runs the tests in {directory}"),
+            format!("Add the step `verify {suite}`, or remove them."),
+        ),
+        Gap::IgnoredSetting {
+            step,
+            instance,
+            ignored,
+            winner,
+        } => WeakPass::new(
+            WarningCode::IgnoredSetting,
+            step,
+            format!("`{ignored}` of {instance} does not run, because `{winner}` is set too"),
+            format!("Write `{winner}: null` beside `{ignored}`, or remove one of them."),
+        ),
+        Gap::NotConverged {
+            instance,
+            converge_step,
+        } => WeakPass::new(
+            WarningCode::NotConverged,
+            &[],
+            format!(
+                "{instance} was never converged, because the run begins after step {converge_step}"
+            ),
+            format!("Run `kitchen converge` first, or begin with `--from {converge_step}`."),
+        ),
+    }
+}
+
+fn step_warnings(task: &Task) -> Vec<WeakPass> {
+    let (mut warnings, mut saved) = (Vec::new(), HashSet::new());
+    for item in &task.items {
+        let Item::Step { number, node } = item else {
+            continue;
+        };
+        node.visit(&mut vec![*number], &mut |path, node| {
+            let StepNode::Step(step) = node else { return };
+            let expects_any_failure = step.options.expect_failure && step.options.failure_reason.is_none();
+            match &step.action {
+                Action::Exec { expect, .. } if expects_any_failure && *expect != Expect::default() => {
+                    warnings.push(WeakPass::new(
+                        WarningCode::IgnoredExpect,
+                        path,
+                        "`expect` beside `expect_failure: true` is not the reason of the failure: any failure passes".into(),
+                        "Write the reason as `expect_failure: {exit_code: …, contains: …}`, and remove `expect`.",
+                    ));
+                }
+                Action::Snapshot(name) => drop(saved.insert(name.clone())),
+                Action::Restore(name) if !saved.contains(name) => warnings.push(WeakPass::new(
+                    WarningCode::StaleSnapshot,
+                    path,
+                    format!("no earlier step of this run saves the snapshot {name}, so it has the disks of another run"),
+                    format!("Add the step `snapshot {name}` before it, or correct the name."),
+                )),
+                _ => {}
+            }
+        });
+    }
+    warnings
+}
+
+fn warning_for_omission(cluster: &Cluster, omission: &Omission) -> WeakPass {
+    match omission {
+        Omission::Verifier { suite } => WeakPass::new(
+            WarningCode::VerifierNotRun,
+            &first_step(
+                cluster,
+                &|node| matches!(node, StepNode::Step(step) if step.suite.as_ref() == Some(suite)),
+            ),
+            format!("no step runs the verifier of the suite {suite}"),
+            format!("Add the step `verify {suite}`, or remove the verifier."),
+        ),
+        Omission::Suite {
+            suite,
+            pattern,
+            origin,
+        } => {
+            let mut step = first_step(cluster, &|node| node.origin() == origin.as_ref());
+            // The turns of `rolling` have the place of its pattern; the warning is about the block.
+            if matches!(cluster.node_at(&step), Some(StepNode::Block(_))) && step.len() > 1 {
+                step.pop();
+            }
+            WeakPass::new(
+                WarningCode::SuiteLeftOut,
+                &step,
+                format!(
+                    "`{pattern}` matches the suite {suite}, which is not a member because no step names it"
+                ),
+                format!("Name it in a step, such as `converge {suite}`."),
+            )
+        }
+    }
+}
+
+/// A verifier at the top of the file or on the platform, in a cluster without a `verify` step.
+fn unused_shared_verifier(cluster: &Cluster, known: &[WeakPass]) -> Option<WeakPass> {
+    let is_reported = known
+        .iter()
+        .any(|it| it.code == WarningCode::VerifierNotRun.name());
+    let has_verify = cluster
+        .steps
+        .iter()
+        .any(|node| node.has(&|step| step.action == Action::Verify));
+    let member = cluster
+        .members
+        .iter()
+        .find(|it| it.verifier.section.values.contains_key("command"))?;
+    let omission = Omission::Verifier {
+        suite: member.suite.clone(),
+    };
+    (!is_reported && !has_verify).then(|| warning_for_omission(cluster, &omission))
+}
+
+fn first_step(cluster: &Cluster, is_wanted: &dyn Fn(&StepNode) -> bool) -> Vec<usize> {
+    let mut found = None;
+    cluster.visit_nodes(&mut |path, node| {
+        if found.is_none() && is_wanted(node) {
+            found = Some(path.to_vec());
+        }
+    });
+    found.unwrap_or_default()
+}
