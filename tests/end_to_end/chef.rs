@@ -31,7 +31,7 @@ fn the_same_passes_for_an_ordinary_user() {
     }
     Project::copy_of("fixtures/chef-cluster")
         .as_ordinary_user()
-        .kitchen("test")
+        .kitchen("test --gate")
         .succeeds()
         .prints("0/2 resources updated");
 }

@@ -463,7 +463,7 @@ fn a_new_cluster_passes_at_once() {
     init().prints_no("Run `kitchen test`");
     project.kitchen("validate --strict").succeeds();
     project
-        .kitchen("test")
+        .kitchen("test --gate")
         .succeeds()
         .prints("Finished testing");
 }

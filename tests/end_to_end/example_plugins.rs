@@ -45,7 +45,7 @@ fn a_cluster_works_with_plugins_in_other_languages() {
     }
     let project = examples();
     project
-        .kitchen("test")
+        .kitchen("test --gate")
         .succeeds()
         .prints("web2/' page.in > index.html")
         .prints("ok: test_site.Site.test_every_member_serves_its_page")

@@ -21,7 +21,7 @@ fn no_request_is_lost_when_a_member_dies_behind_a_careful_balancer() {
         return;
     }
     fixture("heartbeat")
-        .kitchen("test careful --destroy=always")
+        .kitchen("test --gate careful --destroy=always")
         .succeeds()
         .prints("In force: kill web1")
         .prints("Heartbeat: 200 sent, 200 answered, 0 lost");
@@ -46,7 +46,7 @@ fn haproxy_loses_nothing_with_health_checks_and_something_without() {
     }
     let project = fixture("heartbeat-haproxy");
     project
-        .kitchen("test careful --destroy=always")
+        .kitchen("test --gate careful --destroy=always")
         .succeeds()
         .prints("Heartbeat: 200 sent, 200 answered, 0 lost");
     project
@@ -61,7 +61,7 @@ fn etcd_keeps_its_quorum_when_its_leader_is_cut_off() {
         return;
     }
     fixture("quorum")
-        .kitchen("test --destroy=always")
+        .kitchen("test --gate --destroy=always")
         .succeeds()
         .prints("Healed: partition etcd1 | etcd2 etcd3");
 }
@@ -72,7 +72,7 @@ fn an_upgrade_and_a_downgrade_lose_nothing_and_are_idempotent() {
         return;
     }
     let ran = fixture("upgrade")
-        .kitchen("test --destroy=always")
+        .kitchen("test --gate --destroy=always")
         .succeeds();
     let beats: Vec<&str> = ran
         .out

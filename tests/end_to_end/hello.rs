@@ -13,7 +13,7 @@ fn the_first_command_passes_on_the_embedded_driver() {
     }
     let project = Project::copy_of("fixtures/hello-db");
     project
-        .kitchen("test")
+        .kitchen("test --gate")
         .succeeds()
         .prints("hello world from web1-host");
     assert!(
@@ -74,7 +74,7 @@ fn the_same_passes_on_docker_with_redis() {
         &text.replace("../hello-db", &beside.path().to_string_lossy()),
     );
     project
-        .kitchen("test --destroy=always")
+        .kitchen("test --gate --destroy=always")
         .succeeds()
         .prints("hello world from web1");
 }

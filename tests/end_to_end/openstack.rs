@@ -63,7 +63,7 @@ fn the_fixture_survives_a_stopped_member() {
     let project = logged_in(Project::copy_of("fixtures/openstack-cluster"), &cloud);
     project.kitchen("doctor").succeeds();
     project
-        .kitchen("test -l debug")
+        .kitchen("test --gate -l debug")
         .succeeds()
         .prints("creating the floating IP")
         .prints_no("secret-of-demo");

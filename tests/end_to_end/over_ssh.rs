@@ -49,7 +49,7 @@ fn a_cluster_is_converged_and_verified_over_ssh() {
     }
     let project = Project::copy_of("fixtures/ssh-cluster");
     project
-        .kitchen("test")
+        .kitchen("test --gate")
         .succeeds()
         .prints("web says hello world");
 }

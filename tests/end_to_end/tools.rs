@@ -11,7 +11,7 @@ use crate::support::{Project, needs};
 #[track_caller]
 fn a_cluster_passes(fixture: &str, says: &[&str]) {
     let project = Project::copy_of(fixture);
-    let ran = project.kitchen("test --destroy=always").succeeds();
+    let ran = project.kitchen("test --gate --destroy=always").succeeds();
     ran.prints_in_order(says);
 }
 

@@ -44,7 +44,7 @@ fn a_cluster_is_brought_up_converged_verified_and_removed() {
     }
     let project = Project::copy_of("fixtures/vagrant-cluster");
     project
-        .kitchen("test")
+        .kitchen("test --gate")
         .succeeds()
         .prints("one vagrant up for db-debian-12, web-debian-12")
         .prints("Creating and configuring docker networks");

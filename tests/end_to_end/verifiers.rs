@@ -114,7 +114,7 @@ fn a_cluster_is_checked_over_ssh_by_the_tools_that_people_use() {
     }
     let project = Project::copy_of("fixtures/verifiers");
     project
-        .kitchen("test --destroy=never")
+        .kitchen("test --gate --destroy=never")
         .succeeds()
         .prints_in_order(&[
             "[db-debian-12] ok: name_test.sh",

@@ -6,7 +6,7 @@ use crate::support::{Project, needs};
 fn holds(fixture: &str, check: &str) {
     if needs("docker-stores") {
         Project::copy_of(fixture)
-            .kitchen(TEST)
+            .kitchen("test --gate --destroy=always")
             .succeeds()
             .prints(&format!("check {check} holds"));
     }

@@ -3,5 +3,7 @@
 
 mod runs;
 mod sessions;
+mod simulation;
 mod structure;
 mod support;
+mod verdicts;

@@ -105,3 +105,10 @@ async fn faults_are_undone_after_their_time_by_heal_and_at_the_end() {
     .await;
     insta::assert_snapshot!(ran.history());
 }
+
+#[tokio::test(start_paused = true)]
+async fn wait_gives_a_slow_machine_time_to_answer() {
+    let (_project, ran) =
+        steps("  - {step: wait db, file: /ready, transport: {sleep: 25}}\n").await;
+    assert_eq!(ran.summary.subjects[0].outcome, Outcome::Passed);
+}

@@ -1,5 +1,6 @@
 //! A project in a directory of its own, and what came of a run.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use banquet_core::config::LoadOptions;
@@ -32,8 +33,11 @@ pub struct Ran {
 impl Project {
     /// With this configuration, besides plugins and a platform called `host`.
     pub fn new(configuration: &str) -> Self {
+        Self::with_whole_file(&format!("{DUMMIES}{configuration}"))
+    }
+
+    pub fn with_whole_file(text: &str) -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let text = format!("{DUMMIES}{configuration}");
         std::fs::write(directory.path().join("kitchen.yml"), text).unwrap();
         Self { directory }
     }
@@ -43,25 +47,7 @@ impl Project {
     }
 
     pub fn open(&self) -> Session {
-        let mut registry = Registry::default();
-        registry.add_driver(banquet_dummy::driver::Dummy);
-        registry.add_transport(banquet_dummy::transport::Dummy);
-        registry.add_provisioner(banquet_dummy::provisioner::Dummy);
-        registry.add_verifier(banquet_dummy::verifier::Dummy);
-        let environment = Environment {
-            directory: self.directory.path().into(),
-            temporary: std::env::temp_dir(),
-            ..Environment::default()
-        };
-        Session::open(SessionOptions {
-            configuration: LoadOptions {
-                environment: Arc::new(environment),
-                ..LoadOptions::new(self.directory.path(), Environment::default())
-            },
-            registry,
-            ..SessionOptions::default()
-        })
-        .unwrap()
+        open_session(self.directory.path(), |_| {})
     }
 
     /// Does `command` to everything, one member at a time, so that the order of events is known.
@@ -97,6 +83,30 @@ impl Project {
         let (summary, events) = tokio::join!(run, reading);
         Ran { events, summary }
     }
+}
+
+/// Opens the project in `root` with the dummies and further plugins.
+pub fn open_session(root: &Path, add_plugins: impl FnOnce(&mut Registry)) -> Session {
+    let mut registry = Registry::default();
+    registry.add_driver(banquet_dummy::driver::Dummy);
+    registry.add_transport(banquet_dummy::transport::Dummy);
+    registry.add_provisioner(banquet_dummy::provisioner::Dummy);
+    registry.add_verifier(banquet_dummy::verifier::Dummy);
+    add_plugins(&mut registry);
+    let environment = Environment {
+        directory: root.into(),
+        temporary: std::env::temp_dir(),
+        ..Environment::default()
+    };
+    Session::open(SessionOptions {
+        configuration: LoadOptions {
+            environment: Arc::new(environment),
+            ..LoadOptions::new(root, Environment::default())
+        },
+        registry,
+        ..SessionOptions::default()
+    })
+    .unwrap()
 }
 
 impl Ran {

@@ -1,0 +1,264 @@
+//! A pass needs evidence (docs/verdict.md). Each test runs one project of `tests/data/verdict`.
+
+use std::process::Command;
+
+use crate::support::{Project, needs};
+
+const TEST: &str = "test --destroy=always";
+const GATE: &str = "test --destroy=always --gate";
+
+/// Returns the project, or skips the test if the machine lacks a requirement.
+macro_rules! case {
+    ($name:literal $(, $need:literal)*) => {{
+        if !(true $(&& needs($need))*) {
+            return;
+        }
+        Project::copy_of(concat!("tests/data/verdict/", $name))
+    }};
+}
+
+#[track_caller]
+fn assert_weak_pass(project: &Project, code: &str, gate_exit: i32) {
+    let warning = format!("warning[{code}]");
+    let ran = project.kitchen(TEST).succeeds();
+    ran.prints(&warning).prints("1 warning");
+    let transcript = project.kitchen(GATE).exits(gate_exit).transcript();
+    assert!(transcript.contains(&warning), "{transcript}");
+}
+
+#[test]
+fn destroy_ignores_a_broken_step() {
+    let project = case!("destroy-with-a-broken-step", "sandbox").env("R", "1");
+    project.kitchen("test --destroy=never").succeeds();
+    let project = project.env("R", "many");
+    project.kitchen("validate").exits(3);
+    project.kitchen("gc --dry-run").succeeds();
+    project.kitchen("destroy").succeeds();
+    assert!(!project.has(".kitchen/m-a-host.yml"));
+    project.env("R", "1").kitchen("list").prints("Not Created");
+}
+
+#[test]
+fn environment_keeps_its_spelling() {
+    let project = case!("environment-keeps-its-spelling", "sandbox");
+    let ran = project.kitchen(GATE).succeeds();
+    ran.prints("1.10 0755 NO 12:30");
+}
+
+#[test]
+fn expected_failure_of_rolling_must_reach_every_member() {
+    let project = case!("expected-failure-of-rolling", "sandbox");
+    assert_weak_pass(&project, "checks-not-reached", 10);
+}
+
+#[test]
+fn expected_failure_must_have_the_stated_reason() {
+    let project = case!("expected-failure-with-a-reason", "sandbox");
+    assert_weak_pass(&project, "ignored-expect", 3);
+    let original = project.read("kitchen.yml");
+    for (reason, code) in [
+        ("{contains: permission denied}", 10),
+        ("{contains: connection refused, exit_code: 8}", 10),
+        ("{matches: '^refused'}", 10),
+        ("{contains: connection refused, exit_code: 7}", 0),
+        ("{matches: 'conn.* refused'}", 0),
+    ] {
+        let text = original.replace("true, expect: {contains: permission denied}", reason);
+        project.write("kitchen.yml", &text);
+        let ran = project.kitchen(GATE).exits(code);
+        if code == 0 {
+            ran.prints("failed as expected").prints_no("FAILED");
+        }
+    }
+}
+
+#[test]
+fn wait_that_passes_after_the_fault_is_weak() {
+    let project = case!("fault-ends-before-the-check", "sandbox", "python3", "curl");
+    assert_weak_pass(&project, "passed-after-fault", 10);
+}
+
+#[test]
+fn fault_in_during_ends_with_its_block() {
+    let project = case!("fault-outlives-its-block", "sandbox", "python3", "curl");
+    let ran = project.kitchen(TEST).exits(10);
+    ran.complains("a firewall keeps b out");
+}
+
+#[test]
+fn gate_stops_commands_at_their_first_error() {
+    let project = case!("first-line-and-pipe-fail", "sandbox");
+    project.kitchen(TEST).succeeds();
+    project.kitchen(GATE).exits(10).complains("Failed step 1");
+}
+
+#[test]
+fn late_answers_are_an_outage() {
+    let project = case!("freeze-is-an-outage", "sandbox", "python3");
+    let ran = project.kitchen(TEST).exits(10);
+    ran.complains("an outage may last 300ms");
+}
+
+#[test]
+fn from_on_new_machines_is_weak() {
+    let project = case!("from-on-new-machines", "sandbox");
+    let ran = project.kitchen("test --destroy=always --from 2").succeeds();
+    ran.prints("warning[not-converged]");
+}
+
+#[test]
+fn plan_does_not_promise_that_heal_resumes_a_member() {
+    let ran = case!("heal-leaves-a-pause").kitchen("plan").succeeds();
+    ran.prints("pause").prints_no("until it is healed");
+}
+
+#[test]
+fn timeout_ends_a_heartbeat_normally() {
+    let project = case!("heartbeat-ends-at-its-timeout", "sandbox", "python3");
+    project.kitchen(GATE).succeeds().prints(" 0 lost");
+}
+
+#[test]
+fn heartbeat_from_the_workstation_misses_network_faults() {
+    let project = case!("heartbeat-outside-the-fault", "sandbox", "python3");
+    assert_weak_pass(&project, "fault-out-of-reach", 10);
+}
+
+#[test]
+fn idempotent_fails_if_any_attempt_changed_something() {
+    let project = case!("idempotent-with-retries", "sandbox");
+    project.kitchen(TEST).exits(11).complains("/etc/v");
+}
+
+#[test]
+fn last_output_is_that_of_the_failed_step() {
+    let project = case!("last-output-of-the-failed-step", "docker");
+    let transcript = project.kitchen(TEST).exits(11).transcript();
+    let (_, last_output) = transcript.split_once("Last output").unwrap();
+    let mut lines = last_output.lines().take(3);
+    assert!(
+        lines.any(|line| line.contains("THE-REAL-ERROR")),
+        "{transcript}"
+    );
+}
+
+#[test]
+fn service_that_never_returns_fails_a_heartbeat_with_a_count() {
+    let project = case!("last-request-in-an-endless-outage", "sandbox", "python3");
+    project.kitchen(TEST).exits(10).complains("heartbeat");
+}
+
+#[test]
+fn log_line_from_before_the_reboot_is_weak() {
+    let project = case!("log-line-from-before-the-reboot", "sandbox");
+    let text = project.read("kitchen.yml").replace("1s}", "4s}");
+    assert_weak_pass(&project.file("kitchen.yml", &text), "stale-log-line", 10);
+}
+
+#[test]
+fn test_without_a_driver_is_weak() {
+    assert_weak_pass(&case!("no-driver"), "no-driver", 3);
+}
+
+#[test]
+fn history_needs_a_read_after_the_last_converge() {
+    let project = case!("no-read-after-the-upgrade", "sandbox");
+    project.kitchen(TEST).exits(10).complains("converge a");
+}
+
+#[test]
+fn service_that_does_not_recover_is_a_failed_test() {
+    let project = case!("no-recovery-is-a-failed-test", "sandbox");
+    project.kitchen(TEST).exits(10).complains("port 80");
+}
+
+#[test]
+fn port_on_loopback_only_is_weak() {
+    let project = case!("port-open-on-loopback-only", "sandbox", "python3");
+    assert_weak_pass(&project, "loopback-only", 10);
+}
+
+#[test]
+fn reuse_does_not_follow_links_out_of_rootfs() {
+    let project = case!("reuse-follows-links-out-of-rootfs", "sandbox", "docker");
+    let unpack = "mkdir root outside; id=$(docker create banquet/busybox:1 true); \
+                  docker export $id | tar -x -C root; docker rm $id; \
+                  rm root/etc/mtab; ln -s \"$PWD/outside\" root/lnk";
+    let mut shell = Command::new("sh");
+    let status = shell.args(["-ec", unpack]).current_dir(project.path());
+    assert!(status.status().unwrap().success());
+    project.write("outside/f", "1");
+    project.kitchen("test --reuse").succeeds();
+    project.write("outside/f", "2");
+    let ran = project.kitchen("test --reuse").succeeds();
+    ran.prints("reused").prints_no("root/lnk");
+}
+
+#[test]
+fn reuse_confirms_a_failed_step_on_new_machines() {
+    let project = case!(
+        "reuse-hides-a-missing-restart",
+        "sandbox",
+        "python3",
+        "curl"
+    );
+    for _ in 0..2 {
+        let ran = project.kitchen("test --destroy=always --reuse").exits(10);
+        ran.complains("Failed step 4");
+    }
+}
+
+#[test]
+fn set_value_that_was_read_must_not_vanish() {
+    let ran = case!("set-value-vanishes").kitchen(TEST).exits(10);
+    ran.complains("lost");
+}
+
+#[test]
+fn snapshot_of_another_run_is_weak() {
+    let project = case!("snapshot-of-an-earlier-run", "sandbox");
+    let project = project.env("V", "good").env("NAME", "clean");
+    project.kitchen(GATE).succeeds();
+    let project = project.env("V", "bad").env("NAME", "installed");
+    assert_weak_pass(&project, "stale-snapshot", 3);
+}
+
+#[test]
+fn script_of_a_step_replaces_an_inherited_command() {
+    let project = case!("step-script-beats-inherited-command", "sandbox");
+    project.kitchen(TEST).exits(11).prints("UPGRADE");
+}
+
+#[test]
+fn tests_that_never_run_are_weak() {
+    let ran = case!("tests-that-never-run").kitchen(GATE).exits(3);
+    ran.complains("warning[tests-not-run]")
+        .complains("warning[verifier-not-run]");
+}
+
+#[test]
+fn verify_runs_the_waits_and_leaves_out_checks_of_faults() {
+    let project = case!("verify-without-the-fault", "sandbox", "python3", "curl");
+    project.kitchen("converge").succeeds();
+    project.kitchen("verify").succeeds().prints("wait server");
+}
+
+#[test]
+fn wait_reaches_a_peer_through_the_cluster_network() {
+    let project = case!("wait-url-of-a-peer", "sandbox", "root", "python3", "curl");
+    // An empty network namespace has no default route by which a request could leave.
+    let output = Command::new("unshare")
+        .args(["-n", env!("CARGO_BIN_EXE_kitchen")])
+        .args(GATE.split(' '))
+        .current_dir(project.path())
+        .env("HOME", project.path().join("home"))
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+#[test]
+fn dropped_bang_and_unknown_tag_are_errors() {
+    let ran = case!("yaml-drops-a-bang").kitchen(TEST).exits(3);
+    ran.complains("!sudo").complains("grep root");
+}

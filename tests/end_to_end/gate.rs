@@ -1,0 +1,128 @@
+//! `kitchen test --gate`, warnings in reports, and `kitchen test --mutate`.
+
+use serde_json::Value;
+
+use crate::support::{Project, needs};
+use crate::verdict::dummies;
+
+/// Nothing is checked while the partition is in force.
+const WEAK_STEPS: &str = "  - {step: partition a | b, for: 10ms}\n  - verify a\n";
+
+#[test]
+fn warning_is_in_every_report() {
+    let project = dummies(WEAK_STEPS).env("GITHUB_ACTIONS", "true");
+    let ran = project.kitchen("test --strict").succeeds();
+    ran.prints("1 warning").prints("::warning");
+    for format in ["junit", "json", "html", "tap"] {
+        let ran = project.kitchen(&format!("report -f {format} -o report.out"));
+        ran.succeeds();
+        let report = project.read("report.out");
+        assert!(report.contains("fault-not-observed"), "{format}: {report}");
+    }
+}
+
+#[test]
+fn gate_is_set_by_flag_or_file_and_no_gate_overrides_the_file() {
+    let project = dummies(WEAK_STEPS);
+    project.kitchen("test --gate").exits(10);
+    let text = project.read("kitchen.yml") + "kitchen: {gate: true}\n";
+    let project = project.file("kitchen.yml", &text);
+    project.kitchen("test").exits(10);
+    project.kitchen("test --no-gate").succeeds();
+}
+
+#[test]
+fn step_accepts_a_warning_by_its_code() {
+    let with_code = |code| {
+        dummies(&WEAK_STEPS.replace("10ms", &format!("10ms, accept_warnings: [{code}]")))
+            .kitchen("test --gate")
+    };
+    let ran = with_code("fault-not-observed").succeeds();
+    ran.prints_no("warning");
+    with_code("stale-read").exits(10);
+    let ran = with_code("fault-not-observd").exits(3);
+    ran.complains("fault-not-observed");
+}
+
+#[test]
+fn gate_refuses_partial_runs() {
+    let project = dummies("  - converge a\n  - verify a\n");
+    for option in [
+        "--reuse",
+        "--resume",
+        "--failed",
+        "--no-recreate",
+        "--from 2",
+        "--until 1",
+    ] {
+        let ran = project.kitchen(&format!("test --gate {option}")).exits(2);
+        ran.complains(option.split(' ').next().unwrap());
+    }
+}
+
+#[test]
+fn gate_requires_tests_and_refuses_unknown_keys_and_flaky_passes() {
+    let ran = dummies("  - converge a\n").kitchen("test --gate").exits(10);
+    ran.complains("no test was run");
+
+    let project = dummies("  - {step: verify a, verifier: {slep: 1}}\n");
+    project.kitchen("test").succeeds();
+    project.kitchen("test --gate").exits(3);
+
+    let project = dummies("  - {step: verify a, fail_times: 1, retries: 1}\n");
+    project.kitchen("test").succeeds();
+    let ran = project.kitchen("test --gate").exits(10);
+    ran.prints("warning[flaky]");
+}
+
+/// No check looks at `db`.
+const CARELESS: &str = "driver: sandbox
+platforms: [{name: host}]
+provisioner: {name: shell, command: touch /installed}
+suites: [{name: web}, {name: db}]
+multisuites:
+- name: shop
+  steps:
+  - converge db
+  - converge web
+  - {step: exec web, command: test -e /installed}
+";
+
+#[test]
+fn mutate_reports_the_changes_that_no_check_notices() {
+    if !needs("sandbox") {
+        return;
+    }
+    let project = Project::new().file("kitchen.yml", CARELESS);
+    let ran = project.kitchen("test --mutate").exits(10);
+    ran.prints("noticed 2 of 4 changes")
+        .prints("no check needs db")
+        .complains("[4/4]");
+
+    let output = project.command("test --mutate -c 2 --format json").output();
+    let report: Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+    let mutations = report["mutations"].as_array().unwrap();
+    assert_eq!(mutations.len(), 4);
+    for mutation in mutations {
+        let is_noticed = mutation["result"] == "noticed";
+        assert_eq!(is_noticed, mutation["suite"] == "web", "{mutation}");
+    }
+    let left = std::fs::read_dir(project.path().join(".kitchen")).unwrap();
+    let mut names = left.map(|entry| entry.unwrap().path());
+    assert!(!names.any(|path| path.extension().is_some_and(|it| it == "yml")));
+}
+
+#[test]
+fn mutate_skips_exempt_suites_and_needs_a_passing_test() {
+    if !needs("sandbox") {
+        return;
+    }
+    let exempt = CARELESS.replace("{name: db}", "{name: db, mutate: false}");
+    let project = Project::new().file("kitchen.yml", &exempt);
+    let ran = project.kitchen("test --mutate").succeeds();
+    ran.prints("noticed 2 of 2 changes");
+
+    project.write("kitchen.yml", &exempt.replace("test -e", "test ! -e"));
+    let ran = project.kitchen("test --mutate").exits(10);
+    ran.complains("must pass before it is mutated");
+}
