@@ -7,6 +7,7 @@
 # --- suite may say otherwise; maps are merged deeply, lists replaced, the suite's word is last.
 
 kitchen:
+  gate: false               # true: a weak or flaky pass fails, as with `test --gate`
   step_timeout: 1h          # of a step without `timeout`; default: no limit
   destroy_timeout: 15m      # of a driver that destroys a machine; default: 15m
 
@@ -276,10 +277,12 @@ multisuites:
     allow_empty: true       # no test is no failure
     verifier: {command: test/smoke}  # or a name; verifier_config is the same
     allow_failure: true     # a failure is a warning
+    accept_warnings: [flaky]  # codes of weak passes that are fine here
+    mutate: false           # `test --mutate` does not leave this step out
     includes: [host]        # platforms; or excludes
   - destroy db
   - step: verify web2
-    expect_failure: true    # the step must fail
+    expect_failure: true    # the step must fail; better with its reason: {exit_code, contains, matches}
   - create db               # scale-out, or anew
   # --- Faults: undone at the end of the run, whatever it came to.
   - stop web1               # stop, start, kill, reboot, pause, resume
