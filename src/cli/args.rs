@@ -228,7 +228,7 @@ pub struct Test {
     pub shrink: bool,
     /// After a pass, repeat the test without one converge or one member at a time, and report
     /// the changes that no check notices
-    #[arg(long, conflicts_with_all = ["shrink", "from", "until", "resume", "failed", "no_recreate", "reuse", "destroy"])]
+    #[arg(long, conflicts_with_all = ["shrink", "from", "until", "resume", "failed", "no_recreate", "reuse"])]
     pub mutate: bool,
     /// Write a configuration if there is none
     #[arg(long, hide = true)]

@@ -84,6 +84,9 @@ pub fn show(
         let live = options.style == Style::Live;
         let _quiet = live.then(super::echo::Quiet::new);
         let mut report = Report::new(&options, out, Box::new(io::stderr()));
+        // Build servers merge the two streams.
+        report.has_separate_streams =
+            options.ci.server == crate::report::ci::Server::None && are_streams_separate();
         runtime.block_on(async {
             let mut redraw = tokio::time::interval(REDRAW);
             let mut settle = tokio::time::interval(SETTLE);
@@ -110,4 +113,25 @@ pub fn show(
         report.settle();
         report.cause()
     })
+}
+
+/// Whether standard output and standard error end up in different places.
+#[cfg(unix)]
+fn are_streams_separate() -> bool {
+    use std::io::IsTerminal;
+
+    use rustix::fs::{FileType, fstat};
+
+    let (Ok(out), Ok(err)) = (fstat(io::stdout()), fstat(io::stderr())) else {
+        return false;
+    };
+    // With `| tee`, both reach the terminal.
+    let is_piped_to_terminal =
+        FileType::from_raw_mode(out.st_mode) == FileType::Fifo && io::stderr().is_terminal();
+    (out.st_dev, out.st_ino) != (err.st_dev, err.st_ino) && !is_piped_to_terminal
+}
+
+#[cfg(not(unix))]
+fn are_streams_separate() -> bool {
+    false
 }

@@ -3,13 +3,13 @@
 use std::fmt::Write;
 
 use banquet_core::record::EVENTS;
+use banquet_core::verdict::progress::{Failed, Progress, Subject};
+use banquet_core::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration};
 
-use super::progress::{Failed, Progress, Subject};
 use super::renderer::{Kind, Level, Line};
 use super::summary::{COLUMNS, rows, table};
 use super::text::count_of;
 use super::text::{capital, minutes, path, safe, short};
-use super::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration};
 
 /// So many of what took longest are named, if they took a second or more.
 const SLOWEST: usize = 3;
@@ -64,6 +64,12 @@ pub fn whole(progress: &Progress, verdict: &Verdict, program: &str) -> String {
 
 fn texts(lines: Vec<Line>) -> Vec<String> {
     lines.into_iter().map(|line| line.text).collect()
+}
+
+fn is_refused_by_gate(verdict: &Verdict) -> bool {
+    let failed = verdict.failed();
+    let mut failures = failed.iter().filter_map(|(_, part)| part.failure.as_ref());
+    failures.any(verdict::rules::is_weak_pass)
 }
 
 /// Each weak pass with its advice.
@@ -150,6 +156,8 @@ fn besides(verdict: &Verdict) -> String {
     let failed: Vec<&str> = failed.map(|case| case.name.as_str()).collect();
     if failed.is_empty() || verdict.tests.failed > 0 {
         String::new()
+    } else if is_refused_by_gate(verdict) {
+        "; the gate FAILED".into()
     } else {
         format!("; also failed: {}", failed.join(", "))
     }
@@ -221,9 +229,14 @@ fn again(verdict: &Verdict, program: &str) -> Option<String> {
         .map(|subject| shell_words::quote(&subject.name))
         .collect();
     Some(format!(
-        "Run again: {program} {} {}",
+        "Run again: {program} {} {}{}",
         first.command,
-        names.join(" ")
+        names.join(" "),
+        if is_refused_by_gate(verdict) {
+            " --gate"
+        } else {
+            ""
+        }
     ))
 }
 

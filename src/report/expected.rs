@@ -4,9 +4,8 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use banquet_core::record::Runs;
-
-use super::progress;
-use super::verdict::{self, Ended};
+use banquet_core::verdict::progress;
+use banquet_core::verdict::{self, Ended};
 
 /// Earlier runs that are looked at, the newest.
 const RUNS: usize = 10;

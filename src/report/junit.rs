@@ -6,6 +6,7 @@ use std::io;
 use std::path::Path;
 
 use banquet_core::run::{Cause, Failure};
+use banquet_core::verdict::{Case, Ended, Part, Subject, Test, UNTESTED, Verdict};
 use quick_junit::{
     NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestRerun, TestSuite,
 };
@@ -14,7 +15,6 @@ use super::links::relative_path;
 use super::outputs::Outputs;
 use super::text::AS_EXPECTED;
 use super::text::safe;
-use super::verdict::{Case, Ended, Part, Subject, Test, UNTESTED, Verdict};
 
 /// Bytes of output that are attached to what passed.
 const PASSED: usize = 4 << 10;
@@ -24,7 +24,7 @@ const FAILED: usize = 32 << 10;
 /// The report as XML.
 pub fn junit(verdict: &Verdict, outputs: &Outputs, link_base: &Path) -> io::Result<String> {
     let mut report = Report::new("kitchen");
-    report.set_time(super::verdict::duration(verdict.seconds));
+    report.set_time(banquet_core::verdict::duration(verdict.seconds));
     for (index, subject) in verdict.subjects.iter().enumerate() {
         report.add_test_suite(suite(verdict, subject, index, outputs, link_base));
     }
@@ -47,7 +47,7 @@ fn suite(
     link_base: &Path,
 ) -> TestSuite {
     let mut suite = TestSuite::new(clean(&subject.name));
-    suite.set_time(super::verdict::duration(subject.seconds));
+    suite.set_time(banquet_core::verdict::duration(subject.seconds));
     let started = subject.started.strftime("%Y-%m-%dT%H:%M:%S").to_string();
     suite.extra.insert("timestamp".into(), started.into());
     let members = subject.members.join(" ");
@@ -144,7 +144,7 @@ fn test_case(subject: &Subject, case: &Case) -> TestCase {
         written.set_system_err(AS_EXPECTED);
     }
     written.set_classname(clean(&case.class));
-    written.set_time(super::verdict::duration(case.seconds));
+    written.set_time(banquet_core::verdict::duration(case.seconds));
     written
 }
 

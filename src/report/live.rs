@@ -2,12 +2,12 @@
 
 use std::io::{self, Write};
 
+use banquet_core::verdict::progress::Progress;
 use console::Term;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use jiff::Timestamp;
 
 use super::expected::Expected;
-use super::progress::Progress;
 use super::view::view;
 
 /// The view, and the lines that wait to be shown above it.

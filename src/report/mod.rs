@@ -15,14 +15,12 @@ mod log_files;
 mod logs;
 mod outputs;
 mod printer;
-
 mod renderer;
 mod replay;
 mod structured;
 mod summary;
 mod tap;
 mod text;
-
 mod view;
 
 #[cfg(test)]
@@ -50,7 +48,7 @@ use renderer::{Line, Renderer, banner};
 pub use replay::Replay;
 pub use text::{capital, minutes, safe};
 use verdict::Verdict;
-use verdict::progress::{self, Progress};
+use verdict::progress::Progress;
 
 /// How a run is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,6 +110,8 @@ pub struct Report {
     renderer: Renderer,
     printer: Printer,
     concurrent: bool,
+    /// Whether nobody reads both streams together, so that each needs the reason of a failure.
+    pub has_separate_streams: bool,
     columns: usize,
     program: String,
     screen: Screen,
@@ -153,6 +153,7 @@ impl Report {
             renderer: Renderer::default(),
             printer: Printer::new(options.level, options.colours, options.ci.server),
             concurrent: options.concurrent,
+            has_separate_streams: false,
             columns: options.columns.unwrap_or(summary::COLUMNS),
             program: options.program.clone(),
             screen: match options.style {
@@ -203,12 +204,12 @@ impl Report {
         for line in &lines {
             self.log(|logs| logs.write(event.at, line));
         }
-        for line in self
+        let headline = self
             .renderer
             .headline
             .take()
-            .map_or(lines, |headline| vec![headline])
-        {
+            .filter(|_| !self.has_separate_streams);
+        for line in headline.map_or(lines, |headline| vec![headline]) {
             match (&self.screen, &event.kind) {
                 // What a run does not test no brevity hides.
                 (Screen::Quiet, EventKind::Warned { .. }) => {

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::{HashMap, VecDeque};
 
 use banquet_core::run::{Event, EventKind, Place};
+use banquet_core::verdict::progress::Progress;
 
-use super::progress::Progress;
 use super::text::safe;
 
 /// Bytes that are kept of each part.

@@ -5,10 +5,10 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use banquet_core::run::{Cause, Event, EventKind, Failure, HeartbeatSummary, Outcome, Place};
+use banquet_core::verdict::progress::{Progress, Subject};
 use banquet_sdk::{CaseStatus, Stream, TestCase, wording};
 use clap::ValueEnum;
 
-use super::progress::{Progress, Subject};
 use super::text::AS_EXPECTED;
 use super::text::{capital, doing, left_out, minutes, path, reused};
 
@@ -347,6 +347,9 @@ impl Renderer {
                 if last.is_some_and(|last| last == failure.message) {
                     // A step within has said why.
                     vec![word(Level::Error, place, what)]
+                } else if let Some(rest) = added_by_block(progress, place, failure) {
+                    self.headline = Some(word(Level::Error, place, format!("{what}: {rest}")));
+                    failed(Level::Error, place, &what, failure)
                 } else {
                     self.final_failure(place, &what, failure)
                 }
@@ -358,6 +361,17 @@ impl Renderer {
         self.headline = Some(word(Level::Error, place, what));
         failed(Level::Error, place, what, failure)
     }
+}
+
+/// The message of a failed block, without the failures of its steps, which are printed at the end.
+fn added_by_block(progress: &Progress, place: &Place, failure: &Failure) -> Option<String> {
+    let is_inside = |step: &[usize]| step.len() > place.step.len() && step.starts_with(&place.step);
+    let failures = progress.subject(&place.subject)?.failures.iter();
+    let inner: Vec<_> = failures.filter(|it| is_inside(&it.place.step)).collect();
+    let rest = inner.iter().fold(failure.message.clone(), |text, it| {
+        text.replace(&it.failure.message, "…")
+    });
+    (!inner.is_empty()).then(|| rest.replace('\n', " "))
 }
 
 fn expects_failure(progress: &Progress, place: &Place) -> bool {

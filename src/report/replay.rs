@@ -4,10 +4,10 @@ use std::io::{self};
 use std::path::{Path, PathBuf};
 
 use banquet_core::record::{self, Ending};
+use banquet_core::verdict::Verdict;
+use banquet_core::verdict::progress::Progress;
 
 use super::outputs::Outputs;
-use super::progress::Progress;
-use super::verdict::Verdict;
 
 #[derive(Debug)]
 pub struct Replay {

@@ -3,9 +3,9 @@
 use std::collections::{BTreeSet, HashSet};
 
 use banquet_core::run::{Cause, Outcome};
+use banquet_core::verdict::progress::{Done, Progress, Subject};
 use console::{measure_text_width, truncate_str};
 
-use super::progress::{Done, Progress, Subject};
 use super::text::AS_EXPECTED;
 use super::text::{left_out, minutes, path, safe, short};
 

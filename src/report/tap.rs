@@ -2,9 +2,10 @@
 
 use std::fmt::Write;
 
+use banquet_core::verdict::{Case, Ended, Part, Subject, UNTESTED, Verdict};
+
 use super::text::AS_EXPECTED;
 use super::text::safe;
-use super::verdict::{Case, Ended, Part, Subject, UNTESTED, Verdict};
 
 /// The whole report.
 pub fn tap(verdict: &Verdict) -> String {

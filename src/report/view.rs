@@ -4,12 +4,12 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use banquet_core::verdict::progress::{Fault, Heartbeat, Progress, Running, Subject};
 use banquet_sdk::wording;
 use console::{measure_text_width, truncate_str};
 use jiff::Timestamp;
 
 use super::expected::Expected;
-use super::progress::{Fault, Heartbeat, Progress, Running, Subject};
 use super::text::{after, doing, elapsed, path, safe, short};
 
 /// Terminals with fewer columns get the short forms.

@@ -113,13 +113,13 @@ fn what_runs_beside_steps_ends_with_them_and_either_failure_counts() {
         block("sleep 600", "sleep 600")
     ))
     .kitchen("test")
-    .exits(21);
+    .exits(10);
 }
 
 #[test]
 fn what_a_verify_leaves_out_is_reported_everywhere_however_brief() {
     let project = dummies(
-        "  - name: one\n    during: {heartbeat: {exec: 'true', every: 10ms}}\n    steps: [kill web1, verify web2]\n  \
+        "  - name: one\n    steps: [{heartbeat: {exec: 'true', count: 1}}, {step: kill web1, for: 1s}, verify web2]\n  \
          - name: two\n    steps:\n    - {step: exec lb, name: looks, command: 'true'}\n    - verify lb\n  \
          - step: wait lb\n    command: 'true'\n",
     );
@@ -129,7 +129,7 @@ fn what_a_verify_leaves_out_is_reported_everywhere_however_brief() {
             .kitchen(&format!("{arguments} --junit junit.xml"))
             .succeeds()
             .prints_in_order(&[
-                "`verify` leaves these steps to `kitchen test`: heartbeat, kill web1, looks, wait lb",
+                "`verify` leaves these steps to `kitchen test`: heartbeat, kill web1, looks",
                 "one",
                 "partly run",
                 "left out: heartbeat, kill",

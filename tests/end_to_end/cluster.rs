@@ -81,10 +81,10 @@ fn attempts_are_repeated_and_the_last_one_counts() {
 }
 
 #[test]
-fn a_timeout_differs_from_other_failures() {
+fn converge_that_hangs_is_a_failed_converge() {
     dummies("  - step: converge a\n    sleep: 600\n    timeout: 100ms\n")
         .kitchen("test")
-        .exits(21);
+        .exits(11);
 }
 
 #[test]
@@ -374,7 +374,7 @@ fn what_is_cut_off_beside_other_steps_before_it_checked_has_not_passed() {
 #[test]
 fn rounds_of_which_none_ended_have_not_passed() {
     let project = dummies("  - {step: run, command: sleep 60, until: failure, timeout: 100ms}\n");
-    let ran = project.kitchen("test").exits(21);
+    let ran = project.kitchen("test").exits(10);
     ran.complains("No round ended");
 }
 

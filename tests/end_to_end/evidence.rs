@@ -32,9 +32,10 @@ fn destroy_ignores_a_broken_step() {
     project.kitchen("test --destroy=never").succeeds();
     let project = project.env("R", "many");
     project.kitchen("validate").exits(3);
-    project.kitchen("gc --dry-run").succeeds();
+    project.kitchen("gc").succeeds();
+    assert!(project.has(".kitchen/a-host.yml"));
     project.kitchen("destroy").succeeds();
-    assert!(!project.has(".kitchen/m-a-host.yml"));
+    assert!(!project.has(".kitchen/a-host.yml"));
     project.env("R", "1").kitchen("list").prints("Not Created");
 }
 
@@ -89,7 +90,7 @@ fn fault_in_during_ends_with_its_block() {
 fn gate_stops_commands_at_their_first_error() {
     let project = case!("first-line-and-pipe-fail", "sandbox");
     project.kitchen(TEST).succeeds();
-    project.kitchen(GATE).exits(10).complains("Failed step 1");
+    project.kitchen(GATE).exits(10).complains("in step 1 of");
 }
 
 #[test]
@@ -145,7 +146,10 @@ fn last_output_is_that_of_the_failed_step() {
 #[test]
 fn service_that_never_returns_fails_a_heartbeat_with_a_count() {
     let project = case!("last-request-in-an-endless-outage", "sandbox", "python3");
-    project.kitchen(TEST).exits(10).complains("heartbeat");
+    project
+        .kitchen(TEST)
+        .exits(10)
+        .complains("Heartbeat failed");
 }
 
 #[test]
@@ -169,7 +173,7 @@ fn history_needs_a_read_after_the_last_converge() {
 #[test]
 fn service_that_does_not_recover_is_a_failed_test() {
     let project = case!("no-recovery-is-a-failed-test", "sandbox");
-    project.kitchen(TEST).exits(10).complains("port 80");
+    project.kitchen(TEST).exits(10).complains("`ready` of a");
 }
 
 #[test]
@@ -204,7 +208,7 @@ fn reuse_confirms_a_failed_step_on_new_machines() {
     );
     for _ in 0..2 {
         let ran = project.kitchen("test --destroy=always --reuse").exits(10);
-        ran.complains("Failed step 4");
+        ran.complains("in step 4 of");
     }
 }
 

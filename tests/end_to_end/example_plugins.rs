@@ -82,7 +82,7 @@ fn a_target_that_cannot_be_made_is_a_failed_converge() {
     project
         .kitchen("test --destroy=always")
         .exits(11)
-        .prints("make all: exit code 2");
+        .complains("make all: exit code 2");
 }
 
 #[test]

@@ -143,7 +143,7 @@ fn a_broken_test_of_serverspec_is_not_the_failure_that_was_expected() {
 #[test]
 fn a_fault_that_cannot_be_set_is_not_the_failure_that_a_block_expects() {
     let project = dummies("  - {expect_failure: true, steps: [resume a, verify b]}\n");
-    project.kitchen("test").exits(20).complains("is not paused");
+    project.kitchen("test").exits(10).complains("is not paused");
 }
 
 #[test]
@@ -186,8 +186,8 @@ fn a_heartbeat_that_ends_before_the_steps_warns() {
              steps: [{{step: wait a, command: '{command}', timeout: 60s}}]}}"
         ))
     };
-    let warned = format!("grep -rq \"{warning}\" .kitchen/logs/kitchen.log");
-    beside(", count: 1", &warned)
+    let has_ended = "grep -q \"Finished step 1.1\" .kitchen/logs/kitchen.log";
+    beside(", count: 1", has_ended)
         .kitchen("test")
         .succeeds()
         .prints(warning);
@@ -218,10 +218,10 @@ fn a_partition_outlasts_restarts_of_both_sides() {
 #[test]
 fn a_step_that_failed_under_a_fault_is_resumed_under_it() {
     let project = dummies("  - converge a\n  - kill b\n  - {step: exec b, command: 'true'}\n");
-    project.kitchen("test").exits(20);
+    project.kitchen("test").exits(10);
     project
         .kitchen("test --resume")
-        .exits(20)
+        .exits(10)
         .prints_no("Converging")
         .complains("is off since `kill b`");
 }

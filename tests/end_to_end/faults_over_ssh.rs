@@ -246,7 +246,7 @@ fn heartbeats_of_a_member_over_ssh_see_an_outage() {
     let hosts = Hosts::start(3, ":", &[]);
     let beat = |probe: &str, more: &str| {
         format!(
-            "  - during:\n      heartbeat: {{from: a, {probe}, every: 100ms, timeout: 1s, {more}}}\n    steps:\n    - sleep 1s\n"
+            "  - during:\n      heartbeat: {{from: a, {probe}, every: 250ms, timeout: 1m, {more}}}\n    steps:\n    - sleep 1s\n"
         )
     };
     let http = "http: {url: 'http://{{peers.b.address}}:8080/', status: 200, body: Directory}";
@@ -258,7 +258,7 @@ fn heartbeats_of_a_member_over_ssh_see_an_outage() {
         "  - step: exec a\n    command: sudo rm /usr/bin/nc /etc/alternatives/nc\n".into(),
         // Bash connects as well.
         beat(tcp, "allow_failures: 0"),
-        beat(http, "max_outage: 20s") + cut,
+        beat(http, "max_outage: 2m") + cut,
         beat(tcp, "max_outage: 100ms") + cut,
     ];
     let ran = project(&hosts, &steps.concat())

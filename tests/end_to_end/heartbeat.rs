@@ -198,7 +198,7 @@ fn a_heartbeat_whose_steps_never_end_ends_with_the_blocks_time_limit() {
     }
     sandboxes("  - during:\n      heartbeat: {tcp: 'a:7', every: 10ms}\n    steps: [sleep 600s]\n    timeout: 500ms\n")
         .kitchen("test --destroy=always")
-        .exits(21)
+        .exits(10)
         .prints("0 lost");
 }
 

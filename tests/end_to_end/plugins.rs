@@ -234,7 +234,7 @@ fn an_answer_that_never_comes_ends_with_the_limit_of_the_tests() {
     let project = project("read -r line\nsleep 600 & echo $! > child\nwait");
     let text = CONFIG.replace("port: 80", "port: 80, timeout: 1");
     project.write("kitchen.yml", &text);
-    let ran = project.kitchen("verify").exits(21);
+    let ran = project.kitchen("verify").exits(10);
     assert!(ran.took < Duration::from_secs(60), "{:?}", ran.took);
     is_gone(&project, "starts");
     is_gone(&project, "child");
@@ -319,7 +319,7 @@ case $line in *'"shutdown"'*) : > said ;; esac
 echo '{"jsonrpc": "2.0", "id": 2, "result": {}}'
 "#;
     let project = concurrent(obeys);
-    project.kitchen("verify").exits(21);
+    project.kitchen("verify").exits(10);
     assert!(project.has("obeyed") && project.has("said"));
 }
 
@@ -327,7 +327,7 @@ echo '{"jsonrpc": "2.0", "id": 2, "result": {}}'
 fn one_that_ignores_cancellation_is_killed_after_the_grace() {
     let ignores = "read -r line\nsleep 600 & echo $! > child\nwait";
     let project = concurrent(ignores).env("KITCHEN_PLUGIN_GRACE", "0.5");
-    let ran = project.kitchen("verify").exits(21);
+    let ran = project.kitchen("verify").exits(10);
     assert!(ran.took < Duration::from_secs(60), "{:?}", ran.took);
     is_gone(&project, "starts");
     is_gone(&project, "child");

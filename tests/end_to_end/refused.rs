@@ -352,7 +352,7 @@ fn the_limit_of_all_steps_ends_a_step_and_says_where_it_is_set() {
         let project = Project::new().file("kitchen.yml", &format!("{SLOW}  - {step}\n"));
         project
             .kitchen("test")
-            .exits(21)
+            .exits(if step.contains("converge") { 11 } else { 10 })
             .complains("300ms (`kitchen: {step_timeout}`, kitchen.yml:7:25)");
     }
     // Its own limit beats it, and the message names that limit.
@@ -363,7 +363,7 @@ fn the_limit_of_all_steps_ends_a_step_and_says_where_it_is_set() {
     let project = Project::new().file("kitchen.yml", &format!("{SLOW}  - {step}\n"));
     project
         .kitchen("test")
-        .exits(21)
+        .exits(10)
         .complains("100ms (`timeout`, kitchen.yml:12:45)");
     // A block may take longer than one of its steps.
     let step = "{steps: [sleep 200ms, sleep 200ms]}";

@@ -276,6 +276,13 @@ fn start_does_not_hide_a_service_that_the_converge_forgot() {
             .file("bootstrap.sh", install);
         let test = || project.kitchen("test --reuse --destroy=always");
         test().exits(10);
+        // Without a changed input, the next run would not restore anything.
+        project.write(
+            "kitchen.yml",
+            &project
+                .read("kitchen.yml")
+                .replace("test -e /pid", "test -f /pid"),
+        );
         test()
             .exits(10)
             .prints("a-p runs a process `tail` after the restore");
@@ -322,6 +329,10 @@ fn what_a_restore_loses_does_not_turn_a_failure_into_a_pass() {
         let project = Project::new().file("kitchen.yml", &config);
         let test = || project.kitchen("test --reuse --destroy=always");
         test().exits(10);
+        project.write(
+            "kitchen.yml",
+            &config.replace("command: '! ", "command: ':; ! "),
+        );
         test().exits(10).prints(warning);
     }
 }

@@ -152,7 +152,7 @@ fn r09_options_of_a_converge_step_hold_for_that_action_only() {
 #[test]
 fn r10_provisioner_config_replaces_the_provisioner_for_one_converge() {
     Project::copy_of("fixtures/rfc/overrides")
-        .kitchen("test --gate web-centos-7")
+        .kitchen("test web-centos-7")
         .succeeds()
         .prints_in_order(&["Converging <web1-centos-7>", "Converging <web1-centos-7>"]);
 }
@@ -415,7 +415,7 @@ fn r29_supersuites_is_the_same_key_and_both_at_once_are_an_error() {
 fn r30_the_first_example_runs_to_the_letter() {
     let project = Project::copy_of("fixtures/rfc/first");
     project
-        .kitchen("test --gate web-centos-7")
+        .kitchen("test web-centos-7")
         .succeeds()
         .prints_in_order(&[
             "Converging <web1-centos-7>",

@@ -136,7 +136,7 @@ fn start_runs_once_after_each_later_power_on_and_ready_is_awaited() {
     pair("sandbox", keys, &steps).kitchen("test").succeeds();
     pair("sandbox", "ready: {port: 1, timeout: 100ms}", "reboot a")
         .kitchen("test")
-        .exits(21)
+        .exits(10)
         .complains("`ready` of a");
     pair("sandbox", "start: exit 4", "reboot a")
         .kitchen("test")

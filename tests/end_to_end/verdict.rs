@@ -95,8 +95,8 @@ fn only_the_steps_own_no_is_the_failure_that_it_expects() {
     let others = [
         ("step: run, command: nonesuch-tool", 10),
         ("step: exec a, command: nonesuch-tool", 10),
-        ("step: run, command: 'exec sleep 600', timeout: 50ms", 21),
-        ("step: exec a, command: 'exec sleep 600', timeout: 50ms", 21),
+        ("step: run, command: 'exec sleep 600', timeout: 50ms", 10),
+        ("step: exec a, command: 'exec sleep 600', timeout: 50ms", 10),
         ("step: wait a, command: nonesuch-tool, timeout: 50ms", 10),
         (
             "step: verify a, verifier: {name: shell, command: nonesuch-tool}",
@@ -104,7 +104,7 @@ fn only_the_steps_own_no_is_the_failure_that_it_expects() {
         ),
         (
             "step: verify a, verifier: {name: shell, command: 'exec sleep 600'}, timeout: 50ms",
-            21,
+            10,
         ),
         ("step: verify a, verifier: bats", 10),
         // Ended by a signal, as where memory ran out.

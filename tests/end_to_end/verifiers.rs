@@ -167,7 +167,7 @@ fn a_test_that_hangs_is_ended_on_the_machine_by_the_steps_limit() {
         project.write(&file, test);
         project
             .kitchen("test --destroy=never")
-            .exits(21)
+            .exits(10)
             .complains("verify took longer than");
         // What hung is no more: `pgrep` finds nothing but for itself.
         project
@@ -194,7 +194,7 @@ fn a_test_that_hangs_is_ended_on_the_machine_by_the_verifiers_limit() {
         );
         project
             .kitchen("test --destroy=never")
-            .exits(21)
+            .exits(10)
             .complains("the tests took longer than");
         project
             .kitchen("exec db -c 'pgrep -f \"[s]leep 4242\"; test $? = 1'")

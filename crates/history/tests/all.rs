@@ -156,7 +156,14 @@ fn a_search_that_is_given_up_is_undecided() {
     let writes = ["invoke", "ok"]
         .into_iter()
         .flat_map(|kind| (0..40).map(move |n| format!("{kind} {n} write k {n}")));
-    for line in writes.chain(["invoke 0 read k".into(), "ok 0 read k 77".into()]) {
+    // Both values were written, so only the search can show that no order fits.
+    let reads = [
+        "invoke 0 read k",
+        "ok 0 read k 1",
+        "invoke 0 read k",
+        "ok 0 read k 2",
+    ];
+    for line in writes.chain(reads.map(String::from)) {
         history.add(&line, 0).unwrap();
     }
     assert!(matches!(

@@ -2,9 +2,9 @@
 
 use banquet_core::matrix::WeakPass;
 use banquet_core::run::Place;
+use banquet_core::verdict::progress::{Failed, Progress, Subject};
 
 use super::{Options, Server};
-use crate::report::progress::{Failed, Progress, Subject};
 use crate::report::text::{capital, path, safe};
 
 /// GitHub shows so many errors of a step; the summary of the job has all.

@@ -4,10 +4,10 @@
 use std::io::{self, Write};
 
 use banquet_core::run::{Event, EventKind};
+use banquet_core::verdict::progress::Progress;
 use jiff::Timestamp;
 
 use super::{Server, neutral};
-use crate::report::progress::Progress;
 use crate::report::text::safe;
 
 /// Begins a group. `folded` is for servers that let us choose.

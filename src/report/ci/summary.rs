@@ -8,10 +8,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::annotations::title;
-use crate::report::progress::{Failed, Progress, Subject};
 use crate::report::text::{minutes, safe};
 
 use banquet_core::run::Outcome;
+use banquet_core::verdict::progress::{Failed, Progress, Subject};
 use banquet_sdk::CaseStatus;
 
 /// Bytes of a summary file. GitHub refuses one of more than a mebibyte as a whole.

@@ -3,10 +3,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use banquet_core::run::{Cause, Failure, Outcome};
+use banquet_core::verdict::progress::Progress;
 use proptest::prelude::*;
 
 use super::*;
-use crate::report::progress::Progress;
 use crate::report::sample::{SampleRun, cluster, place};
 use crate::report::tests::printed;
 use crate::report::{self, Level, Style};

@@ -5,11 +5,11 @@ use std::collections::HashMap;
 use std::fmt::{self, Write};
 
 use banquet_core::run::{Event, EventKind};
+use banquet_core::verdict::progress::Progress;
+use banquet_core::verdict::{self, Heartbeat, Outage, Subject, duration};
 use banquet_sdk::wording::time;
 
 use super::markup::{Clock, Safe, moment, took};
-use crate::report::progress::Progress;
-use crate::report::verdict::{self, Heartbeat, Outage, Subject, duration};
 
 /// Outages that are marked, and those, the longest, that are listed at once.
 const MANY: usize = 100;

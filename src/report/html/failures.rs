@@ -2,13 +2,14 @@
 
 use std::fmt::{self, Write};
 
+use banquet_core::verdict::progress::Failed;
+use banquet_core::verdict::{Ended, Part, Subject};
+
 use super::log::Log;
 use super::markup::{Class, Clock, Safe, moment, took};
 use crate::report::outputs::Output;
-use crate::report::progress::Failed;
 use crate::report::replay::Replay;
 use crate::report::text::{capital, path};
-use crate::report::verdict::{Ended, Part, Subject};
 
 /// Bytes and lines of output that are shown of each failure.
 const SHOWN: usize = 4 << 10;
@@ -119,7 +120,7 @@ fn tests(page: &mut String, subject: &Subject, part: &Part) -> fmt::Result {
     Ok(())
 }
 
-fn is_failed_test_of(test: &crate::report::verdict::Test, part: &Part) -> bool {
+fn is_failed_test_of(test: &banquet_core::verdict::Test, part: &Part) -> bool {
     test.part == Some(part.number) && test.result == Ended::Failed
 }
 

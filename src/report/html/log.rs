@@ -5,11 +5,11 @@ use std::collections::VecDeque;
 use std::fmt::{self, Write};
 
 use banquet_core::run::{Event, EventKind};
+use banquet_core::verdict::progress::Progress;
 use banquet_sdk::Stream;
 
 use super::escaped::escaped;
 use super::markup::Clock;
-use crate::report::progress::Progress;
 use crate::report::renderer::{Level, Renderer};
 use crate::report::text::safe;
 

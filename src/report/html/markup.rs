@@ -4,11 +4,11 @@ use std::fmt;
 use std::fmt::{Display, Formatter, Write};
 use std::time::Duration;
 
+use banquet_core::verdict::{Ended, Verdict};
 use jiff::Timestamp;
 
 use super::escaped::escaped;
 use crate::report::text::{elapsed, minutes, safe};
-use crate::report::verdict::{Ended, Verdict};
 
 /// The clock of the page: it begins with the run.
 #[derive(Clone, Copy, Debug)]

@@ -15,10 +15,10 @@ use std::path::Path;
 
 use banquet_core::record;
 
-use super::progress::Progress;
 use super::renderer::Renderer;
 use super::replay::Replay;
-use super::verdict::{Ended, Verdict};
+use banquet_core::verdict::progress::Progress;
+use banquet_core::verdict::{Ended, Verdict};
 use beats::Plots;
 use log::{Gathered, Log};
 use markup::{Class, Clock, Safe, took};

@@ -3,12 +3,13 @@
 use std::fmt::{self, Write};
 use std::path::Path;
 
+use banquet_core::verdict::{Ended, Part, Subject, Test};
+
 use super::log::Log;
 use super::markup::{Class, Clock, Safe, moment, took};
 use crate::report::links::relative_path;
 use crate::report::text::AS_EXPECTED;
 use crate::report::text::path;
-use crate::report::verdict::{Ended, Part, Subject, Test};
 
 pub fn write(
     page: &mut String,

@@ -3,11 +3,11 @@
 use std::fmt::{self, Write};
 
 use banquet_core::matrix::actions::Form;
+use banquet_core::verdict::{Fault, Part, Subject};
 
 use super::beats::{self, Plots};
 use super::markup::{Class, Clock, Safe, moment, took};
 use crate::report::text::path;
-use crate::report::verdict::{Fault, Part, Subject};
 
 /// What the colours mean, by the names of their styles.
 const LEGEND: [(&str, &str); 12] = [

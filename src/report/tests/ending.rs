@@ -95,7 +95,7 @@ fn the_last_output_of_rounds_is_that_of_the_first_that_failed() {
 }
 
 #[test]
-fn a_failure_in_blocks_is_said_where_it_happens_and_at_the_end() {
+fn failure_in_nested_blocks_is_printed_once() {
     let mut sample = SampleRun::new(&[WEB]);
     let blocks = [&[1][..], &[1, 1], &[1, 1, 1]];
     let titles = ["outer", "inner", "ask"];
@@ -110,7 +110,8 @@ fn a_failure_in_blocks_is_said_where_it_happens_and_at_the_end() {
     }
     sample.finished(WEB, no("got 500")).over();
     let (out, err, _) = printed(&sample, &options());
-    assert_eq!(out.matches("got 500").count(), 1, "{out}");
+    assert!(out.contains("Failed step 1.1.1: ask"), "{out}");
+    assert_eq!(out.matches("got 500").count(), 0, "{out}");
     assert_eq!(err.matches("got 500").count(), 1, "{err}");
 }
 

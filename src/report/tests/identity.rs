@@ -1,9 +1,9 @@
 //! Cases are called the same in every run: what names them is what the file says.
 
 use banquet_core::run::{Outcome, Planned};
+use banquet_core::verdict::Kind;
 
 use super::super::sample::{SampleRun, failure, place, planned};
-use super::super::verdict::Kind;
 use super::super::*;
 use super::again::again;
 

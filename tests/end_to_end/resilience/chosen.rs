@@ -20,11 +20,8 @@ fn a_role_is_asked_for_each_time() {
     trio(SANDBOX, "", steps)
         .kitchen(TEST)
         .exits(10)
-        .prints_in_order(&[
-            "chosen: a c | b",
-            "chosen: b c",
-            "no member has the role `leader`",
-        ]);
+        .prints_in_order(&["chosen: a c | b", "chosen: b c"])
+        .complains("no member has the role `leader`");
 }
 
 #[test]
@@ -98,7 +95,7 @@ fn a_member_that_is_not_ready_is_not_in_service() {
     ] {
         trio(SANDBOX, "ready: {file: /never, timeout: 1s}", step)
             .kitchen(TEST)
-            .exits(21)
+            .exits(10)
             .prints("`min_in_service` is 1, and 0 would stay");
     }
 }

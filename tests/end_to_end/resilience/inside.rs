@@ -27,8 +27,8 @@ fn processes_are_paused_killed_and_started_again_while_the_machine_stays() {
         if needs(need) {
             trio(&format!("driver: {driver}"), SERVICE, steps)
                 .kitchen(TEST)
-                .exits(20)
-                .prints("b-p: exit code 1: no process matches `sh|");
+                .exits(10)
+                .complains("b-p: exit code 1: no process matches `sh|");
         }
     }
 }

@@ -50,8 +50,8 @@ fn a_killed_run_is_undone_even_if_the_file_no_longer_has_the_fault() {
 #[test]
 fn a_fault_that_is_not_set_whole_leaves_nothing() {
     for (keys, code) in [
-        ("set: touch on; exit 1", 20),
-        ("set: touch on, check: exit 1", 20),
+        ("set: touch on; exit 1", 10),
+        ("set: touch on, check: exit 1", 10),
         ("set: touch on, needs: exit 1", 3),
     ] {
         let project = with(&format!("{keys}, undo: rm on"), "jam a");
@@ -69,7 +69,7 @@ fn an_undo_that_fails_or_hangs_fails_the_run_and_stays_on_the_record() {
         );
         project
             .kitchen("test")
-            .exits(20)
+            .exits(10)
             .complains("Still in force: `jam a` on a-p");
         project.write("now", "");
         project.kitchen("heal").succeeds().prints("Healed: jam a");
@@ -83,7 +83,7 @@ fn a_local_undo_that_fails_outlives_its_member() {
         for command in ["test --destroy=always", "destroy a-p", "destroy"] {
             project
                 .kitchen(command)
-                .exits(20)
+                .exits(10)
                 .complains("Still in force: `jam a` on a-p");
         }
         assert!(!project.has(".kitchen/a-p.yml"));

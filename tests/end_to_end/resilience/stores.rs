@@ -24,8 +24,8 @@ fn postgres_loses_writes_if_commits_do_not_wait() {
             .env("COMMIT", "local")
             .kitchen(TEST)
             .exits(10)
-            .prints("acknowledged writes are lost: ")
-            .prints("under `partition role:leader | pg`");
+            .complains("acknowledged writes are lost: ")
+            .complains("under `partition role:leader | pg`");
     }
 }
 

@@ -33,8 +33,8 @@ fn a_loss_is_shown_with_the_faults_in_force() {
     client(&format!("{ADD}; cat; {READ}"), "set")
         .kitchen("test")
         .exits(10)
-        .prints("1 of 1 acknowledged writes are lost: 1")
-        .prints("ok 1 read k, under `kill a` on a-p");
+        .complains("1 of 1 acknowledged writes are lost: 1")
+        .complains("ok 1 read k, under `kill a` on a-p");
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn a_client_that_proves_nothing_neither_passes_nor_fails_as_expected() {
         (
             format!("trap '' TERM; {ADD}; sleep 600"),
             "set",
-            21,
+            10,
             "after SIGTERM",
         ),
         (
@@ -81,7 +81,7 @@ fn a_client_that_proves_nothing_neither_passes_nor_fails_as_expected() {
         client(&script, &format!("{check}, expect_failure: true"))
             .kitchen("test")
             .exits(code)
-            .prints(message);
+            .complains(message);
     }
 }
 
@@ -99,7 +99,7 @@ fn a_read_before_the_fault_proves_nothing() {
         .after(|| project.write("go", ""))
         .wait()
         .exits(10)
-        .prints("a key was not read after `kill a`");
+        .complains("a key was not read after `kill a`");
 }
 
 #[test]

@@ -46,6 +46,7 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "testinfra" => succeeds("pytest", &["--ssh-identity-file=/", "--version"]),
         "serverspec" => succeeds("rspec", &["--version"]),
         "python3" => succeeds("python3", &["--version"]),
+        "bash" => succeeds("bash", &["--version"]),
         "curl" => succeeds("curl", &["--version"]),
         "make" => succeeds("make", &["--version"]),
         "docker" => images(&["busybox", "debian-redis"]),

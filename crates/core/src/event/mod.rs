@@ -2,6 +2,8 @@
 //! log files and reports are made from it.
 
 pub(crate) mod seconds;
+#[cfg(test)]
+mod tests;
 
 use std::time::Duration;
 

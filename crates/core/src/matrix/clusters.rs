@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
+use super::acceptance::read_accepted_codes;
 use super::cluster::{Cluster, Matrix};
 use super::fields::Fields;
 use super::fields::unknown;
@@ -14,7 +15,6 @@ use super::plugins::Plugins;
 use super::step::StepNode;
 use super::step::{Action, Step};
 use super::steps::{Cast, Parsed, Reader, Suites};
-use super::weak_pass::read_accepted_codes;
 use crate::config::{
     self, Config, Entry, Keys, Map, Node, Problem, Problems, Severity, Sources, Span, keys_of,
     named_item, section,

@@ -1,6 +1,7 @@
 //! Configuration to instances and clusters: who there is, under which names, with which settings.
 //! Pure data; called by the plan and the command line, calls the configuration only.
 
+mod acceptance;
 mod build;
 mod by_suite;
 mod cluster;

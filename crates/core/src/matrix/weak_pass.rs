@@ -5,8 +5,6 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::fields::Fields;
-
 /// The key with which a step, a block or a multisuite accepts warnings.
 pub const ACCEPT_KEY: &str = "accept_warnings";
 
@@ -37,6 +35,8 @@ warning_codes! {
     FaultOutOfReach "fault-out-of-reach",
     PassedAfterFault "passed-after-fault",
     EndedEarly "ended-early",
+    CutOff "cut-off",
+    AllowedFailure "allowed-failure",
     StaleRead "stale-read",
     IgnoredExpect "ignored-expect",
     FailedByMistake "failed-by-mistake",
@@ -99,20 +99,4 @@ impl fmt::Display for WeakPass {
         }
         f.write_str(&self.message)
     }
-}
-
-/// Reads `accept_warnings`, and reports unknown codes.
-pub(super) fn read_accepted_codes(fields: &mut Fields<'_, '_>) -> Vec<WarningCode> {
-    let Some((node, names)) = fields.take(ACCEPT_KEY).zip(fields.words(ACCEPT_KEY)) else {
-        return Vec::new();
-    };
-    let known = || WarningCode::ALL.iter().map(|code| code.name());
-    let read_code = |name: &String| {
-        let code = WarningCode::from_name(name);
-        if code.is_none() {
-            fields.report_unknown_name(node, "warning code", name, known());
-        }
-        code
-    };
-    names.iter().filter_map(read_code).collect()
 }

@@ -129,7 +129,7 @@ impl Task {
             }
             self.obstacles.push(Obstacle {
                 message: format!(
-                    "a gate allows no weak pass [{}]: {}",
+                    "a gate allows no weak pass: warning[{}]: {}",
                     warning.code, warning.message
                 ),
                 hints,

@@ -137,14 +137,14 @@ fn verify_refuses_members_that_were_never_created() {
         CLUSTER,
         Command::Verify,
         &Options::default(),
-        &facts(&["web1", "lb"]),
+        &facts(&["web2", "lb"]),
     );
     let messages: Vec<_> = plan.tasks[0]
         .obstacles
         .iter()
         .map(|it| it.message.as_str())
         .collect();
-    assert_eq!(messages, ["web2-host was never created"]);
+    assert_eq!(messages, ["web1-host was never created"]);
 }
 
 #[test]

@@ -35,7 +35,8 @@ impl Walk {
         };
         let is_parallel = matches!(block.shape, Shape::Concurrent(_) | Shape::During { .. });
         // A block that must fail may need any of its other steps for that.
-        let needs_other_steps = block.options.expect_failure && node.has(&breaks);
+        let needs_other_steps =
+            block.options.expect_failure && (node.has(&breaks) || !self.in_force.is_empty());
         let is_beside_fault =
             is_beside_fault || needs_other_steps || (is_parallel && node.has(&breaks));
         for child in block.shape.children() {
@@ -62,13 +63,19 @@ impl Walk {
         self.in_force
             .retain(|set| !restores && !ends(step, set) && !recreates(set));
         let is_independent = !is_beside_fault && self.in_force.is_empty();
+        // The RFC asks for the `verify` steps after a `destroy`. Only one that must fail depends on it.
+        let follows_only_destroys = !is_beside_fault
+            && !step.options.expect_failure
+            && self.in_force.iter().all(|it| it.action == Action::Destroy);
         match &step.action {
             Action::Fault { fault, lasts: None } if fault.lasts() => {
                 self.in_force.push(step.clone());
             }
             Action::Destroy => self.in_force.push(step.clone()),
             Action::Converge if !step.options.idempotent => self.waits.clear(),
-            Action::Verify if is_independent => self.verifies.push(Arc::as_ptr(step)),
+            Action::Verify if is_independent || follows_only_destroys => {
+                self.verifies.push(Arc::as_ptr(step));
+            }
             Action::Wait { .. } if is_independent => self.waits.push(Arc::as_ptr(step)),
             _ => {}
         }

@@ -101,7 +101,7 @@ async fn hooked(
         if job.ended_with_others(&failure) {
             failure.message = BESIDE.into();
         }
-        blame_timeout(failure, &work.action, Some(member), scope)
+        blame_timeout(failure, &work.action, Some(member))
     });
     let ended = match ended {
         Ok(()) if work.action == Action::Destroy => member.forget(),

@@ -2,6 +2,7 @@
 
 use std::pin::pin;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -18,11 +19,13 @@ use super::observe::observe_check;
 use super::scope::{Enough, Scope, sleep};
 use super::step::perform;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
-use crate::matrix::FailureReason;
-use crate::matrix::{Action, Repeat, Shape, StepNode, StepOptions};
+use crate::matrix::{Action, FailureReason, Repeat, Shape, StepNode, StepOptions, TimeLimit};
 use crate::plan::title;
 use crate::verdict::rules::Fact;
 use crate::verdict::text::OTHER_REASON;
+
+/// The least time that a round may go on after the `timeout` of all rounds.
+const LAST_ROUND: Duration = Duration::from_secs(10);
 
 /// A step or block, and how often it was tried.
 struct Tries<'a> {
@@ -88,7 +91,7 @@ impl<'a> Tries<'a> {
 
     /// All rounds and attempts, and what comes of them.
     async fn run(self, scope: &Scope) -> Outcome {
-        let started = Instant::now();
+        let (started, began) = (Instant::now(), self.job.clock.now());
         let ended = match self.options.repeat {
             Some(repeat) => self.rounds(repeat, scope).await,
             None => self.attempts(&self.title, scope).await,
@@ -103,6 +106,18 @@ impl<'a> Tries<'a> {
             }
             Err(failure) => self.job.failed(failure),
         };
+        match (&outcome, self.node) {
+            (Outcome::Allowed(_), node) if node.checks() => {
+                self.job.recorder.discard_attempt(&scope.step, began);
+                self.job
+                    .recorder
+                    .add_fact(&scope.step, Fact::AllowedFailure);
+            }
+            (Outcome::Skipped(_), StepNode::Step(step)) if step.checks() => {
+                self.job.recorder.add_fact(&scope.step, Fact::CutOff);
+            }
+            _ => {}
+        }
         if !matches!(outcome, Outcome::Failed(_)) {
             self.job.baselines.forgive(&scope.step);
         }
@@ -173,17 +188,21 @@ impl<'a> Tries<'a> {
         }
     }
 
+    /// The step's `timeout`, if it says for how long new rounds begin.
+    fn limit_of_all_rounds(&self) -> Option<&TimeLimit> {
+        let is_endless = self.options.repeat.is_some_and(|it| it.times.is_none());
+        self.options
+            .limit
+            .as_ref()
+            .filter(|limit| is_endless && !limit.common)
+    }
+
     /// Round after round: all of them, or until one fails. Rounds without number end with the
-    /// step's time limit, and if none failed by then that is passing.
+    /// step's time limit. The last one gets time to end, so that a round that hangs is a failure.
     async fn rounds(&self, repeat: Repeat, scope: &Scope) -> Result<(), Failure> {
-        let limit = self.options.limit.as_ref();
-        let limit = limit.filter(|limit| repeat.times.is_none() && !limit.common);
-        let mut scope = scope.within(limit);
-        if limit.is_some() {
-            scope.rounds_deadline = scope.deadline;
-        }
-        let scope = &scope;
-        let over = || limit.is_some() && scope.deadline.is_some_and(|at| Instant::now() >= at);
+        let (limit, started) = (self.limit_of_all_rounds(), Instant::now());
+        let over = || limit.is_some_and(|limit| started.elapsed() >= limit.length);
+        let mut longest_round = Duration::ZERO;
         let mut failed: Vec<(u32, Failure)> = Vec::new();
         let mut round = 0;
         while repeat.times.is_none_or(|times| round < times)
@@ -196,7 +215,20 @@ impl<'a> Tries<'a> {
                 Some(times) => format!("{} (round {round} of {times})", self.title),
                 None => format!("{} (round {round})", self.title),
             };
-            match self.attempts(&title, scope).await {
+            let round_limit = limit.map(|limit| match round {
+                1 => limit.clone(),
+                _ => TimeLimit::new(
+                    limit.length.saturating_sub(started.elapsed())
+                        + LAST_ROUND.max(longest_round * 3),
+                    "the rest of `timeout`, and time for the last round",
+                ),
+            });
+            let round_started = Instant::now();
+            let ended = self
+                .attempts(&title, &scope.within(round_limit.as_ref()))
+                .await;
+            longest_round = longest_round.max(round_started.elapsed());
+            match ended {
                 Ok(()) => {}
                 // Ended with what it runs beside, after rounds that were checked.
                 Err(failure)
@@ -207,15 +239,8 @@ impl<'a> Tries<'a> {
                     break;
                 }
                 Err(failure) if !failure.may_pass() => return Err(failure),
-                Err(failure) if failure.cause == Cause::Timeout && over() => {
-                    round -= 1;
-                    if round == 0 {
-                        let failure = Failure {
-                            cause: Cause::Verify,
-                            ..failure
-                        };
-                        return Err(failure.hint("No round ended within the step's `timeout`."));
-                    }
+                Err(failure) if round == 1 && over() => {
+                    return Err(failure.hint("No round ended within the step's `timeout`."));
                 }
                 Err(failure) => {
                     self.job
@@ -244,7 +269,8 @@ impl<'a> Tries<'a> {
             .options
             .limit
             .as_ref()
-            .filter(|_| !is_heartbeat || self.options.timeout.is_none());
+            .filter(|_| !is_heartbeat || self.options.timeout.is_none())
+            .filter(|_| self.limit_of_all_rounds().is_none());
         let mut scope = scope.within(limit);
         let outer_output = scope.captured.clone();
         if self.options.expect_failure || scope.mistake.is_some() {

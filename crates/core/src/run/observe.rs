@@ -1,7 +1,5 @@
 //! Turns attempts of steps into evidence, and gives a time limit's failure its right cause.
 
-use tokio::time::Instant;
-
 use super::http;
 use super::job::Job;
 use super::member::Member;
@@ -134,7 +132,6 @@ pub(super) fn blame_timeout(
     mut failure: Failure,
     action: &Action,
     member: Option<&Member>,
-    scope: &Scope,
 ) -> Failure {
     let cause = match action {
         Action::Converge => Cause::Converge,
@@ -147,11 +144,8 @@ pub(super) fn blame_timeout(
         | Action::Workload(_) => Cause::Verify,
         _ => return failure,
     };
-    let ends_last_round = scope
-        .rounds_deadline
-        .is_some_and(|deadline| Instant::now() >= deadline);
     let was_reached = member.is_none_or(|member| member.connection.is_established());
-    if failure.cause == Cause::Timeout && was_reached && !ends_last_round {
+    if failure.cause == Cause::Timeout && was_reached {
         failure.cause = cause;
     }
     failure

@@ -7,7 +7,7 @@ use super::clock::Clock;
 use crate::event::Sample;
 use crate::matrix::Packets;
 use crate::state::{Broken, Damage};
-use crate::verdict::rules::{Evidence, Fact, FaultClass, FaultSpan, Observation};
+use crate::verdict::rules::{Evidence, Fact, FaultClass, FaultSpan, Observation, Timing};
 
 pub(super) struct Recorder {
     clock: Clock,
@@ -63,6 +63,33 @@ impl Recorder {
             undo_began: None,
             until: None,
         });
+    }
+
+    /// Returns the index of the span, for [`Recorder::converge_ended`].
+    pub fn converge_began(&self, step: &[usize], text: &str) -> usize {
+        let faults = &mut self.state().evidence.faults;
+        faults.push(FaultSpan {
+            step: step.to_vec(),
+            text: text.into(),
+            class: FaultClass::Converge,
+            groups: Vec::new(),
+            from: self.clock.now(),
+            undo_began: None,
+            until: None,
+        });
+        faults.len() - 1
+    }
+
+    pub fn converge_ended(&self, index: usize) {
+        if let Some(span) = self.state().evidence.faults.get_mut(index) {
+            span.until = Some(self.clock.now());
+        }
+    }
+
+    pub fn has_waited_for(&self, instance: &str) -> bool {
+        self.state().evidence.observations.iter().any(|it| {
+            it.timing == Timing::LastProbe && it.viewpoint.observer.as_deref() == Some(instance)
+        })
     }
 
     pub fn undo_began(&self, faults: &[Broken]) {

@@ -31,8 +31,6 @@ pub(super) struct Scope {
     pub mistake: Option<Mistake>,
     /// Where it must fail, or is in a block that must: keeps its output and its exit code.
     pub captured: Option<Captured>,
-    /// When the rounds of `until: failure` end.
-    pub rounds_deadline: Option<Instant>,
 }
 
 /// The end of the steps that something runs beside.
@@ -57,7 +55,6 @@ impl Scope {
             in_force: None,
             mistake: None,
             captured: None,
-            rounds_deadline: None,
         }
     }
 

@@ -42,7 +42,7 @@ pub(super) async fn start(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
                     )),
                 )
                 .await;
-            ran.map_err(|failure| no_recovery(failure, member, &scope))?;
+            ran.map_err(|failure| no_recovery(failure, member))?;
         }
     }
     Ok(())
@@ -69,11 +69,17 @@ pub(super) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
     let scope = scope.within(step.options.limit.as_ref());
     let began = job.clock.now();
     let waited = Box::pin(wait(job, step, condition, *interval, &scope)).await;
-    waited.map_err(|failure| no_recovery(failure, member, &scope))?;
+    waited.map_err(|failure| no_recovery(failure, member))?;
     observe(
         job,
         &scope,
-        (Viewpoint::default(), Timing::Recovery),
+        (
+            Viewpoint {
+                observer: Some(member.instance.name.clone()),
+                ..Viewpoint::default()
+            },
+            Timing::Recovery,
+        ),
         began,
         &Ok(()),
     );
@@ -129,6 +135,6 @@ fn is_installed(job: &Job<'_>, member: &Member) -> bool {
 }
 
 /// A service that does not come back fails the test, but not in the way that `expect_failure` expects.
-fn no_recovery(failure: Failure, member: &Member, scope: &Scope) -> Failure {
-    blame_timeout(failure, &Action::Verify, Some(member), scope).with_verdict(false)
+fn no_recovery(failure: Failure, member: &Member) -> Failure {
+    blame_timeout(failure, &Action::Verify, Some(member)).with_verdict(false)
 }

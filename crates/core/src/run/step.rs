@@ -9,6 +9,7 @@ use super::fault::{chaos, fault_step, heal_step, lost, none_outlives, relink_all
 use super::gossip::{gossip, late_gossip};
 use super::heartbeat::heartbeat;
 use super::job::Job;
+use super::log_marking::mark_before_restart;
 use super::member::Member;
 use super::observe::{blame_timeout, can_lose_data};
 use super::scope::{Scope, sleep};
@@ -29,12 +30,24 @@ pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
     if is_change {
         job.recorder.record_change(&step.text);
     }
+    let is_upgrade = step.action == Action::Converge && !step.options.idempotent;
+    // A line of a log that an earlier wait may have seen says nothing about this converge.
+    if is_upgrade
+        && let Ok(member) = job.living(step)
+        && job.recorder.has_waited_for(&member.instance.name)
+    {
+        mark_before_restart(job, member, scope).boxed().await;
+    }
+    let span = is_upgrade.then(|| job.recorder.converge_began(&scope.step, &step.text));
     let result = perform_action(job, step, scope).await;
+    if let Some(span) = span {
+        job.recorder.converge_ended(span);
+    }
     // A step that is cut off ends at the same time as the workload beside it.
     if is_change && !scope.cancel.is_cancelled() {
         job.recorder.record_change(&step.text);
     }
-    result.map_err(|failure| blame_timeout(failure, &step.action, job.of_step(step).ok(), scope))
+    result.map_err(|failure| blame_timeout(failure, &step.action, job.of_step(step).ok()))
 }
 
 async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {

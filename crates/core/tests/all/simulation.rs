@@ -168,6 +168,7 @@ impl Driver for Simulation {
     async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
         let instance = &cx.identity.instance;
         state.set("power", format!("{power:?}"));
+        state.checkpoint()?;
         self.set_broken(
             instance,
             matches!(power, Power::Kill | Power::Stop | Power::Pause),

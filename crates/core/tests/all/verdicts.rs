@@ -281,7 +281,15 @@ fn verdict_agrees_with_the_simulated_service() {
         let simulation = Simulation::new(case.service);
         let (actual, outcome) = runtime.block_on(case.actual_verdict(&simulation));
         let expected = case.expected_verdict(&simulation.truth.lock().unwrap());
-        prop_assert_eq!(actual, expected, "{:?}\n{}", outcome, case.configuration());
+        let requests = simulation.truth.lock().unwrap().requests.clone();
+        prop_assert_eq!(
+            actual,
+            expected,
+            "{:?}\n{}{:?}",
+            outcome,
+            case.configuration(),
+            requests
+        );
         *counts.borrow_mut().entry(actual).or_insert(0) += 1;
         Ok(())
     });

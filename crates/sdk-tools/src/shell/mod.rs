@@ -163,13 +163,18 @@ fn on_paths(shell: Shell, posix: &str, each: &str, paths: &[String]) -> Exec {
 pub const GATE_VARIABLE: &str = "KITCHEN_GATE";
 
 /// The user's `command`, changed so that it ends at the first failure if `environment` is that of a
-/// gate. Its line numbers stay the same.
+/// gate.
 pub fn stop_on_error_in_gate(command: &str, shell: Shell, environment: &Environment) -> String {
     match shell {
         _ if environment.get(GATE_VARIABLE) != Some("1") => command.to_owned(),
-        Shell::Posix => {
-            format!("(set -o pipefail) 2>/dev/null && set -o pipefail; set -e; {command}")
-        }
+        Shell::Posix if !command.replace("||", "").contains('|') => format!("set -e; {command}"),
+        // Dash has no `pipefail` before 0.5.13. With these options, bash reads a command as dash does.
+        Shell::Posix => format!(
+            "set -- {}; if (set -o pipefail) 2>/dev/null; then set -o pipefail; \
+             elif command -v bash >/dev/null; then exec bash --posix -O xpg_echo -eo pipefail -c \"$1\" sh; fi; \
+             set -e; eval \"shift; $1\"",
+            Shell::Posix.join([command])
+        ),
         Shell::PowerShell => {
             format!(
                 "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = $true; {command}"

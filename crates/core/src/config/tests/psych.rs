@@ -12,14 +12,10 @@ use super::read;
 const SNIPPETS: &str = include_str!("snippets.txt");
 
 /// What this program reads otherwise, and why.
-const OTHERWISE: [(&str, &str); 4] = [
+const OTHERWISE: [(&str, &str); 3] = [
     (
         "a: [.inf, -.INF, +.inf, .NaN, .nan]",
         "no plugin counts so far: the spelling is kept",
-    ),
-    (
-        "a: ! grep root",
-        "without its `!` a command means the opposite",
     ),
     ("a: !!binary aGk=", "no setting is binary: the text is kept"),
     ("a: !ruby/symbol x", "a configuration is plain data"),

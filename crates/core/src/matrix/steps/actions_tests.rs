@@ -98,6 +98,8 @@ fn value(key: &str) -> &'static str {
         "path" => "/data",
         "http" => ":80/",
         "until" => "failure",
+        "accept_warnings" => "[flaky]",
+        "mutate" => "false",
         "includes" => "p",
         _ => "text",
     }

@@ -2,8 +2,8 @@
 
 use super::super::fields::Fields;
 use super::super::step::{Repeat, StepOptions};
+use crate::matrix::acceptance::read_accepted_codes;
 use crate::matrix::step::FailureReason;
-use crate::matrix::weak_pass::read_accepted_codes;
 
 /// Options of every step and block.
 pub const OPTIONS: [&str; 13] = [

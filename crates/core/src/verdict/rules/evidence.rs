@@ -36,6 +36,8 @@ pub enum FaultClass {
     Dns,
     /// It acts on machines, processes or disks, or the user wrote it.
     Machine,
+    /// Not a fault, but a heartbeat beside it claims that it causes no outage.
+    Converge,
 }
 
 impl FaultSpan {
@@ -43,7 +45,7 @@ impl FaultSpan {
     pub fn overlaps(&self, began: u64, ended: u64) -> bool {
         // A machine stays down while it boots. A network works as soon as the first rule is gone.
         let until = match self.class {
-            FaultClass::Machine => self.until,
+            FaultClass::Machine | FaultClass::Converge => self.until,
             FaultClass::Network | FaultClass::Dns => self.undo_began.or(self.until),
         };
         ended >= self.from && until.is_none_or(|until| began <= until)
@@ -122,4 +124,8 @@ pub enum Fact {
     Flaky {
         attempts: u32,
     },
+    /// A check failed, and `allow_failure` let the run go on.
+    AllowedFailure,
+    /// The steps beside a check ended before it had a result.
+    CutOff,
 }

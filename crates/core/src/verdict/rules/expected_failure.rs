@@ -137,7 +137,7 @@ fn mistake_warning(
 }
 
 /// The command or URL of a check, as written.
-fn command_of(cluster: &Cluster, step: &Step) -> String {
+pub(super) fn command_of(cluster: &Cluster, step: &Step) -> String {
     match &step.action {
         Action::Exec { command, .. } | Action::Run { command, .. } => command.clone(),
         Action::Wait {
@@ -244,7 +244,7 @@ fn find_line<'a>(text: &'a str, needles: &[&str]) -> Option<&'a str> {
     text.lines().rfind(has_needle).map(str::trim)
 }
 
-fn has_word(text: &str, word: &str) -> bool {
+pub(super) fn has_word(text: &str, word: &str) -> bool {
     text.split(|it: char| !it.is_alphanumeric() && it != '-' && it != '_')
         .any(|it| it == word)
 }

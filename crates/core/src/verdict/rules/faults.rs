@@ -2,8 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::evidence::{Evidence, FaultClass, FaultSpan, Observation, Timing};
-use crate::matrix::{Cluster, Shape, StepNode, WarningCode, WeakPass};
+use banquet_sdk::Power;
+
+use super::evidence::{Evidence, FaultClass, FaultSpan, Observation, Timing, Viewpoint};
+use super::expected_failure::{command_of, has_word};
+use crate::matrix::{Action, Cluster, Fault, Shape, StepNode, WarningCode, WeakPass};
+
+/// A converge that takes fewer microseconds may fall between two requests.
+const SHORT_CONVERGE: u64 = 250_000;
 
 /// One step's faults with their indices in the evidence. Rounds and `chaos` give several.
 type Spans<'a> = Vec<(usize, &'a FaultSpan)>;
@@ -19,7 +25,8 @@ enum Contact {
 
 pub(super) fn unobserved_faults(cluster: &Cluster, evidence: &Evidence) -> Vec<WeakPass> {
     let mut faults: BTreeMap<&[usize], Spans<'_>> = BTreeMap::new();
-    for (index, span) in evidence.faults.iter().enumerate() {
+    let spans = evidence.faults.iter().enumerate();
+    for (index, span) in spans.filter(|(_, span)| span.class != FaultClass::Converge) {
         faults.entry(&span.step).or_default().push((index, span));
     }
     let mut checks: BTreeMap<&[usize], Vec<&Observation>> = BTreeMap::new();
@@ -57,7 +64,7 @@ pub(super) fn unobserved_faults(cluster: &Cluster, evidence: &Evidence) -> Vec<W
             .iter()
             .filter(|(check, _)| run_side_by_side(cluster, check, fault))
             .collect();
-        let candidates = if paired.is_empty() {
+        let candidates: Vec<_> = if paired.is_empty() {
             checks.iter().collect()
         } else {
             paired.clone()
@@ -66,17 +73,17 @@ pub(super) fn unobserved_faults(cluster: &Cluster, evidence: &Evidence) -> Vec<W
             .iter()
             .map(|(_, observations)| best_contact(observations, spans));
         let contact = contacts.max().unwrap_or(Contact::Missed);
-        // A crash leaves traces, so a later check of the recovery is a test of it. A network fault does not.
         let is_recovery_checked = paired.is_empty()
-            && spans
-                .iter()
-                .any(|(_, span)| span.class == FaultClass::Machine)
-            && evidence
-                .observations
-                .iter()
-                .any(|it| it.ended >= spans[0].1.from);
+            && spans.iter().any(|(_, span)| {
+                let mut observations = evidence.observations.iter();
+                observations.any(|it| checks_recovery(cluster, span, it))
+            });
+        let is_accepted_by_check = candidates.iter().any(|(check, observations)| {
+            cluster.accepts(WarningCode::FaultOutOfReach, check)
+                && best_contact(observations, spans) == Contact::OutOfReach
+        });
         match contact {
-            _ if is_recovery_checked => {}
+            _ if is_recovery_checked || is_accepted_by_check => {}
             Contact::Met => {}
             Contact::OutOfReach => warnings.push(warning(fault, spans[0].1, contact)),
             Contact::Missed | Contact::PassedAfterwards => {
@@ -85,6 +92,74 @@ pub(super) fn unobserved_faults(cluster: &Cluster, evidence: &Evidence) -> Vec<W
         }
     }
     warnings
+}
+
+/// A crash leaves traces, so a later check of the same member is a test of it. A network fault does not.
+fn checks_recovery(cluster: &Cluster, span: &FaultSpan, observation: &Observation) -> bool {
+    if span.class != FaultClass::Machine || observation.ended < span.from {
+        return false;
+    }
+    let step_at = |path| match cluster.node_at(path) {
+        Some(StepNode::Step(step)) => Some(step),
+        _ => None,
+    };
+    // A reboot ends with its step, so it can only be meant as a test of the recovery.
+    let is_reboot = step_at(&span.step).is_some_and(|step| {
+        matches!(
+            step.action,
+            Action::Fault {
+                fault: Fault::Power(Power::Reboot),
+                ..
+            }
+        )
+    });
+    let command = step_at(&observation.step)
+        .map(|step| command_of(cluster, step))
+        .unwrap_or_default();
+    let names = span.groups.concat();
+    let Viewpoint {
+        observer, target, ..
+    } = &observation.viewpoint;
+    is_reboot
+        || names.is_empty()
+        || [observer, target]
+            .into_iter()
+            .flatten()
+            .any(|it| names.contains(it))
+        || cluster
+            .members
+            .iter()
+            .filter(|it| names.contains(&it.name))
+            .any(|member| has_word(&command, &member.suite) || has_word(&command, &member.name))
+}
+
+/// Heartbeats and workloads that sent no request during a converge beside them.
+pub(super) fn unobserved_converges(cluster: &Cluster, evidence: &Evidence) -> Vec<WeakPass> {
+    let find_missed = |observation: &Observation| {
+        let Timing::Continuous(met) = &observation.timing else {
+            return None;
+        };
+        let (_, span) = evidence.faults.iter().enumerate().find(|(index, span)| {
+            span.class == FaultClass::Converge
+                && span
+                    .until
+                    .is_some_and(|until| until - span.from >= SHORT_CONVERGE)
+                && span.overlaps(observation.began, observation.ended)
+                && !met.contains(index)
+                && run_side_by_side(cluster, &observation.step, &span.step)
+        })?;
+        Some(WeakPass::new(
+            WarningCode::FaultNotObserved,
+            &observation.step,
+            format!("no request ran during `{}`", span.text),
+            "Ask more often: a heartbeat needs an `every` that is shorter than the outage that it should find.",
+        ))
+    };
+    evidence
+        .observations
+        .iter()
+        .filter_map(find_missed)
+        .collect()
 }
 
 /// The fault about which a check that runs beside faults deserves a warning.
@@ -193,8 +268,10 @@ fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {
         ),
         Contact::OutOfReach => (
             WarningCode::FaultOutOfReach,
-            format!("`{fault}` acts only on packets between members, and cannot affect the check"),
-            "Check from a member on the other side: `from: MEMBER`, `exec MEMBER`, or `remote_exec: true`.",
+            format!(
+                "`{fault}` acts only on packets between members, and the check's own packets pass by it"
+            ),
+            "Check from a member on the other side: `from: MEMBER`, `exec MEMBER`, or `remote_exec: true`. If the member that is asked needs the broken link, accept this warning.",
         ),
         Contact::Missed | Contact::Met => (
             WarningCode::FaultNotObserved,

@@ -19,7 +19,7 @@ pub use plan::review_plan;
 
 use super::text::count_of;
 use crate::event::{Cause, Failure};
-use crate::matrix::{WarningCode, WeakPass};
+use crate::matrix::{Action, Expect, Shape, StepNode, WarningCode, WeakPass};
 use crate::plan::Task;
 
 const GATE_REFUSAL: &str = "a gate allows no weak or flaky pass, and this one has";
@@ -35,15 +35,18 @@ pub struct Judgement {
 
 /// Decides whether `evidence` backs the pass of `task`. With `gate`, a weak or flaky pass fails.
 pub fn judge(task: &Task, evidence: &Evidence, gate: bool) -> Judgement {
-    let facts = evidence
-        .facts
-        .iter()
-        .filter(|(_, fact)| gate || !matches!(fact, Fact::Flaky { .. }));
+    let facts = evidence.facts.iter().filter(|(step, fact)| match fact {
+        Fact::Flaky { .. } => gate,
+        Fact::AllowedFailure => evidence.observations.iter().all(is_preparation),
+        Fact::CutOff => is_unfinished_check(task, evidence, step),
+        _ => true,
+    });
     let mut warnings: Vec<_> = facts
         .map(|(step, fact)| warning_for_fact(step, fact))
         .collect();
     if let Some(cluster) = &task.cluster {
         warnings.extend(faults::unobserved_faults(cluster, evidence));
+        warnings.extend(faults::unobserved_converges(cluster, evidence));
         warnings.extend(expected_failure::doubtful_failures(cluster, evidence));
     }
     let warnings = plan::without_accepted(task, warnings);
@@ -55,6 +58,33 @@ pub fn judge(task: &Task, evidence: &Evidence, gate: bool) -> Judgement {
         verdict: false,
     });
     Judgement { warnings, failure }
+}
+
+/// A `wait` or `ready` usually only prepares the real check.
+fn is_preparation(observation: &Observation) -> bool {
+    matches!(observation.timing, Timing::LastProbe | Timing::Recovery)
+}
+
+/// A plain command that is cut off is a background job if another check of its block has a result.
+fn is_unfinished_check(task: &Task, evidence: &Evidence, path: &[usize]) -> bool {
+    let Some(StepNode::Step(step)) = task.cluster.as_ref().and_then(|it| it.node_at(path)) else {
+        return false;
+    };
+    let may_be_job = match &step.action {
+        Action::Exec { expect, .. } => *expect == Expect::default(),
+        action => matches!(action, Action::Run { .. }),
+    };
+    let is_during = |length: &usize| {
+        let node = task
+            .cluster
+            .as_ref()
+            .and_then(|it| it.node_at(&path[..*length]));
+        matches!(node, Some(StepNode::Block(block)) if matches!(block.shape, Shape::During { .. }))
+    };
+    let block = &path[..(1..path.len()).rfind(is_during).unwrap_or(path.len())];
+    !evidence.observations.iter().any(|it| {
+        it.step == path || (may_be_job && it.step.starts_with(block) && !is_preparation(it))
+    })
 }
 
 /// Whether all steps passed, and only the gate failed the task.
@@ -72,7 +102,7 @@ fn warning_for_fact(step: &[usize], fact: &Fact) -> WeakPass {
         Fact::StaleLogLine { member, file } => (
             WarningCode::StaleLogLine,
             format!(
-                "the only matching lines of {file} are from before the last restart of {member}"
+                "the only matching lines of {file} are from before the last restart or converge of {member}"
             ),
             "Start the service again with `start` of the suite, or wait for its port instead.",
         ),
@@ -94,6 +124,16 @@ fn warning_for_fact(step: &[usize], fact: &Fact) -> WeakPass {
                 "{input} has changed since this step ran, and `--resume` does not run it again"
             ),
             "Run `kitchen test` without `--resume`, or begin at this step with `--from`.",
+        ),
+        Fact::AllowedFailure => (
+            WarningCode::AllowedFailure,
+            "the check failed, as `allow_failure` permits, and no other check passed".into(),
+            "Remove `allow_failure`, or add a check that must pass.",
+        ),
+        Fact::CutOff => (
+            WarningCode::CutOff,
+            "the steps beside the check ended before it had a result".into(),
+            "Use a heartbeat to check all the time, or `concurrent` to wait for its end.",
         ),
         Fact::Flaky { attempts } => (
             WarningCode::Flaky,
