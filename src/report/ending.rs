@@ -67,8 +67,7 @@ fn texts(lines: Vec<Line>) -> Vec<String> {
 }
 
 fn is_refused_by_gate(verdict: &Verdict) -> bool {
-    let failed = verdict.failed();
-    let mut failures = failed.iter().filter_map(|(_, part)| part.failure.as_ref());
+    let mut failures = verdict.subjects.iter().filter_map(|it| it.failure.as_ref());
     failures.any(verdict::rules::is_weak_pass)
 }
 

@@ -246,28 +246,29 @@ fn heartbeats_of_a_member_over_ssh_see_an_outage() {
     let hosts = Hosts::start(3, ":", &[]);
     let beat = |probe: &str, more: &str| {
         format!(
-            "  - during:\n      heartbeat: {{from: a, {probe}, every: 250ms, timeout: 1m, {more}}}\n    steps:\n    - sleep 1s\n"
+            "  - during:\n      heartbeat: {{from: a, {probe}, every: 250ms, {more}}}\n    steps:\n    - sleep 1s\n"
         )
     };
     let http = "http: {url: 'http://{{peers.b.address}}:8080/', status: 200, body: Directory}";
     let tcp = "tcp: 'b:8080'";
-    let cut = "    - step: partition a | b\n      for: 1s\n    - sleep 1s\n";
+    let cut = "    - step: partition a | b\n      for: 2s\n    - sleep 1s\n";
     let steps = [
-        beat(http, "allow_failures: 0"),
-        beat(tcp, "allow_failures: 0"),
+        beat(http, "timeout: 1m"),
+        beat(tcp, "timeout: 1m"),
         "  - step: exec a\n    command: sudo rm /usr/bin/nc /etc/alternatives/nc\n".into(),
         // Bash connects as well.
-        beat(tcp, "allow_failures: 0"),
-        beat(http, "max_outage: 2m") + cut,
-        beat(tcp, "max_outage: 100ms") + cut,
+        beat(tcp, "timeout: 1m"),
+        beat(http, "timeout: 1s, max_outage: 2m") + cut,
+        beat(tcp, "timeout: 1m, max_outage: 100ms") + cut,
     ];
     let ran = project(&hosts, &steps.concat())
         .kitchen("test --destroy=always")
         .exits(10)
         .complains("an outage may last 100ms; longest outage")
         .complains("after `partition a | b`");
-    let whole = ran.out.matches(" 0 lost").count();
-    assert_eq!(whole, 3, "{}", ran.transcript());
+    // The last heartbeat loses nothing either, but its answers are late.
+    let whole = ran.out.matches("answered, 0 lost").count();
+    assert_eq!(whole, 4, "{}", ran.transcript());
 }
 
 /// A stand-in for a machine that boots: a container with a boot id of its own, whose `shutdown`

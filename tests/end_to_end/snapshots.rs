@@ -140,7 +140,7 @@ fn start_runs_once_after_each_later_power_on_and_ready_is_awaited() {
         .complains("`ready` of a");
     pair("sandbox", "start: exit 4", "reboot a")
         .kitchen("test")
-        .exits(11)
+        .exits(10)
         .complains("`start` of a");
 }
 

@@ -3,7 +3,6 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use jiff::Timestamp;
 use serde::{Deserialize, Deserializer, Serializer};
 
 /// Microseconds since 1970.
@@ -25,7 +24,9 @@ pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duratio
 
 /// Microseconds as seconds.
 pub mod micros {
-    use super::*;
+    use std::time::Duration;
+
+    use serde::{Deserializer, Serializer};
 
     #[allow(
         clippy::trivially_copy_pass_by_ref,
@@ -46,7 +47,8 @@ pub mod micros {
 
 /// Microseconds since 1970 as a moment.
 pub mod moment {
-    use super::*;
+    use jiff::Timestamp;
+    use serde::{Deserialize, Deserializer, Serializer};
 
     #[allow(
         clippy::trivially_copy_pass_by_ref,
