@@ -229,3 +229,9 @@ fn failure_is_printed_once_if_both_streams_go_to_one_place() {
     let (login, again) = (log.find("kitchen login a-host"), log.find("Run again"));
     assert!(login.is_some() && login < again, "{log}");
 }
+
+#[test]
+fn converge_that_must_fail_meets_the_fault() {
+    let steps = "  - partition a | b\n  - {step: converge a, fail: true, expect_failure: true}\n  - heal\n  - verify a\n";
+    dummies(steps).kitchen("test --gate").succeeds();
+}

@@ -62,14 +62,14 @@ fn a_fault_that_is_not_set_whole_leaves_nothing() {
 
 #[test]
 fn an_undo_that_fails_or_hangs_fails_the_run_and_stays_on_the_record() {
-    for (undo, code) in [("exit 1", 10), ("sleep 600", 20)] {
+    for undo in ["exit 1", "sleep 600"] {
         let project = with(
             &format!("set: exit 0, undo: test -e now || {undo}, timeout: 5s"),
             "jam a",
         );
         project
             .kitchen("test")
-            .exits(code)
+            .exits(20)
             .complains("Still in force: `jam a` on a-p");
         project.write("now", "");
         project.kitchen("heal").succeeds().prints("Healed: jam a");
@@ -80,14 +80,10 @@ fn an_undo_that_fails_or_hangs_fails_the_run_and_stays_on_the_record() {
 fn a_local_undo_that_fails_outlives_its_member() {
     for (steps, last) in [("jam a", "heal"), ("jam a\ndestroy a", "destroy")] {
         let project = with("set: touch on, undo: test -e now && rm on", steps);
-        for (command, code) in [
-            ("test --destroy=always", 10),
-            ("destroy a-p", 10),
-            ("destroy", 20),
-        ] {
+        for command in ["test --destroy=always", "destroy a-p", "destroy"] {
             project
                 .kitchen(command)
-                .exits(code)
+                .exits(20)
                 .complains("Still in force: `jam a` on a-p");
         }
         assert!(!project.has(".kitchen/a-p.yml"));

@@ -38,7 +38,7 @@ pub mod micros {
 
     /// Fails below zero, and where it is more than 64 bits of microseconds.
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
-        let duration = super::deserialize(deserializer)?;
+        let duration = crate::event::seconds::deserialize(deserializer)?;
         // What was written as a fraction is read to within less than a nanosecond.
         let micros = (duration + Duration::from_nanos(500)).as_micros();
         u64::try_from(micros).map_err(serde::de::Error::custom)

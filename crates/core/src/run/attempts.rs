@@ -314,6 +314,12 @@ impl<'a> Tries<'a> {
             {
                 self.job.tested();
             }
+        } else if let StepNode::Step(step) = self.node
+            && step.action == Action::Converge
+            && scope.captured.is_some()
+        {
+            // A converge that must fail is a check of the fault under which it runs.
+            observe_check(self.job, step, &scope, began, &ended);
         }
         if self.options.expect_failure {
             ended = self.inverted(ended, reason.as_ref(), &output);

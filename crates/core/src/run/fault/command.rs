@@ -212,7 +212,15 @@ pub(super) async fn undo(
             Duration::try_from_secs_f64(*seconds).unwrap_or_default(),
             scope,
         )
-        .await?;
+        .await
+        .map_err(|failure| match site {
+            // The process may have crashed. Any other fault that stays leaves the machine unusable.
+            Site::Processes => failure,
+            _ => Failure {
+                cause: failure.cause.max(Cause::Infrastructure),
+                ..failure
+            },
+        })?;
         if restarts && *site == Site::Processes && said.trim() == "start" {
             if member.instance.service.start.is_empty() {
                 job.warn(&format!(
