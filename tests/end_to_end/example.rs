@@ -13,7 +13,10 @@ fn the_example_is_valid_and_warns_of_nothing() {
     let project = Project::new().file("kitchen.yml", &text);
     // The files that it names are those of somebody's project.
     assert_eq!(project.problems_but_for_files(), Vec::<String>::new());
-    project.kitchen("plan").succeeds().is_quiet();
+    // The plan asks whether this machine can set the network faults.
+    if crate::support::needs("sandbox") {
+        project.kitchen("plan").succeeds().is_quiet();
+    }
 }
 
 #[test]

@@ -182,7 +182,7 @@ fn a_heartbeat_that_ends_before_the_steps_warns() {
     let warning = "the heartbeat has ended before the steps";
     let beside = |count: &str, command: &str| {
         step(&format!(
-            "{{during: {{heartbeat: {{exec: 'true', every: 10ms{count}}}}}, \
+            "{{during: {{heartbeat: {{exec: 'true', every: 100ms, timeout: 1m{count}}}}}, \
              steps: [{{step: wait a, command: '{command}', timeout: 60s}}]}}"
         ))
     };

@@ -84,7 +84,7 @@ fn cuts_that_are_set_and_healed_at_the_same_moment_do_not_undo_each_other() {
 /// The way of members that no words of the workstation lead into: the same script, on the member.
 #[test]
 fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_healed() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     let address = "{{peers.b.address}}";

@@ -2,7 +2,6 @@
 #![cfg(target_os = "linux")]
 
 use std::path::Path;
-use std::process::Command;
 
 use crate::support::{Project, needs};
 
@@ -46,7 +45,7 @@ fn doctor_says_which_instances_it_leaves_out() {
 
 #[test]
 fn the_first_command_passes_for_an_ordinary_user() {
-    if !needs("ordinary-user") {
+    if !needs("sandbox") || !needs("ordinary-user") {
         return;
     }
     let project = Project::copy_of("fixtures/hello-db").as_ordinary_user();
@@ -120,15 +119,11 @@ fn copies_of_one_job_do_not_touch_each_other() {
 
 /// Processes of the sandbox that belong to the project in `directory`.
 fn left_behind(directory: &Path) -> Vec<String> {
-    let found = Command::new("pgrep")
-        .args(["-af", "__sandbox"])
-        .output()
-        .expect("pgrep runs");
-    let lines = String::from_utf8_lossy(&found.stdout).into_owned();
+    let entries = std::fs::read_dir("/proc").expect("/proc").flatten();
+    let commands = entries.filter_map(|it| std::fs::read(it.path().join("cmdline")).ok());
+    let lines = commands.map(|bytes| String::from_utf8_lossy(&bytes).replace('\0', " "));
     let ours = crate::support::project_id(directory);
     lines
-        .lines()
-        .filter(|line| line.contains(&ours))
-        .map(str::to_owned)
+        .filter(|line| line.contains("__sandbox") && line.contains(&ours))
         .collect()
 }

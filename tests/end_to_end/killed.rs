@@ -91,7 +91,9 @@ suites: [{name: web}]
         .to_owned();
     project.kitchen("destroy").succeeds();
     let living = lives(&server);
-    let killed = std::process::Command::new("kill").arg(&server).status();
+    let killed = std::process::Command::new("sh")
+        .args(["-c", &format!("kill {server}")])
+        .status();
     assert!(living && killed.expect("kill runs").success());
 }
 

@@ -294,7 +294,7 @@ fn start_does_not_hide_a_service_that_the_converge_forgot() {
 
 #[test]
 fn what_a_restore_loses_does_not_turn_a_failure_into_a_pass() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     // It returns when its process has its name.

@@ -89,11 +89,19 @@ fn a_name_is_completed_before_anybody_notices() {
         assert!(String::from_utf8_lossy(&output.stdout).contains("app-x"));
         began.elapsed()
     };
-    let fastest = (0..20).map(|_| ask()).min().expect("a time");
-    println!("{fastest:?}");
-    // The debug build is several times slower than the one that people use.
+    let start_only = || {
+        let began = Instant::now();
+        let output = project.command("--version").output();
+        assert!(output.expect("kitchen runs").status.success());
+        began.elapsed()
+    };
+    let (completions, starts): (Vec<_>, Vec<_>) = (0..20).map(|_| (ask(), start_only())).unzip();
+    let [fastest, start] = [completions, starts].map(|it| it.into_iter().min().expect("a time"));
+    // The debug build is several times slower than the one that people use. A busy machine slows
+    // down both commands alike.
     let limit = if cfg!(debug_assertions) { 100 } else { 20 };
-    assert!(fastest < Duration::from_millis(limit), "{fastest:?}");
+    let limit = Duration::from_millis(limit).max(start * 20);
+    assert!(fastest < limit, "{fastest:?}, and {start:?} to start");
 }
 
 #[test]

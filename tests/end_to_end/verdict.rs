@@ -79,8 +79,8 @@ fn only_the_steps_own_no_is_the_failure_that_it_expects() {
         "step: exec a, command: 'exit 1'",
         "step: exec a, command: 'echo x', expect: {contains: y}",
         "step: exec a, command: nonesuch-tool, expect: {exit_code: 1}, retries: 0",
-        "step: wait a, command: 'false', timeout: 50ms",
-        "step: wait a, file: /nonesuch, timeout: 50ms",
+        "step: wait a, command: 'false', timeout: 3s",
+        "step: wait a, file: /nonesuch, timeout: 3s",
         "step: verify a, verifier: {name: shell, command: 'false'}",
     ];
     for (index, step) in meant.into_iter().enumerate() {

@@ -181,7 +181,7 @@ fn a_test_that_hangs_is_ended_on_the_machine_by_the_steps_limit() {
 fn a_test_that_hangs_is_ended_on_the_machine_by_the_verifiers_limit() {
     let docker = "driver: {name: docker, image: \"banquet/debian-tests:1\", pull: never}\n";
     for (need, driver) in [("docker-tests", docker), ("sandbox", "driver: sandbox\n")] {
-        if !needs(need) || !needs("bats") {
+        if !needs(need) || !needs("bats") || !needs("pgrep") {
             continue;
         }
         let kitchen = format!(

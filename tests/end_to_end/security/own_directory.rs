@@ -68,7 +68,7 @@ fn the_transport_exec_brings_no_peers_and_no_faults_to_the_workstation() {
 fn projects_and_instances_do_not_run_each_others_files() {
     const TWO: &str = "
 driver: exec
-provisioner: {name: shell, script: remember.sh}
+provisioner: {name: shell, script: remember.sh, sudo: false}
 verifier: dummy
 platforms: [{name: host}]
 suites: [{name: a}, {name: b}]

@@ -157,6 +157,9 @@ fn the_workstation_cannot_be_changed_from_a_sandbox() {
 
 #[test]
 fn what_tests_need_goes_on() {
+    if !needs("nftables") {
+        return;
+    }
     on_each(|project, ordinary| {
         let works = |script: &str| drop(inside(project, script).succeeds());
         works("mount -t tmpfs none /mnt && touch /mnt/x && umount /mnt");

@@ -30,10 +30,10 @@ pub fn needs(need: &str) -> bool {
 
 fn check_requirement(need: &str) -> Result<(), String> {
     match need {
-        "sandbox" if is_root() => Ok(()),
+        "sandbox" if is_root() => succeeds("unshare", &["-nm", "true"]),
         "sandbox" => succeeds("unshare", &["-Urnm", "true"]),
         // Only root mounts what all processes see.
-        "root" if is_root() => Ok(()),
+        "root" if is_root() => succeeds("unshare", &["-m", "true"]),
         "root" => Err("the tests are not run by root".into()),
         "xmllint" => succeeds("xmllint", &["--version"]),
         "terminal" => succeeds("script", &["--version"]),
@@ -46,6 +46,8 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "testinfra" => succeeds("pytest", &["--ssh-identity-file=/", "--version"]),
         "serverspec" => succeeds("rspec", &["--version"]),
         "python3" => succeeds("python3", &["--version"]),
+        "nftables" => succeeds("nft", &["--version"]).and_then(|()| succeeds("ip", &["-V"])),
+        "pgrep" => succeeds("pgrep", &["--version"]),
         "bash" => succeeds("bash", &["--version"]),
         "curl" => succeeds("curl", &["--version"]),
         "make" => succeeds("make", &["--version"]),

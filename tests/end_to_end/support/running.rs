@@ -82,8 +82,8 @@ impl Running {
     /// Sends a signal by its name (`INT`, `TERM`, `KILL`).
     #[track_caller]
     pub fn signal(self, name: &str) -> Self {
-        let status = Command::new("kill")
-            .args(["-s", name, &self.child.id().to_string()])
+        let status = Command::new("sh")
+            .args(["-c", &format!("kill -s {name} {}", self.child.id())])
             .status()
             .expect("kill runs");
         assert!(status.success(), "kill -s {name}");

@@ -126,7 +126,7 @@ fn the_job_of_the_page_gates_a_release() {
     let Some(kubernetes) = shared() else { return };
     let project = Project::new(kubernetes)
         .with("")
-        .steps("converge db, {step: exec web, command: ping -c 1 db}");
+        .steps("converge db, verify db, {step: exec web, command: ping -c 1 db}");
     project.apply(&block("plugins/kubernetes/README.md", "apiVersion: v1"));
     project.write(
         "kitchen.local.yml",

@@ -124,7 +124,7 @@ impl Project {
     /// Creates the objects of a manifest.
     pub fn apply(&self, manifest: &str) {
         self.write("manifest.yml", &format!("---\n{manifest}"));
-        self.sh("kubectl create -f manifest.yml");
+        self.sh("kubectl --request-timeout=5m create -f manifest.yml");
     }
 
     /// Writes the kubeconfig `name`, whose user is this JSON.

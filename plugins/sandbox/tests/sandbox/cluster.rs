@@ -277,7 +277,8 @@ impl Drop for Beyond {
 
 #[tokio::test]
 async fn the_world_is_reached_but_not_the_workstation_at_the_same_cable() {
-    if !rustix::process::geteuid().is_root() {
+    let ip = std::process::Command::new("ip").arg("-V").output();
+    if !rustix::process::geteuid().is_root() || !banquet_sdk_testing::requires("ip", ip.map(drop)) {
         return;
     }
     let Some(project) = project().await else {
