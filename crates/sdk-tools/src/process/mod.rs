@@ -435,6 +435,13 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[tokio::test]
     async fn dropping_kills_the_group_and_sessions_below_it() {
+        let found = capture(sh("command -v pgrep"))
+            .await
+            .map(drop)
+            .map_err(|it| it.message);
+        if !banquet_sdk_testing::requires("pgrep", found) {
+            return;
+        }
         let directory = tempfile::tempdir().unwrap();
         let pids = directory.path().join("pids");
         let script = format!(
