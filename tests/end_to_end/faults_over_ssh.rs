@@ -259,16 +259,15 @@ fn heartbeats_of_a_member_over_ssh_see_an_outage() {
         // Bash connects as well.
         beat(tcp, "timeout: 1m"),
         beat(http, "timeout: 1s, max_outage: 2m") + cut,
-        beat(tcp, "timeout: 1m, max_outage: 100ms") + cut,
+        beat(tcp, "timeout: 1s, max_outage: 100ms") + cut,
     ];
     let ran = project(&hosts, &steps.concat())
         .kitchen("test --destroy=always")
         .exits(10)
         .complains("an outage may last 100ms; longest outage")
         .complains("after `partition a | b`");
-    // The last heartbeat loses nothing either, but its answers are late.
     let whole = ran.out.matches("answered, 0 lost").count();
-    assert_eq!(whole, 4, "{}", ran.transcript());
+    assert_eq!(whole, 3, "{}", ran.transcript());
 }
 
 /// A stand-in for a machine that boots: a container with a boot id of its own, whose `shutdown`
