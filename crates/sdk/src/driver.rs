@@ -146,6 +146,23 @@ pub trait Driver: Send + Sync {
         Ok(())
     }
 
+    /// Settings that are accepted but lack their expected effect, each with its key. `validate`,
+    /// `plan` and the run show them as warnings. It must not contact a machine.
+    fn warnings(&self, _cx: &Context) -> Vec<Error> {
+        Vec::new()
+    }
+
+    /// Defaults that depend on the project, for keys that `settings` lacks.
+    /// `is_test_kitchen_project` is true if the configuration uses nothing that only Banquet knows.
+    fn conditional_defaults(
+        &self,
+        _settings: &crate::Section,
+        _platform: &str,
+        _is_test_kitchen_project: bool,
+    ) -> Map<String, Value> {
+        Map::new()
+    }
+
     /// Learns all members before any of them exists. It may store in `state` what `create` needs
     /// (network, address, host name). Makes no machine. It may reserve an address,
     /// which [`Driver::destroy`] gives back.

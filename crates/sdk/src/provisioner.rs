@@ -38,6 +38,18 @@ pub trait Provisioner: Send + Sync {
         Ok(())
     }
 
+    /// Settings that are accepted but lack their expected effect, each with its key. `validate`,
+    /// `plan` and the run show them as warnings. It must not contact a machine.
+    fn warnings(&self, _cx: &Context) -> Vec<crate::Error> {
+        Vec::new()
+    }
+
+    /// Checks that the workstation has the required tools. An error stops a run before a machine is
+    /// created, but does not fail `validate`. It must be quick, and must not contact a machine.
+    fn check_workstation(&self, _cx: &Context) -> Result<()> {
+        Ok(())
+    }
+
     /// The files and directories of the workstation that a converge sends or reads; they need not
     /// exist. [`Context::root`] stands for the whole project without its tests. The kitchen adds what
     /// the settings name. None: they are unknown, and the converge is never reused.

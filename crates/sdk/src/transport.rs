@@ -121,6 +121,12 @@ pub trait Transport: Send + Sync {
         Ok(())
     }
 
+    /// Settings that are accepted but lack their expected effect, each with its key. `validate`,
+    /// `plan` and the run show them as warnings. It must not contact a machine.
+    fn warnings(&self, _cx: &Context) -> Vec<Error> {
+        Vec::new()
+    }
+
     /// A connection; waits, up to the transport's own configured limit, until the machine takes
     /// commands.
     async fn connect(&self, cx: &Context, state: &State) -> Result<Box<dyn Connection>>;

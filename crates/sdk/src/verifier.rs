@@ -155,6 +155,18 @@ pub trait Verifier: Send + Sync {
         Ok(())
     }
 
+    /// Settings that are accepted but lack their expected effect, each with its key. `validate`,
+    /// `plan` and the run show them as warnings. It must not contact a machine.
+    fn warnings(&self, _cx: &Context) -> Vec<crate::Error> {
+        Vec::new()
+    }
+
+    /// Checks that the workstation has the required tools. An error stops a run before a machine is
+    /// created, but does not fail `validate`. It must be quick, and must not contact a machine.
+    fn check_workstation(&self, _cx: &Context) -> Result<()> {
+        Ok(())
+    }
+
     /// As [`Provisioner::inputs`](crate::Provisioner::inputs), for the tests. Here [`Context::root`]
     /// includes them.
     fn inputs(&self, _cx: &Context) -> Result<Option<Vec<PathBuf>>> {

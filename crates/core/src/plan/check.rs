@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Error, Power};
+use banquet_sdk::{Context, Error, Power};
 use banquet_sdk_tools::lookup::look_up;
 use banquet_sdk_tools::settings::missing_of;
 
@@ -226,11 +226,45 @@ impl Planner<'_> {
                 Kind::Provisioner | Kind::Verifier => Ok(Ok(())),
             };
             wrong.extend(message.ok().and_then(Result::err));
+            for warning in self.plugin_warnings(kind, &used.name, &cx) {
+                maker.warn(Obstacle::of(kind, used, warning));
+            }
+            if let Err(error) = self.check_workstation(kind, &used.name, &cx) {
+                found.push(Obstacle {
+                    message: format!("{} {}: {}", kind.key(), used.name, error.message),
+                    hints: error.hints,
+                    missing: error.missing,
+                    ..Obstacle::default()
+                });
+            }
         }
         wrong.extend(missing_of(&info.paths, section, &self.project.root));
         for error in wrong {
             checked(kind, used, error, found);
         }
+    }
+
+    fn plugin_warnings(&self, kind: Kind, name: &str, cx: &Context) -> Vec<Error> {
+        let warnings = match kind {
+            Kind::Driver => self.registry.driver(name).map(|it| it.warnings(cx)),
+            Kind::Transport => self.registry.transport(name).map(|it| it.warnings(cx)),
+            Kind::Provisioner => self.registry.provisioner(name).map(|it| it.warnings(cx)),
+            Kind::Verifier => self.registry.verifier(name).map(|it| it.warnings(cx)),
+        };
+        warnings.unwrap_or_default()
+    }
+
+    fn check_workstation(&self, kind: Kind, name: &str, cx: &Context) -> Result<(), Error> {
+        let registry = self.registry;
+        let result = match kind {
+            Kind::Provisioner => registry
+                .provisioner(name)
+                .map(|it| it.check_workstation(cx)),
+            Kind::Verifier => registry.verifier(name).map(|it| it.check_workstation(cx)),
+            Kind::Driver | Kind::Transport => return Ok(()),
+        };
+        // An unknown plugin is reported elsewhere.
+        result.unwrap_or(Ok(()))
     }
 
     fn tests(&self, at: &At<'_>, instance: &Instance, found: &mut Vec<Obstacle>) {

@@ -53,6 +53,13 @@ impl Maker {
         self.seen.insert(key, section.clone()).is_none()
     }
 
+    /// Records a problem that does not stop the task.
+    pub fn warn(&mut self, warning: Obstacle) {
+        if !self.doubts.contains(&warning) {
+            self.doubts.push(warning);
+        }
+    }
+
     /// Hooks before `action`.
     pub fn before(
         &mut self,
