@@ -7,6 +7,7 @@
 
 #![warn(missing_docs)]
 
+mod batch;
 mod context;
 mod driver;
 mod environment;
@@ -28,6 +29,7 @@ mod verifier;
 pub mod wording;
 
 pub use async_trait::async_trait;
+pub use batch::{Batch, BatchProvisioner, BatchVerifier, Machines};
 pub use context::{Context, Mask, Platform, Plugins, Shell};
 pub use driver::{Capabilities, Driver, InsideFault, Orphan, Power, Status};
 pub use environment::{Environment, Variables};

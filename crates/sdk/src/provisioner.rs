@@ -77,6 +77,12 @@ pub trait Provisioner: Send + Sync {
         state: &mut State,
     ) -> Result<Converged>;
 
+    /// If this returns a value, the kitchen calls it once for all members of a step, instead of
+    /// [`converge`](Self::converge) for each.
+    fn as_batch(&self) -> Option<&dyn crate::BatchProvisioner> {
+        None
+    }
+
     /// Checks what it needs on the workstation.
     async fn doctor(&self, _cx: &Context) -> Result<Vec<crate::Finding>> {
         Ok(Vec::new())

@@ -194,6 +194,12 @@ pub trait Verifier: Send + Sync {
         state: &mut State,
     ) -> Result<Vec<TestCase>>;
 
+    /// If this returns a value, the kitchen calls it once for all members of a step, instead of
+    /// [`verify`](Self::verify) for each.
+    fn as_batch(&self) -> Option<&dyn crate::BatchVerifier> {
+        None
+    }
+
     /// Checks what it needs on the workstation.
     async fn doctor(&self, _cx: &Context) -> Result<Vec<crate::Finding>> {
         Ok(Vec::new())

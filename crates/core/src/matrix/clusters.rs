@@ -70,6 +70,7 @@ pub fn add(
         }
         refusals.append(&mut reader.refused);
     }
+    exclude_named_suites(&mut multisuites);
     check_names(&multisuites, suites, sources, problems);
     check_suites(&multisuites, suites, sources, problems);
     let mut builder = Builder {
@@ -100,6 +101,27 @@ pub fn add(
         }
     }
     matrix.refusals = refusals;
+}
+
+/// A pattern or a role does not take a suite that another multisuite names.
+fn exclude_named_suites(multisuites: &mut [Multisuite<'_>]) {
+    let mut owners: HashMap<String, &str> = HashMap::new();
+    for multisuite in multisuites.iter() {
+        let mut names = Vec::new();
+        for step in &multisuite.steps {
+            step.written_names(&mut names);
+        }
+        for (name, _) in names {
+            owners.entry(name.to_owned()).or_insert(multisuite.name);
+        }
+    }
+    for multisuite in multisuites {
+        let name = multisuite.name;
+        let is_taken = |suite: &str| owners.get(suite).is_some_and(|owner| *owner != name);
+        for step in &mut multisuite.steps {
+            step.exclude_recruits(&is_taken);
+        }
+    }
 }
 
 fn find_omissions(
@@ -395,10 +417,19 @@ impl Builder<'_, '_> {
         let names: Vec<&str> = cast.members.iter().map(|it| it.suite.as_str()).collect();
         let help = match names.as_slice() {
             [] => format!(
-                "No suite is on `{platform}`: look at `includes` and `excludes` of the suites."
+                "The cluster has no member on `{platform}`. Name its suites in a step, and look at \
+                 their `includes` and `excludes`."
             ),
             names => format!("The members on `{platform}` are: {}.", names.join(", ")),
         };
+        for problem in cast.problems {
+            let span = |problem: &Problem| problem.place().map(|place| place.span);
+            let is_same =
+                |it: &Problem| it.message == problem.message && span(it) == span(&problem);
+            if !self.problems.list.iter().any(is_same) {
+                self.problems.push(problem);
+            }
+        }
         for (message, span) in cast.wrong {
             self.problems.push(
                 Problem::error(message)

@@ -85,7 +85,7 @@ pub struct OwnFault {
 }
 
 /// Members that are chosen when a step runs. All names are suites.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Choice {
     /// Those of these that exist.
     Among(Vec<String>),

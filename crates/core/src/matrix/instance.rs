@@ -35,7 +35,7 @@ pub struct Service {
     pub collect: Vec<String>,
     /// Whether they are copied after a run that passes too.
     pub collects_always: bool,
-    /// `mutate: false`.
+    /// Whether `--mutate` leaves the member alone, because its suite has `mutate: false`.
     pub is_exempt_from_mutation: bool,
 }
 

@@ -46,8 +46,8 @@ pub(crate) use salvage::load_without_steps;
 pub use select::{SelectError, Selection};
 pub use settings::Settings;
 pub use step::{
-    Action, Block, Condition, Expect, FailureReason, Part, Repeat, Rollout, Shape, Step, StepNode,
-    StepOptions, TimeLimit, each,
+    Action, Block, Condition, Expect, FailureReason, Part, Repeat, Rollout, Shape, Step, StepGroup,
+    StepNode, StepOptions, TimeLimit, each,
 };
 pub use steps::actions::{self, ActionKind};
 pub use steps::{OPTIONS, VERDICT_OPTIONS};

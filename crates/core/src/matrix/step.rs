@@ -290,11 +290,34 @@ pub struct StepOptions {
     pub failure_reason: Option<FailureReason>,
     /// Weak passes in this step that are not reported.
     pub accepted_warnings: Vec<WarningCode>,
-    /// `mutate: false`.
+    /// Whether `--mutate` leaves the step alone, because it has `mutate: false`.
     pub is_exempt_from_mutation: bool,
     /// Settings that the step does not inherit, because it sets their alternative: the kind and the
     /// name of the plugin, and the key.
     pub replaced_settings: Vec<(Kind, String, &'static str)>,
+    /// Set on the block that a step with several members becomes, and on each step in that block.
+    pub group: Option<Arc<StepGroup>>,
+}
+
+impl StepOptions {
+    /// The `name` as the file has it. The steps of a group add their suite to it.
+    pub fn written_name(&self) -> Option<&String> {
+        match &self.group {
+            Some(group) => group.name.as_ref(),
+            None => self.name.as_ref(),
+        }
+    }
+}
+
+/// A step that names several members, such as `converge db1 db2` or `wait web*`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StepGroup {
+    /// The step as written.
+    pub text: String,
+    pub name: Option<String>,
+    /// If not empty, these choose the members when the step runs, and the others are skipped.
+    pub choices: Vec<Choice>,
 }
 
 /// How a step must fail. Texts may hold expressions, and are searched in both output streams.

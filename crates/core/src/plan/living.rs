@@ -109,7 +109,9 @@ impl Walk<'_> {
     }
 
     fn step(&mut self, step: &Step) {
-        if self.gone.is_empty() {
+        let group = step.options.group.as_ref();
+        // A choice at run time only takes members that exist.
+        if self.gone.is_empty() || group.is_some_and(|group| !group.choices.is_empty()) {
             return;
         }
         let acts = !step.action.kind().form().plugins.is_empty();

@@ -42,7 +42,7 @@ impl Sought {
         let cluster = task.cluster.as_ref().filter(|_| in_cluster);
         let named = steps.iter().flat_map(|step| {
             let options = &step.options;
-            options.tests_dir.iter().chain(&options.name)
+            options.tests_dir.iter().chain(options.written_name())
         });
         let mut names: Vec<String> = Vec::new();
         // Who names the directory means it: other tests are no substitute.

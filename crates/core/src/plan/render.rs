@@ -166,7 +166,8 @@ impl Printer<'_> {
                         format!("rolling, {} at once", rules.max_unavailable)
                     }
                 };
-                let name = block.options.name.as_ref();
+                let group_title = block.options.group.as_ref().map(|_| title(node));
+                let name = group_title.as_ref().or(block.options.name.as_ref());
                 let name = name.map_or_else(|| kind.clone(), |name| format!("{name}: {kind}"));
                 self.line(
                     depth,

@@ -2,7 +2,7 @@
 
 use banquet_sdk::wording::commands;
 
-use crate::matrix::{Action, Condition, Probe, Shape, Step, StepNode};
+use crate::matrix::{Action, Block, Condition, Probe, Shape, Step, StepNode};
 
 /// So many steps of a block without a name stand for it.
 pub(super) const SHOWN: usize = 4;
@@ -23,6 +23,7 @@ pub fn title(node: &StepNode) -> String {
         StepNode::Block(block) => match (&block.options.name, &block.part) {
             (Some(name), _) => name.clone(),
             (None, Some(part)) => part.title.clone(),
+            (None, None) if block.options.group.is_some() => describe_group(block, TITLE),
             (None, None) => {
                 let (word, steps): (_, Vec<_>) = match &block.shape {
                     Shape::Concurrent(steps) => ("concurrent".into(), steps.iter().collect()),
@@ -55,8 +56,18 @@ pub fn case(node: &StepNode) -> String {
         },
         StepNode::Block(block) => match &block.options.name {
             Some(name) => name.clone(),
+            None if block.options.group.is_some() => describe_group(block, CASE),
             None => block.shape.kind().word().into(),
         },
+    }
+}
+
+/// A step with several members, described like a single step.
+fn describe_group(block: &Block, most: usize) -> String {
+    let text = block.options.group.as_ref().map_or("", |group| &group.text);
+    match block.shape.children().next() {
+        Some(StepNode::Step(first)) => described(first, most).replacen(&first.text, text, 1),
+        _ => text.to_owned(),
     }
 }
 

@@ -46,6 +46,21 @@ impl Registry {
         self
     }
 
+    /// Removes the built-in plugin of this kind and name if the user has an executable with that
+    /// name. Call it after [`with_executables`](Self::with_executables).
+    pub fn prefer_executable(&mut self, kind: Kind, name: &str) {
+        let outside = self.outside.as_ref();
+        if outside.and_then(|it| it.place(kind, name)).is_none() {
+            return;
+        }
+        match kind {
+            Kind::Driver => drop(self.drivers.remove(name)),
+            Kind::Transport => drop(self.transports.remove(name)),
+            Kind::Provisioner => drop(self.provisioners.remove(name)),
+            Kind::Verifier => drop(self.verifiers.remove(name)),
+        }
+    }
+
     /// Ends the processes of plugins, and blocks the thread until they are gone. The last clone of a
     /// registry does so when it is dropped; a program that exits before calls it.
     pub fn end_processes(&self) {

@@ -87,7 +87,7 @@ impl Outside {
     }
 
     /// Where the plugin of this kind and name is.
-    fn place(&self, kind: Kind, name: &str) -> Option<PathBuf> {
+    pub fn place(&self, kind: Kind, name: &str) -> Option<PathBuf> {
         if name.is_empty() || name.contains(['/', '\\']) {
             return None;
         }

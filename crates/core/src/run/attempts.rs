@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::block::run_block;
 use super::expected_failure::Captured;
 use super::fault::undo_faults_of;
+use super::group::run_group;
 use super::job::Job;
 use super::member::Member;
 use super::mistake::Mistake;
@@ -263,15 +264,7 @@ impl<'a> Tries<'a> {
 
     /// One attempt, with `expect_failure` applied to its result.
     async fn attempt(&self, scope: &Scope) -> Result<(), Failure> {
-        // A heartbeat takes its own `timeout` as its normal end.
-        let is_heartbeat = matches!(self.node, StepNode::Step(step) if matches!(step.action, Action::Heartbeat(_)));
-        let limit = self
-            .options
-            .limit
-            .as_ref()
-            .filter(|_| !is_heartbeat || self.options.timeout.is_none())
-            .filter(|_| self.limit_of_all_rounds().is_none());
-        let mut scope = scope.within(limit);
+        let mut scope = scope.within(self.limit_of_attempt());
         let outer_output = scope.captured.clone();
         if self.options.expect_failure || scope.mistake.is_some() {
             scope.mistake = Some(Mistake::default());
@@ -304,23 +297,7 @@ impl<'a> Tries<'a> {
                 failure.with_verdict(is_answer)
             });
         }
-        if let StepNode::Step(step) = self.node
-            && step.checks()
-        {
-            observe_check(self.job, step, &scope, began, &ended);
-            // A verify counts its tests by itself.
-            if step.action != Action::Verify
-                && ended.as_ref().map_or_else(|it| it.verdict, |()| true)
-            {
-                self.job.tested();
-            }
-        } else if let StepNode::Step(step) = self.node
-            && step.action == Action::Converge
-            && scope.captured.is_some()
-        {
-            // A converge that must fail is a check of the fault under which it runs.
-            observe_check(self.job, step, &scope, began, &ended);
-        }
+        self.record_observation(&scope, began, &ended);
         if self.options.expect_failure {
             ended = self.inverted(ended, reason.as_ref(), &output);
         }
@@ -329,6 +306,30 @@ impl<'a> Tries<'a> {
             outer.absorb(&output);
         }
         ended
+    }
+
+    fn limit_of_attempt(&self) -> Option<&TimeLimit> {
+        // A heartbeat takes its own `timeout` as its normal end.
+        let is_heartbeat = matches!(self.node, StepNode::Step(step) if matches!(step.action, Action::Heartbeat(_)));
+        let limit = self.options.limit.as_ref();
+        limit
+            .filter(|_| !is_heartbeat || self.options.timeout.is_none())
+            .filter(|_| self.limit_of_all_rounds().is_none())
+    }
+
+    fn record_observation(&self, scope: &Scope, began: u64, result: &Result<(), Failure>) {
+        let StepNode::Step(step) = self.node else {
+            return;
+        };
+        // A converge that must fail is a check of the fault under which it runs.
+        if step.checks() || (step.action == Action::Converge && scope.captured.is_some()) {
+            observe_check(self.job, step, scope, began, result);
+        }
+        // A verify counts its tests by itself.
+        let has_verdict = result.as_ref().map_or_else(|it| it.verdict, |()| true);
+        if step.checks() && step.action != Action::Verify && has_verdict {
+            self.job.tested();
+        }
     }
 
     /// The map form of `expect_failure`, with its expressions replaced.
@@ -430,7 +431,10 @@ impl<'a> Tries<'a> {
     async fn once(&self, scope: &Scope) -> Result<(), Failure> {
         match self.node {
             StepNode::Step(step) => perform(self.job, step, scope).await,
-            StepNode::Block(block) => run_block(self.job, block, scope).await,
+            StepNode::Block(block) => match &block.options.group {
+                Some(group) => run_group(self.job, block, group, scope).boxed().await,
+                None => run_block(self.job, block, scope).await,
+            },
         }
     }
 }

@@ -23,7 +23,13 @@ pub(super) async fn run_block(
         .map(|(index, _)| scope.at(block.number(index)))
         .collect();
     match &block.shape {
-        Shape::Concurrent(steps) => concurrent(run, steps, &scopes).await,
+        Shape::Concurrent(steps) => {
+            let steps = steps.iter().zip(&scopes);
+            let steps: Vec<_> = steps
+                .map(|(node, scope)| async move { run.node(node, scope).await })
+                .collect();
+            concurrent(run, steps).await
+        }
         Shape::Sequence(steps) => sequence(run, steps, &scopes, scope).await,
         Shape::During { beside, steps } => {
             let (aside, main) = scopes.split_at(beside.len());
@@ -35,14 +41,13 @@ pub(super) async fn run_block(
 
 /// No step waits for another one. But it begins only when its events have room: thousands of steps
 /// that wait for a slow reader would need memory, and gain nothing.
-async fn concurrent(
+pub(super) async fn concurrent(
     run: &impl RunNode,
-    steps: &[StepNode],
-    scopes: &[Scope],
+    steps: Vec<impl Future<Output = Outcome>>,
 ) -> Result<(), Failure> {
     let (mut running, mut ended) = (FuturesOrdered::new(), Vec::new());
-    for (node, scope) in steps.iter().zip(scopes) {
-        running.push_back(run.node(node, scope));
+    for step in steps {
+        running.push_back(step);
         let mut room = run.room();
         loop {
             tokio::select! {

@@ -1,7 +1,9 @@
 //! A converge: the provisioner's work, done again where it asks for that.
 
 use banquet_sdk::{Changes, Error, ExitStatus, Retry, State, wording};
+use futures::FutureExt;
 
+use super::batch::converge_in_batch;
 use super::connect::connect;
 use super::context::context;
 use super::files::Files;
@@ -73,7 +75,13 @@ async fn provision(
     let mut retries = 0;
     let converged = loop {
         let connection = connect(job, member, work, state, scope).await?;
-        let error = match provisioner.converge(&cx, &*connection, state).await {
+        let result = if provisioner.as_batch().is_some() {
+            converge_in_batch(job, work, &cx, scope).boxed().await?
+        } else {
+            scope.leave_batch();
+            provisioner.converge(&cx, &*connection, state).await
+        };
+        let error = match result {
             Ok(converged) => break converged,
             Err(error) => error,
         };

@@ -35,6 +35,10 @@ pub(super) fn is_mistake(line: &str) -> bool {
         "is not recognized as a name of a cmdlet",
         "is not recognized as the name of a cmdlet",
     ];
+    const ANSIBLE: [&str; 2] = [
+        "Ansible cannot run the playbook",
+        "includes an option with an undefined variable",
+    ];
     // BATS prints what a test printed as a comment.
     let mut parts = line.trim_start_matches("# ").split(": ");
     let speaker = parts.next().unwrap_or_default();
@@ -48,6 +52,7 @@ pub(super) fn is_mistake(line: &str) -> bool {
     PYTHON.contains(&speaker) || POWERSHELL.iter().any(|words| line.contains(words))
         // The warning of BATS that `run` did not find its command.
         || speaker == "BW01"
+        || ANSIBLE.iter().any(|words| line.contains(words))
         || (is_shell && (not_found || parts.iter().any(complains)))
 }
 

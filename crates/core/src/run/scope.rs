@@ -9,6 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::expected_failure::Captured;
 use super::mistake::Mistake;
+use super::seat::Seat;
 use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
 
@@ -31,6 +32,8 @@ pub(super) struct Scope {
     pub mistake: Option<Mistake>,
     /// Where it must fail, or is in a block that must: keeps its output and its exit code.
     pub captured: Option<Captured>,
+    /// Set if it is one member's part of a step with several members.
+    pub seat: Option<Seat>,
 }
 
 /// The end of the steps that something runs beside.
@@ -55,6 +58,7 @@ impl Scope {
             in_force: None,
             mistake: None,
             captured: None,
+            seat: None,
         }
     }
 
@@ -69,6 +73,21 @@ impl Scope {
         if let Some(captured) = &self.captured {
             captured.set_exit_code(exit_code);
             captured.add_line(text);
+        }
+    }
+
+    /// Lets `expect_failure` see a message that was not part of the step's own output.
+    pub fn record_failure_text(&self, text: &str) {
+        self.capture(None, text);
+        if let Some(mistake) = &self.mistake {
+            text.lines().for_each(|line| mistake.look_at(line));
+        }
+    }
+
+    /// Lets the other members of the step start their batch without this one.
+    pub fn leave_batch(&self) {
+        if let Some(seat) = &self.seat {
+            seat.leave();
         }
     }
 

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use banquet_sdk::{CaseStatus, Context, State, TestCase, Tests, VerifierKeys};
 use banquet_sdk_tools::lookup::{Lookup, look_up, shown};
+use futures::FutureExt;
 
+use super::batch::verify_in_batch;
 use super::connect::connect;
 use super::context::{TESTS_NAME, context};
 use super::job::Job;
@@ -55,10 +57,15 @@ pub(super) async fn run_tests(
             .map_err(|error| failed(error, &cx));
     }
     let verifying = async {
-        let verified = verifier.verify(&cx, &*connection, state).await;
-        verified.map_err(|error| failed(error, &cx))
+        let (cases, has_batch_tests) = if verifier.as_batch().is_some() {
+            verify_in_batch(job, work, &cx, scope).boxed().await?
+        } else {
+            scope.leave_batch();
+            (verifier.verify(&cx, &*connection, state).await, false)
+        };
+        Ok((cases.map_err(|error| failed(error, &cx))?, has_batch_tests))
     };
-    let cases = scope.limit("the tests", verifying).await?;
+    let (cases, has_batch_tests) = scope.limit("the tests", verifying).await?;
     for case in &cases {
         job.send(EventKind::TestFinished {
             place: job.place(&work.instance, scope),
@@ -66,7 +73,7 @@ pub(super) async fn run_tests(
         })
         .await;
     }
-    if cases.iter().all(|it| it.status == CaseStatus::Skipped) {
+    if !has_batch_tests && cases.iter().all(|it| it.status == CaseStatus::Skipped) {
         return untested(job, &cx, &keys, &lookup, &cases, work, scope).await;
     }
     job.tested();

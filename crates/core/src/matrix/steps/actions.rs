@@ -35,7 +35,7 @@ macro_rules! actions {
 actions! {
     Create {
         word: "create",
-        usage: "create SUITE",
+        usage: "create MEMBERS",
         meaning: "Creates the member. If this is the first step of its suite, the member is not \
                   created with the rest of the cluster (scale-out). After a `destroy`, it is \
                   created again. All members then learn about it.",
@@ -48,7 +48,7 @@ actions! {
     }
     Converge {
         word: "converge",
-        usage: "converge SUITE",
+        usage: "converge MEMBERS",
         meaning: "Runs the provisioner. Every other key is a setting of the provisioner \
                   for this step; `attributes` and `run_list` are those of Chef.",
         keys: &[
@@ -67,7 +67,7 @@ actions! {
     }
     Setup {
         word: "setup",
-        usage: "setup SUITE",
+        usage: "setup MEMBERS",
         meaning: "Prepares the member for its verifier. `verify` does this too, if necessary.",
         keys: &["verifier", "verifier_config", "transport"],
         example: "- setup web1",
@@ -80,7 +80,7 @@ actions! {
     }
     Verify {
         word: "verify",
-        usage: "verify SUITE",
+        usage: "verify MEMBERS",
         meaning: "Runs the verifier; never converges. Every other key is a setting of the \
                   verifier for this step.",
         keys: &[
@@ -101,7 +101,7 @@ actions! {
     }
     Destroy {
         word: "destroy",
-        usage: "destroy SUITE",
+        usage: "destroy MEMBERS",
         meaning: "Removes the member, for a failover test. Its peers notice this only on the \
                   network.",
         example: "- destroy db\n- step: verify web1\n  expect_failure: true",
@@ -114,7 +114,7 @@ actions! {
     }
     Exec {
         word: "exec",
-        usage: "exec SUITE",
+        usage: "exec MEMBERS",
         meaning: "Runs a command on the member. Every other key is a setting of the \
                   transport for this step.",
         keys: &["command", "environment", "expect", "transport"],
@@ -140,7 +140,7 @@ actions! {
     }
     Wait {
         word: "wait",
-        usage: "wait SUITE",
+        usage: "wait MEMBERS",
         meaning: "Waits until one of `port`, `http`, `command`, `file` and `log` holds; without \
                   one, until the suite is `ready`. Every other key \
                   is a setting of the transport for this step.",
@@ -354,7 +354,7 @@ actions! {
     }
     Fetch {
         word: "fetch",
-        usage: "fetch SUITE",
+        usage: "fetch MEMBERS",
         meaning: "Copies files and directories of the member to the files of the run.",
         keys: &["path", "transport"],
         example: "- {step: fetch db, path: /var/log/db}",

@@ -4,12 +4,15 @@
 
 pub mod actions;
 mod block;
+mod cast;
 mod command;
 mod declared;
 mod fault;
 mod form;
+mod group;
 mod heartbeat;
 mod kinds;
+mod members;
 mod names;
 mod options;
 mod parsed;
@@ -31,9 +34,10 @@ use super::plugins::Plugins;
 use super::step::TimeLimit;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span, nearest};
 
+pub use cast::Cast;
 use options::Incomplete;
 pub use options::{OPTIONS, VERDICT_OPTIONS};
-pub use parsed::{Cast, Parsed};
+pub use parsed::Parsed;
 pub use service::service;
 
 /// Keys that make a map a block, or a step that has no word.

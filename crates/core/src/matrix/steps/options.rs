@@ -51,6 +51,7 @@ pub(super) fn options(fields: &mut Fields<'_, '_>) -> Result<StepOptions, Incomp
         accepted_warnings: read_accepted_codes(fields),
         is_exempt_from_mutation: fields.take("mutate").is_some() && !fields.flag("mutate"),
         replaced_settings: Vec::new(),
+        group: None,
     };
     options.repeat = repeat(fields, &options)?;
     Ok(options)

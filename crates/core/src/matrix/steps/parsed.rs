@@ -1,13 +1,13 @@
 //! What was read, of which each platform takes its part.
 
-use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use super::super::Instance;
-use super::super::fault::{Choice, Fault};
 use super::super::names::Filter;
 use super::super::step::{Action, Block, Rollout, Shape, Step, StepNode, StepOptions};
-use super::names::{is_pattern, meant, plain, share};
+use super::cast::Cast;
+use super::group::Group;
+use super::names::{meant, share};
 use crate::config::Span;
 use crate::matrix::cluster::Cluster;
 use banquet_sdk::Origin;
@@ -22,6 +22,8 @@ pub struct Parsed {
 pub(super) enum Body {
     /// A step; its groups may hold patterns and roles.
     Step(Arc<Step>, Span),
+    /// A step for several members.
+    Group(Box<Group>),
     /// Steps that belong together.
     Block {
         options: Box<StepOptions>,
@@ -36,41 +38,13 @@ pub(super) enum Kind {
     During(Vec<Parsed>, Vec<Parsed>),
     Rolling {
         /// What the suites are called.
-        name: String,
+        names: Vec<String>,
         /// A suite that may be meant, and its turn.
         turns: Vec<(String, Parsed)>,
         back: Vec<(String, Parsed)>,
         rules: Rollout,
         span: Span,
     },
-}
-
-/// Who takes part in a cluster, and what is wrong with whom steps mean.
-pub struct Cast<'a> {
-    pub platform: &'a str,
-    pub members: Vec<&'a Instance>,
-    suites: HashSet<&'a str>,
-    /// The command of each role of the multisuite.
-    roles: &'a BTreeMap<String, String>,
-    /// Messages and their places.
-    pub wrong: Vec<(String, Span)>,
-}
-
-impl<'a> Cast<'a> {
-    /// These members on this platform.
-    pub fn new(
-        platform: &'a str,
-        members: Vec<&'a Instance>,
-        roles: &'a BTreeMap<String, String>,
-    ) -> Self {
-        Self {
-            platform,
-            roles,
-            suites: members.iter().map(|it| it.suite.as_str()).collect(),
-            members,
-            wrong: Vec::new(),
-        }
-    }
 }
 
 impl Parsed {
@@ -87,6 +61,7 @@ impl Parsed {
                 let step = cast.step(step, *span);
                 return Some(StepNode::Step(Arc::new(step)));
             }
+            Body::Group(group) => return cast.group(group),
             Body::Block {
                 options,
                 origin,
@@ -102,13 +77,13 @@ impl Parsed {
                 steps: all(steps),
             },
             Kind::Rolling {
-                name,
+                names,
                 turns,
                 back,
                 rules,
                 span,
             } => {
-                let meant = cast.meant(name, *span);
+                let meant = cast.all_meant(names, *span);
                 if rules.min_in_service >= meant.len().max(1) {
                     cast.wrong.push((
                         format!(
@@ -170,6 +145,7 @@ impl Parsed {
     fn has_chaos(&self) -> bool {
         match &self.body {
             Body::Step(step, _) => matches!(step.action, Action::Chaos(_)),
+            Body::Group(_) => false,
             Body::Block { kind, .. } => match kind {
                 Kind::Concurrent(steps) | Kind::Sequence(steps) => {
                     steps.iter().any(Self::has_chaos)
@@ -183,6 +159,38 @@ impl Parsed {
     /// Every suite called by its own name, with the place, in order; on `platform` only where one
     /// is given.
     pub fn suites<'a>(&'a self, platform: Option<&str>, into: &mut Vec<(&'a str, Span)>) {
+        self.collect_names(platform, true, into);
+    }
+
+    /// The names as the file has them, without the suites that patterns and roles add.
+    pub fn written_names<'a>(&'a self, into: &mut Vec<(&'a str, Span)>) {
+        self.collect_names(None, false, into);
+    }
+
+    /// Keeps patterns and roles from adding the suites for which `is_taken` holds.
+    pub fn exclude_recruits(&mut self, is_taken: &impl Fn(&str) -> bool) {
+        let children: Vec<&mut Self> = match &mut self.body {
+            Body::Step(..) => return,
+            Body::Group(group) => return group.recruits.retain(|(suite, _)| !is_taken(suite)),
+            Body::Block { kind, .. } => match kind {
+                Kind::Concurrent(steps) | Kind::Sequence(steps) => steps.iter_mut().collect(),
+                Kind::During(beside, steps) => beside.iter_mut().chain(steps).collect(),
+                Kind::Rolling { turns, back, .. } => {
+                    turns.iter_mut().chain(back).map(|(_, turn)| turn).collect()
+                }
+            },
+        };
+        for child in children {
+            child.exclude_recruits(is_taken);
+        }
+    }
+
+    fn collect_names<'a>(
+        &'a self,
+        platform: Option<&str>,
+        with_recruits: bool,
+        into: &mut Vec<(&'a str, Span)>,
+    ) {
         if platform.is_some_and(|platform| !self.filter.lets(platform)) {
             return;
         }
@@ -191,9 +199,20 @@ impl Parsed {
                 into.extend(step.suites().map(|name| (name.as_str(), *span)));
                 return;
             }
+            Body::Group(group) => {
+                let recruits = group.recruits.iter();
+                let recruits = recruits.filter(|(_, own)| platform.is_none_or(|it| it == own));
+                let recruits = recruits.filter(|_| with_recruits).map(|(suite, _)| suite);
+                let names = recruits.chain(&group.names);
+                into.extend(names.map(|name| (name.as_str(), group.span)));
+                return;
+            }
             Body::Block { kind, .. } => kind,
         };
-        let mut all = |list: &'a [Self]| list.iter().for_each(|it| it.suites(platform, into));
+        let mut all = |list: &'a [Self]| {
+            list.iter()
+                .for_each(|it| it.collect_names(platform, with_recruits, into))
+        };
         match kind {
             Kind::Concurrent(steps) | Kind::Sequence(steps) => all(steps),
             Kind::During(beside, steps) => {
@@ -201,131 +220,19 @@ impl Parsed {
                 all(steps);
             }
             Kind::Rolling {
-                name,
+                names,
                 turns,
                 back,
                 span,
                 ..
             } => {
-                into.push((name, *span));
+                into.extend(names.iter().map(|name| (name.as_str(), *span)));
                 for (own, turn) in turns.iter().chain(back) {
                     let mut named = Vec::new();
-                    turn.suites(platform, &mut named);
+                    turn.collect_names(platform, with_recruits, &mut named);
                     into.extend(named.into_iter().filter(|it| it.0 != own));
                 }
             }
         }
-    }
-}
-
-impl Cast<'_> {
-    /// `step` with the suites that its names mean, or with the way to choose them when it runs.
-    fn step(&mut self, step: &Step, span: Span) -> Step {
-        let mut step = step.clone();
-        if matches!(step.action, Action::Chaos(_))
-            || !step.suites().any(|name| self.is_chosen(name))
-        {
-            step.groups = self.groups(&step, span);
-            return step;
-        }
-        for group in &mut step.groups {
-            let mut candidates = Vec::new();
-            step.choices.push(
-                group
-                    .iter()
-                    .map(|name| self.choice(name, span, &mut candidates))
-                    .collect(),
-            );
-            *group = candidates;
-        }
-        step
-    }
-
-    fn is_chosen(&self, name: &str) -> bool {
-        !self.suites.contains(name)
-            && (name == "all"
-                || self.is_rest(name)
-                || share(name).is_some()
-                || self.roles.contains_key(plain(name)))
-    }
-
-    fn is_rest(&self, name: &str) -> bool {
-        name == "rest" && meant(name, &self.members).is_empty()
-    }
-
-    fn choice(&mut self, name: &str, span: Span, candidates: &mut Vec<String>) -> Choice {
-        if let Some((share, of)) = share(name) {
-            return Choice::Share(share, Box::new(self.choice(of, span, candidates)));
-        }
-        let asked = self.roles.get(plain(name)).map(|command| Choice::Asked {
-            role: plain(name).into(),
-            command: command.clone(),
-        });
-        let of_all = asked.or_else(|| self.is_rest(name).then_some(Choice::Rest));
-        let suites = self.meant(if of_all.is_some() { "*" } else { name }, span);
-        candidates.extend(suites.clone());
-        of_all.unwrap_or(Choice::Among(suites))
-    }
-
-    fn meant(&mut self, name: &str, span: Span) -> Vec<String> {
-        if self.suites.contains(name) {
-            return vec![name.to_owned()];
-        }
-        let found: Vec<String> = meant(name, &self.members)
-            .into_iter()
-            .map(str::to_owned)
-            .collect();
-        if found.is_empty() {
-            let what = if is_pattern(name) {
-                "matches no member"
-            } else {
-                "is neither a member nor a role"
-            };
-            self.wrong.push((format!("`{name}` {what}"), span));
-        }
-        found
-    }
-
-    /// The groups of a fault, every name replaced by the suites that it means.
-    fn groups(&mut self, step: &Step, span: Span) -> Vec<Vec<String>> {
-        let mut seen: HashSet<String> = HashSet::new();
-        let mut groups = Vec::new();
-        let partition = step.groups.len() > 1;
-        for group in &step.groups {
-            let mut suites: Vec<String> = Vec::new();
-            let mut own = HashSet::new();
-            for name in group {
-                for suite in self.meant(name, span) {
-                    if !own.insert(suite.clone()) {
-                        continue;
-                    }
-                    if partition && seen.contains(&suite) {
-                        let message = format!("`{}` has `{suite}` on both sides", step.text);
-                        self.wrong.push((message, span));
-                    }
-                    suites.push(suite);
-                }
-            }
-            seen.extend(suites.iter().cloned());
-            groups.push(suites);
-        }
-        if let Action::Chaos(chaos) = &step.action
-            && chaos.min_in_service >= seen.len()
-        {
-            let message = format!(
-                "`min_in_service` is {}, of {} members: nothing could ever be broken",
-                chaos.min_in_service,
-                seen.len()
-            );
-            self.wrong.push((message, span));
-        }
-        if let Action::Chaos(chaos) = &step.action
-            && chaos.faults.contains(&Fault::Partition)
-            && seen.len() < 2
-        {
-            let message = "`chaos` has nobody to cut a single member off from".into();
-            self.wrong.push((message, span));
-        }
-        groups
     }
 }

@@ -1,5 +1,6 @@
 //! `rolling`: the same steps for one member after another.
 
+use std::collections::HashSet;
 use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
@@ -40,13 +41,13 @@ impl Reader<'_> {
             );
         };
         let word = step.map(|it| it.0);
-        if !self.is_known(name, word.unwrap_or("rolling"), span) {
-            return None;
-        }
+        let names = self.member_names(word.unwrap_or("rolling"), name, span, false)?;
         let rules = self.rollout(inner, span)?;
         let instances: Vec<_> = self.suites.instances.iter().map(AsRef::as_ref).collect();
         let (mut turns, mut back, problems) = (Vec::new(), Vec::new(), self.problems.list.len());
-        for suite in meant(name, &instances) {
+        let mut seen = HashSet::new();
+        let suites = names.iter().flat_map(|name| meant(name, &instances));
+        for suite in suites.filter(|suite| seen.insert(*suite)) {
             let steps = self.turn(word, suite, inner, span)?;
             turns.push((suite.into(), self.named(suite.into(), steps, span)));
             if inner.contains_key("back") {
@@ -76,7 +77,7 @@ impl Reader<'_> {
             node,
             &["rolling"],
             Kind::Rolling {
-                name: name.into(),
+                names,
                 turns,
                 back,
                 rules,

@@ -33,6 +33,25 @@ impl Reader<'_> {
         let text = text.as_str();
         let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
         let rest = rest.trim();
+        match Form::named(word) {
+            Some(form) if matches!(form.line, Some(Line::Suite(_))) && self.is_group(rest) => {
+                self.group(form, rest, span, (node, map))
+            }
+            _ => self.single_step(word, rest, span, (node, map), further),
+        }
+    }
+
+    /// The step `WORD REST`, which acts on one suite, on none, or on the members of a fault.
+    pub(super) fn single_step(
+        &mut self,
+        word: &str,
+        rest: &str,
+        span: Span,
+        (node, map): (&Node, &Map),
+        further: &[&str],
+    ) -> Option<Parsed> {
+        let text = format!("{word} {rest}");
+        let text = text.trim_end();
         let own = self.faults.get(word);
         let form = Form::named(word).filter(|it| it.is_line());
         let Some(form) = form.or_else(|| own.map(|_| ActionKind::Fault.form())) else {

@@ -16,7 +16,7 @@ use crate::run::scope::Scope;
 const ANSWER: Duration = Duration::from_secs(30);
 
 /// The members of each group of `step`. Nobody is in two groups.
-pub(super) async fn groups<'a>(
+pub(in crate::run) async fn groups<'a>(
     job: &'a Job<'_>,
     step: &'a Step,
     scope: &'a Scope,

@@ -12,6 +12,7 @@ mod set;
 mod undo;
 
 pub(super) use chaos::chaos;
+pub(super) use choice::groups as choose_groups;
 pub(super) use command::{abandon, none_outlives};
 pub(super) use destroyed::{lost, unlink};
 pub(super) use links::relink_all;

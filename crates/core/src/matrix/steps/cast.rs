@@ -1,0 +1,186 @@
+//! Resolves the suites, patterns and roles of steps to the members of one cluster.
+
+use std::collections::{BTreeMap, HashSet};
+
+use super::group::{Group, into_block};
+use super::names::{is_pattern, meant, plain, share};
+use crate::config::{Problem, Span};
+use crate::matrix::Instance;
+use crate::matrix::fault::{Choice, Fault};
+use crate::matrix::step::{Action, Step, StepGroup, StepNode};
+
+/// Who takes part in a cluster, and what is wrong with whom steps mean.
+pub struct Cast<'a> {
+    pub platform: &'a str,
+    pub members: Vec<&'a Instance>,
+    suites: HashSet<&'a str>,
+    /// The command of each role of the multisuite.
+    roles: &'a BTreeMap<String, String>,
+    /// Messages and their places.
+    pub wrong: Vec<(String, Span)>,
+    /// Problems of steps with several members.
+    pub problems: Vec<Problem>,
+}
+
+impl<'a> Cast<'a> {
+    /// These members on this platform.
+    pub fn new(
+        platform: &'a str,
+        members: Vec<&'a Instance>,
+        roles: &'a BTreeMap<String, String>,
+    ) -> Self {
+        Self {
+            platform,
+            roles,
+            suites: members.iter().map(|it| it.suite.as_str()).collect(),
+            members,
+            wrong: Vec::new(),
+            problems: Vec::new(),
+        }
+    }
+}
+
+impl Cast<'_> {
+    /// The block with a step for each member that `group` can mean.
+    pub(super) fn group(&mut self, group: &Group) -> Option<StepNode> {
+        let mut shared = StepGroup {
+            text: group.text.clone(),
+            ..StepGroup::default()
+        };
+        let mut suites = Vec::new();
+        if group.can_choose && group.names.iter().any(|name| self.is_chosen(name)) {
+            let names = group.names.iter();
+            let choices = names.map(|name| self.choice(name, group.span, &mut suites));
+            shared.choices = choices.collect();
+        } else {
+            suites = self.all_meant(&group.names, group.span);
+        }
+        let suites: HashSet<String> = suites.into_iter().collect();
+        let mut steps = Vec::new();
+        for candidate in group
+            .candidates
+            .iter()
+            .filter(|it| suites.contains(&it.suite))
+        {
+            self.problems.extend(candidate.problems.iter().cloned());
+            steps.extend(candidate.step.as_deref());
+        }
+        into_block(&steps, shared)
+    }
+
+    pub(super) fn all_meant(&mut self, names: &[String], span: Span) -> Vec<String> {
+        let mut seen = HashSet::new();
+        let suites = names.iter().flat_map(|name| self.meant(name, span));
+        suites.filter(|suite| seen.insert(suite.clone())).collect()
+    }
+
+    /// `step` with the suites that its names mean, or with the way to choose them when it runs.
+    pub(super) fn step(&mut self, step: &Step, span: Span) -> Step {
+        let mut step = step.clone();
+        if matches!(step.action, Action::Chaos(_))
+            || !step.suites().any(|name| self.is_chosen(name))
+        {
+            step.groups = self.groups(&step, span);
+            return step;
+        }
+        for group in &mut step.groups {
+            let mut candidates = Vec::new();
+            step.choices.push(
+                group
+                    .iter()
+                    .map(|name| self.choice(name, span, &mut candidates))
+                    .collect(),
+            );
+            *group = candidates;
+        }
+        step
+    }
+
+    fn is_chosen(&self, name: &str) -> bool {
+        !self.suites.contains(name)
+            && (name == "all"
+                || self.is_rest(name)
+                || share(name).is_some()
+                || self.roles.contains_key(plain(name)))
+    }
+
+    fn is_rest(&self, name: &str) -> bool {
+        name == "rest" && meant(name, &self.members).is_empty()
+    }
+
+    fn choice(&mut self, name: &str, span: Span, candidates: &mut Vec<String>) -> Choice {
+        if let Some((share, of)) = share(name) {
+            return Choice::Share(share, Box::new(self.choice(of, span, candidates)));
+        }
+        let asked = self.roles.get(plain(name)).map(|command| Choice::Asked {
+            role: plain(name).into(),
+            command: command.clone(),
+        });
+        let of_all = asked.or_else(|| self.is_rest(name).then_some(Choice::Rest));
+        let suites = self.meant(if of_all.is_some() { "*" } else { name }, span);
+        candidates.extend(suites.clone());
+        of_all.unwrap_or(Choice::Among(suites))
+    }
+
+    fn meant(&mut self, name: &str, span: Span) -> Vec<String> {
+        if self.suites.contains(name) {
+            return vec![name.to_owned()];
+        }
+        let found: Vec<String> = meant(name, &self.members)
+            .into_iter()
+            .map(str::to_owned)
+            .collect();
+        if found.is_empty() {
+            let what = if is_pattern(name) {
+                "matches no member"
+            } else {
+                "is neither a member nor a role"
+            };
+            self.wrong.push((format!("`{name}` {what}"), span));
+        }
+        found
+    }
+
+    /// The groups of a fault, every name replaced by the suites that it means.
+    fn groups(&mut self, step: &Step, span: Span) -> Vec<Vec<String>> {
+        let mut seen: HashSet<String> = HashSet::new();
+        let mut groups = Vec::new();
+        let partition = step.groups.len() > 1;
+        for group in &step.groups {
+            let mut suites: Vec<String> = Vec::new();
+            let mut own = HashSet::new();
+            for name in group {
+                for suite in self.meant(name, span) {
+                    if !own.insert(suite.clone()) {
+                        continue;
+                    }
+                    if partition && seen.contains(&suite) {
+                        let message = format!("`{}` has `{suite}` on both sides", step.text);
+                        self.wrong.push((message, span));
+                    }
+                    suites.push(suite);
+                }
+            }
+            seen.extend(suites.iter().cloned());
+            groups.push(suites);
+        }
+        if let Action::Chaos(chaos) = &step.action
+            && chaos.min_in_service >= seen.len()
+        {
+            let message = format!(
+                "`min_in_service` is {}, of {} members: nothing could ever be broken",
+                chaos.min_in_service,
+                seen.len()
+            );
+            self.wrong.push((message, span));
+        }
+        if let Action::Chaos(chaos) = &step.action
+            && chaos.faults.contains(&Fault::Partition)
+            && seen.len() < 2
+        {
+            let message = "`chaos` has nobody to cut a single member off from".into();
+            self.wrong.push((message, span));
+        }
+        groups
+    }
+}

@@ -1,0 +1,69 @@
+//! A step that names several members, a pattern or a role. It becomes a concurrent block with one
+//! step for each member.
+
+use std::sync::Arc;
+
+use crate::config::{Problem, Span};
+use crate::matrix::step::{Block, Shape, Step, StepGroup, StepNode, StepOptions};
+
+/// The step, read for every suite that it can mean. Each cluster takes those of its members.
+pub(super) struct Group {
+    pub text: String,
+    /// Suites, patterns and roles.
+    pub names: Vec<String>,
+    pub span: Span,
+    /// `create` and `destroy` need their members in the plan, so they do not choose at run time.
+    pub can_choose: bool,
+    /// Suites that become members because a pattern or a role matches them, with their platforms.
+    pub recruits: Vec<(String, String)>,
+    pub candidates: Vec<Candidate>,
+}
+
+pub(super) struct Candidate {
+    pub suite: String,
+    pub step: Option<Arc<Step>>,
+    /// Reported only if the suite is a member: a pattern may also match suites of other clusters.
+    pub problems: Vec<Problem>,
+}
+
+/// The block for `steps`, which all come from one line. `None` if there are no steps.
+pub(super) fn into_block(steps: &[&Step], mut group: StepGroup) -> Option<StepNode> {
+    let first = steps.first()?;
+    group.name.clone_from(&first.options.name);
+    let group = Arc::new(group);
+    let options = block_options(&first.options, &group);
+    let children = steps.iter().map(|step| {
+        let mut step = Step::clone(step);
+        let suite = step.suite.as_deref().unwrap_or_default();
+        step.options.name = group.name.as_ref().map(|name| format!("{name}: {suite}"));
+        step.options.group = Some(group.clone());
+        step.options.repeat = None;
+        if options.limit.is_some() {
+            (step.options.timeout, step.options.limit) = (None, None);
+        }
+        StepNode::Step(Arc::new(step))
+    });
+    let shape = Shape::Concurrent(children.collect());
+    Some(StepNode::Block(Arc::new(Block {
+        options,
+        shape,
+        part: None,
+        origin: first.origin.clone(),
+    })))
+}
+
+/// The block repeats, so that the members begin each round together. All other options apply to
+/// each member: with `expect_failure`, every one of them must fail.
+fn block_options(step: &StepOptions, group: &Arc<StepGroup>) -> StepOptions {
+    let limits_all_rounds = step.repeat.is_some_and(|repeat| repeat.times.is_none())
+        && step.limit.as_ref().is_some_and(|limit| !limit.common);
+    StepOptions {
+        name: step.name.clone(),
+        repeat: step.repeat,
+        timeout: step.timeout.filter(|_| limits_all_rounds),
+        limit: step.limit.clone().filter(|_| limits_all_rounds),
+        accepted_warnings: step.accepted_warnings.clone(),
+        group: Some(group.clone()),
+        ..StepOptions::default()
+    }
+}

@@ -1,0 +1,119 @@
+//! Reads the members of a step: several suites, patterns and roles.
+
+use std::collections::HashSet;
+
+use super::Reader;
+use super::actions::{ActionKind, Form};
+use super::fault::groups;
+use super::group::{Candidate, Group};
+use super::names::{meant, plain, share};
+use super::parsed::{Body, Parsed};
+use crate::config::{Map, Node, Span};
+use crate::matrix::Instance;
+use crate::matrix::names::filter;
+
+impl Reader<'_> {
+    /// Whether `members` is anything but the name of one suite.
+    pub(super) fn is_group(&self, members: &str) -> bool {
+        !members.is_empty() && !self.suites.known.contains(members)
+    }
+
+    /// Reads `ACTION MEMBERS`, with the options in `map`.
+    pub(super) fn group(
+        &mut self,
+        form: &Form,
+        members: &str,
+        span: Span,
+        (node, map): (&Node, &Map),
+    ) -> Option<Parsed> {
+        let word = form.word;
+        let is = |kind: ActionKind| word == kind.word();
+        let can_choose = !is(ActionKind::Create) && !is(ActionKind::Destroy);
+        let names = self.member_names(word, members, span, can_choose)?;
+        let adds_members = is(ActionKind::Create) || is(ActionKind::Converge);
+        let instances: Vec<&Instance> = self.suites.instances.iter().map(AsRef::as_ref).collect();
+        let (mut suites, mut recruits) = (Vec::new(), Vec::new());
+        for name in &names {
+            let is_open = self.is_chosen_later(name) || name == "all";
+            let matched = meant(if is_open { "*" } else { name }, &instances);
+            if adds_members && !is_open {
+                let matched = matched
+                    .iter()
+                    .flat_map(|suite| &self.suites.by_suite[suite]);
+                recruits.extend(matched.map(|it| (it.suite.clone(), it.platform.clone())));
+            }
+            suites.extend(matched);
+        }
+        let mut seen = HashSet::new();
+        suites.retain(|suite| seen.insert(*suite));
+        let candidates = suites
+            .into_iter()
+            .map(|suite| self.candidate(word, suite, span, (node, map)))
+            .collect();
+        Some(Parsed {
+            filter: filter(node, self.sources, self.problems)?,
+            body: Body::Group(Box::new(Group {
+                text: format!("{word} {members}"),
+                names,
+                span,
+                can_choose,
+                recruits,
+                candidates,
+            })),
+        })
+    }
+
+    /// Splits `members` into names, and reports those that cannot mean a member.
+    pub(super) fn member_names(
+        &mut self,
+        word: &str,
+        members: &str,
+        span: Span,
+        can_choose: bool,
+    ) -> Option<Vec<String>> {
+        if self.suites.known.contains(members) {
+            return Some(vec![members.to_owned()]);
+        }
+        let names = match groups(word, members) {
+            Ok(groups) => groups.concat(),
+            Err(wrong) => return self.incomplete(&wrong, span),
+        };
+        for name in &names {
+            let inner = share(name).map_or(name.as_str(), |(_, inner)| inner);
+            let is_valid = if can_choose {
+                self.is_chosen_later(inner) || self.is_known(inner, word, span)
+            } else {
+                self.is_known(name, word, span)
+            };
+            if !is_valid {
+                return None;
+            }
+        }
+        Some(names)
+    }
+
+    fn is_chosen_later(&self, name: &str) -> bool {
+        let is_rest = name == "rest" && !self.suites.has(name);
+        !self.suites.known.contains(name)
+            && (is_rest || share(name).is_some() || self.roles.contains_key(plain(name)))
+    }
+
+    fn candidate(
+        &mut self,
+        word: &str,
+        suite: &str,
+        span: Span,
+        (node, map): (&Node, &Map),
+    ) -> Candidate {
+        let earlier = std::mem::take(&mut self.problems.list);
+        let parsed = self.single_step(word, suite, span, (node, map), &[]);
+        Candidate {
+            suite: suite.to_owned(),
+            step: match parsed.map(|it| it.body) {
+                Some(Body::Step(step, _)) => Some(step),
+                _ => None,
+            },
+            problems: std::mem::replace(&mut self.problems.list, earlier),
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! The contract of provisioners and verifiers whose tool runs once for several members.
+
+use crate::{Context, Converged, Exec, ExitStatus, Output, Result, Shell, TestCase, async_trait};
+
+/// The members of one step that use the same plugin, such as those of `converge db1 db2`.
+#[non_exhaustive]
+pub struct Batch<'a> {
+    /// One context for each member, in the order of the step. It is never empty.
+    pub members: &'a [Context],
+    /// All machines of the cluster, including those that are not in the batch.
+    pub machines: &'a dyn Machines,
+    /// Takes output that does not belong to a single member.
+    pub output: &'a dyn Output,
+}
+
+impl<'a> Batch<'a> {
+    /// A batch of `members`.
+    pub fn new(members: &'a [Context], machines: &'a dyn Machines, output: &'a dyn Output) -> Self {
+        Self {
+            members,
+            machines,
+            output,
+        }
+    }
+}
+
+/// Runs commands on the machines of a cluster, through their own transports.
+#[async_trait]
+pub trait Machines: Send + Sync {
+    /// As [`Connection::exec`](crate::Connection::exec), on the member of `suite`. It connects if
+    /// necessary, and fails at once if a fault has stopped or paused the member.
+    async fn exec(&self, suite: &str, exec: &Exec, output: &dyn Output) -> Result<ExitStatus>;
+
+    /// Makes the next command for `suite` open a new connection.
+    async fn disconnect(&self, suite: &str);
+
+    /// The language of commands on the member of `suite`.
+    fn shell(&self, suite: &str) -> Shell;
+}
+
+/// See [`Provisioner::as_batch`](crate::Provisioner::as_batch).
+#[async_trait]
+pub trait BatchProvisioner: Send + Sync {
+    /// Converges the members, and returns one result for each, in order.
+    async fn converge_batch(&self, batch: &Batch<'_>) -> Vec<Result<Converged>>;
+}
+
+/// See [`Verifier::as_batch`](crate::Verifier::as_batch).
+#[async_trait]
+pub trait BatchVerifier: Send + Sync {
+    /// Tests the members, and returns one result for each, in order. A member without test cases
+    /// passes if another member has run a test.
+    async fn verify_batch(&self, batch: &Batch<'_>) -> Vec<Result<Vec<TestCase>>>;
+}
