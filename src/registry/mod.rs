@@ -4,14 +4,31 @@ use std::path::Path;
 #[cfg(any(feature = "ssh", feature = "serverspec"))]
 use std::sync::Arc;
 
+use banquet_core::matrix::Kind;
 use banquet_core::registry::Registry;
 use serde_json::json;
+
+/// Built-in names that an earlier release did not have. A user's own plugin with such a name wins.
+const LATER_NAMES: &[(Kind, &str)] = &[
+    (Kind::Driver, "docker_cli"),
+    (Kind::Driver, "localhost"),
+    (Kind::Transport, "docker_cli"),
+    (Kind::Transport, "localhost"),
+    (Kind::Provisioner, "ansible"),
+    (Kind::Provisioner, "nodes"),
+    (Kind::Provisioner, "policyfile_zero"),
+    (Kind::Verifier, "ansible"),
+];
 
 /// The plugins of this build, and the executables beside the project in directory `root` and on the
 /// PATH.
 pub fn of_project(root: &Path) -> Registry {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    builtin().with_executables(root, &path)
+    let mut registry = builtin().with_executables(root, &path);
+    for (kind, name) in LATER_NAMES {
+        registry.prefer_executable(*kind, name);
+    }
+    registry
 }
 
 /// The plugins of this build.
@@ -83,6 +100,8 @@ pub fn builtin() -> Registry {
     {
         registry.add_provisioner(banquet_ansible::Ansible::playbook());
         registry.add_provisioner(banquet_ansible::Ansible::push());
+        registry.add_provisioner(banquet_ansible::ClusterProvisioner);
+        registry.add_verifier(banquet_ansible::ClusterVerifier);
     }
     #[cfg(feature = "puppet")]
     registry.add_provisioner(banquet_puppet::Puppet);

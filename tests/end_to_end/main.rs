@@ -1,6 +1,7 @@
 //! The `kitchen` command from end to end, in temporary projects. One binary: linking many costs more
 //! than running them.
 
+mod ansible_cluster;
 mod bad_input;
 mod bad_output;
 mod blocks;
@@ -54,6 +55,7 @@ mod resilience;
 mod reuse;
 mod rfc;
 mod security;
+mod several_members;
 mod shells;
 mod silent;
 mod snapshots;

@@ -28,6 +28,7 @@ macro_rules! examples {
 
 examples! {
     ansible_1: ["ansible", "docker-ssh"] => 0, "hello from the role";
+    ansible_2: ["ansible", "docker-ansible"] => 0, "the first member wrote the token of the second once";
     bats_1: ["docker-tests"] => 0, "ok: the user exists";
     busser_1: ["docker-ssh"] => 0, "tested as kitchen";
     docker_1: ["docker"] => 0, "db runs on the built image";

@@ -49,7 +49,7 @@ pub fn hosts(
     hosts
 }
 
-fn host(peer: &Peer, connection: Map<String, Value>) -> Host {
+pub fn host(peer: &Peer, connection: Map<String, Value>) -> Host {
     let mut variables = Map::new();
     if let Some(address) = &peer.address {
         variables.insert("ansible_host".into(), json!(address));

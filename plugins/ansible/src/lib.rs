@@ -1,6 +1,7 @@
 //! Ansible playbooks: on the instance itself, as kitchen-ansible has it, or from the workstation, as
 //! kitchen-ansiblepush has it. Both know the cluster: every member is in the inventory.
 
+mod cluster;
 mod guest;
 mod install;
 mod inventory;
@@ -10,5 +11,6 @@ mod recap;
 mod settings;
 mod workstation;
 
+pub use cluster::{ClusterProvisioner, ClusterVerifier};
 pub use provisioner::Ansible;
 pub use settings::{Config, Place, Variables, Verbosity};

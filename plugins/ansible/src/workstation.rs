@@ -64,7 +64,7 @@ pub async fn converge(cx: &Context, config: &Config, base: &Base, push: bool) ->
     };
     run.prepare().await?;
     let ended = run.all().await;
-    run.hang_up().await;
+    close_ssh_connections(cx, run.control.path()).await;
     ended
 }
 
@@ -403,18 +403,13 @@ impl Run<'_> {
         let status = process::run(command, &Stdin::Empty, &watch).await?;
         Ok((status, watch.seen()))
     }
+}
 
-    /// Ends the connections that ssh keeps for a while. Where it fails they end by themselves.
-    async fn hang_up(&self) {
-        let control = quote(&self.control.path().to_string_lossy()).into_owned();
-        let line = format!(
-            "for socket in {control}/*; do [ ! -S \"$socket\" ] || ssh -o ControlPath=\"$socket\" -O exit x; done"
-        );
-        let _ = process::run(
-            process::local_command(self.cx, &line),
-            &Stdin::Empty,
-            &Discard,
-        )
-        .await;
-    }
+/// Ends the connections that ssh keeps for a while. If this fails, they end by themselves.
+pub async fn close_ssh_connections(cx: &Context, control: &Path) {
+    let control = quote(&control.to_string_lossy()).into_owned();
+    let line = format!(
+        "for socket in {control}/*; do [ ! -S \"$socket\" ] || ssh -o ControlPath=\"$socket\" -O exit x; done"
+    );
+    let _ = process::run(process::local_command(cx, &line), &Stdin::Empty, &Discard).await;
 }

@@ -20,6 +20,16 @@ const MADE: &str =
 /// What follows a table of keys.
 const END: &str = "<!-- End of the keys. -->";
 
+const ANSIBLE_CLUSTER_PAGE: &str = "plugins/ansible/cluster.md";
+
+/// The page that has the keys of a built-in plugin.
+pub(super) fn page_with_keys(kind: Kind, name: &str) -> Option<String> {
+    match name {
+        "ansible" => Some(ANSIBLE_CLUSTER_PAGE.to_owned()),
+        _ => technology(kind, name).map(readme_path),
+    }
+}
+
 /// Writes the pages of the project in `directory`.
 pub fn write(registry: &Registry, directory: &Path) -> io::Result<()> {
     for (name, text) in pages(registry, directory)? {
@@ -31,10 +41,11 @@ pub fn write(registry: &Registry, directory: &Path) -> io::Result<()> {
 /// Every generated file of the repository at `root`, with its path there.
 pub(super) fn pages(registry: &Registry, root: &Path) -> io::Result<Vec<(String, String)>> {
     let mut pages = vec![("docs/steps.md".to_owned(), steps())];
-    for home in TECHNOLOGIES {
-        let path = readme_path(home);
+    let readmes = TECHNOLOGIES.into_iter().map(readme_path);
+    for path in readmes.chain([ANSIBLE_CLUSTER_PAGE.to_owned()]) {
         let page = std::fs::read_to_string(root.join(&path))?;
-        pages.push((path, with_keys(registry, home, &page)));
+        let text = with_keys(registry, &path, &page);
+        pages.push((path, text));
     }
     let json = serde_json::to_string_pretty(&Excerpts::read_pages(root)?)?;
     pages.push((excerpts::PATH.to_owned(), json + "\n"));
@@ -47,8 +58,8 @@ pub(super) fn mark(kind: Kind) -> String {
     format!("<!-- Keys of the {kind}, made by `kitchen help --markdown .`: -->")
 }
 
-/// The page of the plugins in `plugins/HOME`, with new tables between its marks.
-fn with_keys(registry: &Registry, home: &str, page: &str) -> String {
+/// The page at `path`, with new tables between its marks.
+fn with_keys(registry: &Registry, path: &str, page: &str) -> String {
     let mut text = page.to_owned();
     for kind in KINDS {
         let mark = mark(kind);
@@ -56,18 +67,18 @@ fn with_keys(registry: &Registry, home: &str, page: &str) -> String {
             && let Some((_, after)) = rest.split_once(END)
         {
             let mut keys = String::new();
-            table(&mut keys, &keys_of(registry, kind, home));
+            table(&mut keys, &keys_of(registry, kind, path));
             text = format!("{before}{mark}\n{keys}\n{END}{after}");
         }
     }
     text
 }
 
-/// The keys of all plugins of this kind in `plugins/HOME`. A key that only some of them have says so.
-fn keys_of(registry: &Registry, kind: Kind, home: &str) -> Vec<Key> {
+/// The keys of all plugins of this kind on the page `path`. A key that only some of them have says so.
+fn keys_of(registry: &Registry, kind: Kind, path: &str) -> Vec<Key> {
     let mut plugins: Vec<(String, Vec<Key>)> = Vec::new();
     for name in registry.names(kind) {
-        if technology(kind, &name) == Some(home)
+        if page_with_keys(kind, &name).as_deref() == Some(path)
             && let Some(section) = section(registry, kind, &name)
             // `cinc_solo` and `chef_solo` differ by name only.
             && !plugins.iter().any(|(_, known)| *known == section.keys)

@@ -17,8 +17,8 @@ pub enum Part {
     Keys(Vec<Key>),
 }
 
-const FORMS: &str = "A step is a line, `ACTION SUITE`, or a map with the line as `step:` and more \
-    keys. A map with the key `concurrent`, `steps`, `during`, `rolling`, `heartbeat`, `workload` or `chaos` instead \
+const FORMS: &str = "A step is a line, `ACTION MEMBERS`, or a map with the line as `step:` and more \
+    keys. MEMBERS are one or several suites, patterns (`web*`) or roles (`role:app`). A map with the key `concurrent`, `steps`, `during`, `rolling`, `heartbeat`, `workload` or `chaos` instead \
     of `step` is a block. Durations are seconds, or a number with `ms`, `s`, `m`, `h` or `d` \
     (`1m30s`). Texts can have expressions: `{{peers.db.address}}`.";
 

@@ -49,8 +49,8 @@ fn every_plugin_has_a_home_an_example_and_a_meaning_of_every_key() {
             // The default build cannot make their tables. Their own tests compare page and keys.
             let is_optional = ["ec2", "kubernetes"].contains(&name.as_str());
             if !section.keys.is_empty() && !is_optional {
-                let home = example::technology(section.kind, &name);
-                let page = home.map(|home| crate::read_page(&excerpts::readme_path(home)));
+                let path = markdown::page_with_keys(section.kind, &name);
+                let page = path.map(|path| crate::read_page(&path));
                 let mark = markdown::mark(section.kind);
                 assert!(
                     page.is_some_and(|text| text.contains(&mark)),

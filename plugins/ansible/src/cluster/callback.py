@@ -1,0 +1,129 @@
+"""Writes the results of a playbook to the file $KITCHEN_ANSIBLE_REPORT, which report.rs reads."""
+# Ansible has no type annotations before version 2.19, and the checker does not have it installed.
+# mypy: disable-error-code="import-not-found, import-untyped, misc"
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from typing import Any
+
+from ansible.plugins.callback import CallbackBase
+
+DOCUMENTATION = """
+name: kitchen_report
+type: aggregate
+short_description: report results to the kitchen
+description: Writes the result of each task to a file.
+author: Banquet
+"""
+
+LONGEST_MESSAGE = 2000
+
+
+def describe_failure(data: dict[str, Any]) -> str:
+    items = data.get("results")
+    if isinstance(items, list):
+        failed = [item for item in items if isinstance(item, dict) and item.get("failed")]
+        if failed:
+            return "\n".join(describe_failure(item) for item in failed)
+    keys = ("msg", "assertion", "stderr", "stdout", "module_stderr", "module_stdout", "censored")
+    parts = [str(data[key]).strip() for key in keys if data.get(key)]
+    if data.get("rc"):
+        parts.insert(0, f"exit code {data['rc']}")
+    return "\n".join(parts) or "the task failed"
+
+
+class CallbackModule(CallbackBase):
+    CALLBACK_VERSION = 2.0
+    CALLBACK_TYPE = "aggregate"
+    CALLBACK_NAME = "kitchen_report"
+    CALLBACK_NEEDS_ENABLED = False
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._tasks: list[dict[str, Any]] = []
+        self._started: dict[tuple[str, str], float] = {}
+        self._last_play_id = ""
+        # The hosts of the current play, or of its current batch if it has `serial`.
+        self._batch: set[str] = set()
+        self._has_more_batches = False
+        self._fatal_hosts: set[str] = set()
+        self._ran_out_of_hosts = False
+
+    def v2_playbook_on_start(self, playbook: Any) -> None:
+        plays = playbook.get_plays()
+        self._last_play_id = plays[-1]._uuid if plays else ""
+
+    def v2_playbook_on_play_start(self, play: Any) -> None:
+        self._batch = set()
+        self._has_more_batches = bool(play.serial) or play._uuid != self._last_play_id
+
+    def v2_playbook_on_no_hosts_remaining(self) -> None:
+        self._ran_out_of_hosts = True
+
+    def v2_runner_on_start(self, host: Any, task: Any) -> None:
+        self._batch.add(host.get_name())
+        self._started[host.get_name(), task._uuid] = time.monotonic()
+
+    def v2_runner_on_ok(self, result: Any) -> None:
+        self._record(result, "ok")
+
+    def v2_runner_on_skipped(self, result: Any) -> None:
+        self._record(result, "skipped")
+
+    def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
+        self._record(result, "ignored" if ignore_errors else "failed")
+
+    def v2_runner_on_unreachable(self, result: Any) -> None:
+        self._record(result, "unreachable")
+
+    def v2_playbook_on_stats(self, stats: Any) -> None:
+        failed = {host for host, count in stats.failures.items() if count > 0}
+        unreachable = {host for host, count in stats.dark.items() if count > 0}
+        self._mark_handled_failures(stats)
+        lost = failed | unreachable
+        is_batch_lost = bool(self._batch) and self._batch <= lost
+        was_stopped = bool(lost) and (
+            self._ran_out_of_hosts
+            or bool(self._fatal_hosts & lost)
+            or (is_batch_lost and self._has_more_batches)
+        )
+        with open(os.environ["KITCHEN_ANSIBLE_REPORT"], "w", encoding="utf-8") as report:
+            json.dump({"tasks": self._tasks, "was_stopped": was_stopped}, report)
+
+    def _mark_handled_failures(self, stats: Any) -> None:
+        """Only the totals show that `rescue` or `ignore_unreachable` has handled a failure."""
+        counts = {"failed": dict(stats.failures), "unreachable": dict(stats.dark)}
+        for task in reversed(self._tasks):
+            remaining = counts.get(task["status"])
+            if remaining is None:
+                continue
+            if remaining.get(task["host"], 0) > 0:
+                remaining[task["host"]] -= 1
+            else:
+                task["status"] = "ignored"
+
+    def _record(self, result: Any, status: str) -> None:
+        # The attributes became public in version 2.19.
+        host, task, data = (
+            getattr(result, name) if hasattr(result, name) else getattr(result, f"_{name}")
+            for name in ("host", "task", "result")
+        )
+        name = host.get_name()
+        has_failed = status not in ("ok", "skipped")
+        if status in ("failed", "unreachable") and (task.run_once or task.any_errors_fatal):
+            self._fatal_hosts.add(name)
+        now = time.monotonic()
+        self._tasks.append(
+            {
+                "host": name,
+                "name": task.get_name().strip(),
+                "action": str(task.action).rpartition(".")[2],
+                "status": status,
+                "changed": bool(data.get("changed")),
+                "message": describe_failure(data)[:LONGEST_MESSAGE] if has_failed else None,
+                "seconds": now - self._started.pop((name, task._uuid), now),
+            }
+        )

@@ -1,0 +1,188 @@
+//! The result of each member, from the report that `callback.py` writes.
+
+use std::time::Duration;
+
+use banquet_sdk::{CaseStatus, Changes, Converged, Error, Result, TestCase};
+use serde::Deserialize;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Status {
+    Ok,
+    Skipped,
+    /// It failed under `ignore_errors`, `ignore_unreachable` or `rescue`.
+    Ignored,
+    Failed,
+    Unreachable,
+}
+
+/// One task on one host.
+#[derive(Debug, Deserialize)]
+struct Task {
+    host: String,
+    name: String,
+    action: String,
+    status: Status,
+    changed: bool,
+    message: Option<String>,
+    seconds: f64,
+}
+
+#[derive(Debug, Default, Deserialize)]
+pub struct Results {
+    tasks: Vec<Task>,
+    /// Whether a failure ended the playbook for hosts that had not failed themselves.
+    was_stopped: bool,
+}
+
+/// One run of `ansible-playbook`.
+#[derive(Debug)]
+pub struct Report {
+    pub playbook: String,
+    /// The suites of the step. Any other host, such as `localhost`, works for all of them.
+    pub members: Vec<String>,
+    pub exit_code: i32,
+    /// `None` if Ansible did not reach the end of the playbook.
+    pub results: Option<Results>,
+    /// The last lines of Ansible's standard error, indented.
+    pub last_errors: String,
+}
+
+impl Task {
+    fn has_failed(&self) -> bool {
+        matches!(self.status, Status::Failed | Status::Unreachable)
+    }
+
+    /// Gathering facts checks nothing, and must not make an empty playbook count as a test.
+    fn is_test(&self) -> bool {
+        self.has_failed() || self.action != "gather_facts"
+    }
+
+    fn describe_failure(&self) -> String {
+        let message = self
+            .message
+            .as_deref()
+            .unwrap_or_default()
+            .replace('\n', "\n    ");
+        format!("task `{}` on {}: {message}", self.name, self.host)
+    }
+
+    fn to_case(&self) -> TestCase {
+        let message = self.message.clone().unwrap_or_default();
+        let is_mistake = ["undefined variable", "is undefined"]
+            .iter()
+            .any(|it| message.contains(it));
+        let mut case = match self.status {
+            Status::Ok => TestCase::new(&self.name, CaseStatus::Passed),
+            Status::Skipped | Status::Ignored => TestCase::new(&self.name, CaseStatus::Skipped),
+            Status::Failed if !is_mistake => TestCase::failed(&self.name, &message),
+            Status::Failed | Status::Unreachable => TestCase::broken(&self.name, &message),
+        };
+        if self.status == Status::Ignored {
+            case.message = Some(format!("the playbook ignored its failure: {message}"));
+        }
+        case.duration = Duration::try_from_secs_f64(self.seconds).ok();
+        case
+    }
+}
+
+impl Report {
+    /// Whether other hosts ran tasks, and `suite` had none.
+    pub fn has_passed_over(&self, suite: &str) -> bool {
+        self.exit_code == 0 && !self.tasks().is_empty() && self.tasks_for(suite).next().is_none()
+    }
+
+    pub fn converge_result(&self, suite: &str, require_plays: bool) -> Result<Converged> {
+        let changed = self.tasks_for(suite).filter(|task| task.changed);
+        let mut changed: Vec<String> = changed.map(|task| task.name.clone()).collect();
+        changed.dedup();
+        if let Some(mut error) = self.converge_error(suite) {
+            error.exit_code = Some(self.exit_code);
+            return Err(if changed.is_empty() {
+                error
+            } else {
+                error.with_changes(&changed)
+            });
+        }
+        if self.tasks().is_empty() && require_plays {
+            let message = format!(
+                "no task of {} is for {}",
+                self.playbook,
+                self.members.join(" or ")
+            );
+            return Err(Error::action(message).hint(
+                "`hosts` of a play takes suites, roles and `all`. `require_plays: false` allows a converge without tasks.",
+            ));
+        }
+        let changes = if changed.is_empty() {
+            Changes::Unchanged
+        } else {
+            Changes::Changed(changed)
+        };
+        Ok(Converged { changes })
+    }
+
+    pub fn test_cases(&self, suite: &str) -> Result<Vec<TestCase>> {
+        if let Some(message) = self.playbook_error() {
+            return Ok(vec![TestCase::broken(&self.playbook, message)]);
+        }
+        let failure = self.tasks_for(suite).find(|task| task.has_failed());
+        if let Some(task) = failure.filter(|task| task.status == Status::Unreachable) {
+            return Err(Error::machine(task.describe_failure()));
+        }
+        // The tests of `localhost` are listed once, but its failures count for every member.
+        let is_first = self.members.first().is_some_and(|first| first == suite);
+        let tasks = self.tasks_for(suite).filter(|task| task.is_test());
+        let tasks = tasks.filter(|task| task.host == suite || is_first || task.has_failed());
+        let mut cases: Vec<TestCase> = tasks.map(Task::to_case).collect();
+        if let Some(cause) = self.stopping_task().filter(|_| failure.is_none()) {
+            cases.push(TestCase {
+                name: format!("the rest of {}", self.playbook),
+                message: Some(format!("stopped by {}", cause.describe_failure())),
+                ..cause.to_case()
+            });
+        }
+        Ok(cases)
+    }
+
+    fn converge_error(&self, suite: &str) -> Option<Error> {
+        if let Some(message) = self.playbook_error() {
+            return Some(Error::action(message));
+        }
+        let (task, context) = match self.tasks_for(suite).find(|task| task.has_failed()) {
+            Some(task) => (task, "failed in"),
+            None => (self.stopping_task()?, "was stopped by"),
+        };
+        let message = format!("{} {context} {}", self.playbook, task.describe_failure());
+        Some(match task.status {
+            Status::Unreachable => Error::lost(message),
+            _ => Error::action(message),
+        })
+    }
+
+    /// A failure that is not that of a task, such as a syntax error or a missing role.
+    fn playbook_error(&self) -> Option<String> {
+        let is_explained = self.exit_code == 0 || self.tasks().iter().any(Task::has_failed);
+        (self.results.is_none() || !is_explained).then(|| {
+            let Self { playbook, exit_code, last_errors, .. } = self;
+            format!("Ansible cannot run the playbook {playbook} to its end (exit code {exit_code}){last_errors}")
+        })
+    }
+
+    fn stopping_task(&self) -> Option<&Task> {
+        let results = self
+            .results
+            .as_ref()
+            .filter(|results| results.was_stopped)?;
+        results.tasks.iter().rfind(|task| task.has_failed())
+    }
+
+    fn tasks(&self) -> &[Task] {
+        self.results.as_ref().map_or(&[], |results| &results.tasks)
+    }
+
+    fn tasks_for(&self, suite: &str) -> impl Iterator<Item = &Task> {
+        let tasks = self.tasks().iter();
+        tasks.filter(move |task| task.host == suite || !self.members.contains(&task.host))
+    }
+}

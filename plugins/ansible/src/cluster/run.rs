@@ -1,0 +1,261 @@
+//! Starts `ansible-playbook` for the members of a batch.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use banquet_sdk::{Batch, Context, Line, Output, Result, Stdin, Stream, async_trait};
+use banquet_sdk_tools::process;
+use banquet_sdk_tools::scratch::Scratch;
+use banquet_sdk_tools::tool::{self, Stage};
+use futures::future::join_all;
+use serde_json::{Map, Value, json};
+
+use super::bridge::Bridge;
+use super::inventory;
+use super::report::Report;
+use super::search_paths::{CALLBACKS, CONNECTIONS, ROLES, UserConfig};
+use super::settings::{INSTALL_HINT, Purpose, Settings};
+
+/// The longest name of a socket: that of a connection that ssh keeps open for Ansible.
+const SOCKET_NAME_BYTES: usize = 32;
+/// Ansible starts five workers by default, and the members of a step should run at the same time.
+const MOST_FORKS: usize = 32;
+/// Keys that may differ between the members of one run.
+const MEMBER_KEYS: [&str; 7] = [
+    "extra_vars",
+    "playbook",
+    "reads",
+    "require_plays",
+    "require_tests",
+    "timeout",
+    "wait_for_retry",
+];
+
+/// Members that share a playbook and its arguments.
+struct Run<'a> {
+    playbook: PathBuf,
+    members: Vec<&'a Context>,
+}
+
+/// Runs each playbook of the batch once, all at the same time. Returns the report for each member.
+pub async fn run_playbooks(batch: &Batch<'_>, purpose: Purpose) -> Vec<Result<Arc<Report>>> {
+    let mut runs: Vec<Run<'_>> = Vec::new();
+    let mut places = Vec::new();
+    for cx in batch.members {
+        let playbook = cx
+            .config::<Settings>()
+            .and_then(|it| it.playbook(cx, purpose));
+        places.push(playbook.map(|playbook| add_member(&mut runs, playbook, cx)));
+    }
+    if runs.len() > 1 {
+        let count = runs.len();
+        let note = format!("the members have different settings, so Ansible runs {count} times");
+        batch.output.note(note).await;
+    }
+    let reports = join_all(
+        runs.iter()
+            .map(|run| run.execute(batch))
+            .collect::<Vec<_>>(),
+    )
+    .await;
+    places
+        .into_iter()
+        .map(|place| reports[place?].clone())
+        .collect()
+}
+
+/// Returns the index of the run that takes the member.
+fn add_member<'a>(runs: &mut Vec<Run<'a>>, playbook: PathBuf, cx: &'a Context) -> usize {
+    let shared_settings = |cx: &Context| {
+        let mut values = cx.section.written().values;
+        values.retain(|key, _| !MEMBER_KEYS.contains(&key.as_str()));
+        values
+    };
+    let own = shared_settings(cx);
+    let fits = |run: &Run<'_>| run.playbook == playbook && shared_settings(run.members[0]) == own;
+    let index = runs.iter().position(fits).unwrap_or(runs.len());
+    if index == runs.len() {
+        let members = Vec::new();
+        runs.push(Run { playbook, members });
+    }
+    runs[index].members.push(cx);
+    index
+}
+
+impl Run<'_> {
+    async fn execute(&self, batch: &Batch<'_>) -> Result<Arc<Report>> {
+        let cx = self.members[0];
+        let settings: Settings = cx.config()?;
+        let program = tool::needs(&settings.program(cx), INSTALL_HINT)?;
+        let stage = Stage::new(&cx.kitchen_dir)?;
+        let sockets = Scratch::for_sockets(&cx.kitchen_dir, SOCKET_NAME_BYTES)?;
+        let socket = sockets.path().join("kitchen");
+        self.write_files(&stage, &settings, batch)?;
+        for role in inventory::ambiguous_roles(&cx.peers.0) {
+            let note =
+                format!("`{role}` is a suite and a role: `hosts: {role}` means only the suite");
+            batch.output.note(note).await;
+        }
+
+        let mut words = vec![program.display().to_string()];
+        words.extend(self.arguments(stage.path(), &settings)?);
+        let mut command = process::local_command(cx, &format!("exec {}", shell_words::join(words)));
+        command.envs(&tool::variables(cx, []));
+        command.envs(self.environment(stage.path(), &settings)?);
+        command.env("KITCHEN_ANSIBLE_SOCKET", &socket);
+        command.env("ANSIBLE_SSH_CONTROL_PATH_DIR", sockets.path());
+        let output = ErrorTail {
+            output: batch.output,
+            lines: Mutex::default(),
+        };
+        let running = process::run(command, &Stdin::Empty, &output);
+        let status = Bridge::new(batch.machines)
+            .serve_during(&socket, running)
+            .await;
+        std::fs::remove_file(&socket).ok();
+        crate::workstation::close_ssh_connections(cx, sockets.path()).await;
+
+        let results = std::fs::read(stage.path().join("report.json")).ok();
+        let playbook = self
+            .playbook
+            .strip_prefix(&cx.root)
+            .unwrap_or(&self.playbook);
+        Ok(Arc::new(Report {
+            playbook: playbook.display().to_string(),
+            members: self.suites(),
+            exit_code: status?.0,
+            results: results.and_then(|bytes| serde_json::from_slice(&bytes).ok()),
+            last_errors: output.indented(),
+        }))
+    }
+
+    fn suites(&self) -> Vec<String> {
+        self.members
+            .iter()
+            .map(|cx| cx.identity.suite.clone())
+            .collect()
+    }
+
+    fn write_files(&self, stage: &Stage, settings: &Settings, batch: &Batch<'_>) -> Result<()> {
+        let cx = self.members[0];
+        let mut own_vars = BTreeMap::new();
+        for member in &self.members {
+            let extra_vars = member.config::<Settings>()?.extra_vars;
+            own_vars.insert(member.identity.suite.clone(), extra_vars);
+        }
+        let mut shared: Map<String, Value> = settings.extra_vars.clone();
+        shared.retain(|name, value| own_vars.values().all(|own| own.get(name) == Some(&*value)));
+        let peers = crate::inventory::peers_variable(cx);
+        shared.entry("kitchen_peers").or_insert(peers);
+        let inventory = inventory::build(cx, settings, &own_vars, batch.machines);
+        stage.write_secret("inventory.yml", inventory.to_string())?;
+        stage.write_secret("variables.json", json!(shared).to_string())?;
+        // Plays for `localhost` are part of many playbooks.
+        stage.write("limit", self.suites().join("\n") + "\nlocalhost\n")?;
+        stage.write("connections/kitchen.py", include_str!("connection.py"))?;
+        stage.write("callbacks/kitchen_report.py", include_str!("callback.py"))?;
+        stage.directory("local")
+    }
+
+    fn arguments(&self, stage: &Path, settings: &Settings) -> Result<Vec<String>> {
+        let cx = self.members[0];
+        let mut words = vec![format!(
+            "--inventory={}",
+            stage.join("inventory.yml").display()
+        )];
+        for path in &settings.inventory.0 {
+            words.push(format!(
+                "--inventory={}",
+                tool::required(cx, "inventory", path)?.display()
+            ));
+        }
+        words.push(format!("--limit=@{}", stage.join("limit").display()));
+        if self.members.len() > 5 {
+            words.push(format!("--forks={}", self.members.len().min(MOST_FORKS)));
+        }
+        for path in &settings.extra_vars_file.0 {
+            let path = tool::required(cx, "extra_vars_file", path)?;
+            words.push(format!("--extra-vars=@{}", path.display()));
+        }
+        words.push(format!(
+            "--extra-vars=@{}",
+            stage.join("variables.json").display()
+        ));
+        words.extend(settings.arguments(cx)?);
+        words.push(self.playbook.display().to_string());
+        Ok(words)
+    }
+
+    fn environment(&self, stage: &Path, settings: &Settings) -> Result<BTreeMap<String, String>> {
+        let cx = self.members[0];
+        let in_stage = |name: &str| stage.join(name).display().to_string();
+        let mut variables = BTreeMap::from([
+            ("PYTHONUNBUFFERED".to_owned(), "1".to_owned()),
+            ("KITCHEN_ANSIBLE_REPORT".into(), in_stage("report.json")),
+            // Modules are assembled there with their arguments, which can be secrets.
+            ("ANSIBLE_LOCAL_TEMP".into(), in_stage("local")),
+        ]);
+        if let Some(path) = &settings.ansible_config {
+            let path = tool::required(cx, "ansible_config", path)?;
+            variables.insert("ANSIBLE_CONFIG".into(), path.display().to_string());
+        }
+        let own = settings.env_vars.iter();
+        variables.extend(own.map(|(name, value)| (name.clone(), value.0.clone())));
+
+        let mut roles: Vec<PathBuf> = settings
+            .roles_path
+            .0
+            .iter()
+            .map(|it| cx.root.join(it))
+            .collect();
+        roles.push(cx.root.join("roles"));
+        if cx.root.join("tasks").is_dir() {
+            // The project is itself a role, which plays name by its directory.
+            roles.extend(cx.root.parent().map(PathBuf::from));
+        }
+        let user = UserConfig::find(&cx.root, &variables);
+        let paths = [
+            (ROLES, roles),
+            (CALLBACKS, vec![stage.join("callbacks")]),
+            (CONNECTIONS, vec![stage.join("connections")]),
+        ];
+        let paths =
+            paths.map(|(path, first)| (path.variable.to_owned(), user.prepend(&first, &path)));
+        variables.extend(paths);
+        Ok(variables)
+    }
+}
+
+/// Passes output on, and keeps the end of standard error for a failure that is not a task's.
+struct ErrorTail<'a> {
+    output: &'a dyn Output,
+    lines: Mutex<VecDeque<String>>,
+}
+
+impl ErrorTail<'_> {
+    const KEPT_LINES: usize = 16;
+
+    fn indented(&self) -> String {
+        let lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
+        lines.iter().map(|line| format!("\n    {line}")).collect()
+    }
+}
+
+#[async_trait]
+impl Output for ErrorTail<'_> {
+    fn shows_debug(&self) -> bool {
+        self.output.shows_debug()
+    }
+
+    async fn line(&self, line: Line) {
+        if line.stream == Stream::Err && !line.text.trim().is_empty() {
+            let mut lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
+            if lines.len() == Self::KEPT_LINES {
+                lines.pop_front();
+            }
+            lines.push_back(tool::plain(&line.text).into_owned());
+        }
+        self.output.line(line).await;
+    }
+}

@@ -1,0 +1,2 @@
+driver: {name: docker, image: "banquet/debian-ansible:1", pull: never}
+platforms: [{name: linux}]

@@ -1,0 +1,169 @@
+//! The provisioner and the verifier `ansible`, with the real Ansible and sandboxes.
+
+use crate::support::{Project, needs, processes};
+
+const CONFIG: &str = "\
+driver: sandbox
+provisioner: &ansible
+  name: ansible
+  group_vars: {all: {ansible_python_interpreter: /usr/bin/python3}}
+verifier: *ansible
+platforms: [{name: host}]
+suites:
+- {name: db1, roles: [db], provisioner: {extra_vars: {id: one}}}
+- {name: db2, roles: [db], provisioner: {extra_vars: {id: two}}}
+multisuites:
+- name: pair
+  steps:
+";
+
+fn cluster(steps: &str) -> Option<Project> {
+    (needs("ansible") && needs("sandbox") && needs("root"))
+        .then(|| Project::new().file("kitchen.yml", &format!("{CONFIG}{steps}")))
+}
+
+fn play(hosts: &str, tasks: &str) -> String {
+    format!("- hosts: {hosts}\n  gather_facts: false\n  tasks:\n{tasks}")
+}
+
+#[test]
+fn files_large_output_and_delegation_pass_through_the_transport() {
+    let Some(project) = cluster("  - create db*\n  - converge db1\n  - verify db*\n") else {
+        return;
+    };
+    let bytes: Vec<u8> = (0..=255).cycle().take(200_000).collect();
+    std::fs::write(project.path().join("blob"), &bytes).unwrap();
+    let converge = "  - copy: {src: blob, dest: '/srv/blob of {{ id }}'}\n    delegate_to: db2\n";
+    let verify = "  - name: the file comes back
+    fetch: {src: /srv/blob of one, dest: fetched, flat: true}
+  - slurp: {src: /srv/blob of one}
+    register: blob
+  - name: the output is whole
+    assert: {that: blob.content | length == 266668}
+  - {name: a tolerated failure, fail: {}, ignore_errors: true}
+";
+    let project = project
+        .file("converge.yml", &play("db", converge))
+        .file("verify.yml", &play("db2", verify));
+    project.kitchen("test --gate --junit junit.xml").succeeds();
+    assert!(std::fs::read(project.path().join("fetched")).unwrap() == bytes);
+    let junit = project.read("junit.xml");
+    assert!(
+        junit.contains("the output is whole") && junit.contains("ignored its failure"),
+        "{junit}"
+    );
+}
+
+#[test]
+fn results_and_idempotence_are_per_member() {
+    let Some(project) = cluster("  - {step: converge db*, idempotent: true}\n") else {
+        return;
+    };
+    let tasks = "  - block: [fail: {}]
+    rescue: [debug: {}]
+  - {name: drifts, debug: {}, changed_when: id == 'two'}
+";
+    let ran = project
+        .file("converge.yml", &play("db", tasks))
+        .kitchen("test --destroy=always");
+    let ran = ran.exits(11).complains("it changed: drifts");
+    let ran = ran
+        .prints("Finished converging <db1-host>")
+        .prints_no("Finished converging <db2-host>");
+    assert_eq!(ran.transcript().matches("PLAY RECAP").count(), 1);
+}
+
+#[test]
+fn members_that_a_failure_stopped_are_retried_too() {
+    let Some(project) = cluster("  - {step: converge db*, retries: 1}\n") else {
+        return;
+    };
+    let tasks = "  - raw: test -e /srv/tried || { touch /srv/tried; false; }
+    run_once: true
+  - debug: {msg: 'the end of {{ id }}'}
+";
+    let ran = project
+        .file("converge.yml", &play("db", tasks))
+        .kitchen("test");
+    let ran = ran
+        .succeeds()
+        .prints("the end of one")
+        .prints("the end of two");
+    assert_eq!(ran.transcript().matches("PLAY RECAP").count(), 2);
+}
+
+#[test]
+fn playbooks_that_prove_nothing_fail() {
+    for (step, playbook, code, message) in [
+        (
+            "converge db*",
+            play("dbs", "  - debug: {}\n"),
+            11,
+            "no task of play.yml is for db1 or db2",
+        ),
+        (
+            "verify db*",
+            play("db", "  - {debug: {}, when: false}\n"),
+            10,
+            "no test was run",
+        ),
+        (
+            "converge db*, expect_failure: true",
+            play("db", "  - no_such_module: {}\n"),
+            11,
+            "no_such_module",
+        ),
+    ] {
+        let steps = format!("  - create db*\n  - {{step: {step}, playbook: play.yml}}\n");
+        let Some(project) = cluster(&steps) else {
+            return;
+        };
+        let ran = project
+            .file("play.yml", &playbook)
+            .kitchen("test --destroy=always");
+        ran.exits(code).complains(message);
+    }
+}
+
+#[test]
+fn a_time_limit_ends_the_playbook() {
+    let Some(project) = cluster("  - {step: converge db*, timeout: 3s}\n") else {
+        return;
+    };
+    let project = project.file("converge.yml", &play("db", "  - raw: sleep 3000\n"));
+    project
+        .kitchen("test --destroy=always")
+        .exits(11)
+        .complains("took longer than 3s");
+    assert_eq!(processes(&project), 0);
+}
+
+#[test]
+fn a_missing_ansible_stops_the_run_before_any_machine_but_not_validate() {
+    let config = "driver: dummy\nprovisioner: {name: ansible, ansible_playbook_bin: no-such-ansible}\n\
+                  platforms: [{name: host}]\nsuites: [{name: a}]\n";
+    let project = Project::new()
+        .file("kitchen.yml", config)
+        .file("converge.yml", "[]");
+    project.kitchen("validate").succeeds();
+    project
+        .kitchen("converge")
+        .exits(3)
+        .complains("no-such-ansible")
+        .prints_no("Creating");
+}
+
+#[test]
+fn a_users_own_plugin_named_ansible_wins() {
+    let config =
+        "driver: dummy\nprovisioner: ansible\nplatforms: [{name: host}]\nsuites: [{name: a}]\n";
+    Project::new()
+        .file("kitchen.yml", config)
+        .script(
+            "kitchen-plugins/kitchen-provisioner-ansible",
+            "#!/bin/sh\necho my own plugin >&2\nexit 1\n",
+        )
+        .kitchen("converge")
+        .exits(3)
+        .complains("kitchen-provisioner-ansible");
+}
