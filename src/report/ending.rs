@@ -6,7 +6,7 @@ use banquet_core::record::EVENTS;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
 use banquet_core::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration};
 
-use super::renderer::{Kind, Level, Line};
+use super::line::{Kind, Level, Line};
 use super::summary::{COLUMNS, rows, table};
 use super::text::count_of;
 use super::text::{capital, minutes, path, safe, short};

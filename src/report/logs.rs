@@ -9,8 +9,8 @@ use std::path::Path;
 use banquet_core::run::{Event, EventKind};
 use jiff::{SignedDuration, Timestamp};
 
+use super::line::{Kind, Level, Line};
 use super::log_files::LogFiles;
-use super::renderer::{Kind, Level, Line};
 use super::structured::Structured;
 use super::text::safe;
 
@@ -207,7 +207,7 @@ impl Clock {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::renderer::{banner, word};
+    use crate::report::line::{banner, word};
     use banquet_core::run::Place;
 
     #[test]

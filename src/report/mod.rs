@@ -3,12 +3,14 @@
 //! other reports are made ([`Replay`]). Reads events only; called by the command line.
 
 mod blocks;
+mod check_lines;
 pub mod ci;
 mod ending;
 mod expected;
 mod format;
 mod html;
 mod junit;
+mod line;
 mod links;
 mod live;
 mod log_files;
@@ -39,12 +41,13 @@ use blocks::Blocks;
 use ending::More;
 pub use ending::SHORT;
 pub use format::{Format, prepare, put};
+pub use line::Level;
+use line::{Line, banner, word};
 pub(crate) use links::workspace_root;
 use live::Live;
 use logs::Logs;
 use printer::Printer;
-pub use renderer::Level;
-use renderer::{Line, Renderer, banner};
+use renderer::Renderer;
 pub use replay::Replay;
 pub use text::{capital, minutes, safe};
 use verdict::Verdict;
@@ -339,7 +342,7 @@ impl Report {
     fn say(&mut self, event: &Event, headline: &str, words: Vec<String>) {
         let nobody = Place::default();
         let words = words.into_iter();
-        let words = words.map(|text| renderer::word(Level::Info, &nobody, text));
+        let words = words.map(|text| word(Level::Info, &nobody, text));
         for line in std::iter::once(banner(&nobody, headline)).chain(words) {
             self.log(|logs| logs.write(event.at, &line));
             self.show(&line);

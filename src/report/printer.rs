@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::io::{self, Write};
 
 use super::ci::{Server, neutral};
-use super::renderer::{Kind, Level, Line};
+use super::line::{Kind, Level, Line};
 use super::text::safe;
 
 /// Colours of instances: cyan, yellow, green, magenta, blue and their bright forms.

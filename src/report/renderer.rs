@@ -4,48 +4,13 @@
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use banquet_core::run::{Cause, Event, EventKind, Failure, HeartbeatSummary, Outcome, Place};
+use banquet_core::run::{Cause, Event, EventKind, Failure, Outcome, Place};
 use banquet_core::verdict::progress::{Progress, Subject};
-use banquet_sdk::{CaseStatus, Stream, TestCase, wording};
-use clap::ValueEnum;
+use banquet_sdk::{CaseStatus, Stream, wording};
 
-use super::text::AS_EXPECTED;
-use super::text::{capital, doing, left_out, minutes, path, reused};
-
-/// How important a line is.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
-#[allow(missing_docs, reason = "the usual words")]
-pub enum Level {
-    Debug,
-    #[default]
-    Info,
-    Warn,
-    Error,
-    Fatal,
-}
-
-/// What a line is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
-    Banner,
-    /// A word of the kitchen.
-    Word,
-    /// Output of a command.
-    Output,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
-    /// How important it is.
-    pub level: Level,
-    pub kind: Kind,
-    /// The cluster, or the instance by itself; empty: the whole run.
-    pub subject: String,
-    /// Whose it is.
-    pub instance: Option<String>,
-    /// The text; not made safe for a terminal.
-    pub text: String,
-}
+use super::check_lines::{heartbeat, test};
+use super::line::{Kind, Level, Line, banner, word};
+use super::text::{AS_EXPECTED, capital, doing, left_out, minutes, path, reused};
 
 /// Makes lines of events.
 #[derive(Debug, Default)]
@@ -407,108 +372,9 @@ fn step_title(progress: &Progress, place: &Place, title: &str, attempt: u32) -> 
     }
 }
 
-pub(super) fn word(level: Level, place: &Place, text: impl Into<String>) -> Line {
-    Line {
-        level,
-        kind: Kind::Word,
-        subject: place.subject.clone(),
-        instance: place.instance.clone(),
-        text: text.into(),
-    }
-}
-
-pub(super) fn banner(place: &Place, text: impl Into<String>) -> Line {
-    Line {
-        kind: Kind::Banner,
-        ..word(Level::Info, place, text)
-    }
-}
-
 fn failed(level: Level, place: &Place, what: &str, failure: &Failure) -> Vec<Line> {
     format!("{what}: {}", failure.message)
         .lines()
         .map(|text| word(level, place, text))
         .collect()
-}
-
-/// So many outages of a heartbeat are shown, the longest first.
-const OUTAGES: usize = 5;
-
-fn heartbeat(place: &Place, summary: &HeartbeatSummary) -> Vec<Line> {
-    let time = |micros: u64| wording::time(Duration::from_micros(micros));
-    let latency = match summary.answered {
-        0 => "nothing answered".into(),
-        _ => format!(
-            "latency {} (half), {} (90%), {} (99%), {} (all)",
-            time(summary.p50),
-            time(summary.p90),
-            time(summary.p99),
-            time(summary.max),
-        ),
-    };
-    let HeartbeatSummary {
-        sent,
-        answered,
-        lost,
-        ..
-    } = summary;
-    let counts = if summary.workload {
-        format!("Workload: {sent} operations, {lost} failed or unknown; {latency}.")
-    } else {
-        format!(
-            "Heartbeat: {sent} sent, {answered} answered, {lost} lost; {latency}; asked {} late (99%).",
-            time(summary.late_p99)
-        )
-    };
-    let mut lines = vec![word(Level::Info, place, counts)];
-    let more = summary.outages.len().saturating_sub(OUTAGES);
-    let mut outages: Vec<_> = summary.outages.iter().collect();
-    outages.sort_by_key(|outage| std::cmp::Reverse(outage.lasted));
-    lines.extend(outages.into_iter().take(OUTAGES).map(|outage| {
-        let text = format!(
-            "Outage of {}: {} lost{}: {}",
-            time(outage.lasted),
-            outage.lost,
-            outage.cause(),
-            outage.error
-        );
-        word(Level::Warn, place, text)
-    }));
-    if more > 0 {
-        lines.push(word(
-            Level::Warn,
-            place,
-            format!("and {more} shorter outages"),
-        ));
-    }
-    lines
-}
-
-fn test(place: &Place, case: &TestCase, is_failure_expected: bool) -> Vec<Line> {
-    let mark = match case.status {
-        CaseStatus::Passed => "ok",
-        CaseStatus::Failed if is_failure_expected => AS_EXPECTED,
-        CaseStatus::Failed => "FAILED",
-        CaseStatus::Skipped => "skipped",
-    };
-    let level = match case.status {
-        CaseStatus::Failed if !is_failure_expected => Level::Error,
-        _ => Level::Info,
-    };
-    let took = case
-        .duration
-        .map(|duration| format!(" ({})", minutes(duration)))
-        .unwrap_or_default();
-    let mut lines = vec![Line {
-        kind: Kind::Output,
-        ..word(level, place, format!("{mark}: {}{took}", case.name))
-    }];
-    if let (CaseStatus::Failed, Some(message)) = (case.status, &case.message) {
-        lines.extend(
-            message
-                .lines()
-                .map(|text| word(level, place, format!("  {text}"))),
-        );
-    }
-    lines
 }

@@ -8,7 +8,7 @@ use banquet_core::run::{Event, EventKind};
 use banquet_sdk::names::RunId;
 use serde::Serialize;
 
-use super::renderer::{Kind, Level, Line};
+use super::line::{Kind, Level, Line};
 
 /// What is known of a run beside its lines.
 #[derive(Debug, Default)]

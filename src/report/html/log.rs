@@ -10,7 +10,8 @@ use banquet_sdk::Stream;
 
 use super::escaped::escaped;
 use super::markup::Clock;
-use crate::report::renderer::{Level, Renderer};
+use crate::report::line::Level;
+use crate::report::renderer::Renderer;
 use crate::report::text::safe;
 
 /// Lines of a piece.
