@@ -18,6 +18,20 @@ const TRY_AGAIN: Duration = Duration::from_millis(500);
 /// So often Vagrant may stumble over what others remove.
 const STUMBLES: u32 = 10;
 const LOCK_TIMEOUT: Duration = Duration::from_secs(120);
+/// Another Vagrant may need much longer for a box than for a machine.
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(3600);
+const DOWNLOAD_PAUSE: Duration = Duration::from_secs(3);
+/// Variables of another Ruby, as `bundle exec rake` sets them. They break Vagrant's own Ruby.
+const RUBY_VARIABLES: [&str; 8] = [
+    "BUNDLE_BIN_PATH",
+    "BUNDLE_GEMFILE",
+    "GEM_HOME",
+    "GEM_PATH",
+    "GEM_ROOT",
+    "RUBYLIB",
+    "RUBYOPT",
+    "_ORIGINAL_GEM_PATH",
+];
 /// Variables that would lead Vagrant to another environment, or make it print other things.
 const MISLEADING: [&str; 5] = [
     "VAGRANT_CWD",
@@ -64,7 +78,6 @@ impl Vagrant<'_> {
         arguments: &[&str],
         output: Option<&dyn Output>,
     ) -> Result<Found, (Error, Found)> {
-        let limit = self.settings.lock_timeout.map_or(LOCK_TIMEOUT, |it| it.0);
         let started = tokio::time::Instant::now();
         let (mut waited, mut stumbles) = (false, 0);
         loop {
@@ -79,16 +92,24 @@ impl Vagrant<'_> {
                 continue;
             }
             let class = found.error.as_ref().map(|(class, _)| class.as_str());
-            if !class.is_some_and(errors::is_lock) || started.elapsed() >= limit {
+            let (activity, limit, pause) = match class {
+                Some(class) if errors::is_lock(class) => {
+                    ("is at work with the machine", LOCK_TIMEOUT, TRY_AGAIN)
+                }
+                Some(class) if errors::is_download_lock(class) => {
+                    ("is downloading the box", DOWNLOAD_TIMEOUT, DOWNLOAD_PAUSE)
+                }
+                _ => return Err((error, found)),
+            };
+            if started.elapsed() >= self.settings.lock_timeout.map_or(limit, |it| it.0) {
                 return Err((error, found));
             }
             if !waited {
                 waited = true;
-                self.cx
-                    .note("another Vagrant is at work with the machine: waiting for it")
-                    .await;
+                let note = format!("another Vagrant {activity}: waiting for it");
+                self.cx.note(note).await;
             }
-            tokio::time::sleep(TRY_AGAIN).await;
+            tokio::time::sleep(pause).await;
         }
     }
 
@@ -98,7 +119,7 @@ impl Vagrant<'_> {
         output: Option<&dyn Output>,
     ) -> Result<Found, (Error, Found)> {
         let program = program(self.settings);
-        let mut command = Command::new(program);
+        let mut command = new(self.settings);
         command.args(arguments).arg("--machine-readable");
         command.current_dir(self.root).env(MARK, self.root);
         // No look for newer versions on the network.
@@ -123,6 +144,26 @@ impl Vagrant<'_> {
 
 pub fn program(settings: &Settings) -> &str {
     settings.vagrant_binary.as_deref().unwrap_or("vagrant")
+}
+
+/// A command that runs `vagrant_binary`, without arguments of our own.
+pub fn new(settings: &Settings) -> Command {
+    let program = program(settings);
+    let words: Vec<&str> = if Path::new(program).is_file() {
+        vec![program]
+    } else {
+        program.split_whitespace().collect()
+    };
+    let first = words.first().copied().unwrap_or(program);
+    let mut command = match first.strip_prefix("~/").zip(std::env::home_dir()) {
+        Some((rest, home)) => Command::new(home.join(rest)),
+        None => Command::new(first),
+    };
+    command.args(words.iter().skip(1));
+    for name in RUBY_VARIABLES {
+        command.env_remove(name);
+    }
+    command
 }
 
 /// What `program` answers. One that says nothing is named once the time of the call is over.
@@ -188,6 +229,20 @@ mod tests {
     use banquet_sdk::Section;
 
     use super::*;
+
+    #[test]
+    fn the_binary_may_be_a_command_and_gets_no_variables_of_bundler() {
+        let settings = Settings {
+            vagrant_binary: Some("bundle exec vagrant".into()),
+            ..Settings::default()
+        };
+        let command = new(&settings);
+        let command = command.as_std();
+        assert_eq!(command.get_program(), "bundle");
+        assert_eq!(command.get_args().collect::<Vec<_>>(), ["exec", "vagrant"]);
+        let mut variables = command.get_envs();
+        assert!(variables.any(|(name, value)| name == "RUBYOPT" && value.is_none()));
+    }
 
     #[tokio::test]
     async fn what_was_left_behind_is_ended_and_nothing_else() {

@@ -17,7 +17,7 @@ pub async fn examine(cx: &Context) -> Result<Vec<Finding>> {
         Err(error) => return Ok(vec![Finding::from(error)]),
     };
     let program = command::program(&settings);
-    let version = match command::answer(cx, program, version(program)).await {
+    let version = match command::answer(cx, program, version(&settings)).await {
         Ok(version) => version,
         Err(error) => return Ok(vec![Finding::from(error)]),
     };
@@ -32,8 +32,9 @@ pub async fn examine(cx: &Context) -> Result<Vec<Finding>> {
     Ok(findings)
 }
 
-async fn version(program: &str) -> Result<String> {
-    let mut asked = Command::new(program);
+async fn version(settings: &Settings) -> Result<String> {
+    let program = command::program(settings);
+    let mut asked = command::new(settings);
     asked.arg("--version");
     let said = process::capture(asked).await;
     let said = said.map_err(|error| errors::not_started(program, error))?;
@@ -65,7 +66,7 @@ async fn provider(cx: &Context, settings: &Settings) -> Result<Option<Finding>> 
         other => &format!("vagrant-{other}"),
     };
     let program = command::program(settings);
-    let mut asked = Command::new(program);
+    let mut asked = command::new(settings);
     asked.args(["plugin", "list"]);
     let listed = command::answer(cx, program, process::capture(asked)).await?;
     let has = listed

@@ -7,7 +7,7 @@ use crate::environment::{Environment, Hold};
 use crate::machine::{self, Place};
 use crate::record::{Record, Turn};
 use crate::settings::Settings;
-use crate::{docker, errors, vagrantfile};
+use crate::{docker, errors, leases, vagrantfile};
 
 /// Removes the machine that the state or the records know, and every container that bears the
 /// instance's labels.
@@ -104,6 +104,9 @@ pub async fn dissolve(cx: &Context, settings: &Settings, cluster: &str) -> Resul
     }
     if environment.root.is_dir() {
         let _held = environment.hold(cx, Hold::Alone).await?;
+        if let Some(network) = environment.network()? {
+            leases::release(cx, &network)?;
+        }
         environment.remove()?;
     }
     Ok(())

@@ -8,8 +8,8 @@ use banquet_sdk_tools::{links, weaker};
 
 use crate::environment::Hold;
 use crate::machine::{self, Place};
-use crate::settings::{Settings, Unneeded};
-use crate::{command, docker, doctor, down, orphans, up};
+use crate::settings::{MoreSettings, Settings};
+use crate::{command, docker, doctor, down, orphans, up, warnings};
 
 /// Makes machines by the `vagrant` command line.
 #[derive(Clone, Copy, Debug, Default)]
@@ -28,7 +28,7 @@ impl Driver for Vagrant {
     fn info(&self) -> PluginInfo {
         let summary = "machines of Vagrant, one environment a cluster";
         PluginInfo::of::<Settings>("vagrant", summary)
-            .with::<Unneeded>()
+            .with::<MoreSettings>()
             .weaker(&WEAKER)
             .paths([
                 LocalPath::file("/vagrantfiles/*"),
@@ -40,6 +40,12 @@ impl Driver for Vagrant {
 
     fn check(&self, cx: &Context) -> Result<()> {
         Settings::of(cx).map(drop)
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        // `check` reports settings that cannot be read.
+        let settings = Settings::of(cx);
+        settings.map_or_else(|_| Vec::new(), |it| warnings::collect(cx, &it))
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -279,8 +285,7 @@ async fn switch(cx: &Context, state: &mut State, power: Power) -> Result<()> {
     vagrant.run(&[words, &[machine]].concat()).await?;
     if matches!(power, Power::Start | Power::Reboot) {
         // Ports on the workstation are given anew at every start.
-        let transport = &cx.plugins.transport;
-        let login = up::logins(&vagrant, transport, &[machine])
+        let login = up::logins(&vagrant, up::uses_winrm(cx), &[machine])
             .await?
             .remove(machine);
         up::state_login(state, login.unwrap_or_default());

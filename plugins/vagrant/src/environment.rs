@@ -162,6 +162,16 @@ impl Environment {
         write(&self.root.join(name), text.as_bytes())
     }
 
+    /// Removes a file beside the Vagrantfile, if it exists.
+    pub fn remove_file(&self, name: &str) -> Result<()> {
+        match fs::remove_file(self.root.join(name)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                Err(self.failed(&format!("remove {name} of"), &error))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// What Vagrant calls the machine; none where it has not made it.
     pub fn id(&self, machine: &str) -> Option<String> {
         let providers = fs::read_dir(self.data(machine)).ok()?;

@@ -7,7 +7,7 @@ use banquet_sdk::{Error, ErrorKind, ExitStatus};
 use crate::printed::Found;
 
 /// Advice by the class of the error.
-const ADVICE: [(&str, &str); 12] = [
+const ADVICE: [(&str, &str); 13] = [
     ("BoxAddShortNotFound", BOX),
     ("BoxAddNoMatchingProvider", BOX),
     ("BoxAddNoMatchingVersion", BOX),
@@ -20,6 +20,7 @@ const ADVICE: [(&str, &str); 12] = [
     ("BootTimeout", BOOT),
     ("LockedError", LOCK),
     ("MachineLocked", LOCK),
+    ("DownloadAlreadyInProgress", LOCK),
 ];
 const BOX: &str =
     "Set `box` to the name of a box, `box_url` to where it is, or add it by `vagrant box add`.";
@@ -49,6 +50,11 @@ const BY_TEXT: [(&str, &str); 6] = [
 /// Whether an error of this class means that another Vagrant is at work.
 pub fn is_lock(class: &str) -> bool {
     class.ends_with("LockedError") || class.ends_with("MachineLocked")
+}
+
+/// Whether an error of this class means that another Vagrant downloads the same box.
+pub fn is_download_lock(class: &str) -> bool {
+    class.ends_with("DownloadAlreadyInProgress")
 }
 
 /// Whether Vagrant stumbled over somebody else's container or network: its provider docker inspects

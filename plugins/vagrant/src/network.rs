@@ -1,6 +1,6 @@
 //! Addresses of the members of a cluster, chosen before anything boots.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use banquet_sdk::{Context, Error, Identity, Peer, Peers, Result};
@@ -13,6 +13,10 @@ use crate::subnet::Subnet;
 /// The first member's number in the network; those below are routers' and the workstation's.
 const FIRST: u8 = 10;
 const LAST: u8 = 250;
+/// VirtualBox's own default, in which most Vagrantfiles have their fixed addresses.
+const POPULAR: Subnet = Subnet([192, 168, 56]);
+/// How the names of the providers' own bridges begin.
+const PROVIDER_BRIDGES: [&str; 4] = ["vboxnet", "virbr", "vmnet", "vnic"];
 
 impl From<Subnet> for String {
     fn from(subnet: Subnet) -> Self {
@@ -45,20 +49,20 @@ pub struct Host {
 
 impl Network {
     /// A network for the cluster of `identity`; none where the provider or the section has none.
-    pub fn choose(settings: &Settings, identity: &Identity) -> Option<Self> {
+    /// `leased` has the addresses of other clusters.
+    pub fn choose(
+        settings: &Settings,
+        identity: &Identity,
+        leased: &BTreeSet<Ipv4Addr>,
+    ) -> Option<Self> {
         identity.cluster.as_ref()?;
         let subnet = match settings.cluster_network {
             ClusterNetwork::None => return None,
             ClusterNetwork::Given(subnet) => subnet,
             ClusterNetwork::Chosen => {
-                let routes = std::fs::read_to_string("/proc/net/route").unwrap_or_default();
-                let taken = taken(&routes);
-                let mut all = candidates(&settings.provider(), identity);
-                let first = *all.first()?;
-                let is_free =
-                    |it: &Subnet| !taken.iter().any(|(net, mask)| it.overlaps(*net, *mask));
-                all.retain(is_free);
-                all.first().copied().unwrap_or(first)
+                let table = std::fs::read_to_string("/proc/net/route").unwrap_or_default();
+                let all = candidates(&settings.provider(), identity);
+                least_used(&all, &routes(&table, has_carrier), leased)?
             }
         };
         Some(Self {
@@ -81,7 +85,14 @@ impl Network {
     }
 
     /// Gives every peer a place, in the order of the configuration; who has one keeps it.
-    pub fn seat(&mut self, peers: &Peers, cx: &Context, host_name: Option<&str>) -> Result<()> {
+    /// Addresses in `leased` are skipped.
+    pub fn seat(
+        &mut self,
+        peers: &Peers,
+        cx: &Context,
+        host_name: Option<&str>,
+        leased: &BTreeSet<Ipv4Addr>,
+    ) -> Result<()> {
         let own = Peer {
             suite: cx.identity.suite.clone(),
             instance: cx.identity.instance.clone(),
@@ -100,7 +111,7 @@ impl Network {
             let names = || peer.names().into_iter().map(str::to_owned).collect();
             let number = match self.hosts.get(&peer.instance) {
                 Some(host) => host.number,
-                None => self.vacant()?,
+                None => self.vacant(leased)?,
             };
             let host = self
                 .hosts
@@ -116,14 +127,23 @@ impl Network {
         Ok(())
     }
 
-    fn vacant(&self) -> Result<u8> {
-        let taken = |number: &u8| self.hosts.values().any(|host| host.number == *number);
+    fn vacant(&self, leased: &BTreeSet<Ipv4Addr>) -> Result<u8> {
+        let taken = |number: &u8| {
+            leased.contains(&self.subnet.address(*number))
+                || self.hosts.values().any(|host| host.number == *number)
+        };
         (FIRST..=LAST).find(|number| !taken(number)).ok_or_else(|| {
             Error::machine(format!(
                 "give the machine an address: {} is full",
                 self.subnet
             ))
         })
+    }
+
+    /// The addresses of all members.
+    pub fn addresses(&self) -> impl Iterator<Item = Ipv4Addr> {
+        let hosts = self.hosts.values();
+        hosts.map(|host| self.subnet.address(host.number))
     }
 
     /// None until the member has a number in this network.
@@ -147,18 +167,66 @@ fn candidates(provider: &str, identity: &Identity) -> Vec<Subnet> {
     all[start..].iter().chain(&all[..start]).copied().collect()
 }
 
-/// Networks that the workstation reaches through anything but a provider's own bridges, which
-/// clusters may share: from the text of `/proc/net/route`, little-endian hexadecimal.
-fn taken(routes: &str) -> Vec<(u32, u32)> {
-    let shared = ["vboxnet", "virbr", "vmnet", "vnic"];
+/// The best of `candidates`, the first among equals. Sharing a subnet with known addresses is safe,
+/// so it is better than sharing it with machines that have no lease.
+fn least_used(
+    candidates: &[Subnet],
+    routes: &[Route],
+    leased: &BTreeSet<Ipv4Addr>,
+) -> Option<Subnet> {
+    candidates.iter().copied().min_by_key(|subnet| {
+        let has_route = |kind| {
+            let mut routes = routes.iter();
+            routes.any(|it| it.kind == kind && subnet.overlaps(it.network, it.mask))
+        };
+        let leases = leased.iter().filter(|it| subnet.contains(**it)).count();
+        let has_strangers = leases == 0 && has_route(RouteKind::BusyBridge);
+        let is_foreign = has_route(RouteKind::Foreign);
+        (is_foreign, has_strangers, leases, *subnet == POPULAR)
+    })
+}
+
+/// A route of the workstation.
+#[derive(Debug, PartialEq, Eq)]
+struct Route {
+    network: u32,
+    mask: u32,
+    kind: RouteKind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum RouteKind {
+    /// It does not belong to a provider.
+    Foreign,
+    /// A provider's bridge to which a machine is attached.
+    BusyBridge,
+}
+
+/// Parses `/proc/net/route`, which is little-endian hexadecimal. Vagrant leaves the bridges of
+/// destroyed machines behind and reuses them, so idle ones are left out.
+fn routes(table: &str, is_busy: impl Fn(&str) -> bool) -> Vec<Route> {
     let number = |text: &str| u32::from_str_radix(text, 16).ok().map(u32::swap_bytes);
-    let routes = routes.lines().skip(1).filter_map(|line| {
+    let routes = table.lines().skip(1).filter_map(|line| {
         let words: Vec<&str> = line.split_whitespace().collect();
         let (name, network, mask) = (words.first()?, words.get(1)?, words.get(7)?);
         let (network, mask) = (number(network)?, number(mask)?);
-        (mask != 0 && !shared.iter().any(|it| name.starts_with(it))).then_some((network, mask))
+        let kind = if PROVIDER_BRIDGES.iter().any(|it| name.starts_with(it)) {
+            is_busy(name).then_some(RouteKind::BusyBridge)?
+        } else {
+            RouteKind::Foreign
+        };
+        (mask != 0).then_some(Route {
+            network,
+            mask,
+            kind,
+        })
     });
     routes.collect()
+}
+
+fn has_carrier(interface: &str) -> bool {
+    let carrier = std::fs::read_to_string(format!("/sys/class/net/{interface}/carrier"));
+    carrier.is_ok_and(|it| it.trim() == "1")
 }
 
 #[cfg(test)]
@@ -169,22 +237,29 @@ mod tests {
     use super::*;
     use crate::for_tests::{cx, in_cluster};
 
+    const NONE: &BTreeSet<Ipv4Addr> = &BTreeSet::new();
+
     fn chosen(values: serde_json::Value) -> Option<Network> {
         let cx = in_cluster(section(values));
-        Network::choose(&Settings::of(&cx).unwrap(), &cx.identity)
+        Network::choose(&Settings::of(&cx).unwrap(), &cx.identity, NONE)
     }
 
     #[test]
     fn every_member_has_an_address_before_it_is_there_and_keeps_it() {
         let cx = in_cluster(section(json!({"cluster_network": "10.1.2.0/24"})));
-        let mut network = Network::choose(&Settings::of(&cx).unwrap(), &cx.identity).unwrap();
+        let mut network = Network::choose(&Settings::of(&cx).unwrap(), &cx.identity, NONE).unwrap();
         let peer = |suite: &str| Peer {
             suite: suite.into(),
             instance: format!("{suite}-linux"),
             ..Peer::default()
         };
         network
-            .seat(&Peers(vec![peer("db"), peer("web")]), &cx, Some("w.x"))
+            .seat(
+                &Peers(vec![peer("db"), peer("web")]),
+                &cx,
+                Some("w.x"),
+                NONE,
+            )
             .unwrap();
         assert_eq!(
             network.address("db-linux").unwrap().to_string(),
@@ -199,7 +274,7 @@ mod tests {
             ["web", "web-linux", "w.x", "w"]
         );
         let later = Peers(vec![peer("new"), peer("db"), peer("web")]);
-        network.seat(&later, &cx, None).unwrap();
+        network.seat(&later, &cx, None, NONE).unwrap();
         assert_eq!(
             network.address("db-linux").unwrap().to_string(),
             "10.1.2.10"
@@ -214,12 +289,14 @@ mod tests {
     #[test]
     fn a_full_network_says_so() {
         let cx = in_cluster(section(json!({"cluster_network": "10.1.2.0/24"})));
-        let mut network = Network::choose(&Settings::of(&cx).unwrap(), &cx.identity).unwrap();
+        let mut network = Network::choose(&Settings::of(&cx).unwrap(), &cx.identity, NONE).unwrap();
         let many = (0..=255).map(|i| Peer {
             instance: format!("i{i}"),
             ..Peer::default()
         });
-        let error = network.seat(&Peers(many.collect()), &cx, None).unwrap_err();
+        let error = network
+            .seat(&Peers(many.collect()), &cx, None, NONE)
+            .unwrap_err();
         assert!(error.message.contains("10.1.2.0/24 is full"), "{error}");
     }
 
@@ -228,7 +305,7 @@ mod tests {
         assert!(chosen(json!({"provider": "hyperv"})).is_none());
         assert!(chosen(json!({"cluster_network": false})).is_none());
         let alone = cx(section(json!({})));
-        assert!(Network::choose(&Settings::of(&alone).unwrap(), &alone.identity).is_none());
+        assert!(Network::choose(&Settings::of(&alone).unwrap(), &alone.identity, NONE).is_none());
         let network = chosen(json!({"provider": "virtualbox"})).unwrap();
         assert!(
             network.subnet.to_string().starts_with("192.168."),
@@ -239,7 +316,7 @@ mod tests {
     #[test]
     fn runs_begin_with_different_subnets() {
         let mut cx = in_cluster(section(json!({})));
-        let starts: std::collections::BTreeSet<String> = (0..20)
+        let starts: BTreeSet<String> = (0..20)
             .map(|run| {
                 cx.identity.run = run.to_string();
                 candidates("docker", &cx.identity)[0].to_string()
@@ -253,26 +330,28 @@ mod tests {
     fn a_given_network_has_no_alternative() {
         let cx = in_cluster(section(json!({"cluster_network": "10.1.2.0/24"})));
         let settings = Settings::of(&cx).unwrap();
-        let mut network = Network::choose(&settings, &cx.identity).unwrap();
+        let mut network = Network::choose(&settings, &cx.identity, NONE).unwrap();
         assert_eq!(network.alternatives(&settings, &cx.identity).len(), 1);
         network.free = true;
         assert!(network.alternatives(&settings, &cx.identity).len() > 1);
     }
 
     #[test]
-    fn routes_of_others_are_taken() {
-        let routes = "Iface Destination Gateway Flags RefCnt Use Metric Mask MTU Window IRTT\n\
+    fn subnets_with_routes_or_machines_are_chosen_last() {
+        let table = "Iface Destination Gateway Flags RefCnt Use Metric Mask MTU Window IRTT\n\
             eth0 00000000 0100A8C0 0003 0 0 0 00000000 0 0 0\n\
-            eth0 0000A8C0 00000000 0001 0 0 0 0000FFFF 0 0 0\n\
-            vboxnet0 0038A8C0 00000000 0001 0 0 0 00FFFFFF 0 0 0\n";
-        let taken = taken(routes);
-        assert_eq!(taken, [(0xc0a8_0000, 0xffff_0000)]);
-        let overlaps = |text: &str| {
-            text.parse::<Subnet>()
-                .unwrap()
-                .overlaps(taken[0].0, taken[0].1)
-        };
-        assert!(overlaps("192.168.56.0/24"));
-        assert!(!overlaps("10.213.0.0/24"));
+            eth0 003CA8C0 00000000 0001 0 0 0 00FCFFFF 0 0 0\n\
+            vboxnet1 0039A8C0 00000000 0001 0 0 0 00FFFFFF 0 0 0\n\
+            vboxnet2 003AA8C0 00000000 0001 0 0 0 00FFFFFF 0 0 0\n\
+            vboxnet3 003BA8C0 00000000 0001 0 0 0 00FFFFFF 0 0 0\n";
+        let routes = routes(table, |name| name != "vboxnet3");
+        let leased = BTreeSet::from([Ipv4Addr::new(192, 168, 58, 10)]);
+        let mut left: Vec<Subnet> = (56..62).map(|c| Subnet([192, 168, c])).collect();
+        let mut order = Vec::new();
+        while let Some(best) = least_used(&left, &routes, &leased) {
+            left.retain(|it| *it != best);
+            order.push(best.0[2]);
+        }
+        assert_eq!(order, [59, 56, 58, 57, 60, 61]);
     }
 }

@@ -15,6 +15,9 @@ pub struct Record {
     /// What the provider calls it.
     pub name: String,
     pub host_name: Option<String>,
+    /// Whether its transport is WinRM. Otherwise the login is that of SSH.
+    #[serde(default)]
+    pub winrm: bool,
     /// Which provisioners run.
     pub provision: Provision,
     /// Commands of the workstation to run before it is made.

@@ -75,11 +75,11 @@ pub struct Settings {
     /// Vagrant's settings `config.winrm`.
     pub winrm: Map<String, Value>,
 
-    /// The `vagrant` program; default: `vagrant`.
+    /// The `vagrant` program, or a command such as `bundle exec vagrant`; default: `vagrant`.
     pub vagrant_binary: Option<String>,
     /// Vagrantfiles that are loaded before the generated one.
     pub vagrantfiles: List<PathBuf>,
-    /// Template of the Vagrantfile, in Handlebars; default: a built-in one.
+    /// Template of the Vagrantfile, in ERB or Handlebars; default: a built-in one.
     #[serde(alias = "vagrantfile_template")]
     pub vagrantfile_erb: Option<PathBuf>,
     /// Command of the workstation that runs before the machine is created; `{{vagrant_root}}` is
@@ -97,12 +97,34 @@ pub struct Settings {
     pub lock_timeout: Option<Seconds>,
 }
 
-/// Keys of kitchen-vagrant that change nothing here.
+/// Keys that are not part of the public [`Settings`].
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
-pub struct Unneeded {
-    /// Without effect: vagrant-cachier is not maintained any more.
+pub struct MoreSettings {
+    /// Scope of vagrant-cachier, if that plugin is installed: `:machine`, or `true` for the box.
     pub cachier: Value,
+    /// Directory that records the addresses of all clusters on the workstation; default:
+    /// `$XDG_STATE_HOME/banquet/vagrant-addresses`, otherwise the same below `~/.local/state`.
+    pub lease_directory: Option<PathBuf>,
+    /// Without effect: Vagrant runs as the user of the kitchen.
+    pub use_sudo: Value,
+    /// Without effect: use `kitchen plan`.
+    pub dry_run: Value,
+}
+
+impl MoreSettings {
+    pub fn of(cx: &Context) -> Result<Self> {
+        cx.section.written().parse()
+    }
+
+    /// The Ruby symbol for `config.cache.scope`.
+    pub fn cachier_scope(&self) -> Option<&'static str> {
+        match &self.cachier {
+            Value::Null | Value::Bool(false) => None,
+            scope if scope == ":machine" => Some(":machine"),
+            _ => Some(":box"),
+        }
+    }
 }
 
 /// The private network of a cluster.
@@ -135,6 +157,15 @@ impl Settings {
     /// The section of `cx`, checked as far as it can be without Vagrant.
     pub fn of(cx: &Context) -> Result<Self> {
         let mut settings: Self = cx.section.written().parse()?;
+        // As in kitchen-vagrant, a key without a value switches these defaults off.
+        for (key, value) in [
+            ("vm_hostname", &mut settings.vm_hostname),
+            ("cache_directory", &mut settings.cache_directory),
+        ] {
+            if cx.section.values.get(key) == Some(&Value::Null) {
+                *value = Value::Bool(false);
+            }
+        }
         if cx.plugins.transport == "winrm" {
             settings.communicator.get_or_insert_with(|| "winrm".into());
         }
@@ -214,12 +245,15 @@ impl Settings {
         if !self.use_cached_chef_client && !self.shares_safely(&cx.identity.platform) {
             return None;
         }
-        let home = || Some(std::env::home_dir()?.join(".kitchen/cache"));
+        // In WSL, VirtualBox can share only directories of Windows.
+        let windows_home = std::env::var_os("VAGRANT_WSL_WINDOWS_ACCESS_USER_HOME_PATH");
+        let home = windows_home.map(PathBuf::from).or_else(std::env::home_dir);
+        let default = || Some(home?.join(".kitchen/cache"));
         let here = self
             .kitchen_cache_directory
             .as_ref()
-            .map(|path| cx.root.join(path));
-        Some((here.or_else(home)?, on_machine))
+            .map(|path| Self::path(cx, path).into());
+        Some((here.or_else(default)?, on_machine))
     }
 
     /// Whether the box is known to have what sharing needs.
@@ -336,6 +370,7 @@ mod tests {
         assert_eq!(unix(json!({})).unwrap(), "web-linux.vagrantup.com");
         assert_eq!(unix(json!({"vm_hostname": "w.x"})).unwrap(), "w.x");
         assert_eq!(unix(json!({"vm_hostname": false})), None);
+        assert_eq!(unix(json!({"vm_hostname": null})), None);
         assert_eq!(name(json!({}), "windows"), None);
         let long = json!({"vm_hostname": "a-long-name-of-7"});
         assert_eq!(name(long, "windows").unwrap(), "a-long-name--7");
@@ -368,6 +403,8 @@ mod tests {
         );
         let off = json!({"box": "bento/ubuntu-22.04", "cache_directory": false});
         assert_eq!(shared(vb(off)), None);
+        let empty = json!({"box": "bento/ubuntu-22.04", "cache_directory": null});
+        assert_eq!(shared(vb(empty)), None);
         assert_eq!(
             shared(json!({"provider": "libvirt", "box": "bento/ubuntu-22.04"})),
             None

@@ -19,6 +19,10 @@ impl Subnet {
         Ipv4Addr::new(a, b, c, host)
     }
 
+    pub(crate) fn contains(self, address: Ipv4Addr) -> bool {
+        address.octets().starts_with(&self.0)
+    }
+
     pub(crate) fn overlaps(self, network: u32, mask: u32) -> bool {
         let both = mask & 0xffff_ff00;
         u32::from(self.address(0)) & both == network & both

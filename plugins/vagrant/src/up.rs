@@ -6,6 +6,7 @@
 //! cut off leaves the others due, and the next one goes on with them.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Peers, Residue, Result, State};
 use banquet_sdk_tools::process;
@@ -14,12 +15,11 @@ use serde_json::Value;
 use crate::command::Vagrant;
 use crate::environment::{Environment, Hold, VAGRANTFILE};
 use crate::machine::{self, Place};
-use crate::network::Network;
 use crate::printed::{Came, Found};
 use crate::record::{Before, Login, Provision, Record, ReportedError, Turn};
 use crate::settings::Settings;
 use crate::vagrantfile::{self, ENVIRONMENT};
-use crate::{docker, errors, labels, ssh_config};
+use crate::{addressing, docker, erb_template, errors, labels, ssh_config};
 
 /// A machine to be made or adopted.
 struct Making<'a> {
@@ -40,7 +40,8 @@ pub async fn plan(
     let place = Place::of(cx, state);
     let making = Making::new(cx, settings, &place);
     let _held = place.environment.hold(cx, Hold::Alone).await?;
-    let mut record = making.described(peers)?;
+    addressing::assign(cx, settings, &place.environment, peers).await?;
+    let mut record = making.described()?;
     if place.environment.id(&place.machine).is_none() {
         record.turn = Turn::Due(cx.identity.run.clone());
     }
@@ -53,7 +54,8 @@ pub async fn create(cx: &Context, settings: &Settings, state: &mut State) -> Res
     let place = Place::of(cx, state);
     let making = Making::new(cx, settings, &place);
     let _held = place.environment.hold(cx, Hold::Alone).await?;
-    let mut record = making.described(&cx.peers)?;
+    addressing::assign(cx, settings, &place.environment, &cx.peers).await?;
+    let mut record = making.described()?;
     note(&place, &record, state)?;
     let turn = std::mem::replace(&mut record.turn, Turn::Settled);
     place.environment.save(&record)?;
@@ -140,10 +142,8 @@ impl<'a> Making<'a> {
     }
 
     /// The record of the machine as the section now describes it. What exists keeps its name.
-    fn described(&self, peers: &Peers) -> Result<Record> {
+    fn described(&self) -> Result<Record> {
         let (cx, settings) = (self.cx, self.settings);
-        let host_name = settings.host_name(cx);
-        self.seat(peers, host_name.as_deref())?;
         let earlier = self.environment.record(&self.machine)?;
         let there = self.environment.id(&self.machine).is_some();
         let identity = match &earlier {
@@ -155,25 +155,15 @@ impl<'a> Making<'a> {
             provider: settings.provider(),
             name: labels::name(&cx.identity.instance, &identity),
             identity,
-            host_name,
-            provision: provision(settings),
+            host_name: settings.host_name(cx),
+            winrm: uses_winrm(cx),
+            provision: provision(cx, settings),
             before: before(settings, cx, &self.environment),
             data: Value::Null,
             turn: earlier.map_or(Turn::Settled, |earlier| earlier.turn),
         };
         record.data = vagrantfile::data(cx, settings, &record)?;
         Ok(record)
-    }
-
-    /// Gives every peer and this member a place in the cluster's network, where it has one.
-    fn seat(&self, peers: &Peers, host_name: Option<&str>) -> Result<()> {
-        let known = self.environment.network()?;
-        let network = known.or_else(|| Network::choose(self.settings, &self.cx.identity));
-        let Some(mut network) = network else {
-            return Ok(());
-        };
-        network.seat(peers, self.cx, host_name)?;
-        self.environment.save_network(&network)
     }
 
     /// Brings up the machine of `record`, and all others that are due; says where it is reached.
@@ -257,12 +247,15 @@ impl<'a> Making<'a> {
     }
 
     fn write_vagrantfile(&self) -> Result<()> {
+        let (cx, settings) = (self.cx, self.settings);
+        if let Some(template) = erb_template::find(cx, settings) {
+            let text = erb_template::loader(cx, settings, &self.record()?.data, &template)?;
+            self.environment.remove_file(erb_template::RENDERED)?;
+            return self.environment.write_file(VAGRANTFILE, &text);
+        }
         let (records, network) = (self.environment.records()?, self.environment.network()?);
-        let own = self
-            .settings
-            .vagrantfile_erb
-            .as_ref()
-            .map(|path| self.cx.root.join(path));
+        let own = settings.vagrantfile_erb.as_ref();
+        let own = own.map(|path| PathBuf::from(Settings::path(cx, path)));
         let text = vagrantfile::render(&records, network.as_ref(), own.as_deref())?;
         self.environment.write_file(VAGRANTFILE, &text)
     }
@@ -302,19 +295,18 @@ impl<'a> Making<'a> {
         let begun = |record: &Record| found.machines.get(&record.machine);
         // Where Vagrant came to none, it failed for all.
         let none_begun = !party.iter().any(|it| begun(it).is_some());
-        let up: Vec<&str> = party
-            .iter()
-            .filter(|it| failed.is_none() || begun(it) == Some(&Came::Ended))
-            .map(|it| it.machine.as_str())
-            .collect();
-        let mut known = if up.is_empty() {
-            Default::default()
-        } else {
-            logins(&self.vagrant(), &self.cx.plugins.transport, &up).await?
-        };
+        let is_up = |record: &Record| failed.is_none() || begun(record) == Some(&Came::Ended);
+        let mut known = BTreeMap::new();
+        for winrm in [false, true] {
+            let group = party.iter().filter(|it| is_up(it) && it.winrm == winrm);
+            let machines: Vec<&str> = group.map(|it| it.machine.as_str()).collect();
+            if !machines.is_empty() {
+                known.extend(logins(&self.vagrant(), winrm, &machines).await?);
+            }
+        }
         let outcome = |record: &Record| {
             let machine = record.machine.as_str();
-            if up.contains(&machine) {
+            if is_up(record) {
                 let login = known.remove(machine);
                 let silent = || Error::machine("vagrant does not say where the machine is reached");
                 return Some(login.ok_or_else(silent));
@@ -329,20 +321,23 @@ impl<'a> Making<'a> {
 /// Where machines are reached, by name.
 pub async fn logins(
     vagrant: &Vagrant<'_>,
-    transport: &str,
+    winrm: bool,
     machines: &[&str],
 ) -> Result<BTreeMap<String, Login>> {
-    let word = if transport.contains("winrm") {
-        "winrm-config"
-    } else {
-        "ssh-config"
-    };
+    let word = if winrm { "winrm-config" } else { "ssh-config" };
     let found = vagrant.ask(&[&[word], machines].concat()).await?;
-    Ok(ssh_config::parse(&found.plain))
+    Ok(ssh_config::parse(&found.plain, ssh_config::is_wsl()))
 }
 
-fn provision(settings: &Settings) -> Provision {
-    match (settings.provision, settings.env.0.is_empty()) {
+/// Whether Vagrant's login for WinRM is wanted, not that for SSH.
+pub fn uses_winrm(cx: &Context) -> bool {
+    cx.plugins.transport.contains("winrm")
+}
+
+fn provision(cx: &Context, settings: &Settings) -> Provision {
+    // An ERB template does not define our provisioner for `env`.
+    let skips_env = settings.env.0.is_empty() || erb_template::find(cx, settings).is_some();
+    match (settings.provision, skips_env) {
         (true, _) => Provision::All,
         (false, false) => Provision::Environment,
         (false, true) => Provision::None,

@@ -1,5 +1,6 @@
 //! The Vagrantfile: what a template is given of each machine, and the text that it makes of all.
 
+use std::net::Ipv4Addr;
 use std::path::Path;
 
 use banquet_sdk::{Context, Error, Result};
@@ -10,7 +11,7 @@ use serde_json::{Map, Value, json};
 use crate::network::Network;
 use crate::record::Record;
 use crate::ruby;
-use crate::settings::Settings;
+use crate::settings::{MoreSettings, Settings};
 use crate::{customize, labels};
 
 const BUILTIN: &str = include_str!("Vagrantfile.hbs");
@@ -43,7 +44,16 @@ pub fn data(cx: &Context, settings: &Settings, record: &Record) -> Result<Value>
         "folders": folders(cx, settings)?,
         "customize": customize::lines(settings, &record.name, &arguments)?,
         "environment": environment(settings),
+        "cachier": MoreSettings::of(cx)?.cachier_scope(),
     }))
+}
+
+/// Fails for the settings for which [`data`] fails.
+pub fn check(cx: &Context, settings: &Settings) -> Result<()> {
+    access(settings)?;
+    networks(settings)?;
+    folders(cx, settings)?;
+    customize::lines(settings, "", &[]).map(drop)
 }
 
 /// The settings `config.vm`.
@@ -145,6 +155,13 @@ fn networks(settings: &Settings) -> Result<Vec<Value>> {
         has_ssh |= options.get("id").is_some_and(|id| id == "ssh");
         all.push(json!({"kind": format!(":{kind}"), "options": options}));
     }
+    if settings.provider() == "hyperv" && all.is_empty() {
+        // Without a name, Vagrant asks on the terminal which of several switches to use.
+        let switch = std::env::var("KITCHEN_HYPERV_SWITCH").unwrap_or_default();
+        let switch = Some(switch.trim_matches(['"', '\''])).filter(|it| !it.is_empty());
+        let options = json!({"bridge": switch.unwrap_or("Default Switch")});
+        all.push(json!({"kind": ":public_network", "options": options}));
+    }
     if settings.is_docker() && !has_ssh {
         // The engine chooses a port: Vagrant's choice may be another's by the time it is used.
         let options = json!({"guest": 22, "host": 2222, "id": "ssh", "disabled": true});
@@ -168,6 +185,15 @@ pub fn forwarded_host_ports(settings: &Settings) -> Vec<u16> {
     let hosts = forwarded.filter_map(|(_, options)| options.get("host"));
     hosts
         .filter_map(|port| port.to_string().trim_matches('"').parse().ok())
+        .collect()
+}
+
+/// The addresses that the settings give the machine in private networks.
+pub fn fixed_addresses(settings: &Settings) -> Vec<Ipv4Addr> {
+    let networks = settings.network.iter().filter_map(parts);
+    let private = networks.filter(|(kind, _)| *kind == "private_network");
+    private
+        .filter_map(|(_, options)| options.get("ip")?.as_str()?.parse().ok())
         .collect()
 }
 
@@ -278,8 +304,42 @@ fn placed(record: &Record, network: &Network) -> Value {
     data
 }
 
+/// Makes a member's host name resolve to the address that its peers use. Otherwise Vagrant maps it to
+/// 127.0.N.1, and a service that binds to the name cannot be reached. Docker writes the hosts file
+/// of a container itself.
+fn bind_host_name(record: &Record, data: &mut Value) {
+    // Vagrant deletes each line of the hosts file that contains the name.
+    let is_safe = |name: &String| !"localhost.localdomain".contains(name.as_str());
+    let is_virtual_member = record.identity.cluster.is_some() && record.provider != "docker";
+    if !is_virtual_member || !record.host_name.as_ref().is_some_and(is_safe) {
+        return;
+    }
+    let Some(networks) = data["networks"].as_array_mut() else {
+        return;
+    };
+    // Vagrant allows the option on one network only.
+    let has_option = |it: &Value| {
+        ["hostname", ":hostname"]
+            .iter()
+            .any(|key| it["options"].get(key).is_some())
+    };
+    if networks.iter().any(has_option) {
+        return;
+    }
+    let mut private = networks.iter_mut().filter(|it| it["kind"] == PRIVATE);
+    if let Some(network) = private.find(|it| it["options"]["ip"].is_string()) {
+        network["options"]["hostname"] = true.into();
+    }
+}
+
 /// Largest template, in bytes.
 const LARGEST: u64 = 16 << 20;
+
+/// The text of a template or Vagrantfile of the project, or the reason why it cannot be read.
+pub fn read_template(path: &Path) -> Result<String, String> {
+    let bytes = file::read(path, LARGEST).map_err(|error| error.to_string())?;
+    String::from_utf8(bytes).map_err(|error| error.to_string())
+}
 
 /// The Vagrantfile of the machines, from the template at `own` or the built-in one.
 pub fn render(records: &[Record], network: Option<&Network>, own: Option<&Path>) -> Result<String> {
@@ -289,20 +349,13 @@ pub fn render(records: &[Record], network: Option<&Network>, own: Option<&Path>)
     let failed = |error: String| Error::config("/vagrantfile_erb", format!("{name}: {error}"));
     let template = match own {
         None => BUILTIN.to_owned(),
-        Some(path) => {
-            let bytes = file::read(path, LARGEST).map_err(|error| failed(error.to_string()))?;
-            String::from_utf8(bytes).map_err(|error| failed(error.to_string()))?
-        }
+        Some(path) => read_template(path).map_err(failed)?,
     };
-    if template.contains("<%") {
-        let error = failed("it is written in ERB".into());
-        let hint = "Write it in Handlebars; `machines` has all that the configuration says..";
-        return Err(error.hint(hint));
-    }
     template::check(&template).map_err(failed)?;
-    let machine = |record: &Record| match network {
-        Some(network) => placed(record, network),
-        None => record.data.clone(),
+    let machine = |record: &Record| {
+        let mut data = network.map_or_else(|| record.data.clone(), |it| placed(record, it));
+        bind_host_name(record, &mut data);
+        data
     };
     let machines: Vec<Value> = records.iter().map(machine).collect();
     let files = machines

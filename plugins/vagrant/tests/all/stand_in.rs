@@ -66,6 +66,29 @@ async fn a_cluster_is_one_vagrant_up() {
 }
 
 #[tokio::test]
+async fn each_member_gets_the_login_of_its_own_transport() {
+    for first in [0, 1] {
+        let (project, vagrant) = (Project::new(), StandIn::new());
+        let mut members =
+            ["linux", "windows"].map(|it| project.machine(Some("shop"), it, vagrant.section()));
+        members[1].cx.plugins.transport = "winrm".into();
+        let peers = banquet_sdk::Peers(members.iter().map(|it| it.peer()).collect());
+        for member in &mut members {
+            Vagrant
+                .gossip(&member.cx, &peers, &mut member.state)
+                .await
+                .unwrap();
+        }
+        members[first].create().await.unwrap();
+        members[1 - first].create().await.unwrap();
+        let logins = members.map(|it| json!([it.state.get("port"), it.state.get("password")]));
+        assert_eq!(logins, [json!([2222, null]), json!([55985, "secret"])]);
+        let calls = vagrant.calls();
+        assert_eq!(calls.iter().filter(|it| it.starts_with("up")).count(), 1);
+    }
+}
+
+#[tokio::test]
 async fn one_that_does_not_boot_keeps_no_other_from_it() {
     let (project, vagrant) = (Project::new(), StandIn::new());
     vagrant.write(
@@ -255,7 +278,7 @@ async fn a_template_of_ones_own_and_a_command_before() {
     )
     .unwrap();
     let error = project
-        .machine(None, "web", section.clone())
+        .machine(None, "web", section)
         .create()
         .await
         .unwrap_err();
@@ -264,11 +287,6 @@ async fn a_template_of_ones_own_and_a_command_before() {
         (ErrorKind::Config, Some("/vagrantfile_erb"))
     );
     assert!(error.message.contains("mine.hbs"), "{error}");
-    std::fs::write(project.root.path().join("mine.hbs"), "<%= config[:box] %>").unwrap();
-    let machine = &mut project.machine(None, "web", section);
-    let error = machine.create().await.unwrap_err();
-    assert!(error.message.ends_with("it is written in ERB"), "{error}");
-    machine.destroy().await;
 }
 
 #[tokio::test]

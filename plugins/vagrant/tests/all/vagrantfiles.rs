@@ -1,6 +1,7 @@
 //! The real Vagrant reads the Vagrantfiles that the driver writes for all of its providers.
 #![cfg(unix)]
 
+use std::path::Path;
 use std::process::Command;
 
 use crate::support::{self, Project, StandIn};
@@ -17,11 +18,70 @@ fn rich(section: Value, provider: &str) -> Value {
         "vm_hostname": format!("{}.example", provider.replace('_', "-")), "guest": "debian", "communicator": "ssh",
         "boot_timeout": "60", "env": ["A='b c'"], "username": "u", "password": "p#{1}",
         "ssh": {"insert_key": false, "forward_agent": true}, "winrm": {"timeout": 5},
-        "use_cached_chef_client": true, "kitchen_cache_directory": "cache", "gui": false, "linked_clone": true,
+        "use_cached_chef_client": true, "kitchen_cache_directory": "cache", "cachier": true, "gui": false, "linked_clone": true,
     });
     let settings = section.as_object_mut().unwrap();
     settings.extend(more.as_object().unwrap().clone());
     section
+}
+
+const ERB: &str = r#"Vagrant.configure("2") do |c|
+  c.vm.box = "<%= config[:box] %>"
+  c.vm.hostname = "<%= config[:vm_hostname] %>"
+<% config[:synced_folders].each do |source, target, options| %>
+  c.vm.synced_folder <%= source.inspect %>, <%= target.inspect %>, <%= options %>
+<% end %>
+  # <%= instance.name %> <%= instance.platform.name %> <%= config[:customize][:memory] %> <%= config[:note] %>
+  # <%= SecureRandom.uuid %> <%= config[:ssh].size + config[:network].size %>
+end
+"#;
+
+#[tokio::test]
+async fn vagrant_renders_a_template_in_erb_once_for_each_create() {
+    if !support::vagrant() {
+        return;
+    }
+    let (project, stand_in) = (Project::new(), StandIn::new());
+    std::fs::write(project.root.path().join("Vagrantfile.erb"), ERB).unwrap();
+    let mut section = stand_in.section();
+    section["vagrantfile_erb"] = json!("Vagrantfile.erb");
+    section["customize"] = json!({"memory": 512});
+    section["synced_folders"] = json!([[".", "/%{instance_name}", {"create": true}]]);
+    section["note"] = json!("#{text}");
+    let mut machine = project.machine(None, "web", section);
+    machine.create().await.unwrap();
+    let root = project.environment("web-linux");
+    let rendered = || {
+        validate(&root);
+        std::fs::read_to_string(root.join("Vagrantfile.rendered")).unwrap()
+    };
+    let first = rendered();
+    for expected in [
+        r#"c.vm.box = "mine""#,
+        r#"c.vm.hostname = "web-linux.vagrantup.com""#,
+        r#""/web-linux", create: true"#,
+        "# web-linux linux 512 #{text}",
+    ] {
+        assert!(first.contains(expected), "{expected}: {first}");
+    }
+    assert_eq!(rendered(), first);
+    machine.create().await.unwrap();
+    assert_ne!(rendered(), first);
+    machine.destroy().await;
+}
+
+/// Asserts that the real Vagrant accepts the environment. Returns the Vagrantfile.
+fn validate(root: &Path) -> String {
+    let validated = Command::new("vagrant")
+        .args(["validate", "--ignore-provider"])
+        .current_dir(root)
+        .env("VAGRANT_CHECKPOINT_DISABLE", "1")
+        .output()
+        .unwrap();
+    let said = String::from_utf8_lossy(&validated.stderr);
+    let text = std::fs::read_to_string(root.join("Vagrantfile")).unwrap();
+    assert!(validated.status.success(), "{said}\n{text}");
+    text
 }
 
 #[tokio::test]
@@ -52,16 +112,7 @@ async fn vagrant_finds_no_fault_with_them() {
     for member in &mut members {
         member.create().await.unwrap();
     }
-    let root = project.environment("shop");
-    let validated = Command::new("vagrant")
-        .args(["validate", "--ignore-provider"])
-        .current_dir(&root)
-        .env("VAGRANT_CHECKPOINT_DISABLE", "1")
-        .output()
-        .unwrap();
-    let said = String::from_utf8_lossy(&validated.stderr);
-    let text = std::fs::read_to_string(root.join("Vagrantfile")).unwrap();
-    assert!(validated.status.success(), "{said}\n{text}");
+    let text = validate(&project.environment("shop"));
     assert_eq!(
         text.matches("config.vm.define").count(),
         providers.len(),

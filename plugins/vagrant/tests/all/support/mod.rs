@@ -146,7 +146,15 @@ impl StandIn {
 
     /// A driver's section that uses it.
     pub fn section(&self) -> Value {
-        json!({"provider": "virtualbox", "box": "mine", "vagrant_binary": self.program})
+        json!({
+            "provider": "virtualbox", "box": "mine", "vagrant_binary": self.program,
+            "lease_directory": self.leases(),
+        })
+    }
+
+    /// The directory of the leases. Projects that use the same stand-in are on one workstation.
+    pub fn leases(&self) -> PathBuf {
+        self.dir.path().join("leases")
     }
 
     /// What it was called with.
