@@ -77,14 +77,14 @@ async fn adopt(api: &Api<'_>, state: &State) -> Result<Option<String>> {
 async fn launch(api: &Api<'_>, state: &mut State) -> Result<String> {
     let (settings, identity) = (&api.settings, &api.cx.identity);
     let image = lookup::image(api).await?;
-    if image["status"] != "active" {
+    if settings.boots_image() && image["status"] != "active" {
         lookup::await_image(api, text(&image["id"])).await?;
     }
     let username = settings
         .username
         .as_ref()
         .map(|it| &*it.0)
-        .or_else(|| lookup::username(&image));
+        .or_else(|| lookup::username(&image, &identity.platform));
     if let (None, Some(username)) = (api.cx.transport_setting("username"), username) {
         state.set("username", username);
     }
@@ -106,7 +106,7 @@ async fn launch(api: &Api<'_>, state: &mut State) -> Result<String> {
         .iter()
         .map(|id| json!({"port": id}))
         .collect();
-    let volumes = volumes(&settings.block_device_mapping.0, &image["id"]);
+    let volumes = volumes(&settings.block_device_mapping.0, &image);
     let flavor = lookup::flavor(api, &image).await?;
     let (key, group) = (key_pair(api, state).await?, server_group(api, state).await?);
     state.set("openstack_pair", &*key);
@@ -164,15 +164,20 @@ fn volumes(volumes: &[Volume], image: &Value) -> Option<Value> {
         let (source, id) = match (&volume.volume_id, &volume.snapshot_id) {
             (Some(id), _) => ("volume", json!(id)),
             (_, Some(id)) => ("snapshot", json!(id)),
-            _ if index == 0 => ("image", image.clone()),
+            _ if index == 0 => ("image", image["id"].clone()),
             _ => ("blank", Value::Null),
+        };
+        // Nova refuses a volume from an image without a size.
+        let size = match &volume.volume_size {
+            None if source == "image" => json!(lookup::disk_size(image)),
+            size => json!(size),
         };
         without_nulls(json!({
             "source_type": source,
             "uuid": id,
             "destination_type": "volume",
             "boot_index": if index == 0 { 0 } else { -1 },
-            "volume_size": volume.volume_size,
+            "volume_size": size,
             "volume_type": volume.volume_type,
             "device_name": volume.device_name,
             "delete_on_termination": volume.delete_on_termination.unwrap_or(source != "volume"),
@@ -252,7 +257,7 @@ mod tests {
             volume_id: Some("mine".into()),
             ..Volume::default()
         };
-        let mapped = volumes(&[Volume::default(), existing], &json!("debian")).unwrap();
+        let mapped = volumes(&[Volume::default(), existing], &json!({"id": "debian"})).unwrap();
         let brief = |it: &Value| json!([it["uuid"], it["boot_index"], it["delete_on_termination"]]);
         assert_eq!(
             items(&mapped).iter().map(brief).collect::<Value>(),

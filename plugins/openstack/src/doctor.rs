@@ -25,7 +25,7 @@ pub async fn examine(api: &Api<'_>) -> Result<Vec<Finding>> {
     if let Some(name) = &api.settings.key_name {
         keep(api.get(NOVA, &KEY_PAIR.path_of(&name.0)).await);
     }
-    if !image.is_null() && image["status"] != "active" {
+    if api.settings.boots_image() && !image.is_null() && image["status"] != "active" {
         errors.push(
             Error::machine(format!(
                 "the image {} is {}",

@@ -22,7 +22,8 @@ async fn list(api: &Api<'_>, service: Service, path: &str, key: &str) -> Result<
     .await
 }
 
-/// The image, in any status.
+/// The image, in any status. A server that boots from a volume or a snapshot uses it only for the
+/// user and the flavor, so the result is null if none fits its platform.
 pub async fn image(api: &Api<'_>) -> Result<Value> {
     // Community images and hidden ones are not in the list.
     if let Some(id) = &api.settings.image_id {
@@ -35,6 +36,9 @@ pub async fn image(api: &Api<'_>) -> Result<Value> {
     let platform = &api.cx.identity.platform;
     match &api.settings.image_ref {
         Some(name) => choose(items(&images), &name.0, "image", "/image_ref"),
+        None if !api.settings.boots_image() => Ok(image_for(items(&images), platform)
+            .cloned()
+            .unwrap_or_default()),
         None => image_for(items(&images), platform).cloned().ok_or_else(|| {
             not_one(
                 "/image_ref",
@@ -102,13 +106,16 @@ pub async fn await_image(api: &Api<'_>, id: &str) -> Result<()> {
     })
 }
 
-/// The user for whom the image installs the key.
-pub fn username(image: &Value) -> Option<&str> {
+/// The user for whom the image installs the key. Without an image, the platform's name decides.
+pub fn username<'a>(image: &'a Value, platform: &str) -> Option<&'a str> {
     let stated = ["os_admin_user", "default_user"]
         .iter()
         .find_map(|key| image[key].as_str());
     stated.or_else(|| {
-        let platform = Platform::of_image(text(&image["name"]), None)?;
+        let platform = match image {
+            Value::Null => Platform::of_name(platform)?,
+            image => Platform::of_image(text(&image["name"]), None)?,
+        };
         Some(match platform.family {
             Family::Alma => "almalinux",
             Family::Centos if platform.numbers() < vec![9] => "centos",
@@ -124,6 +131,17 @@ pub fn username(image: &Value) -> Option<&str> {
     })
 }
 
+/// The smallest disk that holds the image, in GiB; none if glance does not know its size.
+pub fn disk_size(image: &Value) -> Option<u64> {
+    let contents = image["virtual_size"]
+        .as_u64()
+        .map(|it| it.div_ceil(1 << 30));
+    image["min_disk"]
+        .as_u64()
+        .max(contents)
+        .filter(|it| *it > 0)
+}
+
 pub async fn flavor(api: &Api<'_>, image: &Value) -> Result<Value> {
     let flavors = list(api, NOVA, "/flavors/detail", "flavors").await?;
     let flavors = items(&flavors);
@@ -131,16 +149,20 @@ pub async fn flavor(api: &Api<'_>, image: &Value) -> Result<Value> {
         (Some(id), _) => choose(flavors, &id.0, "flavor", "/flavor_id"),
         (_, Some(name)) => choose(flavors, &name.0, "flavor", "/flavor_ref"),
         _ => {
-            let disk = image["min_disk"].as_u64().max(
-                image["virtual_size"]
-                    .as_u64()
-                    .map(|it| it.div_ceil(1 << 30)),
-            );
+            // With a volume as the first disk, nova ignores the disk of the flavor.
+            let needs_disk = api.settings.block_device_mapping.0.is_empty();
+            let disk = disk_size(image).filter(|_| needs_disk);
             let large_enough = flavors.iter().filter(|it| {
                 it["ram"].as_u64() >= image["min_ram"].as_u64() && it["disk"].as_u64() >= disk
             });
-            let smallest =
-                large_enough.min_by_key(|it| ["ram", "vcpus", "disk"].map(|key| it[key].as_u64()));
+            let smallest = large_enough.min_by_key(|it| {
+                // By default, only administrators may boot an image with a flavor that has no disk.
+                let lacks_disk = needs_disk && it["disk"] == 0;
+                (
+                    lacks_disk,
+                    ["ram", "vcpus", "disk"].map(|key| it[key].as_u64()),
+                )
+            });
             smallest.cloned().ok_or_else(|| {
                 not_one(
                     "/flavor_ref",
@@ -292,7 +314,7 @@ mod tests {
             assert_eq!(image_for(&all, platform), all.get(index), "{platform}");
         }
         assert_eq!(
-            [username(&all[3]), username(&all[4])],
+            [username(&all[3], "any"), username(&all[4], "debian-12")],
             [Some("rocky"), None]
         );
     }

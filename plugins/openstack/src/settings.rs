@@ -104,7 +104,7 @@ pub struct Volume {
     pub volume_id: Option<String>,
     /// The snapshot from which a new volume is made; default: the image for the first, else empty.
     pub snapshot_id: Option<String>,
-    /// The size in GiB.
+    /// The size in GiB; default: that of the snapshot or the image.
     pub volume_size: Option<Text>,
     /// The type of a new volume.
     pub volume_type: Option<String>,
@@ -181,6 +181,12 @@ impl Settings {
             }
         }
         Ok(())
+    }
+
+    /// Whether the first disk is made from an image, not from a volume or a snapshot.
+    pub fn boots_image(&self) -> bool {
+        let first = self.block_device_mapping.0.first();
+        first.is_none_or(|it| it.volume_id.is_none() && it.snapshot_id.is_none())
     }
 
     /// How long an image or a server may take to change its status.
