@@ -3,10 +3,11 @@
 use aws_sdk_ec2::types::InstanceStateName;
 use banquet_sdk::{Context, Error, Residue, Result, State};
 use banquet_sdk_tools::cloud::key::KeyPair;
-use banquet_sdk_tools::cloud::password;
+use banquet_sdk_tools::cloud::{self, password};
 use tokio::sync::Mutex;
 
 use crate::client::{Account, ENDPOINT, REGION};
+use crate::errors::{Cause, Refusal};
 use crate::images::{self, Chosen};
 use crate::launch::{self, Launch, Launched};
 use crate::machine::{self, ID, TOKEN};
@@ -55,10 +56,12 @@ impl Creation<'_> {
                 .instance_id(&id)
                 .send()
                 .await;
-            Ok(answer
-                .map_err(self.account.doing("ask for the password"))?
-                .password_data
-                .unwrap_or_default())
+            match answer.map_err(Refusal::from) {
+                Ok(answer) => Ok(answer.password_data.unwrap_or_default()),
+                // The new machine may not be known to this part of EC2 yet.
+                Err(refusal) if refusal.cause() == Cause::Absent => Ok(String::new()),
+                Err(refusal) => Err(self.account.error("ask for the password", &refusal)),
+            }
         };
         password::note(self.cx, state, self.settings.retryable_sleep.0, ask).await
     }
@@ -66,7 +69,12 @@ impl Creation<'_> {
     /// The machine that the state names, switched on, or that was asked for with the noted token.
     async fn known(&self, state: &mut State) -> Result<Option<String>> {
         if let Some(id) = state.str(ID).map(String::from) {
-            let found = machine::find(self.account, &id).await?;
+            let find = || machine::find(self.account, &id);
+            let mut found = find().await?;
+            // A machine that has no address yet may be too new for EC2 to report it.
+            if found.is_none() && state.str("hostname").is_none() {
+                found = cloud::appears(self.cx, self.settings.consistency_wait.0, find).await?;
+            }
             if let Some(found) = found.filter(machine::is_alive) {
                 if !self.owner.owns(found.tags()) {
                     let message =

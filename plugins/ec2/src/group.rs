@@ -8,6 +8,7 @@ use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::removal;
 
 use crate::client::Account;
+use crate::consistency::{self, GROUP_NOT_FOUND};
 use crate::errors::{Cause, Refusal};
 use crate::settings::Settings;
 use crate::tags::{Owner, filter, specification};
@@ -52,6 +53,7 @@ pub async fn named(account: &Account, settings: &Settings, vpc: &str) -> Result<
 /// lock; other processes may still be at it too.
 pub async fn ensure(
     account: &Account,
+    cx: &Context,
     owner: &Owner,
     settings: &Settings,
     vpc: &str,
@@ -63,7 +65,7 @@ pub async fn ensure(
     let group = match found {
         Some(group) => group,
         None => {
-            let id = create(account, owner, vpc).await?;
+            let id = create(account, cx, owner, settings, vpc).await?;
             let by_id = vec![filter("group-id", [&id])];
             let made = list(account, by_id).await?.into_iter().next();
             made.unwrap_or_else(|| SecurityGroup::builder().group_id(id).build())
@@ -72,13 +74,19 @@ pub async fn ensure(
     let id = group.group_id().unwrap_or_default().to_owned();
     for permission in wanted(&id, &settings.security_group_cidr_ip.0, windows) {
         if !has(group.ip_permissions(), &permission) {
-            allow(account, &id, permission).await?;
+            allow(account, cx, settings, &id, permission).await?;
         }
     }
     Ok(id)
 }
 
-async fn create(account: &Account, owner: &Owner, vpc: &str) -> Result<String> {
+async fn create(
+    account: &Account,
+    cx: &Context,
+    owner: &Owner,
+    settings: &Settings,
+    vpc: &str,
+) -> Result<String> {
     let name = owner.shared_name();
     let request = account
         .client
@@ -92,12 +100,15 @@ async fn create(account: &Account, owner: &Owner, vpc: &str) -> Result<String> {
         ));
     match request.send().await.map_err(Refusal::from) {
         Ok(made) => Ok(made.group_id.unwrap_or_default()),
-        // Another member was first.
+        // Another member was first. Lists may not show its group yet.
         Err(refusal) if refusal.cause() == Cause::Duplicate => {
             let by_name = vec![filter("group-name", [&name]), filter("vpc-id", [vpc])];
-            let found = list(account, by_name).await?.into_iter().next();
+            let listed = || async { Ok(list(account, by_name.clone()).await?.pop()) };
+            let doing = "waiting for the security group";
+            let (interval, limit) = (settings.retryable_sleep.0, settings.patience());
+            let found = cx.poll(doing, interval, limit, listed).await?;
             found
-                .and_then(|group| group.group_id)
+                .group_id
                 .ok_or_else(|| account.error("make the security group", &refusal))
         }
         Err(refusal) => Err(account.error("make the security group", &refusal)),
@@ -162,16 +173,25 @@ fn has(there: &[IpPermission], wanted: &IpPermission) -> bool {
     })
 }
 
-async fn allow(account: &Account, id: &str, permission: IpPermission) -> Result<()> {
+async fn allow(
+    account: &Account,
+    cx: &Context,
+    settings: &Settings,
+    id: &str,
+    permission: IpPermission,
+) -> Result<()> {
     let request = account
         .client
         .authorize_security_group_ingress()
         .group_id(id)
         .ip_permissions(permission);
-    match request.send().await.map_err(Refusal::from) {
-        Err(refusal) if refusal.cause() != Cause::Duplicate => {
-            Err(account.error("let the members reach each other", &refusal))
+    let send = || async { request.clone().send().await.map_err(Refusal::from) };
+    let doing = "let the members reach each other";
+    match consistency::retry(cx, settings, &[GROUP_NOT_FOUND], send).await {
+        Err(refusal) if refusal.code == GROUP_NOT_FOUND => {
+            Err(consistency::gave_up(doing, &refusal))
         }
+        Err(refusal) if refusal.cause() != Cause::Duplicate => Err(account.error(doing, &refusal)),
         _ => Ok(()),
     }
 }

@@ -1,6 +1,6 @@
 //! The image of an instance: the one that is named, or the best of those that a search finds.
 
-use aws_sdk_ec2::types::{Image, ImageState};
+use aws_sdk_ec2::types::{BootModeValues, Image, ImageState};
 use banquet_sdk::{Error, Result};
 use banquet_sdk_tools::cloud::platform::{Family, Platform};
 
@@ -9,27 +9,20 @@ use crate::errors::{Cause, Refusal};
 use crate::settings::Settings;
 use crate::tags::filter;
 
+/// Parts of the names of images that are not releases.
+const PREVIEWS: [&str; 4] = ["beta", "prerelease", "rawhide", "-eln-"];
+
 /// What the rest must know of an image.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chosen {
     pub id: String,
     /// The platform that its name suggests.
     pub platform: Option<Platform>,
-    arm: bool,
-    /// Whether it runs on current types.
-    hvm: bool,
+    /// The types to try if none is named.
+    pub default_types: &'static [&'static str],
 }
 
 impl Chosen {
-    /// The type where none is named: what the free tier has.
-    pub fn default_type(&self) -> &'static str {
-        match (self.arm, self.hvm) {
-            (true, _) => "t4g.micro",
-            (false, true) => "t2.micro",
-            (false, false) => "t1.micro",
-        }
-    }
-
     pub fn is_windows(&self) -> bool {
         let platform = self.platform.as_ref();
         platform.is_some_and(|it| it.family == Family::Windows)
@@ -39,11 +32,25 @@ impl Chosen {
         Self {
             id: image.image_id().unwrap_or_default().into(),
             platform: platform(image),
-            arm: architecture(image).is_some_and(|it| it.starts_with("arm64")),
-            hvm: image
-                .virtualization_type()
-                .is_none_or(|it| it.as_str() == "hvm"),
+            default_types: default_types(image),
         }
+    }
+}
+
+/// The smallest types that can run the image. The free tier of new accounts has t3 but not t2. A few
+/// old zones have only t2, which cannot boot with UEFI. t3 needs the network driver ENA.
+fn default_types(image: &Image) -> &'static [&'static str] {
+    let virtualization = image.virtualization_type();
+    if architecture(image).is_some_and(|it| it.starts_with("arm64")) {
+        &["t4g.micro"]
+    } else if virtualization.is_some_and(|it| it.as_str() != "hvm") {
+        &["t1.micro"]
+    } else if image.boot_mode() == Some(&BootModeValues::Uefi) {
+        &["t3.micro"]
+    } else if image.ena_support() == Some(true) {
+        &["t3.micro", "t2.micro"]
+    } else {
+        &["t2.micro"]
     }
 }
 
@@ -148,8 +155,8 @@ fn filter_name(key: &str) -> String {
 }
 
 /// The best image, by kitchen-ec2's rules (standard_platform.rb): the newest version of the system,
-/// then full virtualization, then EBS on a solid disk, then x86-64, then the newest build. A beta is
-/// taken only where there is nothing else.
+/// then full virtualization, then EBS on a solid disk, then x86-64, then the newest build. A preview is
+/// taken only where there is nothing else. Of FreeBSD's variants, only cloud-init has sudo.
 fn best(images: &[Image]) -> Option<&Image> {
     let usable = |image: &&Image| image.state().is_none_or(|it| *it == ImageState::Available);
     images.iter().filter(usable).max_by_key(|image| {
@@ -158,7 +165,7 @@ fn best(images: &[Image]) -> Option<&Image> {
         // Longer numbers are builds: only the first two say which system it is.
         let version: Vec<u32> = numbers.unwrap_or_default().into_iter().take(2).collect();
         (
-            !name.contains("beta"),
+            !PREVIEWS.iter().any(|it| name.contains(it)),
             version,
             image
                 .virtualization_type()
@@ -168,6 +175,7 @@ fn best(images: &[Image]) -> Option<&Image> {
                 .is_some_and(|it| it.as_str() == "ebs"),
             has_solid_disk(image),
             architecture(image) == Some("x86_64"),
+            name.starts_with("freebsd") && name.contains("cloud-init"),
             image.creation_date().unwrap_or_default().to_owned(),
         )
     })
@@ -252,13 +260,46 @@ mod tests {
     }
 
     #[test]
+    fn releases_of_fedora_and_the_general_variant_of_freebsd_win() {
+        let fedora = |rest: &str| image(&format!("Fedora-Cloud-Base-{rest}"), "1").build();
+        let images = [
+            fedora("39-1.5.x86_64-hvm-eu-west-1-gp3-0"),
+            fedora("AmazonEC2.x86_64-42-20250415.0"),
+            fedora("AmazonEC2.x86_64-41-20250901.0"),
+            fedora("AmazonEC2.x86_64-43-Prerelease-20250820.0"),
+            fedora("AmazonEC2.x86_64-Rawhide-20250820.0"),
+            fedora("AmazonEC2.x86_64-ELN-20250820.0"),
+        ];
+        assert!(best_of(&images).contains("-42-"), "{}", best_of(&images));
+        let images = [
+            image("FreeBSD 14.3-RELEASE-amd64 cloud-init UFS", "1").build(),
+            image("FreeBSD 14.3-RELEASE-amd64 builder ZFS", "2").build(),
+        ];
+        assert!(best_of(&images).contains("cloud-init"));
+    }
+
+    #[test]
     fn a_type_is_chosen_by_the_image() {
-        let arm = image("debian-12", "1").architecture(ArchitectureValues::Arm64);
-        assert_eq!(Chosen::of(&arm.build()).default_type(), "t4g.micro");
-        assert_eq!(
-            Chosen::of(&image("x", "1").build()).default_type(),
-            "t2.micro"
-        );
+        let old = || image("x", "1");
+        let current = || old().ena_support(true);
+        for (image, types) in [
+            (
+                current().architecture(ArchitectureValues::Arm64),
+                &["t4g.micro"][..],
+            ),
+            (current().boot_mode(BootModeValues::Uefi), &["t3.micro"]),
+            (
+                current().boot_mode(BootModeValues::UefiPreferred),
+                &["t3.micro", "t2.micro"],
+            ),
+            (old(), &["t2.micro"]),
+            (
+                old().virtualization_type(VirtualizationType::Paravirtual),
+                &["t1.micro"],
+            ),
+        ] {
+            assert_eq!(default_types(&image.build()), types);
+        }
     }
 
     #[test]

@@ -16,6 +16,12 @@ pub const NAME: &str = "auto_key_id";
 pub async fn import(key: &KeyPair, account: &Account, owner: &Owner) -> Result<()> {
     match ask(key, account, owner).await {
         Err(refusal) if refusal.cause() == Cause::Duplicate => {}
+        Err(refusal) if refusal.code == "UnauthorizedOperation" => {
+            return Err(account.error("import the key pair", &refusal).hint(
+                "Allow ec2:ImportKeyPair (kitchen-ec2 needs ec2:CreateKeyPair instead), or set \
+                 `aws_ssh_key_id`.",
+            ));
+        }
         done => return done.map_err(account.doing("import the key pair")),
     }
     if !key.fresh {

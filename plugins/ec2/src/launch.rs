@@ -7,6 +7,7 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 use crate::client::Account;
+use crate::consistency::{self, GROUP_NOT_FOUND, KEY_NOT_FOUND};
 use crate::errors::{Cause, Refusal};
 use crate::group;
 use crate::images::Chosen;
@@ -85,7 +86,8 @@ impl Launch<'_> {
     }
 
     async fn round(&self, spot: bool) -> Result<Round> {
-        let usual = [self.image.default_type().to_owned()];
+        let usual = self.image.default_types.iter();
+        let usual: Vec<String> = usual.map(|it| (*it).to_owned()).collect();
         let types = match &self.settings.instance_type.0[..] {
             [] => &usual[..],
             types => types,
@@ -133,7 +135,15 @@ impl Launch<'_> {
         }
         let _turn = self.turn.lock().await;
         let windows = self.image.is_windows() || self.cx.platform.os == "windows";
-        let id = group::ensure(self.account, self.owner, self.settings, vpc, windows).await?;
+        let id = group::ensure(
+            self.account,
+            self.cx,
+            self.owner,
+            self.settings,
+            vpc,
+            windows,
+        )
+        .await?;
         Ok(vec![id])
     }
 
@@ -150,8 +160,12 @@ impl Launch<'_> {
                 request.instance_type, request.image
             ))
             .await;
-        let asked = request.input().send_with(&self.account.client).await;
-        let refusal = match asked.map_err(Refusal::from) {
+        let send = || async {
+            let sent = request.input().send_with(&self.account.client).await;
+            sent.map_err(Refusal::from)
+        };
+        let codes = self.transient_codes();
+        let refusal = match consistency::retry(self.cx, self.settings, &codes, send).await {
             Ok(answer) => {
                 let id = answer.instances().first().and_then(|it| it.instance_id());
                 let none = || Error::machine("make the machine: EC2 names none");
@@ -159,6 +173,9 @@ impl Launch<'_> {
             }
             Err(refusal) => refusal,
         };
+        if codes.contains(&refusal.code.as_str()) {
+            return Err(consistency::gave_up("make the machine", &refusal));
+        }
         match refusal.cause() {
             Cause::Capacity | Cause::Spot => Ok(Err(refusal)),
             // An earlier attempt got through, with what the section said then.
@@ -172,6 +189,17 @@ impl Launch<'_> {
                 .residue(Residue::Unknown)),
             _ => Err(self.account.error("make the machine", &refusal)),
         }
+    }
+
+    /// The codes with which EC2 says that it does not know the temporary group or key pair yet.
+    fn transient_codes(&self) -> Vec<&'static str> {
+        let group = self.settings.own_group().then_some(GROUP_NOT_FOUND);
+        let key = self
+            .settings
+            .aws_ssh_key_id
+            .is_none()
+            .then_some(KEY_NOT_FOUND);
+        group.into_iter().chain(key).collect()
     }
 
     fn nothing(&self, spot: bool, refusals: &[(Refusal, String, &Place)]) -> Error {

@@ -4,6 +4,7 @@
 //! (`create`), and can be listed again by those tags alone (`orphans`).
 
 mod client;
+mod consistency;
 mod create;
 mod driver;
 mod errors;
@@ -21,5 +22,6 @@ mod settings;
 mod snapshot;
 mod tags;
 mod values;
+mod windows;
 
 pub use driver::Ec2;

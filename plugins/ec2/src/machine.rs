@@ -1,5 +1,8 @@
 //! A machine as EC2 reports it: found by id or by tags, waited for, removed.
 
+use std::sync::OnceLock;
+use std::time::Instant;
+
 use aws_sdk_ec2::types::{Filter, Instance, InstanceStateName};
 use banquet_sdk::{Context, Error, Result, State, Status};
 use banquet_sdk_tools::cloud;
@@ -80,6 +83,14 @@ pub async fn until(
     wanted: InstanceStateName,
 ) -> Result<Instance> {
     let doing = format!("waiting for machine {id} to be {wanted}");
+    // For a moment after a start, EC2 may still report the machine as stopped.
+    let first_seen_stopped = OnceLock::new();
+    let stays_stopped = || {
+        let seen_before = first_seen_stopped.get().map(Instant::elapsed);
+        first_seen_stopped.get_or_init(Instant::now);
+        let limit = settings.consistency_wait.0.min(settings.patience() / 2);
+        seen_before.is_some_and(|it| it >= limit)
+    };
     let probe = || async {
         // EC2 may not know its own machine for a moment.
         let Some(machine) = find(account, id).await? else {
@@ -91,7 +102,9 @@ pub async fn until(
             return Ok(addressed.then_some(machine));
         }
         let dead = !is_alive(&machine)
-            || (wanted == InstanceStateName::Running && state == InstanceStateName::Stopped);
+            || (wanted == InstanceStateName::Running
+                && state == InstanceStateName::Stopped
+                && stays_stopped());
         if dead {
             Err(died(&machine, id))
         } else {

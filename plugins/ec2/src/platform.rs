@@ -3,6 +3,9 @@
 
 use banquet_sdk_tools::cloud::platform::{DEBIANS, Family, Platform};
 
+/// The account of FreeBSD's current releases, and the one that kitchen-ec2 searches.
+const FREEBSD_OWNERS: [&str; 2] = ["782442783595", "118940168514"];
+
 /// Filters of EC2's list of images that find it.
 pub fn search(platform: &Platform) -> Vec<(&'static str, Vec<String>)> {
     let version = platform.version.as_deref();
@@ -28,18 +31,22 @@ pub fn search(platform: &Platform) -> Vec<(&'static str, Vec<String>)> {
         },
         Family::Fedora => (
             "125523088429",
-            vec![match version {
-                Some(v) => format!("Fedora-Cloud-Base-{v}-*"),
-                None => "Fedora-Cloud-Base-*".into(),
-            }],
+            match version {
+                // Since Fedora 40, the variant and the architecture come before the version.
+                Some(v) => vec![
+                    format!("Fedora-Cloud-Base-AmazonEC2*-{v}-*"),
+                    format!("Fedora-Cloud-Base-{v}-*"),
+                ],
+                None => vec!["Fedora-Cloud-Base-*".into()],
+            },
         ),
-        Family::Freebsd => (
-            "118940168514",
-            vec![
+        Family::Freebsd => {
+            let names = vec![
                 format!("FreeBSD {v}*-RELEASE*"),
                 format!("FreeBSD/EC2 {v}*-RELEASE*"),
-            ],
-        ),
+            ];
+            return with_architecture(platform, ("owner-id", &FREEBSD_OWNERS), names);
+        }
         Family::Macos => ("100343932686", vec![format!("amzn-ec2-macos-{v}*")]),
         Family::Rhel => ("309956199498", vec![format!("RHEL-{v}*")]),
         Family::Rocky => ("792107900819", vec![format!("Rocky-{v}*")]),
@@ -48,18 +55,19 @@ pub fn search(platform: &Platform) -> Vec<(&'static str, Vec<String>)> {
             vec![format!("ubuntu/images/*/ubuntu-*-{v}*")],
         ),
         Family::Windows => {
-            return with_architecture(platform, ("owner-alias", "amazon"), windows(v));
+            return with_architecture(platform, ("owner-alias", &["amazon"]), windows(v));
         }
     };
-    with_architecture(platform, ("owner-id", owner), names)
+    with_architecture(platform, ("owner-id", &[owner]), names)
 }
 
 fn with_architecture(
     platform: &Platform,
-    (key, owner): (&'static str, &str),
+    (key, owners): (&'static str, &[&str]),
     names: Vec<String>,
 ) -> Vec<(&'static str, Vec<String>)> {
-    let mut search = vec![(key, vec![owner.to_owned()]), ("name", names)];
+    let owners = owners.iter().map(|it| (*it).to_owned()).collect();
+    let mut search = vec![(key, owners), ("name", names)];
     if let Some(architecture) = &platform.architecture {
         let mac = platform.family == Family::Macos && architecture == "arm64";
         let architecture = if mac { "arm64_mac" } else { architecture };
@@ -134,7 +142,7 @@ mod tests {
             ("rhel-9", "RHEL-9*"),
             ("almalinux-9", "AlmaLinux OS 9*"),
             ("rockylinux-9", "Rocky-9*"),
-            ("fedora-41", "Fedora-Cloud-Base-41-*"),
+            ("fedora-41", "Fedora-Cloud-Base-AmazonEC2*-41-*"),
             ("amazon", "al2023-ami-2023.*"),
             ("amazonlinux-2023", "al2023-ami-2023.*"),
             ("amazon-2", "amzn2-ami-hvm-2.0.*"),
@@ -187,6 +195,17 @@ mod tests {
                 "ec2-user",
                 vec![2023, 5, 20240101, 0],
             ),
+            (
+                "Fedora-Cloud-Base-AmazonEC2.x86_64-41-1.4",
+                "fedora",
+                vec![41],
+            ),
+            (
+                "Fedora-Cloud-Base-AmazonEC2.aarch64-Rawhide-20250820.0",
+                "fedora",
+                vec![],
+            ),
+            ("FreeBSD/EC2 10.1-RELEASE", "ec2-user", vec![10, 1]),
             ("Rocky-9-EC2-Base-9.3-20231113.0.x86_64", "rocky", vec![9]),
             (
                 "Windows_Server-2022-English-Full-Base-2024.01.01",

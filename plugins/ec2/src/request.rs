@@ -127,13 +127,7 @@ impl Request<'_> {
 /// The user data in base 64: the section's text, or the file of the project that it names.
 pub async fn user_data(cx: &Context, settings: &Settings) -> Result<Option<String>> {
     let Some(text) = &settings.user_data else {
-        let opens = || {
-            BASE64.encode(concat!(
-                "<powershell>\n",
-                include_str!("open_winrm.ps1"),
-                "</powershell>\n"
-            ))
-        };
+        let opens = || BASE64.encode(crate::windows::user_data(cx));
         return Ok((cx.plugins.transport == "winrm").then(opens));
     };
     let file = cx.root.join(text);

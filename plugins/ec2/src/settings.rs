@@ -35,15 +35,15 @@ pub struct Settings {
     /// Seconds between two looks.
     pub retryable_sleep: Seconds,
     /// Seconds in which a machine may still come to light that was asked for by a command that then
-    /// was killed. Not in kitchen-ec2.
+    /// was killed, or in which a started machine may still be reported as stopped. Not in kitchen-ec2.
     pub consistency_wait: Seconds,
 
     /// Image; default: found by `image_search`.
     pub image_id: Option<String>,
     /// Filters of EC2's list of images, the newest is taken; default: by the platform's name.
     pub image_search: BTreeMap<String, List<Text>>,
-    /// Type; a list is tried in order where there is no capacity. Default: `t2.micro`, on ARM
-    /// `t4g.micro`.
+    /// Type; a list is tried in order where there is no capacity. Default: `t3.micro`, on ARM
+    /// `t4g.micro`, for old images `t2.micro`.
     pub instance_type: List<String>,
     /// Zone, whole or its letter.
     pub availability_zone: Option<String>,

@@ -110,7 +110,9 @@ impl Platform {
         let code_name = DEBIANS.iter().find(|(_, code)| lower.contains(code));
         let version = match (family, code_name) {
             (Family::Debian, Some((version, _))) => Some((*version).to_owned()),
-            _ => first_number(behind),
+            // These have no version, and their number is a date.
+            (Family::Fedora, _) if lower.contains("rawhide") || lower.contains("-eln-") => None,
+            _ => first_number(&without_numbered_words(behind)),
         };
         Some(Self {
             family: *family,
@@ -125,6 +127,13 @@ impl Platform {
         let parts = version.split(|c: char| !c.is_ascii_digit());
         parts.filter_map(|part| part.parse().ok()).collect()
     }
+}
+
+/// Removes the words whose digits are not a version, as in `AmazonEC2.x86_64-41`.
+fn without_numbered_words(name: &str) -> String {
+    let architectures = ARCHITECTURES.iter().map(|(word, _)| *word);
+    let words = architectures.chain(["amd64", "ec2"]);
+    words.fold(name.to_owned(), |name, word| name.replace(word, "-"))
 }
 
 /// The first number of a text, with what follows behind points: `22.04`.

@@ -17,6 +17,7 @@ async fn a_platforms_name_finds_its_owners_newest_image_and_the_user_may_log_in(
     };
     assert_eq!(machine.image_id(), Some(DEBIAN));
     assert_eq!(machine.instance_lifecycle(), None);
+    assert_eq!(machine.instance_type().unwrap().as_str(), "t3.micro");
     let tag = |key: &str| {
         let tags = machine.tags();
         let found = tags.iter().find(|tag| tag.key() == Some(key));
@@ -30,6 +31,26 @@ async fn a_platforms_name_finds_its_owners_newest_image_and_the_user_may_log_in(
     assert_eq!(project.left(&web).await, [""; 0]);
     assert!(web.state.values().is_empty(), "{:?}", web.state.values());
     assert!(!web.cx.work_dir().exists() || no_files(&web.cx.work_dir()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn current_images_of_fedora_and_freebsd_are_found() {
+    let Some(cloud) = cloud() else { return };
+    let project = Project::new(cloud);
+    for (platform, image) in [
+        ("fedora-39", "ami-000000000fedora39"),
+        ("fedora-41", "ami-000000000fedora41"),
+        ("fedora", "ami-000000000fedora42"),
+        ("freebsd-14", "ami-00000000freebsd14"),
+    ] {
+        // The request names the image, so no machine needs to start.
+        let mut web = project.machine(json!({"instance_type": "no.quota"}));
+        web.cx.identity.platform = platform.into();
+        web.create().await.unwrap_err();
+        let notes = web.notes.text();
+        assert!(notes.contains(image), "{platform}: {notes}");
+        web.destroy().await;
+    }
 }
 
 fn no_files(directory: &std::path::Path) -> bool {

@@ -3,6 +3,7 @@
 
 mod cluster;
 mod conformance;
+mod consistency;
 mod crash;
 mod failures;
 mod kitchen;

@@ -12,6 +12,9 @@ Unlike moto alone it takes its time as EC2 does: machines are pending, shutting-
 a while; a request that comes again with the same token makes no second machine; the imported key
 lets the image's user in, and user data runs. Security groups are not enforced.
 
+It is eventually consistent: a new security group is not found by the first request that changes it,
+and a started machine is still stopped at the first look. Types t2 refuse images that need UEFI.
+
 Types of machines that fail, whatever else is asked for:
     none.here          no capacity
     no.spot            no spot machine at that price; at the usual price there is
@@ -19,6 +22,8 @@ Types of machines that fail, whatever else is asked for:
     dies.early         ends while it starts
     never.answers      is made, and the answer is never sent
     known.late         is listed at once, and cannot be terminated until it runs: it is not found
+    finds.late         does not find the security group at the first request, nor the key pair at the second
+    finds.nothing      never finds the security group
     throttled.twice    the first two requests are too many
     throttled.always   every request is
 """
@@ -38,6 +43,8 @@ IMAGE = os.environ.get("CLOUD_IMAGE", "banquet/debian-ssh:1")
 KEYS = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
 REGION = "eu-west-1"
 DEBIAN = "136693071363"
+FEDORA = "125523088429"
+FREEBSD = "782442783595"
 # Whom the containers of an image let in.
 USERS = {"ami-0000000000debian1": "admin", "ami-0000000000debian2": "admin"}
 AMIS = [
@@ -58,11 +65,16 @@ AMIS = [
         "hypervisor": "xen",
         "root_device_name": "/dev/xvda",
         "sriov": "simple",
+        "boot_mode": "uefi",
     }
     for image, name, owner, date in [
         ("ami-0000000000debian1", "debian-12-amd64-20240101-1", DEBIAN, "2024-01-01T00:00:00.000Z"),
         ("ami-0000000000debian2", "debian-12-amd64-20250101-1", DEBIAN, "2025-01-01T00:00:00.000Z"),
         ("ami-00000000000forged", "debian-12-amd64-20990101-1", "666666666666", "2099-01-01T00:00:00.000Z"),
+        ("ami-000000000fedora39", "Fedora-Cloud-Base-39-1.5.x86_64-hvm-gp3-0", FEDORA, "2025-01-01T00:00:00.000Z"),
+        ("ami-000000000fedora41", "Fedora-Cloud-Base-AmazonEC2.x86_64-41-1.4", FEDORA, "2024-06-01T00:00:00.000Z"),
+        ("ami-000000000fedora42", "Fedora-Cloud-Base-AmazonEC2.x86_64-42-1.1", FEDORA, "2024-01-01T00:00:00.000Z"),
+        ("ami-00000000freebsd14", "FreeBSD 14.3-RELEASE-amd64 cloud-init UFS", FREEBSD, "2025-01-01T00:00:00.000Z"),
         ("ami-0000000000000own1", "our-own-image", "123456789012", "2024-01-01T00:00:00.000Z"),
     ]
 ]
@@ -74,10 +86,12 @@ with tempfile.NamedTemporaryFile("w", suffix=".json") as amis:
     os.environ["MOTO_AMIS_PATH"] = amis.name
     os.environ["MOTO_ENABLE_AMI_VALIDATION"] = "true"
     os.environ["MOTO_ENABLE_KEYPAIR_VALIDATION"] = "true"
+    from flask import request
     from moto.core.types import Base64EncodedString
     from moto.ec2.exceptions import EC2ClientError
     from moto.ec2.models import instances
     from moto.ec2.models.amis import AmiBackend
+    from moto.ec2.models.security_groups import SecurityGroupBackend
     from moto.ec2.models.subnets import Subnet
     from moto.ec2.responses.general import General
     from moto.moto_server.werkzeug_app import (
@@ -216,6 +230,13 @@ def fail(kind, spot):
 def run(self, image_id, count, user_data, security_group_names, **options):
     kind, token = options["instance_type"], options["client_token"]
     fail(kind, options.get("instance_market_options"))
+    if kind.startswith("t2.") and self.amis[image_id].boot_mode == "uefi":
+        refuse("InvalidParameterValue", f"The {kind} instance type does not support an AMI with a boot mode of UEFI.")
+    requests[token] += 1
+    if kind == "finds.nothing" or kind == "finds.late" and requests[token] == 1:
+        refuse("InvalidGroup.NotFound", "The security group does not exist")
+    if kind == "finds.late" and requests[token] == 2:
+        refuse("InvalidKeyPair.NotFound", "The key pair does not exist")
     shape = (image_id, kind, options.get("subnet_id"), str(options.get("nics")))
     with turn:
         if token in asked:
@@ -286,6 +307,36 @@ change("terminate", ("shutting-down", 32), remove)
 change("stop", ("stopping", 64), lambda it: docker("stop", "-t", "2", it.id, check=False))
 change("start", ("pending", 0), lambda it: docker("start", it.id, check=False))
 change("reboot", ("running", 16), lambda it: docker("restart", "-t", "2", it.id, check=False))
+
+authorize = SecurityGroupBackend.authorize_security_group_ingress
+start = instances.Instance.start
+# Ids of machines whose start the next look does not see.
+just_started = set()
+
+
+def authorize_late(self: SecurityGroupBackend, group_name_or_id: str, *arguments: object, **options: object) -> object:
+    requests[group_name_or_id] += 1
+    if requests[group_name_or_id] == 1:
+        refuse("InvalidGroup.NotFound", f"The security group '{group_name_or_id}' does not exist")
+    return authorize(self, group_name_or_id, *arguments, **options)
+
+
+def start_unseen(self: instances.Instance) -> object:
+    just_started.add(self.id)
+    return start(self)
+
+
+def stale_state(self: instances.Instance) -> instances.InstanceState:
+    if self.id in just_started and request.values.get("InstanceId.1") == self.id:
+        if request.values.get("Action") == "DescribeInstances":
+            just_started.discard(self.id)
+            return instances.InstanceState("stopped", 80)
+    return self._state
+
+
+SecurityGroupBackend.authorize_security_group_ingress = authorize_late
+instances.Instance.start = start_unseen
+instances.Instance.instance_state = property(stale_state)
 
 full = set()
 free = Subnet.available_ip_address_count
