@@ -2,7 +2,7 @@
 //! stand-in for `vagrant` (tests/stand-in).
 #![cfg(unix)]
 
-use crate::support::{Project, StandIn, create_all};
+use crate::support::{Machine, Project, StandIn, create_all};
 use banquet_sdk::{Driver, ErrorKind, Power, Status};
 use banquet_vagrant::Vagrant;
 use serde_json::json;
@@ -72,7 +72,7 @@ async fn each_member_gets_the_login_of_its_own_transport() {
         let mut members =
             ["linux", "windows"].map(|it| project.machine(Some("shop"), it, vagrant.section()));
         members[1].cx.plugins.transport = "winrm".into();
-        let peers = banquet_sdk::Peers(members.iter().map(|it| it.peer()).collect());
+        let peers = banquet_sdk::Peers(members.iter().map(Machine::peer).collect());
         for member in &mut members {
             Vagrant
                 .gossip(&member.cx, &peers, &mut member.state)
