@@ -1,322 +1,292 @@
-//! Logs in: keys from files and from the agent, then the password, then prompts.
+//! Logs in to one host. The order is: no authentication, the configured keys, the password, all
+//! other keys. A method that the server does not offer waits until it does, as it may after a
+//! partial success.
 
-use std::path::PathBuf;
-use std::sync::Arc;
+use std::collections::VecDeque;
 
 use banquet_sdk::Error;
 use russh::client::{AuthResult, Handle, KeyboardInteractiveAuthResponse as Prompted};
+use russh::keys::HashAlg;
 use russh::keys::agent::AgentIdentity;
-use russh::keys::agent::client::{AgentClient, AgentStream};
-use russh::keys::{self, HashAlg, PrivateKey, PrivateKeyWithHashAlg, PublicKey};
-use russh::{MethodKind, MethodSet};
+use russh::{AgentAuthError, MethodKind, MethodSet};
 
 use crate::failure::Failure;
 use crate::host_key::Guard;
-use crate::target::{Credentials, Hop, shown};
+use crate::keyring::{Key, Keyring};
+use crate::target::Hop;
 
-type Agent = AgentClient<Box<dyn AgentStream + Send + Unpin>>;
+/// The hashes of RSA signatures, best first. `None` is SHA-1.
+const RSA_HASHES: [Option<HashAlg>; 3] = [Some(HashAlg::Sha512), Some(HashAlg::Sha256), None];
+/// A server that prompts more often wants something other than the password.
+const MAX_PROMPT_ROUNDS: usize = 8;
 
-/// Logs in to `hop`. The error says what was tried and what the server would take.
-pub(crate) async fn log_in(handle: &mut Handle<Guard>, hop: &Hop) -> Result<(), Failure> {
-    let mut login = Login {
-        handle,
-        hop,
-        tried: Vec::new(),
-        problems: Vec::new(),
-        offered: None,
-    };
-    if login.run().await? {
-        return Ok(());
-    }
-    Err(login.failure())
+enum Attempt {
+    /// With the index in [`RSA_HASHES`] of the best hash that has not been tried.
+    Key(Box<Key>, usize),
+    Password,
+    Prompts,
 }
 
-struct Login<'a> {
-    handle: &'a mut Handle<Guard>,
+impl Attempt {
+    fn method(&self) -> MethodKind {
+        match self {
+            Self::Key(..) => MethodKind::PublicKey,
+            Self::Password => MethodKind::Password,
+            Self::Prompts => MethodKind::KeyboardInteractive,
+        }
+    }
+
+    fn name(&self) -> &str {
+        match self {
+            Self::Key(key, _) => &key.name,
+            Self::Password => "the password",
+            Self::Prompts => "the password at a prompt",
+        }
+    }
+}
+
+enum Reply {
+    Success,
+    /// Accepted, but the server requires another method as well.
+    Partial,
+    Refused,
+    HungUp,
+    /// The agent or the key could not sign.
+    NotSigned,
+}
+
+pub(crate) enum Outcome {
+    LoggedIn,
+    /// The server hung up (`MaxAuthTries`). The remaining attempts need a new connection.
+    Reconnect,
+}
+
+/// The progress of a login, which may span several connections.
+pub(crate) struct Login<'a> {
     hop: &'a Hop,
-    tried: Vec<String>,
-    problems: Vec<String>,
-    /// What the server would take, once it has said so.
-    offered: Option<MethodSet>,
+    keyring: Keyring,
+    pending: VecDeque<Attempt>,
+    has_credentials: bool,
+    refused: Vec<String>,
+    /// The methods that the server offers at this point.
+    offered: MethodSet,
+    /// The best RSA hash that the server announces, if any. Asked for at the first RSA key.
+    announced_hash: Option<Option<Option<HashAlg>>>,
+    /// Whether the server accepted an RSA key only with SHA-1.
+    pub signed_with_sha1: bool,
 }
 
-impl Login<'_> {
-    async fn run(&mut self) -> Result<bool, Failure> {
-        let credentials = &self.hop.credentials;
-        let found = read_keys(credentials).await?;
-        let (mut agent, identities) = self.agent(credentials).await;
-        let mut in_agent: Vec<PublicKey> = Vec::new();
-        if let Some(agent) = &mut agent {
-            for identity in identities {
-                let AgentIdentity::PublicKey { key, comment } = identity else {
-                    continue;
-                };
-                let wanted = !credentials.named || found.iter().any(|file| file.is(&key));
-                if wanted && self.offers(MethodKind::PublicKey) {
-                    in_agent.push(key.clone());
-                    if self.agent_key(agent, key, &comment).await? {
-                        return Ok(true);
-                    }
+impl<'a> Login<'a> {
+    /// The password is that of the instance, so a gateway gets it only after all keys have failed.
+    pub async fn prepare(hop: &'a Hop, is_gateway: bool) -> Result<Self, Failure> {
+        let mut keyring = Keyring::load(&hop.credentials)
+            .await
+            .map_err(Failure::never)?;
+        let (first, last): (Vec<_>, Vec<_>) = std::mem::take(&mut keyring.keys)
+            .into_iter()
+            .partition(|key| key.is_configured || is_gateway);
+        let attempt = |key| Attempt::Key(Box::new(key), 0);
+        let mut pending: VecDeque<_> = first.into_iter().map(attempt).collect();
+        if hop.credentials.password.is_some() {
+            pending.extend([Attempt::Password, Attempt::Prompts]);
+        }
+        pending.extend(last.into_iter().map(attempt));
+        Ok(Self {
+            hop,
+            keyring,
+            has_credentials: !pending.is_empty(),
+            pending,
+            refused: Vec::new(),
+            offered: MethodSet::empty(),
+            announced_hash: None,
+            signed_with_sha1: false,
+        })
+    }
+
+    /// The error lists what was tried and what the server would take.
+    pub async fn run(&mut self, handle: &mut Handle<Guard>) -> Result<Outcome, Failure> {
+        let result = handle.authenticate_none(&self.hop.user).await;
+        match self.read_reply(result.ok()) {
+            Reply::Success => return Ok(Outcome::LoggedIn),
+            Reply::HungUp => {
+                let message = format!("log in to {}: the server hung up", self.hop.name());
+                return Err(Failure::refused(Error::machine(message)));
+            }
+            _ => {}
+        }
+        let mut accepted = Vec::new();
+        while let Some(attempt) = self.next_index().and_then(|at| self.pending.remove(at)) {
+            let reply = match &attempt {
+                Attempt::Key(key, hash) => self.offer_key(handle, key, *hash).await,
+                Attempt::Password => self.offer_password(handle).await,
+                Attempt::Prompts => self.answer_prompts(handle).await?,
+            };
+            let name = attempt.name().to_owned();
+            if matches!(reply, Reply::Refused | Reply::HungUp) && !self.refused.contains(&name) {
+                self.refused.push(name);
+            }
+            match reply {
+                Reply::Success => return Ok(Outcome::LoggedIn),
+                Reply::Partial => accepted.push(attempt),
+                Reply::Refused | Reply::NotSigned => {}
+                Reply::HungUp if self.next_index().is_some() => {
+                    self.pending = accepted.into_iter().chain(self.pending.drain(..)).collect();
+                    return Ok(Outcome::Reconnect);
                 }
+                Reply::HungUp => self.keyring.problems.push("the server hung up".into()),
             }
         }
-        for file in found {
-            if in_agent.iter().any(|key| file.is(key)) {
-                continue;
-            }
-            if self.file_key(file).await? {
-                return Ok(true);
-            }
-        }
-        let Some(password) = credentials.password.clone() else {
-            return Ok(false);
-        };
-        Ok(self.password(&password).await? || self.prompts(&password).await?)
+        Err(self.failure(&accepted))
     }
 
-    fn offers(&self, method: MethodKind) -> bool {
-        self.offered
-            .as_ref()
-            .is_none_or(|offered| offered.contains(&method))
+    fn next_index(&self) -> Option<usize> {
+        let mut pending = self.pending.iter();
+        pending.position(|attempt| self.offered.contains(&attempt.method()))
     }
 
-    /// Whether that was it; an error where the server hung up.
-    fn accept(&mut self, what: String, result: AuthResult) -> Result<bool, Failure> {
-        self.tried.push(what);
+    /// `result` is none if the connection is gone.
+    fn read_reply(&mut self, result: Option<AuthResult>) -> Reply {
         match result {
-            AuthResult::Success => Ok(true),
-            AuthResult::Failure {
-                remaining_methods, ..
-            } => {
-                if remaining_methods.is_empty() {
-                    self.problems.push("the server hung up".into());
-                    return Err(self.failure());
+            Some(AuthResult::Success) => Reply::Success,
+            Some(AuthResult::Failure {
+                remaining_methods,
+                partial_success,
+            }) if !remaining_methods.is_empty() => {
+                self.offered = remaining_methods;
+                if partial_success {
+                    Reply::Partial
+                } else {
+                    Reply::Refused
                 }
-                self.offered = Some(remaining_methods);
-                Ok(false)
             }
+            _ => Reply::HungUp,
         }
     }
 
-    async fn agent(&mut self, credentials: &Credentials) -> (Option<Agent>, Vec<AgentIdentity>) {
-        let Some(socket) = &credentials.agent else {
-            return (None, Vec::new());
-        };
-        match identities(socket).await {
-            Ok((agent, identities)) => (Some(agent), identities),
-            Err(error) => {
-                let socket = shown(socket);
-                self.problems
-                    .push(format!("ask the agent at {socket}: {error}"));
-                (None, Vec::new())
-            }
+    /// Servers before OpenSSH 7.2 announce no RSA hashes, and later ones announce hashes that they
+    /// are configured to refuse. So a refused RSA key is offered again with the next weaker hash.
+    async fn offer_key(&mut self, handle: &mut Handle<Guard>, key: &Key, first: usize) -> Reply {
+        if !key.is_rsa() {
+            return self.sign_in(handle, key, None).await;
         }
+        if self.announced_hash.is_none() {
+            self.announced_hash = Some(handle.best_supported_rsa_hash().await.ok().flatten());
+        }
+        let announced = self.announced_hash.flatten();
+        let best = announced.unwrap_or(Some(HashAlg::Sha256));
+        let best = RSA_HASHES.iter().position(|hash| *hash == best);
+        let index = first.max(best.unwrap_or_default());
+        let reply = self.sign_in(handle, key, RSA_HASHES[index]).await;
+        let is_weakest = index + 1 == RSA_HASHES.len();
+        match reply {
+            Reply::Success | Reply::Partial => self.signed_with_sha1 |= is_weakest,
+            _ if !is_weakest && (key.is_configured || announced.is_none()) => {
+                let again = Attempt::Key(Box::new(key.clone()), index + 1);
+                self.pending.push_front(again);
+            }
+            _ => {}
+        }
+        reply
     }
 
-    async fn agent_key(
+    async fn sign_in(
         &mut self,
-        agent: &mut Agent,
-        key: PublicKey,
-        comment: &str,
-    ) -> Result<bool, Failure> {
-        let what = format!("key {comment} of the agent");
-        let hash = self.hash_for(&key).await;
-        let user = self.hop.user.clone();
-        let result = self
-            .handle
-            .authenticate_publickey_with(user, key, hash, agent);
-        match result.await {
-            Ok(result) => self.accept(what, result),
-            Err(error) => {
-                self.problems.push(format!("sign with {what}: {error}"));
-                Ok(false)
+        handle: &mut Handle<Guard>,
+        key: &Key,
+        hash: Option<HashAlg>,
+    ) -> Reply {
+        let (user, signer) = (self.hop.user.clone(), &mut self.keyring.signer(key));
+        let result = match key.identity.clone() {
+            AgentIdentity::PublicKey { key, .. } => {
+                let request = handle.authenticate_publickey_with(user, key, hash, signer);
+                request.await
             }
-        }
-    }
-
-    async fn file_key(&mut self, file: KeyFile) -> Result<bool, Failure> {
-        let what = format!("key {}", shown(&file.path));
-        if !self.offers(MethodKind::PublicKey) {
-            return Ok(false);
-        }
-        let key = match file.key {
-            Ok(key) => Arc::new(key),
-            Err(problem) => {
-                self.problems.push(problem);
-                return Ok(false);
+            AgentIdentity::Certificate { certificate, .. } => {
+                let request = handle.authenticate_certificate_with(user, certificate, hash, signer);
+                request.await
             }
         };
-        let hash = self.hash_for(key.public_key()).await;
-        let key = PrivateKeyWithHashAlg::new(key, hash);
-        let user = self.hop.user.clone();
-        let result = self.handle.authenticate_publickey(user, key).await;
-        let result = result.map_err(|error| self.broken(&error))?;
-        self.accept(what, result)
+        if let Err(AgentAuthError::Key(error)) = &result {
+            let problem = format!("sign with {}: {error}", key.name);
+            self.keyring.problems.push(problem);
+            return Reply::NotSigned;
+        }
+        self.read_reply(result.ok())
     }
 
-    async fn password(&mut self, password: &str) -> Result<bool, Failure> {
-        if !self.offers(MethodKind::Password) {
-            return Ok(false);
-        }
-        let user = self.hop.user.clone();
-        let result = self.handle.authenticate_password(user, password).await;
-        let result = result.map_err(|error| self.broken(&error))?;
-        self.accept("the password".into(), result)
+    fn password(&self) -> &'a str {
+        self.hop.credentials.password.as_deref().unwrap_or_default()
+    }
+
+    async fn offer_password(&mut self, handle: &mut Handle<Guard>) -> Reply {
+        let request = handle.authenticate_password(&self.hop.user, self.password());
+        let result = request.await;
+        self.read_reply(result.ok())
     }
 
     /// Answers every prompt that hides its input with the password.
-    async fn prompts(&mut self, password: &str) -> Result<bool, Failure> {
-        if !self.offers(MethodKind::KeyboardInteractive) {
-            return Ok(false);
-        }
-        let what = "the password at a prompt".to_owned();
-        let user = self.hop.user.clone();
-        let mut reply = self
-            .handle
-            .authenticate_keyboard_interactive_start(user, None)
-            .await
-            .map_err(|error| self.broken(&error))?;
-        loop {
-            match reply {
-                Prompted::Success => return self.accept(what, AuthResult::Success),
-                Prompted::Failure {
-                    remaining_methods,
-                    partial_success,
-                } => {
-                    let result = AuthResult::Failure {
-                        remaining_methods,
-                        partial_success,
-                    };
-                    return self.accept(what, result);
-                }
-                Prompted::InfoRequest { prompts, .. } => {
-                    let answers = prompts
-                        .iter()
-                        .map(|prompt| if prompt.echo { "" } else { password }.to_owned())
-                        .collect();
-                    reply = self
-                        .handle
-                        .authenticate_keyboard_interactive_respond(answers)
-                        .await
-                        .map_err(|error| self.broken(&error))?;
-                }
+    async fn answer_prompts(&mut self, handle: &mut Handle<Guard>) -> Result<Reply, Failure> {
+        let mut response = handle
+            .authenticate_keyboard_interactive_start(&self.hop.user, None)
+            .await;
+        let mut rounds = 0;
+        while let Ok(Prompted::InfoRequest { prompts, .. }) = &response {
+            rounds += 1;
+            let texts: Vec<&str> = prompts.iter().map(|it| it.prompt.trim()).collect();
+            let text = texts.join(" ");
+            if rounds > MAX_PROMPT_ROUNDS || text.to_lowercase().contains("new password") {
+                let message = format!("log in to {}: the server asks {text:?}", self.hop.name());
+                return Err(Failure::never(Error::machine(message).hint(
+                    "The transport answers only with `password`. If that has expired, renew it.",
+                )));
             }
+            let answers = prompts
+                .iter()
+                .map(|prompt| if prompt.echo { "" } else { self.password() }.to_owned())
+                .collect();
+            response = handle
+                .authenticate_keyboard_interactive_respond(answers)
+                .await;
         }
+        Ok(self.read_reply(match response {
+            Ok(Prompted::Success) => Some(AuthResult::Success),
+            Ok(Prompted::Failure {
+                remaining_methods,
+                partial_success,
+            }) => Some(AuthResult::Failure {
+                remaining_methods,
+                partial_success,
+            }),
+            _ => None,
+        }))
     }
 
-    /// SHA-1 signatures are only made where the server asks for them.
-    async fn hash_for(&self, key: &PublicKey) -> Option<HashAlg> {
-        if !key.algorithm().is_rsa() {
-            return None;
+    fn failure(&self, accepted: &[Attempt]) -> Failure {
+        let mut parts: Vec<String> = accepted
+            .iter()
+            .map(|attempt| format!("{} is accepted, but not enough", attempt.name()))
+            .collect();
+        if !self.refused.is_empty() {
+            parts.push(format!("refused {}", self.refused.join(", ")));
         }
-        match self.handle.best_supported_rsa_hash().await {
-            Ok(Some(hash)) => hash,
-            _ => Some(HashAlg::Sha256),
+        if parts.is_empty() {
+            parts.push("there is nothing to try".into());
         }
-    }
-
-    fn broken(&self, error: &russh::Error) -> Failure {
-        let message = format!("log in to {}: {error}", self.hop.name());
-        Failure::again(Error::machine(message))
-    }
-
-    fn failure(&self) -> Failure {
-        let mut message = format!("log in to {}: ", self.hop.name());
-        if self.tried.is_empty() {
-            message.push_str("there is nothing to try");
+        parts.extend(self.keyring.problems.iter().cloned());
+        let methods: Vec<String> = self.offered.iter().map(String::from).collect();
+        parts.push(format!("the server takes {}", methods.join(", ")));
+        let error = Error::machine(format!(
+            "log in to {}: {}",
+            self.hop.name(),
+            parts.join("; ")
+        ))
+        .hint("Check `username`, `ssh_key` and `password` of the transport.");
+        // A new machine may still install the key, or switch passwords on.
+        let may_change = !self.refused.is_empty() || (accepted.is_empty() && self.has_credentials);
+        if may_change {
+            Failure::refused(error)
         } else {
-            message.push_str(&format!("refused {}", self.tried.join(", ")));
+            Failure::never(error)
         }
-        for problem in &self.problems {
-            message.push_str(&format!("; {problem}"));
-        }
-        if let Some(offered) = &self.offered {
-            let names: Vec<String> = offered.iter().map(String::from).collect();
-            message.push_str(&format!("; the server takes {}", names.join(", ")));
-        }
-        let error = Error::machine(message)
-            .hint("Check `username`, `ssh_key` and `password` of the transport.");
-        if self.tried.is_empty() {
-            return Failure::never(error);
-        }
-        Failure::refused(error)
     }
-}
-
-async fn identities(socket: &std::path::Path) -> Result<(Agent, Vec<AgentIdentity>), keys::Error> {
-    #[cfg(unix)]
-    let agent = AgentClient::connect_uds(socket).await?;
-    #[cfg(windows)]
-    let agent = AgentClient::connect_named_pipe(socket).await?;
-    let mut agent = agent.dynamic();
-    let identities = agent.request_identities().await?;
-    Ok((agent, identities))
-}
-
-/// A private key file, read.
-struct KeyFile {
-    path: PathBuf,
-    /// Known for an encrypted key, too.
-    public: Option<PublicKey>,
-    /// The key, or why it cannot be used.
-    key: Result<PrivateKey, String>,
-}
-
-impl KeyFile {
-    fn is(&self, key: &PublicKey) -> bool {
-        self.public
-            .as_ref()
-            .is_some_and(|public| public.key_data() == key.key_data())
-    }
-}
-
-/// Reads the key files; those that nobody named may be missing.
-async fn read_keys(credentials: &Credentials) -> Result<Vec<KeyFile>, Failure> {
-    let credentials = credentials.clone();
-    // Opening a key with a passphrase takes its time on purpose.
-    let reading = tokio::task::spawn_blocking(move || {
-        let mut found = Vec::new();
-        for path in &credentials.keys {
-            match std::fs::read_to_string(path) {
-                Ok(text) => found.push(read_key(path, &text, credentials.passphrase.as_deref())),
-                Err(_) if !credentials.named => {}
-                Err(error) => {
-                    let message = format!("read key {}: {error}", shown(path));
-                    return Err(Failure::never(Error::config("/ssh_key", message)));
-                }
-            }
-        }
-        Ok(found)
-    });
-    reading
-        .await
-        .unwrap_or_else(|error| Err(Failure::never(Error::machine(error.to_string()))))
-}
-
-fn read_key(path: &std::path::Path, text: &str, passphrase: Option<&str>) -> KeyFile {
-    let named = shown(path);
-    let key = keys::decode_secret_key(text, passphrase).map_err(|error| match passphrase {
-        None if is_encrypted(text, &error) => format!(
-            "key {named} has a passphrase: add it to the agent (ssh-add) or set `ssh_key_passphrase`"
-        ),
-        Some(_) => format!("open key {named} with `ssh_key_passphrase`: {error}"),
-        None => format!("read key {named}: {error}"),
-    });
-    let public = match &key {
-        Ok(key) => Some(key.public_key().clone()),
-        Err(_) => PrivateKey::from_openssh(text)
-            .map(|key| key.public_key().clone())
-            .or_else(|_| keys::load_public_key(path.with_extension("pub")))
-            .ok(),
-    };
-    KeyFile {
-        path: path.into(),
-        public,
-        key,
-    }
-}
-
-fn is_encrypted(text: &str, error: &keys::Error) -> bool {
-    matches!(error, keys::Error::KeyIsEncrypted)
-        || PrivateKey::from_openssh(text).is_ok_and(|key| key.is_encrypted())
 }

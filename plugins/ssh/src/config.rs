@@ -94,18 +94,18 @@ pub struct Config {
     pub password: Option<String>,
     /// Password for `sudo` on the machine; otherwise `password` is used. Not in Test Kitchen.
     pub sudo_password: Option<String>,
-    /// Private key files, relative to the project. The transport then offers no other key, and
-    /// without a password no other method; default: `IdentityFile` of `~/.ssh/config`, otherwise
-    /// the usual files.
+    /// Private key files, relative to the project. Without a `password`, the transport then offers
+    /// no other key; default: `IdentityFile` of `~/.ssh/config`, otherwise the usual files.
     pub ssh_key: List<String>,
     /// Passphrase of the key files. An agent needs none. Not in Test Kitchen.
     pub ssh_key_passphrase: Option<String>,
     /// Logs in with keys only, never with the password.
     pub ssh_key_only: bool,
-    /// Gives commands a terminal, for a `sudo` with `requiretty`; it must need no password. Their
-    /// standard error then arrives as standard output. Test Kitchen always does so.
+    /// Gives commands a terminal, as Test Kitchen always does. Their standard error then arrives as
+    /// standard output, and `sudo` must need no password; default: only if `sudo` requires one.
     pub request_pty: bool,
-    /// Makes the workstation's agent reachable from `login`.
+    /// Makes the workstation's agent reachable from every command and from `login`; default:
+    /// `ForwardAgent` of `~/.ssh/config`, otherwise no.
     pub forward_agent: Option<bool>,
     /// Sends keepalive requests to a silent server.
     pub keepalive: bool,
@@ -118,7 +118,7 @@ pub struct Config {
     pub max_ssh_sessions: usize,
     /// Seconds for each of connecting, handshake and login.
     pub connection_timeout: Seconds,
-    /// Number of attempts to connect again before a command fails.
+    /// Number of attempts to connect again before a command fails, and to resolve the host name.
     pub connection_retries: u32,
     /// Seconds between two attempts.
     pub connection_retry_sleep: Seconds,
@@ -164,7 +164,8 @@ pub struct Config {
     pub verify_host_key: HostKeys,
     /// File with the known host keys; `~/.ssh/known_hosts`. Not in Test Kitchen.
     pub known_hosts: Option<String>,
-    /// OpenSSH's client configuration; `~/.ssh/config`. `none` reads no file. Not in Test Kitchen.
+    /// OpenSSH's client configuration, instead of `~/.ssh/config` and the system's. `none` reads no
+    /// file. Not in Test Kitchen.
     pub ssh_config_file: Option<String>,
 }
 

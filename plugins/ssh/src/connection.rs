@@ -1,7 +1,9 @@
 //! One instance's connection: made when needed, kept for every command, made again when lost.
 
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use banquet_sdk::{
@@ -21,7 +23,7 @@ use crate::route::plain;
 use crate::script::{Label, Script};
 use crate::session::Session;
 use crate::target::Target;
-use crate::windows;
+use crate::{terminal, windows};
 
 /// The server must learn within this time that nobody uses a channel.
 const CLOSE_WITHIN: Duration = Duration::from_secs(10);
@@ -29,6 +31,9 @@ const CLOSE_WITHIN: Duration = Duration::from_secs(10);
 /// Shows that commands run, and asks systemd in the same round trip.
 const PROBE: &str =
     "echo ready; [ -d /run/systemd/system ] && systemctl is-system-running 2>/dev/null; exit 0";
+
+const UNRESOLVED: &str = "Check the host name. If the machine registers it while it boots, raise \
+    `connection_retries` of the transport.";
 
 /// How far systemd is; a machine without it is done.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,6 +50,10 @@ pub(crate) struct Slot {
     pub uploads: Mutex<()>,
     /// Set once the commands of a killed run were ended.
     recovered: OnceCell<ExitStatus>,
+    /// The name of a machine that was reached before may vanish from the DNS during a reboot.
+    was_connected: AtomicBool,
+    /// The warnings that were shown.
+    warnings: Mutex<HashSet<String>>,
 }
 
 pub(crate) struct SshConnection {
@@ -53,6 +62,7 @@ pub(crate) struct SshConnection {
     shell: Shell,
     /// The command line that starts PowerShell on this machine.
     powershell: OnceCell<String>,
+    sudo_needs_terminal: OnceCell<bool>,
     pub slot: Arc<Slot>,
     pub work_dir: PathBuf,
     /// Hears of links that a download leaves out.
@@ -66,6 +76,7 @@ impl SshConnection {
             target,
             shell: cx.shell(),
             powershell: OnceCell::new(),
+            sudo_needs_terminal: OnceCell::new(),
             label: Label::of(&cx.identity),
             slot,
             work_dir: cx.work_dir(),
@@ -109,11 +120,14 @@ impl SshConnection {
         }
         *open = None;
         let started = Instant::now();
+        let mut failed_lookups = 0;
         let mut refused: Option<Instant> = None;
         let mut text = String::new();
         loop {
             let failure = match self.attempt().await {
                 Ok((session, boot)) => {
+                    self.slot.was_connected.store(true, Relaxed);
+                    self.show_warnings(&session).await;
                     *open = Some((self.target.clone(), session));
                     return Ok(boot);
                 }
@@ -121,7 +135,17 @@ impl SshConnection {
             };
             let (since, limit, key) = match failure.retry {
                 Retry::Never => return Err(failure.error),
-                Retry::Booting => (started, self.target.ready_within, "max_wait_until_ready"),
+                Retry::Unresolved if !self.slot.was_connected.load(Relaxed) => {
+                    failed_lookups += 1;
+                    if failed_lookups >= self.target.retries {
+                        return Err(failure.error.hint(UNRESOLVED));
+                    }
+                    tokio::time::sleep(self.target.retry_sleep).await;
+                    continue;
+                }
+                Retry::Booting | Retry::Unresolved => {
+                    (started, self.target.ready_within, "max_wait_until_ready")
+                }
                 Retry::Refused => (
                     *refused.get_or_insert_with(Instant::now),
                     self.target.authenticated_within,
@@ -141,6 +165,19 @@ impl SshConnection {
         }
     }
 
+    /// Shows each warning once per instance.
+    async fn show_warnings(&self, session: &Session) {
+        let mut warnings = session.algorithm_warnings();
+        if self.target.lacks_agent {
+            warnings.push("`forward_agent` has no effect: SSH_AUTH_SOCK is not set".into());
+        }
+        for warning in warnings {
+            if self.slot.warnings.lock().await.insert(warning.clone()) {
+                self.output.note(format!("warning: {warning}")).await;
+            }
+        }
+    }
+
     /// Connects, logs in, and sees that commands run.
     async fn attempt(&self) -> std::result::Result<(Arc<Session>, Boot), Failure> {
         let session = Arc::new(Session::open(&self.target).await?);
@@ -148,7 +185,7 @@ impl SshConnection {
             return Ok((session, Boot::Done));
         }
         let trying = async {
-            let Some(channel) = session.command_channel().await? else {
+            let Some(channel) = session.first_channel().await? else {
                 return Err(session.lost("open a session"));
             };
             let script = Script::new(&Exec::new(PROBE), &session.login());
@@ -177,8 +214,8 @@ impl SshConnection {
         };
         match tokio::time::timeout(self.target.timeout, trying).await {
             Ok(Ok(Ok(boot))) => Ok((session, boot)),
-            Ok(Ok(Err(error))) => Err(Failure::never(error)),
-            Ok(Err(error)) => Err(Failure::again(error)),
+            Ok(Err(error)) if error.lost => Err(Failure::again(error)),
+            Ok(Err(error) | Ok(Err(error))) => Err(Failure::never(error)),
             Err(_) => Err(Failure::again(Error::timeout(
                 format!("running a command on {}", session.name),
                 self.target.timeout,
@@ -200,6 +237,7 @@ impl SshConnection {
         loop {
             match Session::open(&self.target).await {
                 Ok(session) => {
+                    self.show_warnings(&session).await;
                     let session = Arc::new(session);
                     *open = Some((self.target.clone(), session.clone()));
                     return Ok(session);
@@ -238,6 +276,26 @@ impl SshConnection {
             }
         }
         Err(self.session().await?.lost("open a session"))
+    }
+
+    /// Without `request_pty`, the first command that uses `sudo` decides for all later ones.
+    async fn needs_terminal(&self, exec: &Exec) -> Result<bool> {
+        if let Some(configured) = self.target.request_pty {
+            return Ok(configured);
+        }
+        if !terminal::may_use_sudo(exec, &self.target.last().user) {
+            return Ok(self.sudo_needs_terminal.get() == Some(&true));
+        }
+        let asking = || async {
+            let (session, _permit, channel) = self.channel().await?;
+            let probe = terminal::sudo_requires_one(&session, channel);
+            let answer = tokio::time::timeout(self.target.timeout, probe).await;
+            answer.unwrap_or(Ok(false))
+        };
+        self.sudo_needs_terminal
+            .get_or_try_init(asking)
+            .await
+            .copied()
     }
 
     pub(crate) async fn run(
@@ -309,9 +367,10 @@ impl Connection for SshConnection {
             Stdin::Bytes(bytes) => Input::Bytes(bytes),
         };
         let mut lines = Lines::new(output);
+        let on_terminal = self.needs_terminal(exec).await?;
         let (session, permit, channel) = self.channel().await?;
         // Archives are no text: only commands of others run on a terminal.
-        let mut script = Script::with_terminal(exec, &session.login(), self.target.request_pty);
+        let mut script = Script::with_terminal(exec, &session.login(), on_terminal);
         self.label.attach(&mut script);
         let status = run(&session, channel, Some(permit), script, input, &mut lines).await;
         // What came before the connection was cut is worth reading, too.

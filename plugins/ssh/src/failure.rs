@@ -11,6 +11,8 @@ pub(crate) enum Retry {
     Booting,
     /// The server refuses the user; a fresh machine may still be setting up its keys.
     Refused,
+    /// The host name does not resolve.
+    Unresolved,
 }
 
 /// A failed attempt.

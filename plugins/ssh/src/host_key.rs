@@ -3,10 +3,12 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::Error;
-use russh::client;
-use russh::client::DisconnectReason;
+use russh::client::{self, ChannelOpenHandle, DisconnectReason, Msg};
 use russh::keys::{PublicKeyOrCertificate, known_hosts};
+use russh::{Channel, Names};
 
+use crate::agent::Forwarder;
+use crate::algorithms;
 use crate::config::HostKeys;
 use crate::target::{Hop, Target, shown};
 
@@ -15,6 +17,8 @@ pub(crate) struct Guard {
     pub(crate) hop: Hop,
     pub(crate) target: Target,
     pub(crate) seen: Arc<Mutex<Seen>>,
+    /// None if this host may not use the agent.
+    pub(crate) forwarder: Option<Forwarder>,
 }
 
 impl Guard {
@@ -86,6 +90,29 @@ impl client::Handler for Guard {
         }
     }
 
+    async fn kex_done(
+        &mut self,
+        _shared_secret: Option<&[u8]>,
+        names: &Names,
+        _session: &mut client::Session,
+    ) -> Result<(), Self::Error> {
+        self.seen().old_algorithms = algorithms::old_in_use(names);
+        Ok(())
+    }
+
+    /// Dropping `reply` refuses the channel.
+    async fn server_channel_open_agent_forward(
+        &mut self,
+        channel: Channel<Msg>,
+        reply: ChannelOpenHandle,
+        _session: &mut client::Session,
+    ) -> Result<(), Self::Error> {
+        if let Some(forwarder) = &mut self.forwarder {
+            forwarder.relay(channel, reply);
+        }
+        Ok(())
+    }
+
     async fn disconnected(
         &mut self,
         reason: DisconnectReason<Self::Error>,
@@ -114,5 +141,6 @@ pub(crate) fn known_keys(hop: &Hop, target: &Target) -> Vec<russh::keys::PublicK
 pub(crate) struct Seen {
     pub(crate) banner: String,
     pub(crate) refused: Option<Error>,
+    pub(crate) old_algorithms: Vec<String>,
     pub(crate) ended: Option<String>,
 }

@@ -3,30 +3,40 @@
 //! Speaks SSH itself (russh); the system's `ssh` is started for `kitchen login` only. Settings
 //! become a `target`, a target becomes a `session`, and a `connection` keeps it.
 
+mod agent;
+mod algorithms;
 mod auth;
 mod config;
 mod connection;
+mod credentials;
 mod exec;
 mod failure;
 mod files;
+mod greeting;
+mod handshake;
 mod host_key;
 mod jump;
+mod key_file;
+mod keyring;
 mod local;
 mod login;
+mod proxy_command;
 mod route;
 mod script;
 mod sent;
 mod session;
 mod ssh_config;
 mod target;
+mod terminal;
+mod warnings;
 mod windows;
 
 use std::collections::HashMap;
 use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use banquet_sdk::{
-    Connection, Context, LocalPath, LoginCommand, PluginInfo, Result, SshTarget, State, Transport,
-    WeakSetting, async_trait,
+    Connection, Context, Error, LocalPath, LoginCommand, PluginInfo, Result, SshTarget, State,
+    Transport, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::weaker;
 
@@ -71,7 +81,7 @@ const WEAKER: [WeakSetting; 2] = [
     WeakSetting {
         at: "/forward_agent",
         when: weaker::is_on,
-        means: "whoever rules the machine can use your keys while you are logged in",
+        means: "whoever rules the machine can use your keys while the kitchen is connected",
         instead: "Leave it out, or log in with an agent that asks for each use.",
     },
 ];
@@ -93,6 +103,11 @@ impl Transport for Ssh {
         Config::of(cx, &State::in_memory(), keys()).map(drop)
     }
 
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        let config = Config::of(cx, &State::in_memory(), keys());
+        config.map_or_else(|_| Vec::new(), |config| warnings::find(cx, config))
+    }
+
     async fn connect(&self, cx: &Context, state: &State) -> Result<Box<dyn Connection>> {
         let config = Config::of(cx, state, keys())?;
         let target = Target::new(cx, &config)?;
@@ -109,7 +124,7 @@ impl Transport for Ssh {
             hostname: hop.host.clone(),
             port: hop.port,
             username: hop.user.clone(),
-            keys: credentials.keys.clone(),
+            keys: credentials.keys_for_tools().to_vec(),
             passphrase: credentials.passphrase.clone(),
             password: credentials.password.clone(),
             sudo_password: target.sudo_password.clone(),

@@ -41,11 +41,15 @@ pub(crate) fn options(target: &Target, config: &Config, index: usize) -> Vec<Str
             },
         ],
     };
-    if hop.credentials.named {
+    let credentials = &hop.credentials;
+    let is_instance = index + 1 == target.hops.len();
+    let is_configured_jump = config.ssh_gateway.is_some() || config.proxy_jump.is_some();
+    if !credentials.configured_keys.is_empty() && (is_instance || is_configured_jump) {
         options.push("IdentitiesOnly=yes".into());
     }
     options.push("LogLevel=ERROR".into());
-    if let Some(forward) = config.forward_agent {
+    let is_forwarded = target.forwarded_agent.is_some().then_some(true);
+    if let Some(forward) = config.forward_agent.or(is_forwarded) {
         let word = if forward { "yes" } else { "no" };
         options.push(format!("ForwardAgent={word}"));
     }
@@ -56,10 +60,11 @@ pub(crate) fn options(target: &Target, config: &Config, index: usize) -> Vec<Str
         .into_iter()
         .flat_map(|option| ["-o".into(), option])
         .collect();
-    if hop.credentials.named {
-        for key in &hop.credentials.keys {
-            arguments.extend(["-i".into(), shown(key)]);
-        }
+    // `ssh` sees the address of a jump host, so it would not find the keys of the host's alias.
+    let jump_keys = credentials.other_keys.iter();
+    let jump_keys = jump_keys.filter(|key| !is_instance && key.is_file());
+    for key in credentials.configured_keys.iter().chain(jump_keys) {
+        arguments.extend(["-i".into(), shown(key)]);
     }
     arguments
 }
@@ -93,7 +98,8 @@ fn proxy_command(target: &Target, config: &Config, index: usize) -> Option<Strin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::target::{Credentials, Hop};
+    use crate::credentials::Credentials;
+    use crate::target::Hop;
 
     fn hop(host: &str, key: Option<&str>) -> Hop {
         Hop {
@@ -101,12 +107,11 @@ mod tests {
             port: 2222,
             user: "me".into(),
             credentials: Credentials {
-                keys: key.into_iter().map(Into::into).collect(),
-                named: key.is_some(),
-                passphrase: None,
-                password: None,
-                agent: None,
+                configured_keys: key.into_iter().map(Into::into).collect(),
+                ..Credentials::default()
             },
+            bind_address: None,
+            proxy_command: None,
         }
     }
 
@@ -128,7 +133,11 @@ mod tests {
             ready_within: second,
             authenticated_within: second,
             sudo_password: None,
-            request_pty: false,
+            request_pty: None,
+            forwarded_agent: None,
+            lacks_agent: false,
+            environment: Vec::new(),
+            wants_hostbased_login: false,
             booted_within: second,
         };
         arguments(&target, &config, target.hops.len() - 1).join(" ")

@@ -1,45 +1,84 @@
 //! The stream to the first host: TCP, a proxy command, or an HTTP proxy.
 
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use banquet_sdk::{Error, PortStream, Result};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream, lookup_host};
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Retry};
+use crate::proxy_command::ProxyCommand;
 use crate::target::{Hop, Proxy};
 
 /// Opens the stream to `hop`; the caller sets the time limit.
 pub(crate) async fn open(
     hop: &Hop,
     proxy: Option<&Proxy>,
-) -> std::result::Result<Box<dyn PortStream>, Failure> {
+) -> std::result::Result<(Box<dyn PortStream>, Option<ProxyCommand>), Failure> {
     match proxy {
-        None => Ok(Box::new(tcp(&hop.host, hop.port).await?)),
-        Some(Proxy::Command(command)) => Ok(piped(command)?),
+        None => Ok((
+            Box::new(tcp(&hop.host, hop.port, hop.bind_address).await?),
+            None,
+        )),
+        Some(Proxy::Command(command)) => {
+            let (stream, command) = ProxyCommand::start(command)?;
+            Ok((stream, Some(command)))
+        }
         Some(Proxy::Http {
             host,
             port,
             user,
             password,
         }) => {
-            let mut stream = tcp(host, *port).await?;
+            let mut stream = tcp(host, *port, hop.bind_address).await?;
             let login = user
                 .as_ref()
                 .map(|user| format!("{user}:{}", password.as_deref().unwrap_or_default()));
             ask_proxy(&mut stream, hop, login.as_deref()).await?;
-            Ok(Box::new(stream))
+            Ok((Box::new(stream), None))
         }
     }
 }
 
-async fn tcp(host: &str, port: u16) -> std::result::Result<TcpStream, Failure> {
-    let stream = TcpStream::connect((host, port)).await.map_err(|error| {
-        Failure::again(Error::machine(format!("connect to {host}:{port}: {error}")))
+async fn tcp(
+    host: &str,
+    port: u16,
+    source: Option<IpAddr>,
+) -> std::result::Result<TcpStream, Failure> {
+    let describe = |error| Error::machine(format!("connect to {host}:{port}: {error}"));
+    let addresses = lookup_host((host, port)).await.map_err(|error| Failure {
+        retry: Retry::Unresolved,
+        error: describe(error),
     })?;
-    // Without it small packets wait for each other; a system that cannot is slower, no more.
-    let _ = stream.set_nodelay(true);
-    Ok(stream)
+    let mut last_error = std::io::ErrorKind::AddrNotAvailable.into();
+    for address in addresses {
+        let connected = match source {
+            Some(source) => bound_socket(source)?.connect(address).await,
+            None => TcpStream::connect(address).await,
+        };
+        match connected {
+            Ok(stream) => {
+                // Without it small packets wait for each other; a system that cannot is slower, no more.
+                let _ = stream.set_nodelay(true);
+                return Ok(stream);
+            }
+            Err(error) => last_error = error,
+        }
+    }
+    Err(Failure::again(describe(last_error)))
+}
+
+fn bound_socket(source: IpAddr) -> std::result::Result<TcpSocket, Failure> {
+    let socket = match source {
+        IpAddr::V4(_) => TcpSocket::new_v4(),
+        IpAddr::V6(_) => TcpSocket::new_v6(),
+    };
+    socket
+        .and_then(|socket| socket.bind(SocketAddr::new(source, 0)).map(|()| socket))
+        .map_err(|error| {
+            Failure::never(Error::machine(format!("use BindAddress {source}: {error}")))
+        })
 }
 
 /// Asks an HTTP proxy to connect (RFC 9110, 9.3.6).
@@ -78,12 +117,19 @@ async fn ask_proxy(
     }
     let head = String::from_utf8_lossy(&answer);
     let status = head.lines().next().unwrap_or_default();
+    let error = Error::machine(format!(
+        "the HTTP proxy does not connect to {}:{}: {status}",
+        hop.host, hop.port
+    ));
     match status.split(' ').nth(1) {
         Some(code) if code.starts_with('2') => Ok(()),
-        _ => Err(Failure::again(Error::machine(format!(
-            "the HTTP proxy does not connect to {}:{}: {status}",
-            hop.host, hop.port
-        )))),
+        Some("401" | "407") => Err(Failure::never(error.hint(
+            "Check `ssh_http_proxy_user` and `ssh_http_proxy_password` of the transport.",
+        ))),
+        Some("400" | "403" | "405" | "501") => Err(Failure::never(
+            error.hint("The proxy must allow CONNECT to this host and port."),
+        )),
+        _ => Err(Failure::again(error)),
     }
 }
 
@@ -105,70 +151,6 @@ fn base64(bytes: &[u8]) -> String {
         }
     }
     text
-}
-
-/// Starts `command` in a shell and joins its input and output.
-fn piped(command: &str) -> std::result::Result<Box<dyn PortStream>, Failure> {
-    let mut shell = tokio::process::Command::new("sh");
-    shell
-        // The shell makes way for the command, so that ending the process ends the command.
-        .args(["-c", &format!("exec {command}")])
-        .stdin(std::process::Stdio::piped())
-        .stdout(std::process::Stdio::piped())
-        .stderr(std::process::Stdio::null());
-    let (mut child, bond) = banquet_sdk_tools::process::spawn(shell)
-        .map_err(|error| Failure::never(Error::machine(format!("start `{command}`: {error}"))))?;
-    match (child.stdout.take(), child.stdin.take()) {
-        (Some(out), Some(input)) => Ok(Box::new(Piped {
-            stream: tokio::io::join(out, input),
-            _child: child,
-            _bond: bond,
-        })),
-        _ => Err(Failure::never(Error::machine(format!(
-            "`{command}` has no input and output"
-        )))),
-    }
-}
-
-/// A process as a stream; it ends with it.
-struct Piped {
-    stream: tokio::io::Join<tokio::process::ChildStdout, tokio::process::ChildStdin>,
-    _child: tokio::process::Child,
-    _bond: banquet_sdk_tools::process::Bond,
-}
-
-impl tokio::io::AsyncRead for Piped {
-    fn poll_read(
-        mut self: std::pin::Pin<&mut Self>,
-        cx: &mut std::task::Context<'_>,
-        buf: &mut tokio::io::ReadBuf<'_>,
-    ) -> std::task::Poll<std::io::Result<()>> {
-        std::pin::Pin::new(&mut self.stream).poll_read(cx, buf)
-    }
-}
-
-impl tokio::io::AsyncWrite for Piped {
-    fn poll_write(
-        mut self: std::pin::Pin<&mut Self>,
-        cx: &mut std::task::Context<'_>,
-        buf: &[u8],
-    ) -> std::task::Poll<std::io::Result<usize>> {
-        std::pin::Pin::new(&mut self.stream).poll_write(cx, buf)
-    }
-
-    fn poll_flush(
-        mut self: std::pin::Pin<&mut Self>,
-        cx: &mut std::task::Context<'_>,
-    ) -> std::task::Poll<std::io::Result<()>> {
-        std::pin::Pin::new(&mut self.stream).poll_flush(cx)
-    }
-
-    fn poll_shutdown(
-        mut self: std::pin::Pin<&mut Self>,
-        cx: &mut std::task::Context<'_>,
-    ) -> std::task::Poll<std::io::Result<()>> {
-        std::pin::Pin::new(&mut self.stream).poll_shutdown(cx)
-    }
 }
 
 /// `work` within `limit`, else a timeout of `what` that may be tried again.

@@ -12,16 +12,41 @@ pub(crate) struct HostSettings {
     pub user: Option<String>,
     pub identity_files: Vec<String>,
     pub identity_agent: Option<String>,
+    pub identities_only: Option<bool>,
+    pub certificate_files: Vec<String>,
+    /// `yes`, `no`, or the socket of an agent.
+    pub forward_agent: Option<String>,
+    pub hostbased_authentication: Option<bool>,
+    pub bind_address: Option<String>,
+    /// Patterns for the names of variables.
+    pub send_env: Vec<String>,
+    /// Words of the form `NAME=value`.
+    pub set_env: Option<Vec<String>>,
     pub proxy_jump: Option<String>,
     pub proxy_command: Option<String>,
+}
+
+impl HostSettings {
+    /// The variables that `SendEnv` selects from `workstation`, then those of `SetEnv`.
+    pub fn environment(
+        &self,
+        workstation: impl Iterator<Item = (String, String)>,
+    ) -> Vec<(String, String)> {
+        let sent = workstation.filter(|(name, _)| matches(&self.send_env, name));
+        let assignments = self.set_env.iter().flatten();
+        let set = assignments.filter_map(|word| word.split_once('='));
+        sent.chain(set.map(|(name, value)| (name.into(), value.into())))
+            .collect()
+    }
 }
 
 /// Includes go no deeper, as in OpenSSH.
 const MAX_DEPTH: usize = 16;
 
-/// Reads the settings of `host` from `file`; a missing file has none.
+/// Reads the settings of `host` from `file`, then from `system_files`; a missing file has none.
 pub(crate) fn settings(
     file: &Path,
+    system_files: &[&Path],
     home: Option<&Path>,
     host: &str,
     user: &str,
@@ -33,7 +58,16 @@ pub(crate) fn settings(
         found: HostSettings::default(),
     };
     reader.file(file, 0, true)?;
-    let mut found = reader.found;
+    // Distributions send the locale by default, which breaks tools on a machine that lacks it.
+    let send_env = std::mem::take(&mut reader.found.send_env);
+    for file in system_files {
+        // Like net-ssh, skip a file of the system that the user may not read.
+        let _ = reader.file(file, 0, true);
+    }
+    let mut found = HostSettings {
+        send_env,
+        ..reader.found
+    };
     found.host_name = found.host_name.map(|name| name.replace("%h", host));
     Ok(found)
 }
@@ -101,6 +135,22 @@ impl Reader<'_> {
             "proxycommand" => first_wins(&mut found.proxy_command, words.join(" ")),
             "identityagent" => first_wins(&mut found.identity_agent, first),
             "identityfile" => found.identity_files.push(first),
+            "certificatefile" => found.certificate_files.push(first),
+            "identitiesonly" => first_wins(&mut found.identities_only, is_yes(&first)),
+            "hostbasedauthentication" => {
+                first_wins(&mut found.hostbased_authentication, is_yes(&first));
+            }
+            "forwardagent" => first_wins(&mut found.forward_agent, first),
+            "bindaddress" => first_wins(&mut found.bind_address, first),
+            "setenv" => first_wins(&mut found.set_env, words.to_vec()),
+            "sendenv" => {
+                for word in words {
+                    match word.strip_prefix('-') {
+                        Some(removed) => found.send_env.retain(|known| !wild(removed, known)),
+                        None => found.send_env.push(word.clone()),
+                    }
+                }
+            }
             "port" => {
                 if let (None, Ok(port)) = (found.port, first.parse()) {
                     found.port = Some(port);
@@ -158,7 +208,11 @@ impl Reader<'_> {
     }
 }
 
-fn first_wins(slot: &mut Option<String>, value: String) {
+pub(crate) fn is_yes(word: &str) -> bool {
+    word.eq_ignore_ascii_case("yes") || word.eq_ignore_ascii_case("true")
+}
+
+fn first_wins<T>(slot: &mut Option<T>, value: T) {
     if slot.is_none() {
         *slot = Some(value);
     }
@@ -251,81 +305,4 @@ pub(crate) fn expand_home(path: &str, home: Option<&Path>) -> PathBuf {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn of(text: &str, host: &str) -> HostSettings {
-        let directory = tempfile::tempdir().unwrap();
-        let file = directory.path().join("config");
-        std::fs::write(&file, text).unwrap();
-        settings(&file, None, host, "me").unwrap()
-    }
-
-    #[test]
-    fn the_first_value_wins() {
-        let text =
-            "Host web*\n  Port 2222\n  User=deploy\nHost *\n  Port 22\n  HostName %h.example\n";
-        let web = of(text, "web1");
-        assert_eq!(
-            (web.port, web.user.as_deref()),
-            (Some(2222), Some("deploy"))
-        );
-        assert_eq!(web.host_name.as_deref(), Some("web1.example"));
-        assert_eq!(of(text, "db").port, Some(22));
-        assert_eq!(of(text, "db").user, None);
-    }
-
-    #[test]
-    fn a_pattern_may_refuse() {
-        let text = "Host 10.0.0.* !10.0.0.9\nUser a\n";
-        assert_eq!(of(text, "10.0.0.1").user.as_deref(), Some("a"));
-        assert_eq!(of(text, "10.0.0.9").user, None);
-    }
-
-    #[test]
-    fn identity_files_collect_and_quotes_hold_spaces() {
-        let text = "identityfile \"my key\" # comment\nHost x\nIdentityFile other\n";
-        assert_eq!(of(text, "x").identity_files, ["my key", "other"]);
-    }
-
-    #[test]
-    fn a_condition_that_cannot_be_checked_is_passed_over() {
-        let text = "Match exec \"true\"\n  User wrong\nMatch host db,web user me\n  User right\n";
-        assert_eq!(of(text, "web").user.as_deref(), Some("right"));
-        assert_eq!(of(text, "other").user, None);
-    }
-
-    #[test]
-    fn a_proxy_command_is_kept_whole() {
-        let text = "ProxyCommand  ssh -q \"a b\" %h # not a comment\n";
-        assert_eq!(
-            of(text, "x").proxy_command.as_deref(),
-            Some("ssh -q \"a b\" %h # not a comment")
-        );
-    }
-
-    #[test]
-    fn includes_are_read_in_place() {
-        let directory = tempfile::tempdir().unwrap();
-        let write = |name: &str, text: &str| {
-            std::fs::write(directory.path().join(name), text).unwrap();
-        };
-        write("config", "Host web\nInclude conf_*\nHost *\nUser late\n");
-        write("conf_a", "User early\n");
-        write("other", "Port 1\n");
-        let file = directory.path().join("config");
-        let found = settings(&file, None, "web", "me").unwrap();
-        assert_eq!((found.user.as_deref(), found.port), (Some("early"), None));
-        let found = settings(&file, None, "db", "me").unwrap();
-        assert_eq!(found.user.as_deref(), Some("late"));
-    }
-
-    #[test]
-    fn no_file_has_no_settings() {
-        let nowhere = Path::new("/there/is/no/such/config");
-        assert_eq!(
-            settings(nowhere, None, "web", "me").unwrap(),
-            HostSettings::default()
-        );
-    }
-}
+mod tests;

@@ -1,13 +1,15 @@
 //! From settings, state and `~/.ssh/config` to the hosts to log in to, one after another, and how.
 
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
 
 use crate::config::{Config, HostKeys};
+use crate::credentials::{Credentials, agent_socket};
 use crate::jump::Jump;
-use crate::ssh_config::{self, HostSettings, expand_home};
+use crate::ssh_config::{self, HostSettings, expand_home, is_yes};
 
 /// How to reach and enter an instance. Two equal ones may share a connection.
 #[derive(Clone, PartialEq)]
@@ -28,8 +30,15 @@ pub(crate) struct Target {
     pub ready_within: Duration,
     pub authenticated_within: Duration,
     pub sudo_password: Option<String>,
-    /// Whether commands get a terminal.
-    pub request_pty: bool,
+    /// Whether commands get a terminal; none: if `sudo` requires one.
+    pub request_pty: Option<bool>,
+    /// Socket of the agent that commands may use.
+    pub forwarded_agent: Option<PathBuf>,
+    /// Whether `forward_agent` is set although the workstation has no agent.
+    pub lacks_agent: bool,
+    /// Variables of `SendEnv` and `SetEnv`.
+    pub environment: Vec<(String, String)>,
+    pub wants_hostbased_login: bool,
     /// How long systemd may take after the login.
     pub booted_within: Duration,
 }
@@ -41,35 +50,15 @@ pub(crate) struct Hop {
     pub port: u16,
     pub user: String,
     pub credentials: Credentials,
+    /// The local address and the proxy command of `~/.ssh/config`. They apply to the first hop only.
+    pub bind_address: Option<IpAddr>,
+    pub proxy_command: Option<String>,
 }
 
 impl Hop {
     /// For people: `root@10.0.0.1:22`.
     pub fn name(&self) -> String {
         format!("{}@{}:{}", self.user, self.host, self.port)
-    }
-}
-
-/// What shows a host who we are.
-#[derive(Clone, PartialEq)]
-pub(crate) struct Credentials {
-    /// Private key files in the order in which they are tried.
-    pub keys: Vec<PathBuf>,
-    /// The user named the keys: each must be readable, and no other is offered.
-    pub named: bool,
-    pub passphrase: Option<String>,
-    pub password: Option<String>,
-    /// Socket of the agent.
-    pub agent: Option<PathBuf>,
-}
-
-impl std::fmt::Debug for Credentials {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Credentials")
-            .field("keys", &self.keys)
-            .field("agent", &self.agent)
-            .field("password", &self.password.is_some())
-            .finish_non_exhaustive()
     }
 }
 
@@ -120,8 +109,8 @@ impl Target {
 
 /// Jumps of jumps go no deeper.
 const MAX_HOPS: usize = 16;
-/// The key files that OpenSSH tries where none is named.
-const USUAL_KEYS: [&str; 3] = ["id_ed25519", "id_ecdsa", "id_rsa"];
+/// Read after the user's file, unless `ssh_config_file` is set.
+const SYSTEM_FILES: [&str; 2] = ["/etc/ssh_config", "/etc/ssh/ssh_config"];
 
 struct Resolver<'a> {
     cx: &'a Context,
@@ -161,22 +150,20 @@ impl<'a> Resolver<'a> {
         })?;
         let settings = self.settings(name, config.username.as_deref().unwrap_or("root"))?;
         let mut hops = self.jumps(&settings)?;
-        hops.push(Hop {
-            host: settings.host_name.clone().unwrap_or_else(|| name.into()),
-            port: config
-                .port
-                .map(|port| port.0)
-                .or(settings.port)
-                .unwrap_or(22),
-            user: config
-                .username
-                .clone()
-                .or_else(|| settings.user.clone())
-                .unwrap_or_else(|| "root".into()),
-            credentials: self.credentials(&settings),
-        });
+        let port = config.port.map(|port| port.0);
+        let user = config.username.as_ref().or(settings.user.as_ref());
+        // Test Kitchen restricts the login to `ssh_key` only if there is no password.
+        let only_configured_keys = config.password.is_none();
+        let user = user.map_or("root", String::as_str);
+        let instance = self.hop(name, port, user, &settings, only_configured_keys)?;
+        let forwarded_agent = self.forwarded_agent(&settings, &instance);
+        hops.push(instance);
         Ok(Target {
-            proxy: self.proxy(&hops, &settings)?,
+            proxy: self.proxy(&hops),
+            lacks_agent: config.forward_agent == Some(true) && forwarded_agent.is_none(),
+            forwarded_agent,
+            environment: settings.environment(workstation_variables()),
+            wants_hostbased_login: settings.hostbased_authentication == Some(true),
             hops,
             host_keys: config.verify_host_key,
             known_hosts: match &config.known_hosts {
@@ -193,7 +180,7 @@ impl<'a> Resolver<'a> {
             ready_within: config.max_wait_until_ready.0,
             authenticated_within: config.max_wait_until_authenticated.0,
             booted_within: config.max_wait_until_booted.0,
-            request_pty: config.request_pty,
+            request_pty: self.request_pty(),
             sudo_password: config
                 .sudo_password
                 .clone()
@@ -205,12 +192,18 @@ impl<'a> Resolver<'a> {
         let Some(file) = &self.ssh_config else {
             return Ok(HostSettings::default());
         };
-        ssh_config::settings(file, self.home.as_deref(), host, user).map_err(|error| {
-            Error::config(
-                "/ssh_config_file",
-                format!("read {}: {error}", file.display()),
-            )
-        })
+        let system_files = match self.config.ssh_config_file {
+            Some(_) => Vec::new(),
+            None => SYSTEM_FILES.map(Path::new).to_vec(),
+        };
+        ssh_config::settings(file, &system_files, self.home.as_deref(), host, user).map_err(
+            |error| {
+                Error::config(
+                    "/ssh_config_file",
+                    format!("read {}: {error}", file.display()),
+                )
+            },
+        )
     }
 
     /// The hosts before the instance: the gateway, else the jumps.
@@ -249,73 +242,89 @@ impl<'a> Resolver<'a> {
                 }
                 hops = self.chain(Jump::list(list, "/ssh_config_file")?, depth + 1)?;
             }
-            hops.push(Hop {
-                port: jump.port.or(settings.port).unwrap_or(22),
-                user: jump
-                    .user
-                    .or_else(|| settings.user.clone())
-                    .unwrap_or_else(|| self.local_user.clone()),
-                credentials: self.credentials(&settings),
-                host: settings.host_name.unwrap_or(jump.host),
-            });
+            let user = jump.user.as_ref().or(settings.user.as_ref());
+            let user = user.unwrap_or(&self.local_user);
+            // A jump host that only `~/.ssh/config` names has its own keys.
+            let config = self.config;
+            let is_configured = config.ssh_gateway.is_some() || config.proxy_jump.is_some();
+            let only_configured_keys = is_configured && config.password.is_none();
+            hops.push(self.hop(&jump.host, jump.port, user, &settings, only_configured_keys)?);
         }
         Ok(hops)
     }
 
-    fn proxy(&self, hops: &[Hop], settings: &HostSettings) -> Result<Option<Proxy>> {
+    fn proxy(&self, hops: &[Hop]) -> Option<Proxy> {
         let config = self.config;
         if let Some(host) = &config.ssh_http_proxy {
-            return Ok(Some(Proxy::Http {
+            return Some(Proxy::Http {
                 host: host.clone(),
                 port: config.ssh_http_proxy_port.map_or(80, |port| port.0),
                 user: config.ssh_http_proxy_user.clone(),
                 password: config.ssh_http_proxy_password.clone(),
-            }));
+            });
         }
         let own = config.ssh_proxy_command.as_ref();
         let own = own.or(config.proxy_command.as_ref());
-        let command = match (own, hops) {
-            (Some(command), _) => Some(command),
-            // A jump makes the file's command void, as ProxyJump does in OpenSSH.
-            (None, [_]) => settings.proxy_command.as_ref(),
-            (None, _) => None,
-        };
-        let (Some(command), Some(first)) = (command.filter(|c| *c != "none"), hops.first()) else {
-            return Ok(None);
-        };
-        Ok(Some(Proxy::Command(expand_tokens(command, first))))
+        let first = hops.first()?;
+        let command = own.or(first.proxy_command.as_ref());
+        let command = command.filter(|command| *command != "none")?;
+        Some(Proxy::Command(expand_tokens(command, first)))
     }
 
-    fn credentials(&self, settings: &HostSettings) -> Credentials {
-        let config = self.config;
-        let home = self.home.as_deref();
-        let named = &config.ssh_key.0;
-        let keys = if !named.is_empty() {
-            named.iter().map(|key| self.path(key)).collect()
-        } else if settings.identity_files.is_empty() {
-            let usual = |name| Some(home?.join(".ssh").join(name));
-            USUAL_KEYS.into_iter().filter_map(usual).collect()
-        } else {
-            let file = |file: &String| expand_home(file, home);
-            settings.identity_files.iter().map(file).collect()
+    fn hop(
+        &self,
+        name: &str,
+        port: Option<u16>,
+        user: &str,
+        settings: &HostSettings,
+        only_configured_keys: bool,
+    ) -> Result<Hop> {
+        let parse_address = |text: &String| {
+            let message = format!("BindAddress {text} is not an IP address");
+            text.parse()
+                .map_err(|_| Error::config("/ssh_config_file", message))
         };
-        let from_environment = || std::env::var_os("SSH_AUTH_SOCK").map(PathBuf::from);
-        Credentials {
-            keys,
-            named: !named.is_empty(),
-            passphrase: config.ssh_key_passphrase.clone(),
-            password: config.password.clone().filter(|_| !config.ssh_key_only),
-            agent: match settings.identity_agent.as_deref() {
-                None | Some("SSH_AUTH_SOCK") => from_environment(),
-                Some("none") => None,
-                Some(socket) => Some(expand_home(socket, home)),
-            },
+        let (root, home) = (&self.cx.root, self.home.as_deref());
+        Ok(Hop {
+            host: settings.host_name.as_deref().unwrap_or(name).into(),
+            port: port.or(settings.port).unwrap_or(22),
+            user: user.into(),
+            credentials: Credentials::new(self.config, settings, root, home, only_configured_keys),
+            bind_address: settings
+                .bind_address
+                .as_ref()
+                .map(parse_address)
+                .transpose()?,
+            proxy_command: settings.proxy_command.clone(),
+        })
+    }
+
+    fn forwarded_agent(&self, settings: &HostSettings, instance: &Hop) -> Option<PathBuf> {
+        let in_file = settings.forward_agent.as_deref().unwrap_or("no");
+        let wanted = self.config.forward_agent;
+        if in_file.starts_with(['/', '~', '$']) && wanted != Some(false) {
+            return agent_socket(in_file, self.home.as_deref());
         }
+        let agent = instance.credentials.agent.clone();
+        agent.filter(|_| wanted.unwrap_or_else(|| is_yes(in_file)))
+    }
+
+    /// [`Config`] cannot tell a written `false` from the default.
+    fn request_pty(&self) -> Option<bool> {
+        let written = self.cx.section.values.get("request_pty");
+        let is_set = written.is_some_and(|value| !value.is_null());
+        (is_set || self.config.request_pty).then_some(self.config.request_pty)
     }
 
     fn path(&self, path: &str) -> PathBuf {
         self.cx.root.join(expand_home(path, self.home.as_deref()))
     }
+}
+
+/// The variables of this process that are valid UTF-8.
+fn workstation_variables() -> impl Iterator<Item = (String, String)> {
+    std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
 }
 
 /// `%h`, `%p`, `%r` and `%%` of a proxy command.
@@ -443,10 +452,17 @@ mod tests {
     fn a_named_key_is_below_the_root_and_the_only_one() {
         let target = target("IdentityFile ~/other\n", json!({"ssh_key": "id"})).unwrap();
         let credentials = &target.last().credentials;
-        assert!(credentials.named);
-        assert_eq!(credentials.keys.len(), 1);
-        assert!(credentials.keys[0].ends_with("id"));
-        assert!(credentials.keys[0].is_absolute());
+        assert!(credentials.other_keys.is_empty() && !credentials.any_agent_key);
+        assert_eq!(credentials.configured_keys.len(), 1);
+        assert!(credentials.configured_keys[0].ends_with("id"));
+        assert!(credentials.configured_keys[0].is_absolute());
+    }
+
+    #[test]
+    fn first_jump_host_keeps_its_proxy_command() {
+        let file = "Host web\nProxyJump a\nProxyCommand unused\nHost a\nProxyCommand nc %h\n";
+        let proxy = target(file, json!({})).unwrap().proxy;
+        assert_eq!(proxy, Some(Proxy::Command("nc a".into())));
     }
 
     #[test]

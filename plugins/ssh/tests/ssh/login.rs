@@ -1,6 +1,6 @@
 //! Every way in.
 
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use banquet_sdk::{Exec, State, Transport};
@@ -12,6 +12,7 @@ use russh::server::{self, Auth, ChannelOpenHandle, Response, Server as _};
 use russh::{Channel, ChannelId, MethodKind, MethodSet};
 use serde_json::json;
 
+use crate::agent::Agent;
 use crate::server::{Sshd, answer, connect, context, keygen, user};
 
 #[tokio::test]
@@ -78,52 +79,6 @@ async fn an_agent_gets_in_without_any_file() {
     sshd.authorize("rsa");
     let over = json!({"ssh_key": null, "ssh_config_file": agent.config(&sshd)});
     sshd.connect(over).await.unwrap();
-}
-
-/// An ssh-agent of its own.
-struct Agent(Child);
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl Agent {
-    fn start(sshd: &Sshd) -> Self {
-        let socket = sshd.path("agent");
-        let process = Command::new("ssh-agent")
-            .arg("-D")
-            .arg("-a")
-            .arg(&socket)
-            .stdout(Stdio::null())
-            .spawn()
-            .unwrap();
-        let agent = Self(process);
-        while std::os::unix::net::UnixStream::connect(&socket).is_err() {
-            std::thread::yield_now();
-        }
-        agent
-    }
-
-    fn add(&self, name: &str, sshd: &Sshd) {
-        let added = Command::new("ssh-add")
-            .arg("-q")
-            .arg(sshd.path(name))
-            .env("SSH_AUTH_SOCK", sshd.path("agent"))
-            .stderr(Stdio::null())
-            .status();
-        assert!(added.unwrap().success());
-    }
-
-    /// A client configuration that names the agent.
-    fn config(&self, sshd: &Sshd) -> String {
-        let file = sshd.path("client");
-        let text = format!("IdentityAgent {}\n", sshd.path("agent").display());
-        std::fs::write(&file, text).unwrap();
-        file.display().to_string()
-    }
 }
 
 #[tokio::test]
@@ -277,7 +232,7 @@ async fn a_password_gets_in_by_itself_and_at_a_prompt() {
             .await
             .err()
             .unwrap();
-        assert!(!error.message.contains("password,"), "{error}");
+        assert!(!error.message.contains("the password"), "{error}");
         values["ssh_key_only"] = false.into();
         values["password"] = "wrong".into();
         let error = connect(&ssh, values, directory.path()).await.err().unwrap();

@@ -91,10 +91,12 @@ async fn through_a_command() {
     std::fs::write(sshd.path("relay.py"), relay).unwrap();
     let command = format!("python3 {} %h %p", sshd.path("relay.py").display());
     let connection = sshd
-        .connect(json!({"ssh_proxy_command": command}))
+        .connect(json!({"ssh_proxy_command": &command}))
         .await
         .unwrap();
     assert_eq!(answer(connection.as_ref(), "echo here").await, "here");
+    let compound = json!({"ssh_proxy_command": format!("A=1 true && {command}")});
+    sshd.connect(compound).await.unwrap();
     let broken = json!({"ssh_proxy_command": "exit 3"});
     let error = sshd.connect(broken).await.err().unwrap();
     assert!(error.message.contains("shake hands"), "{error}");
@@ -140,6 +142,7 @@ async fn through_an_http_proxy() {
     over["ssh_http_proxy_password"] = "wrong".into();
     let error = sshd.connect(over).await.err().unwrap();
     assert!(error.message.contains("407 Who are you"), "{error}");
+    assert!(!crate::permanent::was_retried(&error), "{error}");
     proxy.abort();
 }
 

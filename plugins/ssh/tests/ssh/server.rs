@@ -5,11 +5,13 @@ use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
 
-use banquet_sdk::{Connection, Context, Exec, Identity, Result, State, Transport};
+use banquet_sdk::{
+    Connection, Context, Exec, Identity, Line, Output, Result, State, Transport, async_trait,
+};
 use banquet_sdk_testing::{requires, settings, unique};
 use banquet_sdk_tools::process::Collect;
 use banquet_ssh::Ssh;
@@ -121,6 +123,36 @@ impl Sshd {
         )
         .await
     }
+
+    /// Logs in, which must succeed, and returns what the transport printed.
+    pub async fn notes_of_login(&self, over: Value) -> String {
+        let notes = Arc::new(Notes::default());
+        let mut cx = context(self.settings_with(over), self.directory.path());
+        cx.output = notes.clone();
+        let connection = Ssh::default().connect(&cx, &State::in_memory()).await;
+        assert_eq!(answer(&*connection.unwrap(), "echo in").await, "in");
+        notes.0.lock().unwrap().join("\n")
+    }
+}
+
+#[derive(Default)]
+struct Notes(Mutex<Vec<String>>);
+
+#[async_trait]
+impl Output for Notes {
+    async fn line(&self, line: Line) {
+        self.0.lock().unwrap().push(line.text);
+    }
+}
+
+/// Runs ssh-keygen in `directory` with blank-separated arguments. `''` is an empty argument.
+pub fn ssh_keygen(directory: &Path, arguments: &str) {
+    let output = Command::new("ssh-keygen")
+        .args(arguments.split(' ').map(|word| word.trim_matches('\'')))
+        .current_dir(directory)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
 }
 
 /// Reads until sshd says that it listens; the rest of what it says is read away.
