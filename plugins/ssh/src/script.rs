@@ -40,9 +40,6 @@ const VARIABLES: &str = "banquet_all=\n\
     eval \"$banquet_all\"\n\
     unset banquet_all banquet_line\n";
 
-/// `sudo` clears the environment, so the socket of a forwarded agent is passed as an argument.
-const KEEP_AGENT: &str = "[ -z \"$1\" ] || export SSH_AUTH_SOCK=\"$1\"\nset --\n";
-
 /// Bytes that no command prints by chance.
 #[derive(Clone, Debug)]
 pub(crate) struct Mark(String);
@@ -84,8 +81,7 @@ impl Script {
                 // `sudo` may read a terminal itself, and then loses the end of the input.
                 let begin = if on_terminal { begin + "cat | " } else { begin };
                 let user = quote(user);
-                let body = quote(&format!("printf ' %s' $$\n{KEEP_AGENT}{body}"));
-                let body = format!("{body} sh \"${{SSH_AUTH_SOCK-}}\"");
+                let body = quote(&format!("printf ' %s' $$\n{body}"));
                 match (login.user, password) {
                     // A minimal machine has no sudo.
                     ("root", _) => format!("{begin}exec su -s /bin/sh {user} -c {body}"),
