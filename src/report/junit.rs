@@ -267,14 +267,21 @@ fn text(failure: &Failure) -> String {
     text
 }
 
-/// The first line is the message; what has more lines has all of them as its text.
+/// The first line is the message. The text is never empty: GitLab shows only the text, and without
+/// one it prints the attributes as a Ruby hash.
 fn with(kind: NonSuccessKind, text: &str, kind_of: &str) -> TestCaseStatus {
     let mut status = TestCaseStatus::non_success(kind);
     status.set_message(first(text, kind_of)).set_type(kind_of);
-    if text.lines().nth(1).is_some() {
-        status.set_description(text);
-    }
+    status.set_description(non_blank(text, kind_of));
     status
+}
+
+fn non_blank<'a>(text: &'a str, otherwise: &'a str) -> &'a str {
+    if text.trim().is_empty() {
+        otherwise
+    } else {
+        text
+    }
 }
 
 fn first<'a>(text: &'a str, otherwise: &'a str) -> &'a str {
@@ -285,6 +292,7 @@ fn skipped(message: &str) -> TestCaseStatus {
     let mut status = TestCaseStatus::skipped();
     let text = clean(message);
     status.set_message(first(&text, ""));
+    status.set_description(non_blank(&text, "skipped"));
     status
 }
 

@@ -56,7 +56,7 @@ fn a_run_is_recorded_and_reported_again() {
         .kitchen("report -f junit")
         .succeeds()
         .prints("<testcase name=\"verify a: answers\" classname=\"pair.x.a\"")
-        .prints("<failure message=\"got 500\" type=\"verify\"/>")
+        .prints("<failure message=\"got 500\" type=\"verify\">got 500</failure>")
         .prints("<flakyFailure");
     project
         .kitchen("report -f tap")

@@ -261,7 +261,7 @@ fn a_verify_that_found_no_test_is_skipped_and_never_passed() {
             for (format, word) in [
                 (
                     Format::Junit,
-                    "<skipped message=\"looked in test/integration/web\"/>",
+                    "<skipped message=\"looked in test/integration/web\">looked in test/integration/web</skipped>",
                 ),
                 (Format::Tap, "# SKIP looked in test/integration/web"),
                 (Format::Terminal, "1 test: 0 passed, 0 failed, 1 skipped"),
