@@ -63,6 +63,24 @@ impl Channel {
         Ok(channel)
     }
 
+    /// Whether the service answers a request that carries no credentials.
+    pub async fn answers_anonymously(target: &WinrmTarget, tls: &Tls) -> bool {
+        let mut tls_without_certificate = Tls::default();
+        tls_without_certificate.insecure = tls.insecure;
+        tls_without_certificate
+            .authorities
+            .clone_from(&tls.authorities);
+        let Ok(url) = target.endpoint().parse() else {
+            return false;
+        };
+        let Ok(mut link) = Link::open(&url, &tls_without_certificate, CONNECT_WITHIN).await else {
+            return false;
+        };
+        let head = Request::post("/wsman").header("Content-Type", SOAP);
+        let response = link.send(head, Bytes::new(), CONNECT_WITHIN).await;
+        response.is_ok_and(|response| response.status().as_u16() < 500)
+    }
+
     pub fn is_closed(&self) -> bool {
         self.link.is_closed()
     }

@@ -33,7 +33,8 @@ pub struct Config {
     pub no_ssl_peer_verification: Option<bool>,
     /// PEM file with the trusted authorities; default: those of the workstation.
     pub ca_trust_path: Option<PathBuf>,
-    /// PEM file with a certificate that replaces user and password. It needs https.
+    /// PEM file with a certificate that replaces user and password. It needs https, and a listener
+    /// with `clientcertnegotiation=enable`.
     pub client_cert: Option<PathBuf>,
     /// PEM file with the private key of `client_cert`.
     pub client_key: Option<PathBuf>,

@@ -86,12 +86,21 @@ async fn first_shell(cx: &Context, service: &Arc<Service>, notes: &Notes) -> Res
     let (config, started) = (&service.config, Instant::now());
     let limit = config.max_wait_until_ready.0;
     let (mut boots, mut attempts, mut shown) = (false, 0, String::new());
-    let mut refusals = 0;
+    let (mut refusals, mut was_cut) = (0, false);
     loop {
         let failure = match Shell::create(service, notes).await {
             Ok(shell) => return Ok(shell),
             Err(failure) => failure,
         };
+        // One cut may come from a service that is just starting, so it takes two in a row.
+        let is_cut = service.cuts_certificate_login(&failure).await;
+        if is_cut && was_cut {
+            return Err(service.certificate_error());
+        }
+        was_cut = is_cut;
+        if is_cut {
+            continue;
+        }
         boots |= !matches!(
             failure,
             Failure::Http(..=500, _) | Failure::Fault(ACCESS_DENIED | TOO_MANY_SHELLS, _)

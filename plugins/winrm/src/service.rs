@@ -80,6 +80,29 @@ impl Service {
         ended
     }
 
+    /// Whether `failure` broke the connection of a login by certificate although the service is up.
+    /// HTTP.sys asks for the certificate after the request, by TLS renegotiation or post-handshake
+    /// authentication, and rustls supports neither.
+    pub async fn cuts_certificate_login(&self, failure: &Failure) -> bool {
+        self.target.certificate.is_some()
+            && matches!(failure, Failure::Network(Error { lost: true, .. }))
+            && Channel::answers_anonymously(&self.target, &self.tls).await
+    }
+
+    /// The error for a service that keeps doing what [`Self::cuts_certificate_login`] detects.
+    pub fn certificate_error(&self) -> Error {
+        let at = self.target.authority();
+        Error::config(
+            "/client_cert",
+            format!("WinRM at {at} is up, but closes the connection at a login with `client_cert`"),
+        )
+        .hint("By default Windows asks for the certificate after the TLS handshake, which the kitchen does not support.")
+        .hint(
+            "Make it ask in the handshake: read the binding with `netsh http show sslcert`, delete it, and add it again with the same `certhash` and `appid` and with `clientcertnegotiation=enable`. If that is enabled already, check that the machine trusts the certificate."
+        )
+        .hint("Or remove `client_cert` and `client_key`, and log in with `username` and `password`.")
+    }
+
     /// The failure in the user's terms.
     pub fn explain(&self, failure: Failure) -> Error {
         let hints = Vec::from_iter(self.advice(&failure).map(String::from));
@@ -108,6 +131,9 @@ impl Service {
                 ..
             }) => {
                 "`ca_trust_path` names the trusted authority; `no_ssl_peer_verification: true` accepts any."
+            }
+            Failure::Http(401, _) if self.target.certificate.is_some() => {
+                "The service needs Certificate authentication, a mapping of `client_cert` to a user, and `clientcertnegotiation=enable` on its listener (`netsh http show sslcert`)."
             }
             Failure::Http(401 | 500, _) if self.target.basic => {
                 "Check `username` and `password`. `plaintext` needs Basic and AllowUnencrypted in the service's settings; `winrm_transport: negotiate` needs neither."

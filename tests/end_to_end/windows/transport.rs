@@ -103,7 +103,7 @@ fn each_way_to_log_in_works_and_leaves_no_shell() {
         ),
         ("--https", "winrm_transport: ssl, ca_trust_path: C/cert.pem"),
         (
-            "--https",
+            "--https --negotiate-client-certificate",
             "winrm_transport: ssl, password: null, client_cert: C/cert.pem, client_key: C/key.pem",
         ),
     ] {
@@ -123,6 +123,23 @@ fn each_way_to_log_in_works_and_leaves_no_shell() {
         project.kitchen("exec a -c 1").succeeds();
         assert_eq!(machine.requests().pop().unwrap().0, "Delete");
     }
+}
+
+#[test]
+fn client_certificate_fails_at_once_with_a_default_listener() {
+    let Some(machine) = StandIn::start("--https") else {
+        return;
+    };
+    let keys = format!(
+        "winrm_transport: ssl, password: null, client_cert: {}, client_key: {}",
+        machine.path("cert.pem").display(),
+        machine.path("key.pem").display()
+    );
+    running(&machine, &keys, "1")
+        .kitchen("converge")
+        .exits(3)
+        .prints_no("trying again")
+        .complains("clientcertnegotiation=enable");
 }
 
 #[test]
