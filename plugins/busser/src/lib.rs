@@ -3,6 +3,7 @@
 //! are this program's verifiers, which the registry hands over.
 
 mod bash;
+mod provisioning;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -21,9 +22,6 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use bash::Bash;
-
-/// Directories of a suite that hold no tests but data of Chef (verifier/busser.rb, `plugins`).
-const NO_TESTS: [&str; 5] = ["data", "data_bags", "environments", "nodes", "roles"];
 
 /// Keys of Test Kitchen's that say where the gems are. None has an effect here.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
@@ -84,6 +82,9 @@ impl Busser {
         let mut found = Vec::new();
         for name in directories(&tests)? {
             let Some((name, tool)) = self.tools.get_key_value(name.as_str()) else {
+                if provisioning::owns(cx, &name) {
+                    continue;
+                }
                 let known: Vec<&str> = self.tools.keys().copied().collect();
                 return Err(Error::new(
                     banquet_sdk::ErrorKind::Config,
@@ -118,10 +119,7 @@ fn directories(tests: &Path) -> Result<Vec<String>> {
             let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
             entries.map(|it| it.file_name()).any(|it| is_visible(&it))
         };
-        if is_visible(&entry.file_name())
-            && !NO_TESTS.contains(&name.as_str())
-            && holds(&entry.path())
-        {
+        if is_visible(&entry.file_name()) && holds(&entry.path()) {
             found.push(name);
         }
     }
@@ -174,6 +172,19 @@ impl Verifier for Busser {
             settings::check(&tool.verifier.info(), &inner)?;
             tool.verifier.check(&inner)
         })
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        let tools = self.tools(cx).unwrap_or_default().into_iter();
+        tools
+            .flat_map(|(_, tool)| tool.verifier.warnings(&inner(cx, tool)))
+            .collect()
+    }
+
+    fn check_workstation(&self, cx: &Context) -> Result<()> {
+        // `check` reports a directory that nothing runs.
+        let mut tools = self.tools(cx).unwrap_or_default().into_iter();
+        tools.try_for_each(|(_, tool)| tool.verifier.check_workstation(&inner(cx, tool)))
     }
 
     /// Tests of several suites can share helpers.
