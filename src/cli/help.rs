@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 use std::path::PathBuf;
 
+use banquet_core::matrix::Kind;
 use clap::Args;
 
 use super::error::CliError;
@@ -55,7 +56,21 @@ fn plain(text: &str) -> Result<Exit, CliError> {
 /// The page of the plugin `topic`; where there is none, what was perhaps meant.
 fn plugin(topic: &str, command: &clap::Command) -> Result<Exit, CliError> {
     let registry = crate::registry::of_project(&std::env::current_dir()?);
-    if let Some(text) = reference::page(&registry, topic) {
+    let mut broken: Vec<CliError> = Kind::ALL
+        .into_iter()
+        .filter_map(|kind| registry.outside(kind, topic).err())
+        .map(CliError::from)
+        .collect();
+    let page = reference::page(&registry, topic);
+    // A broken plugin fails the command only if no plugin of another kind has the name.
+    let fatal = broken.pop_if(|_| page.is_none());
+    for error in broken {
+        error.print(None);
+    }
+    if let Some(error) = fatal {
+        return Err(error);
+    }
+    if let Some(text) = page {
         return plain(&text);
     }
     let plugins = reference::names(&registry);
