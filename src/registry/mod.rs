@@ -19,6 +19,8 @@ pub fn builtin() -> Registry {
     let mut registry = Registry::default();
     registry.add_driver(banquet_exec::driver::Exec);
     registry.add_transport(banquet_exec::transport::Exec);
+    registry.add_driver(banquet_exec::localhost::LocalhostDriver);
+    registry.add_transport(banquet_exec::localhost::LocalhostTransport);
     registry.add_driver(banquet_dummy::driver::Dummy);
     registry.add_transport(banquet_dummy::transport::Dummy);
     registry.add_provisioner(banquet_dummy::provisioner::Dummy);

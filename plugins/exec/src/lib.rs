@@ -4,4 +4,5 @@
 
 mod copy;
 pub mod driver;
+pub mod localhost;
 pub mod transport;

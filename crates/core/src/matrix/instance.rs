@@ -83,7 +83,7 @@ impl Instance {
     /// The transport's name as Test Kitchen lists it: where the configuration names none and the
     /// driver is one of Test Kitchen's world, its default and not the transport that is used here.
     pub fn listed_transport(&self) -> &str {
-        let ours = matches!(self.driver.name.as_str(), "exec" | "sandbox");
+        let ours = matches!(self.driver.name.as_str(), "exec" | "localhost" | "sandbox");
         if self.transport.named || ours {
             &self.transport.name
         } else {
@@ -103,7 +103,8 @@ impl Instance {
 
     /// Whether its commands run on the workstation, which is never changed unasked.
     pub fn is_workstation(&self, driver: &dyn Driver) -> bool {
-        driver.capabilities().workstation || self.transport.name == "exec"
+        driver.capabilities().workstation
+            || matches!(self.transport.name.as_str(), "exec" | "localhost")
     }
 
     /// Whether neither a driver nor a transport is set. Their default, `dummy`, says that every
