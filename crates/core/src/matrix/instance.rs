@@ -83,7 +83,7 @@ impl Instance {
     /// The transport's name as Test Kitchen lists it: where the configuration names none and the
     /// driver is one of Test Kitchen's world, its default and not the transport that is used here.
     pub fn listed_transport(&self) -> &str {
-        let ours = matches!(self.driver.name.as_str(), "exec" | "localhost" | "sandbox");
+        let ours = matches!(self.driver.name.as_str(), "exec" | "sandbox");
         if self.transport.named || ours {
             &self.transport.name
         } else {
