@@ -103,7 +103,8 @@ impl Instance {
 
     /// Whether its commands run on the workstation, which is never changed unasked.
     pub fn is_workstation(&self, driver: &dyn Driver) -> bool {
-        driver.capabilities().workstation || self.transport.name == "exec"
+        driver.capabilities().workstation
+            || matches!(self.transport.name.as_str(), "exec" | "localhost")
     }
 
     /// Whether neither a driver nor a transport is set. Their default, `dummy`, says that every
