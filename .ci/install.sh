@@ -63,7 +63,7 @@ install_for_first_level() {
     install_python_packages linters 'ruff==0.14.*' 'mypy==1.18.*'
     ln -sf "$tools"/linters/bin/{ruff,mypy} "$tools/bin/"
     install_conda_package cargo-deny cargo-deny
-    images+=(busybox debian-{redis,haproxy,etcd,stores,ssh,links,tests,systemd,ansible,puppet,salt})
+    images+=(busybox debian-{redis,haproxy,etcd,stores,ssh,links,packages,tests,systemd,ansible,puppet,salt})
 }
 
 install_for_openstack() {

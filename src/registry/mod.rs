@@ -46,6 +46,7 @@ pub fn builtin() -> Registry {
     for driver in [
         banquet_docker::Docker::default(),
         banquet_docker::Docker::dokken(),
+        banquet_docker::Docker::cli(),
     ] {
         registry.add_transport(driver.transport());
         registry.add_driver(driver);

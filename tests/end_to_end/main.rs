@@ -14,6 +14,8 @@ mod compat;
 mod corpus;
 mod crash;
 mod debug;
+mod docker_options;
+mod docker_prepare;
 mod docs;
 mod evidence;
 mod example;

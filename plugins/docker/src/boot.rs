@@ -1,13 +1,10 @@
 //! Waits for systemd in a container.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Context, Result, State, Transport};
+use banquet_sdk::{Connection, Context, Result};
 use banquet_sdk_tools::systemd;
 use bollard::models::ContainerInspectResponse;
-
-use crate::transport::DockerTransport;
 
 /// Longest wait where the section says nothing.
 pub const LIMIT: Duration = Duration::from_secs(60);
@@ -20,17 +17,8 @@ pub fn has_init(container: &ContainerInspectResponse) -> bool {
 }
 
 /// Returns when systemd is up. A unit that failed, or a boot that takes longer than `limit`, is reported.
-pub async fn wait(
-    cx: &Context,
-    transport: &DockerTransport,
-    state: &State,
-    limit: Duration,
-) -> Result<()> {
-    let mut own = cx.clone();
-    // The section is the driver's.
-    own.section = Arc::default();
-    let connection = transport.connect(&own, state).await?;
-    systemd::wait(cx, &*connection, limit, "boot_timeout").await
+pub async fn wait(cx: &Context, connection: &dyn Connection, limit: Duration) -> Result<()> {
+    systemd::wait(cx, connection, limit, "boot_timeout").await
 }
 
 #[cfg(test)]

@@ -177,6 +177,17 @@ pub async fn is_unfinished(engine: &Engine, origin: &Origin) -> Result<bool> {
     Ok(images.iter().all(|it| it.tags.is_empty()))
 }
 
+/// Removes the layers that failed builds from `origin` have left. The caller holds the turn.
+pub async fn remove_unfinished(engine: &Engine, origin: &Origin) -> Result<()> {
+    for image in list(engine).await? {
+        let is_unfinished = image.tags.is_empty() && image.origin.recipe.is_none();
+        if is_unfinished && image.family() == (&origin.project, &origin.source) {
+            remove_name(engine, &image.id).await?;
+        }
+    }
+    Ok(())
+}
+
 /// Removes what was built from these origins, in whatever state the files were. What another container
 /// uses stays until that one goes.
 pub async fn remove_of(engine: &Engine, cx: &Context, origins: &[Origin]) -> Result<()> {

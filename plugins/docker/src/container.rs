@@ -6,7 +6,6 @@ use banquet_sdk::{Identity, Status};
 use bollard::models::{
     ContainerCreateBody, ContainerInspectResponse, ContainerStateStatusEnum, DeviceMapping,
     EndpointSettings, HostConfig, HostConfigCgroupnsModeEnum, HostConfigIsolationEnum,
-    NetworkingConfig,
 };
 use serde_json::json;
 
@@ -64,12 +63,13 @@ fn plain_body(
     let host_name = settings.host_name(&identity.instance);
     let (exposed, _) = ports(settings);
     let (entrypoint, cmd) = commands(settings);
-    let shares_host_name =
-        network.is_some_and(|network| network == "host" || network.starts_with("container:"));
+    let shares_host_name = network.is_some_and(|network| {
+        (network == "host" && settings.hostname.is_none()) || network.starts_with("container:")
+    });
     let environment = settings.environment();
     ContainerCreateBody {
         image: Some(image.to_owned()),
-        hostname: (!shares_host_name).then(|| host_name.clone()),
+        hostname: (!shares_host_name).then_some(host_name),
         labels: Some(own_labels(settings, identity)),
         env: Some(
             environment
@@ -85,26 +85,17 @@ fn plain_body(
         stop_signal: settings.stop_signal.clone(),
         volumes: Some(volumes(settings, false)),
         host_config: Some(host_config(settings, network)),
-        networking_config: network
-            .filter(|name| !WITHOUT_NAMES.contains(name) && !name.contains(':'))
-            .map(|name| {
-                endpoint_of(
-                    name,
-                    labels::aliases(identity, &host_name, &settings.hostname_aliases.0),
-                )
-            }),
         ..ContainerCreateBody::default()
     }
 }
 
-fn endpoint_of(network: &str, aliases: Vec<String>) -> NetworkingConfig {
-    let settings = EndpointSettings {
-        aliases: Some(aliases),
-        ..EndpointSettings::default()
-    };
-    NetworkingConfig {
-        endpoints_config: Some(HashMap::from([(network.to_owned(), settings)])),
-    }
+/// Whether `network` was created by somebody. Only such a network has names and fixed addresses.
+pub fn is_user_defined(network: &str) -> bool {
+    !WITHOUT_NAMES.contains(&network) && !network.contains(':')
+}
+
+pub fn waiting_command() -> Vec<String> {
+    ["sh", "-c", WAIT].map(String::from).into()
 }
 
 /// Entry point and command. An empty `run_command` means the image's own.
@@ -115,10 +106,7 @@ fn commands(settings: &Settings) -> (Option<Vec<String>>, Option<Vec<String>>) {
         Some(command) => (entrypoint, Some(command.0.clone())),
         None if entrypoint.is_some() => (entrypoint, None),
         // The image's entry point would take the waiting command for its arguments.
-        None => (
-            Some(vec!["sh".into(), "-c".into(), WAIT.into()]),
-            Some(Vec::new()),
-        ),
+        None => (Some(waiting_command()), Some(Vec::new())),
     }
 }
 
@@ -247,8 +235,8 @@ pub fn published(container: &ContainerInspectResponse, port: u16) -> Option<u16>
         .find_map(|binding| binding.host_port.as_ref()?.parse().ok())
 }
 
-/// The address under which peers reach the container: that of `network` where it is given, else the
-/// first it has; none where it shares the engine's own network.
+/// The address under which peers reach the container: that of `network` where it is given, else that
+/// of its first network; none where it shares the engine's own network.
 pub fn address(container: &ContainerInspectResponse, network: Option<&str>) -> Option<String> {
     let settings = container.network_settings.as_ref()?;
     let networks = settings.networks.as_ref()?;
@@ -259,7 +247,10 @@ pub fn address(container: &ContainerInspectResponse, network: Option<&str>) -> O
             .find(|address| !address.is_empty())
             .cloned()
     };
+    let first = container.host_config.as_ref();
+    let first = first.and_then(|it| it.network_mode.as_deref());
     network
+        .or(first.map(|name| if name == "default" { "bridge" } else { name }))
         .and_then(|name| networks.get(name))
         .and_then(of)
         .or_else(|| {
@@ -350,13 +341,11 @@ mod tests {
     }
 
     #[test]
-    fn names_are_given_where_the_network_knows_names() {
+    fn a_container_on_the_hosts_network_has_its_name() {
         let body = asked(json!({"hostname": "db"}), Some("lan"));
-        let endpoint = &body["NetworkingConfig"]["EndpointsConfig"]["lan"];
-        assert_eq!(endpoint["Aliases"], json!(["web", "web-debian", "db"]));
         assert_eq!(body["HostConfig"]["NetworkMode"], "lan");
         let host = asked(json!({}), Some("host"));
-        assert!(host.get("NetworkingConfig").is_none() && host.get("Hostname").is_none());
+        assert!(host.get("Hostname").is_none());
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use banquet_sdk::{Context, Result, State};
-use bollard::models::EndpointIpamConfig;
+use bollard::models::NetworkingConfig;
 use bollard::query_parameters::CreateContainerOptions;
 use serde_json::json;
 
@@ -11,9 +11,10 @@ use crate::engine::{Engine, Engines};
 use crate::errors::{Cause, cause};
 use crate::find::{self, BUILT, IMAGE, NAME, NETWORK};
 use crate::image::Images;
-use crate::settings::Settings;
+use crate::prepare::login::Login;
 use crate::snapshot::{RESTORED, Saved};
-use crate::{build, container, labels, network};
+use crate::spec::Spec;
+use crate::{attach, build, container, labels, network, project_network, values};
 
 /// What the members that one process creates have in common.
 #[derive(Debug, Default)]
@@ -30,7 +31,7 @@ impl Shared {
         &self,
         engine: &Engine,
         cx: &Context,
-        settings: &Settings,
+        settings: &mut Spec,
         state: &mut State,
         saved: Option<&Saved>,
     ) -> Result<String> {
@@ -43,18 +44,13 @@ impl Shared {
         {
             address = None;
         }
-        if settings.is_built() && settings.remove_images {
-            let origin = build::origin(cx, settings, &cx.identity.platform);
-            state.set(BUILT, json!(origin));
-            state.checkpoint()?;
+        let first = &mut settings.first_network;
+        first.ip = first.ip.or_else(|| address?.parse().ok());
+        let mut image = self.image(engine, cx, settings, state, saved).await?;
+        if settings.has_login() {
+            Login::default().save(state);
         }
-        let mut image = match saved {
-            Some(Saved { image, .. }) => {
-                state.set(RESTORED, &**image);
-                image.clone()
-            }
-            None => self.images.ensure(engine, cx, settings).await?,
-        };
+        attach::reach_linked_containers(engine, cx, settings).await?;
         let name = settings.instance_name.clone();
         let name = name.unwrap_or_else(|| labels::container_name(&cx.identity));
         state.set(NAME, name.clone());
@@ -64,9 +60,13 @@ impl Shared {
         state.checkpoint()?;
         cx.note(format!("creating the container {name} from {image}"))
             .await;
+        let _lock = if settings.uses_project_network(cx) {
+            Some(project_network::ensure(engine, cx, state).await?)
+        } else {
+            None
+        };
         let wanted = Wanted {
             name: &name,
-            address,
             network: network.as_deref(),
         };
         let mut made = wanted.ask(engine, cx, settings, &image).await;
@@ -105,12 +105,35 @@ impl Shared {
         }
     }
 
-    /// The network to join: the section's, the cluster's, or none but the engine's own.
+    /// The image to create the container from. `settings` loses a preparation that failed.
+    async fn image(
+        &self,
+        engine: &Engine,
+        cx: &Context,
+        settings: &mut Spec,
+        state: &mut State,
+        saved: Option<&Saved>,
+    ) -> Result<String> {
+        note_removable_image(cx, settings, state)?;
+        if let Some(Saved { image, .. }) = saved {
+            state.set(RESTORED, &**image);
+            return Ok(image.clone());
+        }
+        let image = self
+            .images
+            .ensure_or_fall_back(engine, cx, settings)
+            .await?;
+        // After a fallback, this is another image.
+        note_removable_image(cx, settings, state)?;
+        Ok(image)
+    }
+
+    /// The network to join: the section's, the cluster's, the project's, or none but the engine's own.
     async fn network(
         &self,
         engine: &Engine,
         cx: &Context,
-        settings: &Settings,
+        settings: &Spec,
         state: &mut State,
         subnet: Option<&str>,
     ) -> Result<Option<String>> {
@@ -118,7 +141,9 @@ impl Shared {
             return Ok(settings.network.clone());
         }
         let Some(cluster) = &cx.identity.cluster else {
-            return Ok(None);
+            return Ok(settings
+                .uses_project_network(cx)
+                .then(|| project_network::name(cx)));
         };
         let wanted = state.str(NETWORK).map(String::from);
         let wanted = wanted.unwrap_or_else(|| labels::network_name(cluster, &cx.identity));
@@ -133,10 +158,18 @@ impl Shared {
     }
 }
 
+fn note_removable_image(cx: &Context, settings: &Spec, state: &mut State) -> Result<()> {
+    if !settings.is_built() || !settings.remove_images {
+        return Ok(());
+    }
+    let origin = build::origin(cx, settings, &cx.identity.platform);
+    state.set(BUILT, json!(origin));
+    state.checkpoint()
+}
+
 /// A container to ask for.
 struct Wanted<'a> {
     name: &'a str,
-    address: Option<String>,
     network: Option<&'a str>,
 }
 
@@ -145,26 +178,23 @@ impl Wanted<'_> {
         &self,
         engine: &Engine,
         cx: &Context,
-        settings: &Settings,
+        settings: &Spec,
         image: &str,
     ) -> Result<String, bollard::errors::Error> {
         let options = CreateContainerOptions {
             name: Some(self.name.to_owned()),
             platform: settings.platform().unwrap_or_default().to_owned(),
         };
-        let mut body = container::body(settings, &cx.identity, image, self.network);
-        let endpoints = body
-            .networking_config
-            .as_mut()
-            .and_then(|it| it.endpoints_config.as_mut());
-        if let Some(endpoint) = endpoints.and_then(|it| it.values_mut().next())
-            && self.address.is_some()
-        {
-            endpoint.ipam_config = Some(EndpointIpamConfig {
-                ipv4_address: self.address.clone(),
-                ..EndpointIpamConfig::default()
+        let adjusted = settings.container_settings(cx, &engine.endpoint);
+        let mut body = container::body(&adjusted, &cx.identity, image, self.network);
+        if let Some(network) = self.network.filter(|it| container::is_user_defined(it)) {
+            let endpoint = settings.first_network.endpoint(cx, settings);
+            body.networking_config = Some(NetworkingConfig {
+                endpoints_config: Some([(network.to_owned(), endpoint)].into()),
             });
         }
+        let (exposed, _) = values::ports(&settings.keys.expose.0).unwrap_or_default();
+        body.exposed_ports.get_or_insert_default().extend(exposed);
         let own = labels::of_container(&cx.identity, self.name);
         body.labels.get_or_insert_default().extend(own);
         let making = engine.docker.create_container(Some(options), body);

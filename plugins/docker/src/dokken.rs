@@ -38,10 +38,10 @@ pub struct Keys {
     pub docker_info: Value,
     /// Without effect: images that are built have names of their own.
     pub image_prefix: Value,
-    /// Without effect: networks are as the engine makes them.
-    pub ipv6: Value,
-    /// Without effect, as `ipv6`.
-    pub ipv6_subnet: Value,
+    /// Whether the network of the project has IPv6. The first instance decides.
+    pub ipv6: Option<bool>,
+    /// The subnet for `ipv6`; default: `2001:db8:1::/64`.
+    pub ipv6_subnet: Option<String>,
     /// Without effect: credentials come from the user's Docker configuration.
     pub creds_file: Value,
     /// Without effect, as `creds_file`.
@@ -51,6 +51,12 @@ pub struct Keys {
 }
 
 impl Keys {
+    /// The IPv6 subnet of the project's network; none without `ipv6`.
+    pub fn ipv6_subnet(self) -> Option<String> {
+        let subnet = self.ipv6_subnet.unwrap_or_else(|| "2001:db8:1::/64".into());
+        (self.ipv6 == Some(true)).then_some(subnet)
+    }
+
     /// The image with Chef. The repository's tag `stable` is called `latest`.
     fn image(&self, cx: &Context) -> String {
         let product = cx.provisioner.values.get("product_name");
@@ -66,17 +72,16 @@ impl Keys {
     }
 }
 
-/// The section of `cx` as driver `docker` reads it.
-pub fn settings(cx: &Context) -> Result<Settings> {
-    let mut cx = cx.clone();
-    cx.section = std::sync::Arc::new(section(&cx));
-    Settings::of(&cx)
+/// The variables that kitchen-dokken gives every container.
+pub fn variables() -> impl Iterator<Item = (String, String)> {
+    let ci = std::env::var("CI").ok().map(|value| ("CI".into(), value));
+    ci.into_iter().chain([("TEST_KITCHEN".into(), "1".into())])
 }
 
-fn section(cx: &Context) -> Section {
-    let mut section = cx.section.written();
+/// Adds the defaults of kitchen-dokken, as keys of the driver `docker`.
+pub fn add_defaults(cx: &Context, section: &mut Section) {
     let values = &mut section.values;
-    // Its own network for all instances of the workstation is the engine's or the cluster's here.
+    // Its own network for all instances of the workstation is the project's or the cluster's here.
     if values.get("network_mode").and_then(Value::as_str) == Some("dokken") {
         values.shift_remove("network_mode");
     }
@@ -96,7 +101,6 @@ fn section(cx: &Context) -> Section {
     if values.get("privileged").and_then(Value::as_bool) == Some(true) {
         values.insert("userns_host".into(), json!(true));
     }
-    section
 }
 
 /// Makes the container with Chef, which is never started, and mounts its volumes; a second call
@@ -164,6 +168,12 @@ mod tests {
     use banquet_sdk_testing::settings as values;
 
     use super::*;
+    use crate::flavor::Flavor;
+    use crate::spec::Spec;
+
+    fn settings(cx: &Context) -> Result<Spec> {
+        Spec::of(cx, Flavor::Dokken)
+    }
 
     fn cx(cluster: Option<&str>, section: Value) -> Context {
         let identity = Identity {
@@ -183,8 +193,9 @@ mod tests {
         assert_eq!(alone.image("centos-7"), "centos:7");
         assert_eq!(alone.pull(), crate::settings::Pull::Always);
         assert_eq!(alone.host_name("web-centos-7"), "dokken");
-        assert_eq!(alone.network, None, "the engine's own");
+        assert_eq!(alone.network, None, "the project's");
         assert_eq!(alone.platform(), None);
+        assert_eq!(alone.environment()["TEST_KITCHEN"], "1");
         let member = settings(&cx(Some("app"), json!({"image": "dokken/centos-7"}))).unwrap();
         assert_eq!(member.image("centos-7"), "dokken/centos-7");
         assert_eq!(

@@ -1,27 +1,30 @@
 //! The driver: makes, switches and removes the container of an instance.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault,
-    LocalPath, Orphan, Peers, PluginInfo, Power, Residue, Result, Snapshots, State, Status,
+    LocalPath, Orphan, Peers, PluginInfo, Power, Result, Section, Snapshots, State, Status,
     async_trait,
 };
-use bollard::models::{ContainerConfig, ContainerInspectResponse};
+use bollard::models::ContainerConfig;
 use bollard::query_parameters::CommitContainerOptionsBuilder;
+use serde_json::{Map, Value};
 
 use crate::create::Shared;
+use crate::each_key::EachKey;
 use crate::endpoint::Surroundings;
 use crate::engine::{self, Engine};
-use crate::errors::gone;
 use crate::find::{self, BUILT, ID, IMAGE, NAME, NETWORK};
+use crate::flavor::Flavor;
 use crate::power::switch;
 use crate::settings::{Pull, Settings, Unneeded};
-use crate::snapshot::{self, Saved};
+use crate::spec::{MoreKeys, Spec};
+use crate::start::Starter;
 use crate::transport::DockerTransport;
 use crate::{
-    boot, container, diff, dokken, flags, inside, labels, namespace, network, orphans, remove, tls,
+    cli, container, diff, dokken, inside, labels, namespace, network, orphans, prepare,
+    project_network, remove, snapshot, subnet, tls, warnings,
 };
 
 /// Makes containers with Docker or Podman. What it keeps are connections and the knowledge of what
@@ -29,22 +32,23 @@ use crate::{
 #[derive(Clone, Debug, Default)]
 pub struct Docker {
     shared: Arc<Shared>,
-    /// Under the name `dokken`, with its options.
-    dokken: bool,
+    flavor: Flavor,
 }
 
 #[async_trait]
 impl Driver for Docker {
     fn info(&self) -> PluginInfo {
-        let info = if !self.dokken {
-            PluginInfo::of::<Settings>(
-                "docker",
-                "containers of Docker or Podman, through the engine's API",
-            )
-            .with::<Unneeded>()
-        } else {
-            PluginInfo::of::<Settings>("dokken", "the same with Chef from an image")
-                .with::<dokken::Keys>()
+        let summary = match self.flavor {
+            Flavor::Docker => "containers of Docker or Podman, through the engine's API",
+            Flavor::Dokken => "the same with Chef from an image",
+            Flavor::Cli => "containers, with the keys of kitchen-docker_cli",
+        };
+        let info =
+            PluginInfo::of::<EachKey<Settings>>(self.flavor.name(), summary).with::<MoreKeys>();
+        let info = match self.flavor {
+            Flavor::Docker => info.with::<Unneeded>(),
+            Flavor::Dokken => info.with::<dokken::Keys>(),
+            Flavor::Cli => info.with::<cli::Keys>().with::<cli::UnneededKeys>(),
         };
         info.weaker(&crate::weaker::WEAKER).paths([
             LocalPath::file("/dockerfile"),
@@ -62,13 +66,29 @@ impl Driver for Docker {
             names_resolve: false,
             diff: true,
             snapshots: Snapshots::Quick,
-            transport: Some(if self.dokken { "dokken" } else { "docker" }.into()),
+            transport: Some(self.flavor.name().into()),
             ..Capabilities::default()
         }
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        self.settings(cx).map(drop)
+        self.settings(cx)?.check()
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        let spec = self.settings(cx);
+        spec.map(|spec| warnings::of_driver(cx, &spec))
+            .unwrap_or_default()
+    }
+
+    fn conditional_defaults(
+        &self,
+        settings: &Section,
+        platform: &str,
+        is_test_kitchen_project: bool,
+    ) -> Map<String, Value> {
+        let default = prepare::default(self.flavor, settings, platform, is_test_kitchen_project);
+        Map::from_iter(default.map(|value| ("prepare".into(), value.into())))
     }
 
     async fn gossip(&self, cx: &Context, _peers: &Peers, state: &mut State) -> Result<()> {
@@ -79,14 +99,22 @@ impl Driver for Docker {
             state.set(NETWORK, labels::network_name(cluster, &cx.identity));
             state.checkpoint()?;
         }
-        Ok(())
+        subnet::record(
+            cx,
+            settings
+                .first_network
+                .ip
+                .filter(|_| settings.network.is_none()),
+        )
     }
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
         let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, state).await?;
+        let starter = self.starter(&engine, cx);
         cx.bounded(
             "creating the container",
-            self.make(cx, &settings, state, None),
+            starter.make(settings, state, None),
         )
         .await
     }
@@ -103,11 +131,15 @@ impl Driver for Docker {
             IMAGE,
             BUILT,
             dokken::CHEF,
+            project_network::KEY,
             snapshot::RESTORED,
             "hostname",
             "host_name",
             "address",
-        ] {
+        ]
+        .into_iter()
+        .chain(prepare::login::STATE_KEYS)
+        {
             state.remove(key);
         }
         Engine::forget(state);
@@ -139,7 +171,9 @@ impl Driver for Docker {
         cx.bounded(&format!("the {word} of the container"), switching)
             .await?;
         if matches!(power, Power::Start | Power::Reboot) {
-            self.started(&engine, cx, &settings, &id, state).await?;
+            self.starter(&engine, cx)
+                .started(&settings, &id, state)
+                .await?;
         }
         Ok(())
     }
@@ -150,7 +184,8 @@ impl Driver for Docker {
     }
 
     fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
-        inside::lacks(&self.settings(cx).ok()?, fault)
+        let settings = self.settings(cx).ok()?;
+        inside::lacks(&settings, fault)
     }
 
     async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
@@ -178,7 +213,8 @@ impl Driver for Docker {
     }
 
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
-        let engine = self.engine(cx, &self.settings(cx)?, state).await?;
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;
         diff::paths(&engine, id).await
     }
@@ -197,7 +233,9 @@ impl Driver for Docker {
             DiskAction::Save => image.save(state).await?,
             DiskAction::Find => return image.size().await,
             DiskAction::Restore => {
-                self.make(cx, &settings, state, Some(&image.read().await?))
+                let saved = image.read().await?;
+                self.starter(&engine, cx)
+                    .make(settings, state, Some(&saved))
                     .await?;
             }
             DiskAction::Remove => image.remove().await?,
@@ -208,23 +246,31 @@ impl Driver for Docker {
     }
 
     async fn image_version(&self, cx: &Context) -> Result<String> {
-        let (settings, images, platform) = (
-            self.settings(cx)?,
-            &self.shared.images,
-            &cx.identity.platform,
-        );
+        let settings = self.settings(cx)?;
+        let (images, platform) = (&self.shared.images, &cx.identity.platform);
+        let mut version = String::new();
         if settings.is_built() {
-            return Ok(images.plan(cx, &settings, platform).await?.tag.clone());
+            version.clone_from(&images.plan(cx, &settings, platform).await?.tag);
         }
-        let engine = self.engine(cx, &settings, &State::in_memory()).await?;
-        // `kitchen plan` is no run, and pulls nothing.
-        if settings.pull() == Pull::Always && !cx.identity.run.is_empty() {
-            images.ensure(&engine, cx, &settings).await?;
+        if !settings.is_built() || settings.image_preparation().is_some() {
+            let engine = self.engine(cx, &settings, &State::in_memory()).await?;
+            let image = settings.image(platform);
+            // `kitchen plan` is no run, and pulls nothing.
+            if settings.pull() == Pull::Always && !cx.identity.run.is_empty() {
+                images.pull(&engine, cx, &settings, &image).await?;
+            }
+            version.extend(
+                snapshot::inspect(&engine, &image)
+                    .await?
+                    .and_then(|it| it.id),
+            );
         }
-        Ok(snapshot::inspect(&engine, &settings.image(platform))
-            .await?
-            .and_then(|it| it.id)
-            .unwrap_or_default())
+        // The section has only the names of the variables that were expanded.
+        if !settings.findings.values.is_empty() {
+            version
+                .push_str(&blake3::hash(settings.findings.values.join("\0").as_bytes()).to_hex());
+        }
+        Ok(version)
     }
 
     async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
@@ -290,7 +336,15 @@ impl Docker {
     /// The driver `dokken`.
     pub fn dokken() -> Self {
         Self {
-            dokken: true,
+            flavor: Flavor::Dokken,
+            ..Self::default()
+        }
+    }
+
+    /// The driver `docker_cli`.
+    pub fn cli() -> Self {
+        Self {
+            flavor: Flavor::Cli,
             ..Self::default()
         }
     }
@@ -299,18 +353,21 @@ impl Docker {
     pub fn transport(&self) -> DockerTransport {
         DockerTransport {
             engines: self.shared.engines.clone(),
-            dokken: self.dokken,
+            flavor: self.flavor,
         }
     }
 
-    fn settings(&self, cx: &Context) -> Result<Settings> {
-        let settings = if self.dokken {
-            dokken::settings(cx)?
-        } else {
-            Settings::of(cx)?
-        };
-        flags::check(&settings)?;
-        Ok(settings)
+    fn starter<'a>(&'a self, engine: &'a Engine, cx: &'a Context) -> Starter<'a> {
+        Starter {
+            engine,
+            cx,
+            shared: &self.shared,
+            transport: self.transport(),
+        }
+    }
+
+    fn settings(&self, cx: &Context) -> Result<Spec> {
+        Spec::of(cx, self.flavor)
     }
 
     async fn engine(&self, cx: &Context, settings: &Settings, state: &State) -> Result<Engine> {
@@ -335,89 +392,4 @@ impl Docker {
         }
         noted
     }
-
-    async fn make(
-        &self,
-        cx: &Context,
-        settings: &Settings,
-        state: &mut State,
-        saved: Option<&Saved>,
-    ) -> Result<()> {
-        let engine = self.engine(cx, settings, state).await?;
-        engine.note(state);
-        let known = find::noted(&engine, cx, state).await?;
-        let known = known.filter(|found| container::status(found) != Status::Absent);
-        let ran = |found: &ContainerInspectResponse| {
-            container::status(found) != Status::Stopped || container::has_ended(found)
-        };
-        let is_new = !known.as_ref().is_some_and(ran);
-        let id = match known.and_then(|found| found.id) {
-            Some(id) => id,
-            None => {
-                let mut settings = settings.clone();
-                if self.dokken {
-                    dokken::bring_chef(&engine, &self.shared.images, cx, &mut settings, state)
-                        .await?;
-                }
-                self.shared
-                    .make_container(&engine, cx, &settings, state, saved)
-                    .await?
-            }
-        };
-        state.set(ID, id.clone());
-        state.checkpoint()?;
-        let starting = engine.docker.start_container(&id, None);
-        let started = engine.patiently(cx, "start the container", starting).await;
-        if let Err(error) = started.map_err(engine.doing("start the container")) {
-            // The next attempt may have other settings.
-            if is_new && remove::remove_one(&engine, cx, &id).await.is_ok() {
-                state.remove(ID);
-                state.checkpoint()?;
-                return Err(error);
-            }
-            return Err(error.residue(Residue::Resources(vec![format!("container {id}")])));
-        }
-        self.started(&engine, cx, settings, &id, state).await
-    }
-
-    /// Notes what the engine gives anew at every start, and waits for an init to boot.
-    async fn started(
-        &self,
-        engine: &Engine,
-        cx: &Context,
-        settings: &Settings,
-        id: &str,
-        state: &mut State,
-    ) -> Result<()> {
-        let found = find::inspect(engine, id).await?.ok_or_else(gone)?;
-        let boots = boot::has_init(&found);
-        note_addresses(engine, found, state)?;
-        if !boots {
-            return Ok(());
-        }
-        let limit = settings.boot_timeout.map(Duration::from_secs);
-        boot::wait(cx, &self.transport(), state, limit.unwrap_or(boot::LIMIT)).await
-    }
-}
-
-fn note_addresses(
-    engine: &Engine,
-    found: ContainerInspectResponse,
-    state: &mut State,
-) -> Result<()> {
-    let address = container::address(&found, state.str(NETWORK));
-    state.set(
-        "hostname",
-        container::reachable_at(&engine.endpoint, address.as_deref()),
-    );
-    let own_name = found.config.and_then(|config| config.hostname);
-    match own_name.filter(|name| !name.is_empty()) {
-        Some(name) => state.set("host_name", name),
-        None => drop(state.remove("host_name")),
-    }
-    match address {
-        Some(address) => state.set("address", address),
-        None => drop(state.remove("address")),
-    }
-    state.checkpoint()
 }

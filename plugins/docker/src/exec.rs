@@ -19,19 +19,19 @@ use tokio::io::{AsyncWrite, AsyncWriteExt};
 use crate::engine::{ASK_AGAIN, Engine};
 use crate::errors::{Cause, cause};
 
-/// Runs `$2` with the first `$1` bytes of the standard input, behind [`WATCH`].
+/// Runs `$2` in the shell `$3`, with the first `$1` bytes of the standard input, behind [`WATCH`].
 const WRAPPER: &str = r#"
 exec 3<&0 </dev/null
 if [ "$1" = 0 ]; then
     watch kill -0 $$ &
-    sh -c "$2" 3<&-
+    "$3" -c "$2" 3<&-
     code=$?
     exec 2>/dev/null
     kill -9 $!
     wait $!
     exit $code
 fi
-{ head -c "$1" <&3; watch kill -0 $$ & } | sh -c "$2" 3<&-
+{ head -c "$1" <&3; watch kill -0 $$ & } | "$3" -c "$2" 3<&-
 "#;
 
 /// Time without output after which the engine is asked whether the command has ended: one that
@@ -49,6 +49,8 @@ pub struct Place {
     /// Directory; none: the image's.
     pub directory: Option<String>,
     pub environment: Vec<String>,
+    /// The shell of a prepared container. With it, `USER` and `LOGNAME` are set as in a login.
+    pub login_shell: Option<String>,
 }
 
 /// What a command prints.
@@ -219,6 +221,10 @@ pub async fn run(
     if exec.user.is_some() {
         place.user.clone_from(&exec.user);
     }
+    if let (Some(_), Some(user)) = (&place.login_shell, &place.user) {
+        let names = ["USER", "LOGNAME"].map(|name| format!("{name}={user}"));
+        place.environment.splice(..0, names);
+    }
     let words = [
         "sh",
         "-c",
@@ -226,6 +232,7 @@ pub async fn run(
         "sh",
         &bytes.len().to_string(),
         &exec.command,
+        place.login_shell.as_deref().unwrap_or("sh"),
     ];
     let command = words.map(String::from).to_vec();
     let Running {

@@ -42,6 +42,12 @@ fn mount(text: &str) -> Result<Mount, String> {
             "source" | "src" => mount.source = Some(value.into()),
             "target" | "dst" | "destination" => mount.target = Some(value.into()),
             "readonly" | "ro" => mount.read_only = Some(value == "true" || value == "1"),
+            "bind-propagation" => {
+                let propagation = value
+                    .parse()
+                    .map_err(|_| format!("{text}: unknown propagation"))?;
+                mount.bind_options.get_or_insert_default().propagation = Some(propagation);
+            }
             "consistency" => mount.consistency = Some(value.into()),
             _ => return Err(format!("{text}: `{name}` is not known here")),
         }

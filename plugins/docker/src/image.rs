@@ -10,11 +10,11 @@ use bollard::query_parameters::CreateImageOptionsBuilder;
 use futures::StreamExt;
 use tokio::sync::OnceCell;
 
-use crate::build;
-use crate::credentials;
 use crate::endpoint::Surroundings;
 use crate::engine::Engine;
 use crate::settings::{Pull, Settings};
+use crate::spec::Spec;
+use crate::{build, credentials, prepare, snapshot};
 
 /// What this process has pulled or built already. Each image is worked on by one call at a time.
 #[derive(Debug, Default)]
@@ -31,12 +31,7 @@ type Planned = Arc<OnceCell<Arc<build::Plan>>>;
 impl Images {
     /// The name of the image to make the container from. It is there unless it has never been
     /// pulled: then the engine says so when the container is made, and [`Images::pull`] helps.
-    pub async fn ensure(
-        &self,
-        engine: &Engine,
-        cx: &Context,
-        settings: &Settings,
-    ) -> Result<String> {
+    pub async fn ensure(&self, engine: &Engine, cx: &Context, settings: &Spec) -> Result<String> {
         if settings.is_built() {
             let plan = self.plan(cx, settings, &cx.identity.platform).await?;
             let turn = self.turn(engine, &plan.tag);
@@ -45,6 +40,10 @@ impl Images {
                 && engine.asked.inspect_image(tag).await.is_ok()
             {
                 return Ok(tag.clone());
+            }
+            if settings.dockerfile.is_none() && engine.asked.inspect_image(&plan.tag).await.is_err()
+            {
+                self.ensure_base(engine, cx, settings).await?;
             }
             let tag = build::run(engine, cx, settings, &plan).await?;
             *done = Some(tag.clone());
@@ -57,13 +56,53 @@ impl Images {
         Ok(image)
     }
 
+    /// As [`Images::ensure`]. If a preparation by default fails, it warns, takes the preparation
+    /// out of `spec`, and returns the image without it.
+    pub async fn ensure_or_fall_back(
+        &self,
+        engine: &Engine,
+        cx: &Context,
+        spec: &mut Spec,
+    ) -> Result<String> {
+        let Some(fallback) = spec.fallback() else {
+            return self.ensure(engine, cx, spec).await;
+        };
+        // One attempt a run is enough for all instances with this base image.
+        let base = spec.image(&cx.identity.platform);
+        let turn = self.turn(engine, &format!("prepare {base} {}", cx.identity.run));
+        let mut failure = turn.lock().await;
+        if failure.is_none() {
+            match self.ensure(engine, cx, spec).await {
+                Err(error) if prepare::is_failure(&error) => *failure = Some(error.message),
+                result => return result,
+            }
+        }
+        drop(failure);
+        cx.note(format!(
+            "warning: preparing the image {base} failed, so it is used as it is. Set `prepare: false` \
+             to skip this, or `prepare: true` to make it an error."
+        ))
+        .await;
+        *spec = fallback;
+        self.ensure(engine, cx, spec).await
+    }
+
+    /// Pulls a missing base image. The builder would do so even with `pull: never`.
+    async fn ensure_base(&self, engine: &Engine, cx: &Context, settings: &Settings) -> Result<()> {
+        let base = settings.image(&cx.identity.platform);
+        if base != "scratch" && snapshot::inspect(engine, &base).await?.is_none() {
+            self.pull(engine, cx, settings, &base).await?;
+        }
+        Ok(())
+    }
+
     /// The name of an image that the engine turned out not to have, now that it is there: `image`
     /// was never pulled, or somebody has removed it since it was built.
     pub async fn bring(
         &self,
         engine: &Engine,
         cx: &Context,
-        settings: &Settings,
+        settings: &Spec,
         image: String,
     ) -> Result<String> {
         if settings.is_built() {
@@ -78,7 +117,7 @@ impl Images {
     pub async fn plan(
         &self,
         cx: &Context,
-        settings: &Settings,
+        settings: &Spec,
         platform: &str,
     ) -> Result<Arc<build::Plan>> {
         let recipe = build::origin(cx, settings, platform).recipe;

@@ -3,10 +3,13 @@
 //! [`Docker`] makes containers, [`DockerTransport`] reaches them. `endpoint` and `engine` find and
 //! call the engine, `settings` reads the section, `container`, `image`, `build`, `built` and `network` hold what is
 //! made, `namespace` enters a container's network, `exec` and `files` are the transport; `errors` alone knows what engines answer.
+//! `spec` turns a section of any `flavor` into settings, and `prepare` adds the user and sshd.
 
+mod attach;
 mod boot;
 mod build;
 mod built;
+mod cli;
 mod connection;
 mod container;
 mod create;
@@ -14,13 +17,16 @@ mod credentials;
 mod diff;
 mod dokken;
 mod driver;
+mod each_key;
 mod endpoint;
 mod engine;
 mod errors;
 mod exec;
+mod expand;
 mod files;
 mod find;
 mod flags;
+mod flavor;
 mod image;
 mod inside;
 mod labels;
@@ -29,13 +35,19 @@ mod network;
 mod options;
 mod orphans;
 mod power;
+mod prepare;
+mod project_network;
 mod remove;
 mod settings;
 mod snapshot;
+mod spec;
+mod start;
+mod subnet;
 mod tls;
 mod transport;
 mod turn;
 mod values;
+mod warnings;
 mod weaker;
 
 pub use driver::Docker;

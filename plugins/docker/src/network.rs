@@ -46,7 +46,7 @@ pub async fn is_pinned(engine: &Engine, name: &str, subnet: &str) -> bool {
 
 /// The name of the cluster's network, which is made unless it is there. `wanted` is its name where
 /// it must be made. Callers of one process take turns: engines allow two networks of one name.
-/// A new network gets `subnet` if that is free.
+/// A new network gets the subnet of the members' fixed addresses, or else `subnet` if that is free.
 pub async fn ensure(
     engine: &Engine,
     cx: &Context,
@@ -64,22 +64,22 @@ pub async fn ensure(
         labels: Some(labels::of_cluster(&cx.identity)),
         ..NetworkCreateRequest::default()
     };
+    if let Some(config) = crate::subnet::of_cluster(cx)? {
+        let subnet = config.subnet.clone().unwrap_or_default();
+        let doing = format!("create the cluster's network with the subnet {subnet}");
+        let created = engine.docker.create_network(pinned(request, config)).await;
+        return created.map(|_| wanted.to_owned()).map_err(|error| {
+            engine
+                .error(&doing, error)
+                .hint("The subnet follows from `ip`. Two clusters cannot use it at the same time.")
+        });
+    }
     if let Some(subnet) = subnet {
-        let config = Some(vec![IpamConfig {
+        let config = IpamConfig {
             subnet: Some(subnet.into()),
             ..IpamConfig::default()
-        }]);
-        let mut pinned = NetworkCreateRequest {
-            ipam: Some(Ipam {
-                config,
-                ..Ipam::default()
-            }),
-            ..request.clone()
         };
-        pinned
-            .labels
-            .get_or_insert_default()
-            .insert(PINNED.into(), subnet.into());
+        let pinned = pinned(request.clone(), config);
         if engine.docker.create_network(pinned).await.is_ok() {
             return Ok(wanted.to_owned());
         }
@@ -92,6 +92,19 @@ pub async fn ensure(
         }
     }
     Ok(wanted.to_owned())
+}
+
+fn pinned(mut request: NetworkCreateRequest, config: IpamConfig) -> NetworkCreateRequest {
+    let subnet = config.subnet.clone().unwrap_or_default();
+    request
+        .labels
+        .get_or_insert_default()
+        .insert(PINNED.into(), subnet);
+    request.ipam = Some(Ipam {
+        config: Some(vec![config]),
+        ..Ipam::default()
+    });
+    request
 }
 
 /// Removes the cluster's networks, until the engine lists none. Gone already is success. After a

@@ -33,6 +33,8 @@ enum To {
     Not(&'static str),
     /// A field of the container, by its JSON pointer in the engine's API.
     Field(&'static str, Form),
+    /// `network` the first time, then a further item of `networks`.
+    Network,
     /// Nothing that would matter here; whether it has a value.
     Nothing(bool),
 }
@@ -48,7 +50,7 @@ enum Form {
 }
 
 /// Options of `docker run`.
-const RUN: [Known; 56] = [
+const RUN: [Known; 60] = [
     ("add-host", None, To::Item("add_host", ':')),
     ("cap-add", None, To::Item("cap_add", ' ')),
     ("cap-drop", None, To::Item("cap_drop", ' ')),
@@ -77,6 +79,8 @@ const RUN: [Known; 56] = [
     ("domainname", None, To::Field("/Domainname", Form::Text)),
     ("entrypoint", None, To::Text("entrypoint")),
     ("env", Some('e'), To::Item("env", '=')),
+    ("env-file", None, To::Item("env_file", ' ')),
+    ("expose", None, To::Item("expose", ' ')),
     ("gpus", None, To::Text("gpus")),
     (
         "group-add",
@@ -86,6 +90,8 @@ const RUN: [Known; 56] = [
     ("hostname", Some('h'), To::Text("hostname")),
     ("init", None, To::Switch("init")),
     ("interactive", Some('i'), To::Switch("interactive")),
+    ("ip", None, To::Text("ip")),
+    ("ip6", None, To::Text("ip6")),
     ("ipc", None, To::Field("/HostConfig/IpcMode", Form::Text)),
     ("isolation", None, To::Text("isolation")),
     ("label", Some('l'), To::Item("labels", '=')),
@@ -93,9 +99,9 @@ const RUN: [Known; 56] = [
     ("memory", Some('m'), To::Text("memory")),
     ("mount", None, To::Item("mount", ' ')),
     ("name", None, To::Text("instance_name")),
-    ("net", None, To::Text("network")),
+    ("net", None, To::Network),
     ("net-alias", None, To::Item("hostname_aliases", ' ')),
-    ("network", None, To::Text("network")),
+    ("network", None, To::Network),
     ("network-alias", None, To::Item("hostname_aliases", ' ')),
     (
         "oom-kill-disable",
@@ -123,7 +129,11 @@ const RUN: [Known; 56] = [
         None,
         To::Field("/HostConfig/ReadonlyRootfs", Form::Switch),
     ),
-    ("rm", None, To::Nothing(false)),
+    (
+        "rm",
+        None,
+        To::Field("/HostConfig/AutoRemove", Form::Switch),
+    ),
     (
         "runtime",
         None,
@@ -161,7 +171,8 @@ const BUILD: [Known; 10] = [
 pub type Fields = Vec<(&'static str, Value)>;
 
 /// Puts what `run_options` and `build_options` say into the other keys of the section; gives the
-/// fields that no key has. As on a command line, the last one of an option counts.
+/// fields that no key has. As on a command line, the last one of an option counts,
+/// unless the option can be repeated.
 pub fn unfold(section: &mut Section) -> Result<Fields> {
     let mut fields = Fields::new();
     let tables = [("run_options", &RUN[..]), ("build_options", &BUILD[..])];
@@ -179,7 +190,11 @@ pub fn unfold(section: &mut Section) -> Result<Fields> {
                 section.values.insert(key.into(), value);
             }
         }
-        for (to, value) in read(words, table).map_err(wrong)? {
+        let mut has_network = false;
+        for (mut to, value) in read(words, table).map_err(wrong)? {
+            if matches!(to, To::Network) && std::mem::replace(&mut has_network, true) {
+                to = To::Item("networks", ' ');
+            }
             set(to, value, &mut section.values, &mut fields).map_err(wrong)?;
         }
     }
@@ -295,6 +310,7 @@ fn set(
         To::Number(key) => drop(section.insert(key.into(), json(&value)?)),
         To::Switch(key) => drop(section.insert(key.into(), json(&value)?)),
         To::Not(key) => drop(section.insert(key.into(), json!(json(&value)? == json!(false)))),
+        To::Network => drop(section.insert("network".into(), json!(value))),
         To::Nothing(_) => {}
         To::Field(pointer, form) => field(fields, pointer, form, value)?,
     }

@@ -9,7 +9,7 @@ use bollard::query_parameters::{ListContainersOptionsBuilder, ListNetworksOption
 use crate::built::{self, Built};
 use crate::engine::{Engine, until_nothing_new};
 use crate::image::Images;
-use crate::settings::Settings;
+use crate::spec::Spec;
 use crate::{build, labels, network, remove, snapshot};
 
 const CONTAINER: &str = "container";
@@ -20,7 +20,7 @@ const IMAGE: &str = "image";
 pub async fn list(
     engine: &Engine,
     cx: &Context,
-    settings: &Settings,
+    settings: &Spec,
     plans: &Images,
 ) -> Result<Vec<Orphan>> {
     if cx.after_crash {
@@ -94,7 +94,7 @@ async fn networks(engine: &Engine) -> Result<Vec<Orphan>> {
 async fn images(
     engine: &Engine,
     cx: &Context,
-    settings: &Settings,
+    settings: &Spec,
     plans: &Images,
 ) -> Result<Vec<Orphan>> {
     let images = built::list(engine).await?;
@@ -102,9 +102,14 @@ async fn images(
         return Ok(Vec::new());
     }
     let in_use = built::in_use(engine).await?;
+    let fallback = settings.fallback();
     let mut kept = HashSet::new();
     for image in &images {
-        if in_use.contains(image.id()) || is_current(cx, settings, plans, image).await {
+        let mut is_kept = in_use.contains(image.id());
+        for wanted in [settings].into_iter().chain(&fallback) {
+            is_kept = is_kept || is_current(cx, wanted, plans, image).await;
+        }
+        if is_kept {
             kept.insert(image.id());
         }
     }
@@ -129,7 +134,7 @@ async fn images(
 }
 
 /// Whether these settings would take the image as it is.
-async fn is_current(cx: &Context, settings: &Settings, plans: &Images, image: &Built) -> bool {
+async fn is_current(cx: &Context, settings: &Spec, plans: &Images, image: &Built) -> bool {
     let platform = image.origin.platform.as_ref();
     let platform = platform.unwrap_or(&cx.identity.platform);
     let comes_from_here = || build::origin(cx, settings, platform).recipe == image.origin.recipe;

@@ -10,24 +10,22 @@ use crate::engine::Engine;
 use crate::errors::{Cause, cause};
 use crate::find::{self, BUILT, Found, NAME, NETWORK};
 use crate::labels::Origin;
-use crate::settings::Settings;
-use crate::{build, built, network, snapshot};
+use crate::spec::Spec;
+use crate::{build, built, network, project_network, snapshot};
 
 /// Longest wait for a container that another call is removing.
 const REMOVAL: Duration = Duration::from_secs(60);
 
 /// Removes all that the engine has of the instance.
-pub async fn instance(
-    engine: &Engine,
-    cx: &Context,
-    settings: &Settings,
-    state: &State,
-) -> Result<()> {
+pub async fn instance(engine: &Engine, cx: &Context, settings: &Spec, state: &State) -> Result<()> {
     let found = find::to_remove(engine, cx, state).await?;
     let has_moved = matches!(found, Found::Noted(_));
     remove_all(engine, cx, found).await?;
     if let Some(name) = state.str(NETWORK).filter(|_| has_moved) {
         network::remove_unused(engine, cx, name).await?;
+    }
+    if state.get(project_network::KEY).is_some() || settings.uses_project_network(cx) {
+        project_network::release(engine, cx, state).await?;
     }
     snapshot::release(engine, state).await?;
     let origins = to_remove(cx, settings, state);
@@ -101,7 +99,7 @@ async fn remove(engine: &Engine, id: &str) -> Result<()> {
 
 /// The images that go with the container: those of these settings, where they say so, and one that
 /// others asked for when it was built.
-fn to_remove(cx: &Context, settings: &Settings, state: &State) -> Vec<Origin> {
+fn to_remove(cx: &Context, settings: &Spec, state: &State) -> Vec<Origin> {
     let noted = state.get(BUILT).cloned().map(serde_json::from_value);
     let noted = noted.and_then(std::result::Result::ok);
     match (settings.is_built(), settings.remove_images) {

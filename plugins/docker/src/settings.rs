@@ -4,16 +4,16 @@
 use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::{Text, Texts};
-use banquet_sdk::{Context, Error, Result};
+use banquet_sdk::{Context, Error, Result, Section};
 use banquet_sdk_tools::container::default_image;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
 use crate::engine::Patience;
-use crate::labels;
 use crate::options::{self, ALIASES, Fields};
 use crate::values::{Command, Pairs, Size, Variables};
+use crate::{labels, prepare};
 
 /// Settings of the driver `docker`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -53,8 +53,8 @@ pub struct Settings {
     /// Whether `destroy` removes the built images, also older ones; default: false.
     pub remove_images: bool,
 
-    /// Platform of the image (`linux/arm64`); a name without `/` is kitchen-docker's family of
-    /// systems, and has no effect.
+    /// Platform of the image (`linux/arm64`), or kitchen-docker's family of systems (`rhel`),
+    /// which decides the default of `prepare`.
     pub platform: Option<String>,
     /// Platform of the image (`linux/arm64`).
     pub docker_platform: Option<String>,
@@ -190,8 +190,7 @@ pub struct Settings {
     pub fields: Fields,
 }
 
-/// Keys of kitchen-docker that change nothing: there is no command line of Docker's, no SSH server in
-/// the container, and no Upstart that would have to be kept quiet.
+/// Keys of kitchen-docker that change nothing: there is no command line of Docker's.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Unneeded {
@@ -205,16 +204,8 @@ pub struct Unneeded {
     pub temp_dir: Value,
     /// Without effect: containers run on their own.
     pub detach: Value,
-    /// Without effect: the image is taken as it is.
-    pub disable_upstart: Value,
-    /// Without effect: commands go through the engine, not through SSH.
-    pub private_key: Value,
-    /// Without effect, as `private_key`.
-    pub public_key: Value,
-    /// Without effect, as `private_key`.
+    /// Without effect: the transport waits when it first connects.
     pub wait_for_transport: Value,
-    /// Without effect: the kitchen finds the way to a container by itself.
-    pub use_internal_docker_network: Value,
 }
 
 /// When an image is pulled.
@@ -298,8 +289,12 @@ impl Settings {
 
     /// The section of `cx`, checked as far as it can be without an engine.
     pub fn of(cx: &Context) -> Result<Self> {
-        let mut section = (*cx.section).clone();
-        let fields = options::unfold(&mut section)?;
+        Self::read(&mut (*cx.section).clone())
+    }
+
+    /// As [`Settings::of`]. The options of the command line are moved into the keys of `section`.
+    pub(crate) fn read(section: &mut Section) -> Result<Self> {
+        let fields = options::unfold(section)?;
         let settings = Self {
             fields,
             ..section.parse()?
@@ -355,7 +350,10 @@ impl Settings {
 
     /// Platform of the image as the engine has it (`os/arch[/variant]`), none for its own.
     pub fn platform(&self) -> Option<&str> {
-        let own = self.platform.as_deref().filter(|name| name.contains('/'));
+        let own = self
+            .platform
+            .as_deref()
+            .filter(|name| !prepare::is_family(name));
         self.docker_platform.as_deref().or(own)
     }
 

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{
-    Connection, ContainerTarget, Context, Error, LoginCommand, PluginInfo, Result, State, Status,
-    Target, Transport, async_trait,
+    Connection, ContainerTarget, Context, Error, LoginCommand, PluginInfo, Result, Section, State,
+    Status, Target, Transport, async_trait,
 };
 use banquet_sdk_tools::container::LOGIN;
 use bollard::query_parameters::LogsOptionsBuilder;
@@ -17,13 +17,15 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::connection::ToContainer;
-use crate::container;
 use crate::endpoint::Endpoint;
 use crate::engine::{self, ASK_AGAIN, Engine, Engines, Patience};
 use crate::errors::gone;
 use crate::exec::Place;
 use crate::find::{self, ID};
+use crate::flavor::Flavor;
+use crate::prepare::login::{self, Login};
 use crate::values::Variables;
+use crate::{container, expand, warnings};
 
 /// Longest wait for a container to run, in seconds, where the section says nothing.
 const CONNECTION_TIMEOUT: u64 = 60;
@@ -32,9 +34,9 @@ const CONNECTION_TIMEOUT: u64 = 60;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct TransportSettings {
-    /// User that runs commands; default: the image's.
+    /// User that runs commands; default: the one that `prepare` adds, else the image's.
     pub username: Option<String>,
-    /// Directory in which commands run; default: the image's.
+    /// Directory in which commands run; default: the image's, else with `prepare` the user's home.
     pub working_dir: Option<String>,
     /// Variables of every command.
     pub env_variables: Variables,
@@ -62,8 +64,7 @@ impl TransportSettings {
 #[derive(Clone, Debug, Default)]
 pub struct DockerTransport {
     pub(crate) engines: Arc<Engines>,
-    /// Under the name `dokken`, with its options.
-    pub(crate) dokken: bool,
+    pub(crate) flavor: Flavor,
 }
 
 /// Keys of kitchen-dokken's transport that transport `docker` does not have (transport/dokken.rb).
@@ -78,23 +79,51 @@ struct DokkenKeys {
     write_timeout: Value,
 }
 
+/// Keys of kitchen-docker_cli's transport.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
+struct CliKeys {
+    /// Without effect: no command line is needed.
+    docker_base: Value,
+    /// Without effect, as `docker_base`.
+    host: Value,
+    /// Without effect, as `docker_base`.
+    lxc_driver: Value,
+    /// Without effect, as `docker_base`.
+    lxc_attach_base: Value,
+    /// Without effect, as `docker_base`.
+    lxc_console_base: Value,
+    /// Without effect, as `docker_base`.
+    no_docker_cp: Value,
+}
+
 #[async_trait]
 impl Transport for DockerTransport {
     fn info(&self) -> PluginInfo {
         let summary = "commands and files through the engine's API";
-        if !self.dokken {
-            PluginInfo::of::<TransportSettings>("docker", summary)
-        } else {
-            PluginInfo::of::<TransportSettings>("dokken", summary).with::<DokkenKeys>()
+        let info = PluginInfo::of::<TransportSettings>(self.flavor.name(), summary);
+        match self.flavor {
+            Flavor::Docker => info,
+            Flavor::Dokken => info.with::<DokkenKeys>(),
+            Flavor::Cli => info.with::<CliKeys>(),
         }
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        cx.needs_posix("transport docker")
+        cx.needs_posix("transport docker")?;
+        let (_, findings) = self.expanded(cx);
+        findings.errors.into_iter().next().map_or(Ok(()), Err)
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        match self.flavor {
+            Flavor::Cli => warnings::of_cli_transport(cx),
+            Flavor::Docker | Flavor::Dokken => self.expanded(cx).1.warnings,
+        }
     }
 
     async fn connect(&self, cx: &Context, state: &State) -> Result<Box<dyn Connection>> {
-        let settings: TransportSettings = cx.config()?;
+        let settings = self.settings(cx, state)?;
         let container = noted(state)?;
         let engine = self.engine(cx, &settings, state).await?;
         let limit = Duration::from_secs(settings.connection_timeout.unwrap_or(CONNECTION_TIMEOUT));
@@ -130,13 +159,14 @@ impl Transport for DockerTransport {
                 user: settings.username,
                 directory: settings.working_dir,
                 environment: variables.iter().map(|(k, v)| format!("{k}={v}")).collect(),
+                login_shell: Login::of(state).and_then(|login| login.shell),
             },
             output: cx.output.clone(),
         }))
     }
 
     async fn login(&self, cx: &Context, state: &State) -> Result<LoginCommand> {
-        let settings: TransportSettings = cx.config()?;
+        let settings = self.settings(cx, state)?;
         let container = noted(state)?;
         let engine = self.engine(cx, &settings, state).await?;
         let program = match &settings.login_command {
@@ -156,12 +186,15 @@ impl Transport for DockerTransport {
         if let Some(user) = &settings.username {
             command.args(["-u", user]);
         }
+        if let Some(directory) = &settings.working_dir {
+            command.args(["-w", directory]);
+        }
         command.args([&container, "sh", "-c", LOGIN]);
         Ok(LoginCommand(command))
     }
 
     fn target(&self, cx: &Context, state: &State) -> Result<Target> {
-        let settings: TransportSettings = cx.config()?;
+        let settings = self.settings(cx, state)?;
         let endpoint = engine::endpoint(state, settings.socket())?;
         Ok(Target::Container(ContainerTarget {
             id: noted(state)?,
@@ -173,6 +206,46 @@ impl Transport for DockerTransport {
 }
 
 impl DockerTransport {
+    fn expanded(&self, cx: &Context) -> (Section, expand::Findings) {
+        let mut section = (*cx.section).clone();
+        let keys = if self.flavor == Flavor::Docker {
+            expand::TRANSPORT
+        } else {
+            &[]
+        };
+        let findings = expand::section(&mut section, keys, &cx.root);
+        (section, findings)
+    }
+
+    /// The settings, with the user and the directory of a prepared container as defaults.
+    fn settings(&self, cx: &Context, state: &State) -> Result<TransportSettings> {
+        let mut settings: TransportSettings = self.expanded(cx).0.parse()?;
+        if let (Some(login), Some(user)) = (Login::of(state), state.str(login::USERNAME)) {
+            settings
+                .username
+                .take_if(|name| Some(&*name) == login.absent_user.as_ref());
+            if settings.username.get_or_insert_with(|| user.into()) == user {
+                settings.working_dir = settings.working_dir.or(login.directory);
+            }
+        }
+        Ok(settings)
+    }
+
+    /// A connection for the driver: as the image's user, and without the transport's settings.
+    pub(crate) async fn connect_plainly(
+        &self,
+        cx: &Context,
+        state: &State,
+    ) -> Result<Box<dyn Connection>> {
+        let (mut cx, mut plain) = (cx.clone(), State::in_memory());
+        cx.section = Arc::default();
+        plain.replace(state.values().clone());
+        for key in login::STATE_KEYS {
+            plain.remove(key);
+        }
+        self.connect(&cx, &plain).await
+    }
+
     async fn engine(
         &self,
         cx: &Context,

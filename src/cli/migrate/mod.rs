@@ -3,6 +3,7 @@
 //! order by hand, [`propose`] makes multisuites of it.
 
 mod calls;
+mod defaults;
 mod propose;
 mod scripts;
 #[cfg(test)]
@@ -53,6 +54,9 @@ fn document(findings: &Findings, scripts: &[Script]) -> String {
     let mut text =
         format!("# {file}, as `kitchen migrate` sees it. Nothing has been changed.\n#\n");
     problems(findings, &mut text);
+    if let Some(matrix) = &findings.matrix {
+        defaults::write(matrix, &file, &mut text);
+    }
     let proposals = match (&findings.config, &findings.matrix) {
         (Some(config), Some(matrix)) => propose::proposals(config, matrix, scripts),
         _ => Vec::new(),

@@ -116,6 +116,7 @@ fn instances(
             }
         }
     }
+    problems.list.extend(levels.into_warnings());
     instances
 }
 
@@ -136,7 +137,7 @@ fn instance(
     platform: &Item<'_>,
     service: Arc<Service>,
 ) -> Result<Instance, Problem> {
-    let driver = levels.plugin(Kind::Driver, suite, platform, None)?;
+    let driver = levels.driver(suite, platform)?;
     let transport = levels.plugin(Kind::Transport, suite, platform, Some(&driver.name))?;
     let provisioner = levels.plugin(Kind::Provisioner, suite, platform, None)?;
     let verifier = levels.plugin(Kind::Verifier, suite, platform, None)?;

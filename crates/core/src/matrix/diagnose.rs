@@ -21,7 +21,7 @@ impl Instance {
         if kind == Kind::Transport && self.driver.name == "exec" {
             return Settings::new();
         }
-        let mut settings = self.plugin(kind).section.values.clone();
+        let mut settings = self.plugin(kind).section.as_written().values.clone();
         settings.insert("name".into(), name.into());
         kitchen_settings(kind.kitchen_keys(), config, &mut settings);
         let scope = Scope {

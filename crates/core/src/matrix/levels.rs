@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use banquet_sdk::Section;
 
+use super::driver_settings::DriverSettings;
 use super::plugins::Plugins;
 use super::settings::{Layered, Settings, append, name_of};
 use super::{Kind, PluginUse};
@@ -52,6 +53,7 @@ pub struct Levels<'a> {
     plugin_uses: HashMap<PluginKey, PluginUse>,
     own_transports: HashMap<String, Option<String>>,
     lifecycles: HashMap<(Option<usize>, Option<usize>), Arc<Section>>,
+    driver_settings: DriverSettings<'a>,
 }
 
 /// Where a section stands; platforms and suites by their index.
@@ -75,7 +77,19 @@ impl<'a> Levels<'a> {
             plugin_uses: HashMap::new(),
             own_transports: HashMap::new(),
             lifecycles: HashMap::new(),
+            driver_settings: DriverSettings::new(config, plugins),
         }
+    }
+
+    /// The driver, with its settings adapted to it.
+    pub fn driver(&mut self, suite: &Item<'_>, platform: &Item<'_>) -> Result<PluginUse, Problem> {
+        let used = self.plugin(Kind::Driver, suite, platform, None)?;
+        Ok(self.driver_settings.adapt(used, platform.name))
+    }
+
+    /// Warnings about the settings that were ignored.
+    pub fn into_warnings(self) -> Vec<Problem> {
+        self.driver_settings.warnings
     }
 
     /// The files of the configuration.

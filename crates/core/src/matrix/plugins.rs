@@ -1,5 +1,10 @@
 //! What the matrix asks about the plugins of this build.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use banquet_sdk::Driver;
+
 use super::Kind;
 
 /// Knows plugins by name.
@@ -13,6 +18,11 @@ pub trait Plugins {
     /// The settings of a plugin that replace each other.
     fn alternatives(&self, _kind: Kind, _name: &str) -> &'static [banquet_sdk::Alternative] {
         &[]
+    }
+
+    /// The drivers in this process, by name. Only they declare types and conditional defaults.
+    fn builtin_drivers(&self) -> Option<&BTreeMap<String, Arc<dyn Driver>>> {
+        None
     }
 }
 

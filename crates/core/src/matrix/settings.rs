@@ -88,7 +88,12 @@ struct Lazy {
     merged: OnceLock<Merged>,
     layered: Layered,
     sources: Sources,
+    /// For the result of [`Settings::adapted`]: the settings that it was made from.
+    original: Option<Settings>,
+    defaults: Defaults,
 }
+
+type Defaults = serde_json::Map<String, serde_json::Value>;
 
 impl Settings {
     /// The section that `layered` makes. Levels that are at odds are reported now, all else is left for
@@ -104,7 +109,38 @@ impl Settings {
             merged,
             layered,
             sources: sources.clone(),
+            original: None,
+            defaults: Defaults::new(),
         })))
+    }
+
+    /// These settings without the keys `ignored`, and with `defaults`. A default that is false is
+    /// not added to the section, so the hashes of stored snapshots and checkpoints stay valid.
+    pub(super) fn adapted(&self, ignored: &[String], defaults: Defaults) -> Self {
+        if ignored.is_empty() && defaults.is_empty() {
+            return self.clone();
+        }
+        let mut section = Section::clone(self);
+        section.values.retain(|key, _| !ignored.contains(key));
+        for (key, value) in defaults.iter().filter(|(_, value)| **value != false) {
+            section.values.insert(key.clone(), value.clone());
+            section.origins.remove(&format!("/{key}"));
+        }
+        Self(Arc::new(Lazy {
+            original: Some(self.clone()),
+            defaults,
+            ..Lazy::from(section)
+        }))
+    }
+
+    /// The settings as the files have them, before they were adapted to the plugin.
+    pub(super) fn as_written(&self) -> &Self {
+        self.0.original.as_ref().unwrap_or(self)
+    }
+
+    /// The values that the plugin chose for this project, for keys that the files do not set.
+    pub fn defaults(&self) -> &serde_json::Map<String, serde_json::Value> {
+        &self.0.defaults
     }
 
     /// The section, for a context to keep.
@@ -115,7 +151,7 @@ impl Settings {
     /// Keys that were last written beside the name of another plugin. They count, as in Test
     /// Kitchen, but nobody expects this plugin to know them.
     pub fn foreign(&self) -> &HashSet<String> {
-        &self.merged().foreign
+        &self.as_written().merged().foreign
     }
 
     /// The run list, joined, as the configuration has it.
@@ -141,7 +177,13 @@ impl Settings {
 
 impl From<Section> for Settings {
     fn from(section: Section) -> Self {
-        Self(Arc::new(Lazy {
+        Self(Arc::new(section.into()))
+    }
+}
+
+impl From<Section> for Lazy {
+    fn from(section: Section) -> Self {
+        Self {
             section: OnceLock::from(Arc::new(section)),
             merged: OnceLock::from(Merged::default()),
             layered: Layered {
@@ -150,7 +192,9 @@ impl From<Section> for Settings {
                 levels: Vec::new(),
             },
             sources: Sources::default(),
-        }))
+            original: None,
+            defaults: Defaults::new(),
+        }
     }
 }
 

@@ -29,6 +29,12 @@ pub fn load(text: &str) -> Result<Config, config::Error> {
     config::load(&options(dir.path()))
 }
 
+/// Loads `kitchen.yml` and `kitchen.local.yml` with these texts.
+pub fn load_with_local(text: &str, local: &str) -> Config {
+    let dir = project(&[("kitchen.yml", text), ("kitchen.local.yml", local)]);
+    config::load(&options(dir.path())).unwrap()
+}
+
 fn build(text: &str) -> Result<Matrix, config::Error> {
     Matrix::build(&load(text)?, &NoPlugins)
 }

@@ -84,7 +84,13 @@ impl Printer<'_> {
             let used = member.plugin(kind);
             let default = if used.named { "" } else { " (default)" };
             self.line(3, format_args!("{} {}{default}", kind.key(), used.name));
-            self.section(4, &used.section);
+            let defaults = used.section.defaults();
+            let mut written = Section::clone(&used.section);
+            written.values.retain(|key, _| !defaults.contains_key(key));
+            self.section(4, &written);
+            for (key, value) in defaults {
+                self.line(4, format_args!("{key}: {value}  (default)"));
+            }
         }
         if !member.lifecycle.values.is_empty() {
             self.line(3, "lifecycle");

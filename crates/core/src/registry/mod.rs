@@ -243,6 +243,10 @@ impl Plugins for Registry {
         }
     }
 
+    fn builtin_drivers(&self) -> Option<&BTreeMap<String, Arc<dyn Driver>>> {
+        Some(&self.drivers)
+    }
+
     fn own_transport(&self, driver: &str) -> Option<String> {
         let transport = self.driver(driver).ok()?.capabilities().transport?;
         Some(transport.into_owned())

@@ -7,23 +7,28 @@ use banquet_sdk::{Context, Error, Result};
 use regex::Regex;
 use serde_json::{Map, Value, json};
 
-use crate::settings::Settings;
+use crate::flavor::Flavor;
+use crate::prepare::key::KeyFiles;
+use crate::spec::Spec;
 
 /// The Dockerfile's text with the lines that the section adds. `base` is the image where the
 /// section names no Dockerfile.
-pub fn text(cx: &Context, settings: &Settings, base: &str) -> Result<String> {
+pub fn text(cx: &Context, settings: &Spec, base: &str) -> Result<String> {
     let mut text = match &settings.dockerfile {
         Some(path) => {
             let text = std::fs::read_to_string(cx.root.join(path)).map_err(|error| {
                 Error::config("/dockerfile", format!("read {path}: {error}"))
                     .hint("The path is relative to the directory of the configuration.")
             })?;
-            rendered(cx, path, &text, base)?
+            rendered(cx, settings, path, &text, base)?
         }
         None => format!("FROM {base}\n"),
     };
     if !text.ends_with('\n') {
         text.push('\n');
+    }
+    if let Some(preparation) = settings.image_preparation() {
+        text.push_str(&preparation.instructions());
     }
     for line in &settings.intermediate_instructions.0 {
         text.push_str(&format!("{line}\n"));
@@ -36,25 +41,27 @@ pub fn text(cx: &Context, settings: &Settings, base: &str) -> Result<String> {
 
 /// The Dockerfile as ERB makes it, in which every setting of the driver is a variable (`@username`), as
 /// in kitchen-docker (its erb_context.rb).
-fn rendered(cx: &Context, path: &str, text: &str, base: &str) -> Result<String> {
+fn rendered(cx: &Context, settings: &Spec, path: &str, text: &str, base: &str) -> Result<String> {
     if !text.contains("<%") {
         return Ok(text.to_owned());
     }
-    let mut variables = Map::from_iter([
-        ("image".to_owned(), json!(base)),
-        ("username".to_owned(), json!("kitchen")),
-        // Nobody logs in with a key here; Dockerfiles read the file all the same.
-        ("public_key".to_owned(), json!("/dev/null")),
-    ]);
-    let own = cx.section.values.iter().filter(|(_, it)| !it.is_null());
-    variables.extend(own.map(|(name, value)| (name.clone(), value.clone())));
+    let variables = template_variables(cx, settings, text, base)?;
+    // kitchen-docker_cli also offers the settings as `config[:key]`.
+    let config = if settings.flavor == Flavor::Cli && text.contains("config[") {
+        let pairs = variables.iter();
+        let pairs =
+            pairs.map(|(name, value)| format!("{}.to_sym => {}", ruby(&json!(name)), ruby(value)));
+        format!("config = {{{}}}; ", pairs.collect::<Vec<_>>().join(", "))
+    } else {
+        String::new()
+    };
     let variables: String = variables
         .iter()
         .filter(|(name, _)| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_'))
         .map(|(name, value)| format!("@{name} = {}; ", ruby(value)))
         .collect();
     // On the first line: the others keep their numbers.
-    let template = format!("<% {variables}%>{text}");
+    let template = format!("<% {variables}{config}%>{text}");
     let environment = || Environment {
         directory: cx.root.clone(),
         ..Environment::current()
@@ -70,6 +77,33 @@ fn rendered(cx: &Context, path: &str, text: &str, base: &str) -> Result<String> 
         }
     })?;
     Ok(rendered.text)
+}
+
+fn template_variables(
+    cx: &Context,
+    settings: &Spec,
+    text: &str,
+    base: &str,
+) -> Result<Map<String, Value>> {
+    let family = cx.identity.platform.split('-').next();
+    let mut variables = Map::from_iter([
+        ("image".to_owned(), json!(base)),
+        ("platform".to_owned(), json!(family)),
+        ("username".to_owned(), json!(settings.username())),
+        // Without `prepare` there is no key; Dockerfiles read the file all the same.
+        ("public_key".to_owned(), json!("/dev/null")),
+    ]);
+    variables.extend(cx.section.written().values);
+    if let Some(Value::Object(own)) = variables.get("dockerfile_vars").cloned() {
+        variables.extend(own);
+    }
+    if settings.has_login() && (text.contains("@public_key") || text.contains("@private_key")) {
+        let files = KeyFiles::of(cx);
+        files.ensure()?;
+        variables.insert("public_key".into(), json!(files.public.to_string_lossy()));
+        variables.insert("private_key".into(), json!(files.private.to_string_lossy()));
+    }
+    Ok(variables)
 }
 
 /// A value as Ruby writes it.

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use banquet_sdk::{Context, Error, Line, Result, Stream};
 use banquet_sdk_tools::container::archive::{self, Keep};
 use banquet_sdk_tools::process;
+use bollard::models::ImageInspect;
 use bollard::query_parameters::{BuildImageOptions, BuildImageOptionsBuilder};
 use futures::StreamExt;
 use serde_json::json;
@@ -24,8 +25,9 @@ use crate::credentials;
 use crate::endpoint::Surroundings;
 use crate::engine::Engine;
 use crate::labels::{self, Origin};
-use crate::settings::{BuildContext, Pull, Settings};
-use crate::{built, turn};
+use crate::settings::{BuildContext, Pull};
+use crate::spec::Spec;
+use crate::{built, prepare, turn};
 
 use crate::errors::{is_network_error, is_wrong_dockerfile};
 use crate::labels::repository;
@@ -54,11 +56,13 @@ struct Inputs {
     directory: Option<PathBuf>,
     /// What is asked of the engine besides.
     options: String,
+    /// Whether the script that prepares the image is sent too.
+    is_prepared: bool,
 }
 
 /// Where the image of these settings comes from: the same whatever the files hold. `platform` is
 /// the name of the instance's platform.
-pub fn origin(cx: &Context, settings: &Settings, platform: &str) -> Origin {
+pub fn origin(cx: &Context, settings: &Spec, platform: &str) -> Origin {
     let from_platform = settings.dockerfile.is_none() && settings.image.is_none();
     let base = settings
         .dockerfile
@@ -75,13 +79,16 @@ pub fn origin(cx: &Context, settings: &Settings, platform: &str) -> Origin {
         context,
         settings.platform()
     ]));
-    let recipe = short(&json!([
+    let mut recipe = short(&json!([
         source,
         settings.build_target,
         settings.build_args.0,
         settings.intermediate_instructions.0,
         settings.provision_command.0,
     ]));
+    if let Some(preparation) = settings.image_preparation() {
+        recipe = short(&json!([recipe, preparation.arguments()]));
+    }
     Origin {
         project: cx.identity.project.clone(),
         platform: from_platform.then(|| platform.to_owned()),
@@ -96,7 +103,7 @@ fn short(value: &serde_json::Value) -> String {
 
 impl Plan {
     /// Reads the Dockerfile and its context.
-    pub fn of(cx: &Context, settings: &Settings, platform: &str) -> Result<Self> {
+    pub fn of(cx: &Context, settings: &Spec, platform: &str) -> Result<Self> {
         let origin = origin(cx, settings, platform);
         let text = dockerfile::text(cx, settings, &settings.image(platform))?;
         let directory = match (&settings.dockerfile, &settings.build_context) {
@@ -115,6 +122,7 @@ impl Plan {
             dockerfile: settings.dockerfile.as_ref().map(|path| cx.root.join(path)),
             directory,
             options: options.to_string(),
+            is_prepared: settings.image_preparation().is_some(),
         };
         Ok(Self {
             tag: inputs.packed(std::io::sink())?,
@@ -156,10 +164,13 @@ impl Inputs {
     /// contents and modes alone: neither times nor owners nor the order of the directory change it.
     fn pack(&self, to: impl Write) -> std::io::Result<()> {
         let mut archive = tar::Builder::new(to);
-        let mut header = tar::Header::new_gnu();
-        header.set_size(self.text.len() as u64);
-        header.set_mode(0o644);
-        archive.append_data(&mut header, DOCKERFILE, self.text.as_bytes())?;
+        let script = Some((prepare::SCRIPT_NAME, prepare::SCRIPT)).filter(|_| self.is_prepared);
+        for (name, text) in [(DOCKERFILE, self.text.as_str())].into_iter().chain(script) {
+            let mut header = tar::Header::new_gnu();
+            header.set_size(text.len() as u64);
+            header.set_mode(0o644);
+            archive.append_data(&mut header, name, text.as_bytes())?;
+        }
         if let Some(directory) = &self.directory {
             let ignored = Ignored::read(directory, self.dockerfile.as_deref())?;
             for path in ignored.list(directory)? {
@@ -172,28 +183,60 @@ impl Inputs {
 
 /// Builds the image of `plan` unless the engine has it; gives its name. Whoever else wants one from
 /// the same Dockerfile waits, also another kitchen.
-pub async fn run(
-    engine: &Engine,
-    cx: &Context,
-    settings: &Settings,
-    plan: &Plan,
-) -> Result<String> {
+pub async fn run(engine: &Engine, cx: &Context, settings: &Spec, plan: &Plan) -> Result<String> {
     let may_be_there = settings.use_cache != Some(false) && settings.pull() != Pull::Always;
-    if may_be_there && engine.asked.inspect_image(&plan.tag).await.is_ok() {
+    if may_be_there && is_up_to_date(engine, cx, settings, &plan.tag).await {
         return Ok(plan.tag.clone());
     }
     let _turn = turn::take(cx, &plan.origin.source).await?;
     let (archive, tag) = plan.archive().await?;
     let before = engine.asked.inspect_image(&tag).await.ok();
-    if may_be_there && before.is_some() {
+    if may_be_there && before.is_some() && is_up_to_date(engine, cx, settings, &tag).await {
         return Ok(tag);
     }
     cx.note(format!("building the image {tag}")).await;
+    if let Err(error) = send(engine, cx, options(settings, &plan.origin, &tag), archive).await {
+        if prepare::is_failure(&error) {
+            built::remove_unfinished(engine, &plan.origin).await?;
+        }
+        return Err(error);
+    }
+    built::supersede(engine, cx, &tag, before.and_then(|image| image.id)).await?;
+    Ok(tag)
+}
+
+/// Whether the engine has the image `tag`, and its base was not replaced after the build.
+async fn is_up_to_date(engine: &Engine, cx: &Context, settings: &Spec, tag: &str) -> bool {
+    let Ok(image) = engine.asked.inspect_image(tag).await else {
+        return false;
+    };
+    if settings.dockerfile.is_some() {
+        return true;
+    }
+    let Ok(base) = engine
+        .asked
+        .inspect_image(&settings.image(&cx.identity.platform))
+        .await
+    else {
+        return true;
+    };
+    let created = |it: &ImageInspect| it.created.as_ref()?.parse::<jiff::Timestamp>().ok();
+    let layers = |it: ImageInspect| it.root_fs.and_then(|it| it.layers).unwrap_or_default();
+    created(&base) <= created(&image) && layers(image).starts_with(&layers(base))
+}
+
+/// Sends the archive to the engine, and shows the output of the build.
+async fn send(
+    engine: &Engine,
+    cx: &Context,
+    options: BuildImageOptions,
+    archive: File,
+) -> Result<()> {
     let config = Surroundings::real().docker_config();
     let credentials = credentials::all(config.as_deref()).await?;
     let body = ReaderStream::with_capacity(tokio::fs::File::from_std(archive), 64 * 1024);
     let stream = engine.docker.build_image(
-        options(settings, &plan.origin, &tag),
+        options,
         Some(credentials),
         Some(bollard::body_try_stream(body)),
     );
@@ -210,8 +253,7 @@ pub async fn run(
     if let Some(text) = lines.finish() {
         show(cx, text).await;
     }
-    built::supersede(engine, cx, &tag, before.and_then(|image| image.id)).await?;
-    Ok(tag)
+    Ok(())
 }
 
 /// A wrong Dockerfile is an error of the configuration, which a build server must not retry.
@@ -223,7 +265,7 @@ fn build_error(engine: &Engine, error: bollard::errors::Error, saw_network_error
     error
 }
 
-fn options(settings: &Settings, origin: &Origin, tag: &str) -> BuildImageOptions {
+fn options(settings: &Spec, origin: &Origin, tag: &str) -> BuildImageOptions {
     let cached = settings.use_cache.unwrap_or(true);
     let mut arguments: HashMap<String, String> = settings.proxies().into_iter().collect();
     arguments.extend(settings.build_args.0.clone());
@@ -310,7 +352,8 @@ mod tests {
             ..Section::default()
         };
         let cx = Context::for_tests(identity, root.to_owned(), section);
-        Plan::of(&cx, &cx.config().unwrap(), &cx.identity.platform)
+        let spec = Spec::of(&cx, crate::flavor::Flavor::Docker)?;
+        Plan::of(&cx, &spec, &cx.identity.platform)
     }
 
     fn plan(root: &Path, section: serde_json::Value) -> Result<Plan> {

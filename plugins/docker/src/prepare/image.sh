@@ -1,0 +1,78 @@
+#!/bin/sh
+# Runs as root in the build of an image. Usage: image.sh login USER DISABLE_UPSTART | image.sh tools
+# `login` installs sudo, sshd and curl, and adds USER. `tools` installs sudo, curl and tar.
+set -eu
+rm -f "$0"
+mode=$1
+
+has() {
+    command -v "$1" >/dev/null 2>&1
+}
+
+# Prints the packages for the mode; the arguments are those that `login` needs besides sudo.
+packages() {
+    if [ "$mode" = login ]; then echo sudo "$@"; else echo sudo tar; fi
+    # Some images have curl-minimal, which conflicts with the package curl.
+    has curl || echo curl
+}
+
+# shellcheck disable=SC2046 # `packages` prints words
+install_packages() {
+    if has apt-get; then
+        # Without a mirror, the default retries and timeouts would take minutes.
+        set -- -o Acquire::Retries=1 -o Acquire::http::Timeout=15
+        apt-get "$@" update || true
+        DEBIAN_FRONTEND=noninteractive apt-get "$@" install -y $(packages openssh-server lsb-release)
+    elif has tdnf || has dnf || has yum; then
+        manager=$(command -v tdnf || command -v dnf || command -v yum)
+        "$manager" clean all
+        "$manager" install -y $(packages openssh-server openssh-clients which)
+        has useradd || "$manager" install -y /usr/sbin/useradd
+    elif has zypper; then
+        zypper --non-interactive install $(packages openssh which gawk)
+    elif has pacman; then
+        pacman --noconfirm -Sy archlinux-keyring
+        pacman --noconfirm -Syu $(packages openssl openssh)
+    elif has cave; then
+        cave sync
+        cave resolve -zx net-misc/openssh app-admin/sudo
+    elif has emerge; then
+        emerge-webrsync
+        emerge --quiet --noreplace net-misc/openssh app-admin/sudo
+    else
+        echo "The image has none of apt-get, dnf, yum, tdnf, zypper, pacman, cave and emerge." >&2
+        exit 1
+    fi
+}
+
+disable_upstart() {
+    has dpkg-divert || return 0
+    [ ! -f /sbin/initctl ] || dpkg-divert --local --rename --add /sbin/initctl
+    ln -sf /bin/true /sbin/initctl
+}
+
+add_user() {
+    getent passwd "$1" >/dev/null || useradd -d "/home/$1" -m -s /bin/bash -p '*' "$1"
+    home=$(getent passwd "$1" | cut -d: -f6)
+    mkdir -p /etc/sudoers.d "$home/.ssh"
+    # sudo skips files that have a dot in their name.
+    rules=/etc/sudoers.d/$(printf %s "$1" | tr . _)
+    printf '%s ALL=(ALL) NOPASSWD: ALL\nDefaults !requiretty\n' "$1" >>"$rules"
+    touch "$home/.ssh/authorized_keys"
+    chown -R "$1" "$home/.ssh"
+    chmod 0750 /etc/sudoers.d
+    chmod 0440 "$rules"
+    chmod 0700 "$home/.ssh"
+    chmod 0600 "$home/.ssh/authorized_keys"
+}
+
+if [ "$mode" = login ]; then
+    [ "$3" = false ] || disable_upstart
+    install_packages
+    ssh-keygen -A
+    mkdir -p /run/sshd
+    add_user "$2"
+else
+    install_packages
+    echo 'Defaults:root !requiretty' >>/etc/sudoers
+fi

@@ -1,0 +1,133 @@
+//! Brings the container of an instance up: creates it if necessary, starts it, and waits until it
+//! can be used.
+
+use std::time::Duration;
+
+use banquet_sdk::{Context, Residue, Result, State, Status};
+use bollard::models::ContainerInspectResponse;
+
+use crate::create::Shared;
+use crate::engine::Engine;
+use crate::errors::gone;
+use crate::find::{self, ID, NETWORK};
+use crate::flavor::Flavor;
+use crate::prepare::login::{Login, Started};
+use crate::snapshot::Saved;
+use crate::spec::Spec;
+use crate::transport::DockerTransport;
+use crate::{attach, boot, container, dokken, remove};
+
+pub struct Starter<'a> {
+    pub engine: &'a Engine,
+    pub cx: &'a Context,
+    pub shared: &'a Shared,
+    pub transport: DockerTransport,
+}
+
+impl Starter<'_> {
+    pub async fn make(
+        &self,
+        mut spec: Spec,
+        state: &mut State,
+        saved: Option<&Saved>,
+    ) -> Result<()> {
+        let (engine, cx) = (self.engine, self.cx);
+        spec.check()?;
+        engine.note(state);
+        let known = find::noted(engine, cx, state).await?;
+        let known = known.filter(|found| container::status(found) != Status::Absent);
+        let ran = |found: &ContainerInspectResponse| {
+            container::status(found) != Status::Stopped || container::has_ended(found)
+        };
+        let is_new = !known.as_ref().is_some_and(ran);
+        let id = match known.and_then(|found| found.id) {
+            Some(id) => id,
+            None => {
+                if spec.flavor == Flavor::Dokken {
+                    dokken::bring_chef(engine, &self.shared.images, cx, &mut spec, state).await?;
+                }
+                self.shared
+                    .make_container(engine, cx, &mut spec, state, saved)
+                    .await?
+            }
+        };
+        state.set(ID, id.clone());
+        state.checkpoint()?;
+        if let Err(error) = self.start(&spec, &id, is_new).await {
+            // The next attempt may have other settings.
+            if is_new && remove::remove_one(engine, cx, &id).await.is_ok() {
+                state.remove(ID);
+                state.checkpoint()?;
+                return Err(error);
+            }
+            return Err(error.residue(Residue::Resources(vec![format!("container {id}")])));
+        }
+        self.started(&spec, &id, state).await
+    }
+
+    async fn start(&self, spec: &Spec, id: &str, is_new: bool) -> Result<()> {
+        let (engine, cx) = (self.engine, self.cx);
+        if is_new {
+            attach::connect_more(engine, cx, spec, id).await?;
+        }
+        let starting = engine.docker.start_container(id, None);
+        let started = engine.patiently(cx, "start the container", starting).await;
+        started.map_err(engine.doing("start the container"))
+    }
+
+    /// Notes what the engine gives anew at every start, waits for an init to boot, and sets up the
+    /// login of a prepared container.
+    pub async fn started(&self, spec: &Spec, id: &str, state: &mut State) -> Result<()> {
+        let found = find::inspect(self.engine, id).await?.ok_or_else(gone)?;
+        note_addresses(self.engine, found.clone(), state)?;
+        let (boots, has_login) = (boot::has_init(&found), Login::of(state).is_some());
+        if !boots && !has_login {
+            return Ok(());
+        }
+        let connection = self.transport.connect_plainly(self.cx, state).await?;
+        if boots {
+            let limit = spec.boot_timeout.map(Duration::from_secs);
+            boot::wait(self.cx, &*connection, limit.unwrap_or(boot::LIMIT)).await?;
+        }
+        if !has_login {
+            return Ok(());
+        }
+        let started = Started {
+            cx: self.cx,
+            spec,
+            endpoint: &self.engine.endpoint,
+            container: &found,
+            connection: &*connection,
+        };
+        match started.set_up_login(state).await {
+            Err(error) if spec.preparation.as_ref().is_none_or(|it| it.is_optional) => {
+                let warning = format!("warning: ssh is not available: {}", error.message);
+                self.cx.note(warning).await;
+                Ok(())
+            }
+            result => result,
+        }
+    }
+}
+
+fn note_addresses(
+    engine: &Engine,
+    found: ContainerInspectResponse,
+    state: &mut State,
+) -> Result<()> {
+    let address = container::address(&found, state.str(NETWORK));
+    state.set(
+        "hostname",
+        container::reachable_at(&engine.endpoint, address.as_deref()),
+    );
+    let own_name = found.config.and_then(|config| config.hostname);
+    match own_name.filter(|name| !name.is_empty()) {
+        Some(name) => state.set("host_name", name),
+        None => drop(state.remove("host_name")),
+    }
+    match address {
+        Some(address) => state.set("address", address),
+        None => drop(state.remove("address")),
+    }
+    state.checkpoint()
+}
