@@ -1,6 +1,6 @@
 //! Names and labels: how a resource says whose it is.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use banquet_sdk::names::Claim;
 use banquet_sdk::{Identity, Peer};
@@ -104,6 +104,17 @@ pub fn of_image(origin: &Origin) -> HashMap<String, String> {
 pub fn of_stage(origin: &Origin) -> String {
     let (project, source) = (&origin.project, &origin.source);
     format!("LABEL {IMAGE_PROJECT}=\"{project}\" {IMAGE_SOURCE}=\"{source}\"")
+}
+
+/// A last line of a Dockerfile with all labels of the image. It is one step of the build, whereas
+/// the builder makes a step of each label in the request.
+pub fn of_last_step(origin: &Origin) -> String {
+    let labels: BTreeMap<_, _> = of_image(origin).into_iter().collect();
+    let labels = labels.iter().map(|(label, value)| {
+        let quoted = serde_json::json!(value).to_string().replace('$', "\\$");
+        format!("{label}={quoted}")
+    });
+    format!("LABEL {}\n", labels.collect::<Vec<_>>().join(" "))
 }
 
 /// Whether the `instruction` of a layer sets a label of our images. A build ends with one such layer

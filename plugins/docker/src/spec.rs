@@ -266,8 +266,12 @@ fn drop_duplicate_names(section: &mut Section, flavor: Flavor) {
             kept.insert(key, alias);
             continue;
         };
-        let is_dokkens = flavor == Flavor::Dokken && alias != "command";
-        let (winner, loser) = if is_dokkens {
+        let owner = if alias == "command" {
+            Flavor::Cli
+        } else {
+            Flavor::Dokken
+        };
+        let (winner, loser) = if flavor == owner {
             (alias, other)
         } else {
             (other, alias)

@@ -105,7 +105,10 @@ impl Plan {
     /// Reads the Dockerfile and its context.
     pub fn of(cx: &Context, settings: &Spec, platform: &str) -> Result<Self> {
         let origin = origin(cx, settings, platform);
-        let text = dockerfile::text(cx, settings, &settings.image(platform))?;
+        let mut text = dockerfile::text(cx, settings, &settings.image(platform))?;
+        if settings.image_preparation().is_some() {
+            text.push_str(&labels::of_last_step(&origin));
+        }
         let directory = match (&settings.dockerfile, &settings.build_context) {
             (_, Some(BuildContext::Directory(path))) => Some(cx.root.join(path)),
             (_, Some(BuildContext::Whether(false))) | (None, _) => None,
@@ -275,8 +278,10 @@ fn options(settings: &Spec, origin: &Origin, tag: &str) -> BuildImageOptions {
         .rm(true)
         .forcerm(true)
         .nocache(!cached)
-        .buildargs(&arguments)
-        .labels(&labels::of_image(origin));
+        .buildargs(&arguments);
+    if settings.image_preparation().is_none() {
+        options = options.labels(&labels::of_image(origin));
+    }
     if settings.pull() == Pull::Always {
         options = options.pull("true");
     }

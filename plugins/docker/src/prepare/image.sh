@@ -20,9 +20,10 @@ packages() {
 install_packages() {
     if has apt-get; then
         # Without a mirror, the default retries and timeouts would take minutes.
-        set -- -o Acquire::Retries=1 -o Acquire::http::Timeout=15
+        set -- -o Acquire::Retries=1 -o Acquire::http::Timeout=15 -o Acquire::Languages=none
         apt-get "$@" update || true
-        DEBIAN_FRONTEND=noninteractive apt-get "$@" install -y $(packages openssh-server lsb-release)
+        export DEBIAN_FRONTEND=noninteractive
+        apt-get "$@" -o Dpkg::Options::=--force-unsafe-io install -y $(packages openssh-server lsb-release)
     elif has tdnf || has dnf || has yum; then
         manager=$(command -v tdnf || command -v dnf || command -v yum)
         "$manager" clean all
