@@ -1,64 +1,28 @@
 //! The places of a container in its networks: addresses, names and links.
 
-use std::net::{Ipv4Addr, Ipv6Addr};
-
 use banquet_sdk::{Context, Result};
 use bollard::models::{EndpointIpamConfig, EndpointSettings, NetworkConnectRequest};
 
+use crate::attachment::Attachment;
 use crate::engine::Engine;
 use crate::errors::gone;
 use crate::spec::Spec;
 use crate::{container, find, labels};
 
-/// One value of `docker run --network`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Attachment {
-    pub network: String,
-    pub ip: Option<Ipv4Addr>,
-    pub ip6: Option<Ipv6Addr>,
-    pub aliases: Vec<String>,
-}
-
-impl Attachment {
-    /// Reads `NAME` or `name=NAME,ip=…,ip6=…,alias=…`.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        let mut parsed = Self::default();
-        for field in text.split(',') {
-            let (name, value) = field.split_once('=').unwrap_or(("name", field));
-            let invalid = |_| format!("'{value}' is not an address");
-            match name {
-                "name" if parsed.network.is_empty() => parsed.network = value.into(),
-                "ip" => parsed.ip = Some(value.parse().map_err(invalid)?),
-                "ip6" => parsed.ip6 = Some(value.parse().map_err(invalid)?),
-                "alias" => parsed.aliases.push(value.into()),
-                _ => {
-                    return Err(format!(
-                        "'{text}': give one name, and any of ip, ip6 and alias"
-                    ));
-                }
-            }
-        }
-        if parsed.network.is_empty() && !text.is_empty() {
-            return Err(format!("'{text}' lacks the name of the network"));
-        }
-        Ok(parsed)
-    }
-
-    /// The request for a user-defined network. There the engine reads links only from the endpoint.
-    pub fn endpoint(&self, cx: &Context, spec: &Spec) -> EndpointSettings {
-        let host_name = spec.host_name(&cx.identity.instance);
-        let more = [&spec.hostname_aliases.0[..], &self.aliases].concat();
-        let is_fixed = self.ip.is_some() || self.ip6.is_some();
-        EndpointSettings {
-            aliases: Some(labels::aliases(&cx.identity, &host_name, &more)),
-            links: Some(spec.links.0.clone()).filter(|links| !links.is_empty()),
-            ipam_config: is_fixed.then(|| EndpointIpamConfig {
-                ipv4_address: self.ip.map(|it| it.to_string()),
-                ipv6_address: self.ip6.map(|it| it.to_string()),
-                ..EndpointIpamConfig::default()
-            }),
-            ..EndpointSettings::default()
-        }
+/// The request for a user-defined network. There the engine reads links only from the endpoint.
+pub fn endpoint(attachment: &Attachment, cx: &Context, spec: &Spec) -> EndpointSettings {
+    let host_name = spec.host_name(&cx.identity.instance);
+    let more = [&spec.hostname_aliases.0[..], &attachment.aliases].concat();
+    let is_fixed = attachment.ip.is_some() || attachment.ip6.is_some();
+    EndpointSettings {
+        aliases: Some(labels::aliases(&cx.identity, &host_name, &more)),
+        links: Some(spec.links.0.clone()).filter(|links| !links.is_empty()),
+        ipam_config: is_fixed.then(|| EndpointIpamConfig {
+            ipv4_address: attachment.ip.map(|it| it.to_string()),
+            ipv6_address: attachment.ip6.map(|it| it.to_string()),
+            ..EndpointIpamConfig::default()
+        }),
+        ..EndpointSettings::default()
     }
 }
 
@@ -80,7 +44,7 @@ pub async fn connect_more(engine: &Engine, cx: &Context, spec: &Spec, id: &str) 
         let request = NetworkConnectRequest {
             container: id.to_owned(),
             endpoint_config: container::is_user_defined(name)
-                .then(|| attachment.endpoint(cx, spec)),
+                .then(|| endpoint(attachment, cx, spec)),
         };
         let connected = engine.docker.connect_network(name, request).await;
         connected.map_err(engine.doing(&format!("connect the container to the network {name}")))?;

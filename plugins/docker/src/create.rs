@@ -188,7 +188,7 @@ impl Wanted<'_> {
         let adjusted = settings.container_settings(cx, &engine.endpoint);
         let mut body = container::body(&adjusted, &cx.identity, image, self.network);
         if let Some(network) = self.network.filter(|it| container::is_user_defined(it)) {
-            let endpoint = settings.first_network.endpoint(cx, settings);
+            let endpoint = attach::endpoint(&settings.first_network, cx, settings);
             body.networking_config = Some(NetworkingConfig {
                 endpoints_config: Some([(network.to_owned(), endpoint)].into()),
             });

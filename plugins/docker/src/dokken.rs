@@ -1,21 +1,9 @@
-//! Driver `dokken`: the driver `docker` with the options of kitchen-dokken, and Chef from an image of
-//! its own, whose volume the instance mounts.
+//! Driver `dokken`: the driver `docker` with the options of kitchen-dokken.
 
-use banquet_sdk::{Context, Error, Result, Section, State};
-use bollard::models::ContainerCreateBody;
-use bollard::query_parameters::CreateContainerOptions;
+use banquet_sdk::{Context, Section};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
-
-use crate::engine::Engine;
-use crate::errors::{Cause, cause};
-use crate::image::Images;
-use crate::settings::Settings;
-use crate::{find, labels};
-
-/// State key: the container with Chef.
-pub const CHEF: &str = "dokken_chef_container";
 
 /// Keys of kitchen-dokken's driver that driver `docker` does not have (driver/dokken.rb).
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -58,7 +46,7 @@ impl Keys {
     }
 
     /// The image with Chef. The repository's tag `stable` is called `latest`.
-    fn image(&self, cx: &Context) -> String {
+    pub fn image(&self, cx: &Context) -> String {
         let product = cx.provisioner.values.get("product_name");
         let is_cinc = product.and_then(Value::as_str) == Some("cinc");
         let image = self.chef_image.as_deref().unwrap_or(if is_cinc {
@@ -103,68 +91,9 @@ pub fn add_defaults(cx: &Context, section: &mut Section) {
     }
 }
 
-/// Makes the container with Chef, which is never started, and mounts its volumes; a second call
-/// finds what the first one made. It bears the instance's labels and goes with it.
-pub async fn bring_chef(
-    engine: &Engine,
-    images: &Images,
-    cx: &Context,
-    settings: &mut Settings,
-    state: &mut State,
-) -> Result<()> {
-    let keys: Keys = cx.config()?;
-    let image = keys.image(cx);
-    let image = match &settings.docker_registry {
-        Some(registry) => format!("{}/{image}", registry.trim_end_matches('/')),
-        None => image,
-    };
-    let name = format!("{}-chef", labels::container_name(&cx.identity));
-    settings.volumes_from.0.push(name.clone());
-    state.set(CHEF, name.clone());
-    state.checkpoint()?;
-    if find::adopt(engine, cx, &name).await?.is_some() {
-        return Ok(());
-    }
-    if keys.pull_chef_image != Some(false) {
-        images.pull(engine, cx, settings, &image).await?;
-    }
-    let made = match ask(engine, cx, settings, &name, &image).await {
-        Err(error) if cause(&error) == Cause::NoImage => {
-            images.pull(engine, cx, settings, &image).await?;
-            ask(engine, cx, settings, &name, &image).await
-        }
-        made => made,
-    };
-    made.map_err(|error| {
-        let error: Error = engine.error(&format!("create the container with {image}"), error);
-        error.hint("`chef_image` and `chef_version` name the image whose volume has Chef.")
-    })
-}
-
-async fn ask(
-    engine: &Engine,
-    cx: &Context,
-    settings: &Settings,
-    name: &str,
-    image: &str,
-) -> Result<(), bollard::errors::Error> {
-    let options = CreateContainerOptions {
-        name: Some(name.to_owned()),
-        platform: settings.platform().unwrap_or_default().to_owned(),
-    };
-    let body = ContainerCreateBody {
-        image: Some(image.to_owned()),
-        cmd: Some(vec!["true".into()]),
-        labels: Some(labels::of_container(&cx.identity, name)),
-        ..ContainerCreateBody::default()
-    };
-    let made = engine.docker.create_container(Some(options), body).await;
-    made.map(drop)
-}
-
 #[cfg(test)]
 mod tests {
-    use banquet_sdk::Identity;
+    use banquet_sdk::{Identity, Result};
     use banquet_sdk_testing::settings as values;
 
     use super::*;

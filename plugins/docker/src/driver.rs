@@ -23,8 +23,8 @@ use crate::spec::{MoreKeys, Spec};
 use crate::start::Starter;
 use crate::transport::DockerTransport;
 use crate::{
-    cli, container, diff, dokken, inside, labels, namespace, network, orphans, prepare,
-    project_network, remove, snapshot, subnet, tls, warnings,
+    chef_container, cli, container, diff, dokken, inside, labels, namespace, network, orphans,
+    prepare, project_network, remove, snapshot, subnet, tls, warnings,
 };
 
 /// Makes containers with Docker or Podman. What it keeps are connections and the knowledge of what
@@ -130,7 +130,7 @@ impl Driver for Docker {
             NETWORK,
             IMAGE,
             BUILT,
-            dokken::CHEF,
+            chef_container::CHEF,
             project_network::KEY,
             snapshot::RESTORED,
             "hostname",

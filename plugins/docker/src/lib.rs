@@ -6,9 +6,11 @@
 //! `spec` turns a section of any `flavor` into settings, and `prepare` adds the user and sshd.
 
 mod attach;
+mod attachment;
 mod boot;
 mod build;
 mod built;
+mod chef_container;
 mod cli;
 mod connection;
 mod container;

@@ -9,13 +9,12 @@ use banquet_sdk::{Context, Error, Result, Section};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::attach::Attachment;
+use crate::attachment::Attachment;
 use crate::endpoint::Endpoint;
 use crate::expand::{self, Findings, paths};
 use crate::flavor::Flavor;
 use crate::options::ALIASES;
-use crate::prepare::login::SSH_PORT;
-use crate::prepare::{self, Preparation};
+use crate::prepare::{self, Preparation, SSH_PORT};
 use crate::settings::Settings;
 use crate::values::Command;
 use crate::{cli, container, dokken, flags};

@@ -15,7 +15,7 @@ use crate::prepare::login::{Login, Started};
 use crate::snapshot::Saved;
 use crate::spec::Spec;
 use crate::transport::DockerTransport;
-use crate::{attach, boot, container, dokken, remove};
+use crate::{attach, boot, chef_container, container, remove};
 
 pub struct Starter<'a> {
     pub engine: &'a Engine,
@@ -44,7 +44,8 @@ impl Starter<'_> {
             Some(id) => id,
             None => {
                 if spec.flavor == Flavor::Dokken {
-                    dokken::bring_chef(engine, &self.shared.images, cx, &mut spec, state).await?;
+                    chef_container::bring_chef(engine, &self.shared.images, cx, &mut spec, state)
+                        .await?;
                 }
                 self.shared
                     .make_container(engine, cx, &mut spec, state, saved)

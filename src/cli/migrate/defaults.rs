@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use banquet_core::matrix::{Instance, Matrix};
 use serde_json::{Map, Value};
 
-use super::scalar;
+use super::yaml::scalar;
 
 type Defaults = Map<String, Value>;
 

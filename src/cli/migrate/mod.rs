@@ -8,6 +8,7 @@ mod propose;
 mod scripts;
 #[cfg(test)]
 mod tests;
+mod yaml;
 
 use std::fmt::Write as _;
 use std::io::Write;
@@ -24,6 +25,7 @@ use super::mask;
 use super::validate::counted;
 use propose::{Proposal, Step};
 use scripts::Script;
+use yaml::scalar;
 
 #[derive(Args, Clone, Debug)]
 pub struct Migrate {
@@ -135,20 +137,5 @@ fn one(proposal: &Proposal, text: &mut String) {
                 scalar(command)
             ),
         };
-    }
-}
-
-/// Text as YAML: plain where that can only be text.
-fn scalar(text: &str) -> String {
-    let word = |letter: char| letter.is_ascii_alphanumeric() || " ._-/".contains(letter);
-    let reserved = ["yes", "no", "on", "off", "true", "false", "null", "y", "n"];
-    let plain = text.starts_with(|first: char| first.is_ascii_alphabetic())
-        && text.chars().all(word)
-        && !text.ends_with(' ')
-        && !reserved.contains(&text.to_lowercase().as_str());
-    if plain {
-        text.into()
-    } else {
-        serde_json::Value::from(text).to_string()
     }
 }

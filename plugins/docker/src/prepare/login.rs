@@ -8,6 +8,7 @@ use bollard::models::ContainerInspectResponse;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::SSH_PORT;
 use super::key::KeyFiles;
 use crate::endpoint::Endpoint;
 use crate::spec::Spec;
@@ -17,8 +18,6 @@ use crate::{boot, container};
 const LOGIN: &str = "docker_login";
 pub const USERNAME: &str = "username";
 pub const STATE_KEYS: [&str; 5] = [LOGIN, USERNAME, "port", "ssh_key", "image_id"];
-
-pub const SSH_PORT: u16 = 22;
 
 /// Prints what the container has, one `name=value` a line. A Dockerfile may provide none of it.
 const PROBE: &str = r#"

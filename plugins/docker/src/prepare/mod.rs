@@ -14,6 +14,7 @@ pub const SCRIPT: &str = include_str!("image.sh");
 pub const SCRIPT_NAME: &str = ".banquet-prepare.sh";
 
 pub const DEFAULT_USER: &str = "kitchen";
+pub const SSH_PORT: u16 = 22;
 
 /// The values of `platform` that kitchen-docker accepts.
 const FAMILIES: [&str; 18] = [
