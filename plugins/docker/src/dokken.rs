@@ -1,21 +1,9 @@
-//! Driver `dokken`: the driver `docker` with the options of kitchen-dokken, and Chef from an image of
-//! its own, whose volume the instance mounts.
+//! Driver `dokken`: the driver `docker` with the options of kitchen-dokken.
 
-use banquet_sdk::{Context, Error, Result, Section, State};
-use bollard::models::ContainerCreateBody;
-use bollard::query_parameters::CreateContainerOptions;
+use banquet_sdk::{Context, Section};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
-
-use crate::engine::Engine;
-use crate::errors::{Cause, cause};
-use crate::image::Images;
-use crate::settings::Settings;
-use crate::{find, labels};
-
-/// State key: the container with Chef.
-pub const CHEF: &str = "dokken_chef_container";
 
 /// Keys of kitchen-dokken's driver that driver `docker` does not have (driver/dokken.rb).
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -38,10 +26,10 @@ pub struct Keys {
     pub docker_info: Value,
     /// Without effect: images that are built have names of their own.
     pub image_prefix: Value,
-    /// Without effect: networks are as the engine makes them.
-    pub ipv6: Value,
-    /// Without effect, as `ipv6`.
-    pub ipv6_subnet: Value,
+    /// Whether the network of the project has IPv6. The first instance decides.
+    pub ipv6: Option<bool>,
+    /// The subnet for `ipv6`; default: `2001:db8:1::/64`.
+    pub ipv6_subnet: Option<String>,
     /// Without effect: credentials come from the user's Docker configuration.
     pub creds_file: Value,
     /// Without effect, as `creds_file`.
@@ -51,8 +39,14 @@ pub struct Keys {
 }
 
 impl Keys {
+    /// The IPv6 subnet of the project's network; none without `ipv6`.
+    pub fn ipv6_subnet(self) -> Option<String> {
+        let subnet = self.ipv6_subnet.unwrap_or_else(|| "2001:db8:1::/64".into());
+        (self.ipv6 == Some(true)).then_some(subnet)
+    }
+
     /// The image with Chef. The repository's tag `stable` is called `latest`.
-    fn image(&self, cx: &Context) -> String {
+    pub fn image(&self, cx: &Context) -> String {
         let product = cx.provisioner.values.get("product_name");
         let is_cinc = product.and_then(Value::as_str) == Some("cinc");
         let image = self.chef_image.as_deref().unwrap_or(if is_cinc {
@@ -66,17 +60,16 @@ impl Keys {
     }
 }
 
-/// The section of `cx` as driver `docker` reads it.
-pub fn settings(cx: &Context) -> Result<Settings> {
-    let mut cx = cx.clone();
-    cx.section = std::sync::Arc::new(section(&cx));
-    Settings::of(&cx)
+/// The variables that kitchen-dokken gives every container.
+pub fn variables() -> impl Iterator<Item = (String, String)> {
+    let ci = std::env::var("CI").ok().map(|value| ("CI".into(), value));
+    ci.into_iter().chain([("TEST_KITCHEN".into(), "1".into())])
 }
 
-fn section(cx: &Context) -> Section {
-    let mut section = cx.section.written();
+/// Adds the defaults of kitchen-dokken, as keys of the driver `docker`.
+pub fn add_defaults(cx: &Context, section: &mut Section) {
     let values = &mut section.values;
-    // Its own network for all instances of the workstation is the engine's or the cluster's here.
+    // Its own network for all instances of the workstation is the project's or the cluster's here.
     if values.get("network_mode").and_then(Value::as_str) == Some("dokken") {
         values.shift_remove("network_mode");
     }
@@ -96,74 +89,20 @@ fn section(cx: &Context) -> Section {
     if values.get("privileged").and_then(Value::as_bool) == Some(true) {
         values.insert("userns_host".into(), json!(true));
     }
-    section
-}
-
-/// Makes the container with Chef, which is never started, and mounts its volumes; a second call
-/// finds what the first one made. It bears the instance's labels and goes with it.
-pub async fn bring_chef(
-    engine: &Engine,
-    images: &Images,
-    cx: &Context,
-    settings: &mut Settings,
-    state: &mut State,
-) -> Result<()> {
-    let keys: Keys = cx.config()?;
-    let image = keys.image(cx);
-    let image = match &settings.docker_registry {
-        Some(registry) => format!("{}/{image}", registry.trim_end_matches('/')),
-        None => image,
-    };
-    let name = format!("{}-chef", labels::container_name(&cx.identity));
-    settings.volumes_from.0.push(name.clone());
-    state.set(CHEF, name.clone());
-    state.checkpoint()?;
-    if find::adopt(engine, cx, &name).await?.is_some() {
-        return Ok(());
-    }
-    if keys.pull_chef_image != Some(false) {
-        images.pull(engine, cx, settings, &image).await?;
-    }
-    let made = match ask(engine, cx, settings, &name, &image).await {
-        Err(error) if cause(&error) == Cause::NoImage => {
-            images.pull(engine, cx, settings, &image).await?;
-            ask(engine, cx, settings, &name, &image).await
-        }
-        made => made,
-    };
-    made.map_err(|error| {
-        let error: Error = engine.error(&format!("create the container with {image}"), error);
-        error.hint("`chef_image` and `chef_version` name the image whose volume has Chef.")
-    })
-}
-
-async fn ask(
-    engine: &Engine,
-    cx: &Context,
-    settings: &Settings,
-    name: &str,
-    image: &str,
-) -> Result<(), bollard::errors::Error> {
-    let options = CreateContainerOptions {
-        name: Some(name.to_owned()),
-        platform: settings.platform().unwrap_or_default().to_owned(),
-    };
-    let body = ContainerCreateBody {
-        image: Some(image.to_owned()),
-        cmd: Some(vec!["true".into()]),
-        labels: Some(labels::of_container(&cx.identity, name)),
-        ..ContainerCreateBody::default()
-    };
-    let made = engine.docker.create_container(Some(options), body).await;
-    made.map(drop)
 }
 
 #[cfg(test)]
 mod tests {
-    use banquet_sdk::Identity;
+    use banquet_sdk::{Identity, Result};
     use banquet_sdk_testing::settings as values;
 
     use super::*;
+    use crate::flavor::Flavor;
+    use crate::spec::Spec;
+
+    fn settings(cx: &Context) -> Result<Spec> {
+        Spec::of(cx, Flavor::Dokken)
+    }
 
     fn cx(cluster: Option<&str>, section: Value) -> Context {
         let identity = Identity {
@@ -183,8 +122,9 @@ mod tests {
         assert_eq!(alone.image("centos-7"), "centos:7");
         assert_eq!(alone.pull(), crate::settings::Pull::Always);
         assert_eq!(alone.host_name("web-centos-7"), "dokken");
-        assert_eq!(alone.network, None, "the engine's own");
+        assert_eq!(alone.network, None, "the project's");
         assert_eq!(alone.platform(), None);
+        assert_eq!(alone.environment()["TEST_KITCHEN"], "1");
         let member = settings(&cx(Some("app"), json!({"image": "dokken/centos-7"}))).unwrap();
         assert_eq!(member.image("centos-7"), "dokken/centos-7");
         assert_eq!(
