@@ -53,7 +53,7 @@ impl Foresight<'_> {
             let errors = task.obstacles.iter();
             let errors = errors.filter(|it| it.of_files && of_settings(it));
             let errors = errors.map(|it| (it, Problem::error(&it.message)));
-            let doubts = task.doubts.iter();
+            let doubts = task.doubts.iter().filter(|it| it.of_files);
             let doubts = doubts.map(|it| (it, Problem::warning(&it.message)));
             for (obstacle, problem) in errors.chain(doubts) {
                 let problem = placed(problem, obstacle, self.config);

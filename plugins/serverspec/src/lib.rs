@@ -83,6 +83,20 @@ impl Verifier for Serverspec {
         Ok(())
     }
 
+    fn check_workstation(&self, cx: &Context) -> Result<()> {
+        let config = Config::of(cx)?;
+        let may_install = config.custom_install_command.is_some()
+            || config.additional_install_command.is_some()
+            || config.additional_serverspec_command.is_some();
+        if config.remote_exec || config.custom().is_some() || may_install {
+            return Ok(());
+        }
+        match self.tests(cx)? {
+            Tests::Directory { files, .. } if files.is_empty() => Ok(()),
+            _ => tool::needs(&config.rspec(), INSTALL).map(drop),
+        }
+    }
+
     fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
         Ok(Some(vec![
             cx.test_dir.clone(),

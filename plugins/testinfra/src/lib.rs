@@ -12,7 +12,7 @@ use banquet_sdk::{
     Verifier, async_trait,
 };
 use banquet_sdk_tools::on_machine::{Bench, ROOT, base};
-use banquet_sdk_tools::tool::Base;
+use banquet_sdk_tools::tool::{self, Base};
 
 pub use config::Config;
 use config::{INSTALL, TESTINFRA};
@@ -49,6 +49,16 @@ impl Verifier for Testinfra {
         }
         base(cx)?;
         cx.config::<Config>()?.tests(cx).map(|_| ())
+    }
+
+    fn check_workstation(&self, cx: &Context) -> Result<()> {
+        let config: Config = cx.config()?;
+        // A program with a path is checked as a path of the settings.
+        let runs_from_path = !config.remote_exec && !config.program().contains('/');
+        if runs_from_path && config.install_command.is_none() && !config.tests(cx)?.is_empty() {
+            tool::needs(config.program(), INSTALL)?;
+        }
+        Ok(())
     }
 
     /// Tests of several suites can share helpers.

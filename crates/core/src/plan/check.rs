@@ -15,6 +15,7 @@ use super::obstacle::{Obstacle, no_machine};
 use super::planner::Planner;
 use super::request::Command;
 use super::task::{Item, Subject, Task};
+use super::workstation::report_missing_tool;
 use crate::matrix::{Action, Instance, Kind, PluginUse, Shape, Step, StepNode, each};
 
 /// What is looked at.
@@ -165,14 +166,14 @@ impl Planner<'_> {
         }
         match action.kind().user_code() {
             Some(Kind::Provisioner) => {
-                self.provisioning(instance, found);
+                self.provisioning(instance, maker, found);
                 match at.step.map(|step| &step.options) {
                     Some(it) if it.files_except.is_some() => self.lists_files(instance, found),
                     Some(it) if it.idempotent => self.reports_changes(instance, found),
                     _ => {}
                 }
             }
-            Some(_) => self.tests(at, instance, found),
+            Some(_) => self.tests(at, instance, maker, found),
             None => {}
         }
     }
@@ -229,14 +230,6 @@ impl Planner<'_> {
             for warning in self.plugin_warnings(kind, &used.name, &cx) {
                 maker.warn(Obstacle::of(kind, used, warning));
             }
-            if let Err(error) = self.check_workstation(kind, &used.name, &cx) {
-                found.push(Obstacle {
-                    message: format!("{} {}: {}", kind.key(), used.name, error.message),
-                    hints: error.hints,
-                    missing: error.missing,
-                    ..Obstacle::default()
-                });
-            }
         }
         wrong.extend(missing_of(&info.paths, section, &self.project.root));
         for error in wrong {
@@ -254,20 +247,13 @@ impl Planner<'_> {
         warnings.unwrap_or_default()
     }
 
-    fn check_workstation(&self, kind: Kind, name: &str, cx: &Context) -> Result<(), Error> {
-        let registry = self.registry;
-        let result = match kind {
-            Kind::Provisioner => registry
-                .provisioner(name)
-                .map(|it| it.check_workstation(cx)),
-            Kind::Verifier => registry.verifier(name).map(|it| it.check_workstation(cx)),
-            Kind::Driver | Kind::Transport => return Ok(()),
-        };
-        // An unknown plugin is reported elsewhere.
-        result.unwrap_or(Ok(()))
-    }
-
-    fn tests(&self, at: &At<'_>, instance: &Instance, found: &mut Vec<Obstacle>) {
+    fn tests(
+        &self,
+        at: &At<'_>,
+        instance: &Instance,
+        maker: &mut Maker,
+        found: &mut Vec<Obstacle>,
+    ) {
         let At { task, step } = *at;
         let used = &instance.verifier;
         let Ok(verifier) = self.registry.verifier(&used.name) else {
@@ -285,19 +271,23 @@ impl Planner<'_> {
             }
         };
         if let Err(error) = looked.and_then(|()| verifier.check(&cx)) {
-            checked(Kind::Verifier, used, error, found);
+            return checked(Kind::Verifier, used, error, found);
         }
+        let tools = verifier.check_workstation(&cx);
+        report_missing_tool(tools, Kind::Verifier, instance, maker, found);
     }
 
-    fn provisioning(&self, instance: &Instance, found: &mut Vec<Obstacle>) {
+    fn provisioning(&self, instance: &Instance, maker: &mut Maker, found: &mut Vec<Obstacle>) {
         let used = &instance.provisioner;
         let Ok(provisioner) = self.registry.provisioner(&used.name) else {
             return;
         };
         let cx = context(self.project, instance, used.section.shared(), "");
         if let Err(error) = provisioner.check(&cx) {
-            checked(Kind::Provisioner, used, error, found);
+            return checked(Kind::Provisioner, used, error, found);
         }
+        let tools = provisioner.check_workstation(&cx);
+        report_missing_tool(tools, Kind::Provisioner, instance, maker, found);
     }
 
     /// `tests_dir` names a directory that must be there.

@@ -60,6 +60,11 @@ impl Maker {
         }
     }
 
+    /// Whether a hook or a `run` step has run on the workstation by now.
+    pub fn has_run_local_command(&self) -> bool {
+        self.may_have
+    }
+
     /// Hooks before `action`.
     pub fn before(
         &mut self,

@@ -28,6 +28,7 @@ mod task;
 mod tests;
 mod title;
 mod verify;
+mod workstation;
 
 pub use chaos::{Strike, schedule};
 pub use cluster::number;
