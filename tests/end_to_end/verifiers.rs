@@ -237,7 +237,7 @@ fn inspec_and_goss_are_run_as_they_would_be_with_stand_ins_in_their_places() {
     let (head, _) = kitchen.split_once("suites:").expect("the suites");
     let project = Project::new()
         .env("STAND_IN_CONNECTS", "1")
-        .script("bin/inspec", INSPEC)
+        .script("bin/cinc-auditor", INSPEC)
         .script("data/goss", GOSS)
         .file("converge.sh", "#!/bin/sh\ninstall \"$(dirname \"$0\")/data/goss\" /usr/local/bin/goss\n")
         .file("test/integration/app/inspec/controls/a.rb", "")
@@ -246,7 +246,7 @@ fn inspec_and_goss_are_run_as_they_would_be_with_stand_ins_in_their_places() {
             "kitchen.yml",
             &format!(
                 "{head}suites:\n- name: db\n  verifier: goss\n- name: web\n  verifier:\n    \
-                 name: cinc_auditor\n    inspec: bin/inspec\n    inputs: {{peer: \"{{{{peers.db.address}}}}\"}}\n\
+                 name: cinc_auditor\n    inspec: bin/cinc-auditor\n    inputs: {{peer: \"{{{{peers.db.address}}}}\"}}\n\
                  multisuites:\n- name: app\n  steps: [converge db, verify db, converge web, verify web]\n"
             ),
         );

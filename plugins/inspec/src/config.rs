@@ -1,15 +1,16 @@
 //! Settings, those of kitchen-inspec, and what they make InSpec run.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Error, Result, Tests as Found};
 use banquet_sdk_tools::lookup::tests_in;
-use banquet_sdk_tools::lookup::there;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
+
+use crate::local_profile;
 
 /// Frameworks whose directories stand beside InSpec's own (kitchen-inspec, `local_suite_files`).
 const OTHERS: [&str; 8] = [
@@ -21,6 +22,22 @@ const OTHERS: [&str; 8] = [
     "cucumber",
     "minitest",
     "bash",
+];
+
+/// Values of `format` that are also names of reporters.
+const FORMATS: [&str; 12] = [
+    "cli",
+    "documentation",
+    "html",
+    "html2",
+    "json",
+    "json-min",
+    "json-rspec",
+    "junit",
+    "junit2",
+    "progress",
+    "progress-bar",
+    "yaml",
 ];
 
 /// Settings of the verifier.
@@ -128,11 +145,11 @@ impl Config {
         } = own(cx)?
             && !files.is_empty()
         {
-            profiles.word(directory.display().to_string());
+            profiles.add_local(&cx.root, &directory);
         }
         for (index, tests) in self.inspec_tests.0.iter().enumerate() {
             match tests {
-                Tests::Plain(text) => profiles.word(plain(&cx.root, text, index)?),
+                Tests::Plain(text) => profiles.add_plain(&cx.root, text, index)?,
                 Tests::From(from) => profiles.add(&cx.root, from, index)?,
             }
         }
@@ -146,16 +163,36 @@ impl Config {
             text.replace("%{platform}", &identity.platform)
                 .replace("%{suite}", &identity.suite)
         };
-        let old = self.format.as_ref().map(|format| match &self.output {
+        let old = self.usable_format().map(|format| match &self.output {
             Some(output) => format!("{format}:{output}"),
-            None => format.clone(),
+            None => format.to_owned(),
         });
         let named = self.reporter.0.iter().chain(old.as_ref());
-        let mut reporters: Vec<String> = named.map(|text| filled(text)).collect();
-        if reporters.is_empty() {
-            reporters.push("cli".into());
+        named.map(|text| filled(text)).collect()
+    }
+
+    /// `format`, unless InSpec would refuse it as a reporter: only one may print. Test Kitchen
+    /// ignores the key since InSpec 3.
+    fn usable_format(&self) -> Option<&str> {
+        let is_output_taken = self.reporter.0.iter().any(|it| !it.contains(':'));
+        let format = self.format.as_deref().filter(|it| FORMATS.contains(it));
+        format.filter(|_| self.output.is_some() || !is_output_taken)
+    }
+
+    /// Settings whose effect differs from that in kitchen-inspec.
+    pub(crate) fn warnings(&self) -> Vec<Error> {
+        let mut warnings = Vec::new();
+        if !self.attributes.is_empty() && !self.inputs.is_empty() {
+            let message = "`attributes` and `inputs` are merged; in Test Kitchen the first \
+                           replaces the second";
+            warnings.push(Error::config("/attributes", message).hint("Use only `inputs`."));
         }
-        reporters
+        if !self.attrs.0.is_empty() && !self.input_files.0.is_empty() {
+            let message = "`attrs` and `input_files` are both read; in Test Kitchen the first \
+                           replaces the second";
+            warnings.push(Error::config("/attrs", message).hint("Use only `input_files`."));
+        }
+        warnings
     }
 
     /// Values of inputs, old and new.
@@ -193,21 +230,6 @@ pub fn own(cx: &Context) -> Result<Found> {
     })
 }
 
-/// A path, which must be there, or an address.
-fn plain(root: &Path, text: &str, index: usize) -> Result<String> {
-    // `git@HOST:PATH` has no `://`.
-    let address = text.contains("://") || text.contains('@');
-    match there(root, text, &format!("/inspec_tests/{index}")) {
-        Ok(path) => Ok(path.display().to_string()),
-        Err(error) if !error.missing => Err(error),
-        Err(_) if address => Ok(text.to_owned()),
-        Err(error) => Err(error.hint(
-            "Relative paths count from the directory of the configuration; what is elsewhere \
-             has an address, or a map such as `{supermarket: NAME}`.",
-        )),
-    }
-}
-
 /// What is run.
 #[derive(Debug, Default, PartialEq)]
 pub struct Profiles {
@@ -215,9 +237,57 @@ pub struct Profiles {
     pub words: Vec<String>,
     /// Those that no word can say, as `depends` of a profile has them.
     pub depends: Vec<Map<String, Value>>,
+    /// Canonical paths of the local profiles in `words`.
+    local: Vec<PathBuf>,
 }
 
 impl Profiles {
+    fn add_local(&mut self, root: &Path, path: &Path) {
+        let canonical = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        if !self.local.contains(&canonical) {
+            self.local.push(canonical);
+            self.words.push(local_profile::argument(root, path));
+        }
+    }
+
+    /// Adds a path, which must exist, or an address.
+    fn add_plain(&mut self, root: &Path, text: &str, index: usize) -> Result<()> {
+        // `git@HOST:PATH` has no `://`.
+        let is_address = text.contains("://") || text.contains('@');
+        match local_profile::resolve(root, text, &format!("/inspec_tests/{index}")) {
+            Ok(path) => self.add_local(root, &path),
+            Err(error) if !error.missing => return Err(error),
+            Err(_) if is_address => self.word(text.to_owned()),
+            Err(error) => {
+                return Err(error.hint(
+                    "Relative paths count from the directory of the configuration; what is \
+                     elsewhere has an address, or a map such as `{supermarket: NAME}`.",
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds each source once. Test Kitchen ignores the names, so they may repeat.
+    fn add_dependency(&mut self, mut entry: Map<String, Value>, index: usize) {
+        let source = |entry: &Map<String, Value>| {
+            let mut source = entry.clone();
+            source.remove("name");
+            source
+        };
+        if self.depends.iter().any(|it| source(it) == source(&entry)) {
+            return;
+        }
+        if self
+            .depends
+            .iter()
+            .any(|it| it.get("name") == entry.get("name"))
+        {
+            entry.insert("name".into(), format!("tests-{index}").into());
+        }
+        self.depends.push(entry);
+    }
+
     fn word(&mut self, word: String) {
         if !self.words.contains(&word) {
             self.words.push(word);
@@ -226,16 +296,19 @@ impl Profiles {
 
     fn add(&mut self, root: &Path, from: &From, index: usize) -> Result<()> {
         let at = || format!("/inspec_tests/{index}");
-        let special = from.branch.is_some()
+        // InSpec takes an argument for a git repository only in these two forms.
+        let looks_like_git = |url: &String| url.starts_with("git@") || url.ends_with(".git");
+        let special = from.git.as_ref().is_some_and(|url| !looks_like_git(url))
+            || from.branch.is_some()
             || from.tag.is_some()
             || from.r#ref.is_some()
             || from.relative_path.is_some()
             || from.supermarket_url.is_some();
         if let Some(path) = &from.path {
-            let path = there(root, path, &format!("{}/path", at()))?;
-            self.word(path.display().to_string());
+            let path = local_profile::resolve(root, path, &format!("{}/path", at()))?;
+            self.add_local(root, &path);
         } else if special {
-            self.depends.push(from.depends(index));
+            self.add_dependency(from.depends(index), index);
         } else if let Some(address) = from.url.as_ref().or(from.git.as_ref()) {
             self.word(address.clone());
         } else if let Some(name) = &from.compliance {

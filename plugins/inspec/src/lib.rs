@@ -3,7 +3,11 @@
 //! the `report` becomes cases.
 
 mod config;
+mod licence;
+mod local_profile;
+mod options;
 mod report;
+mod reporters;
 mod target;
 
 use banquet_sdk::{
@@ -16,15 +20,17 @@ use banquet_sdk_tools::{cases, process};
 use serde_json::{Map, Value, json};
 
 pub use config::Config;
+use config::Profiles;
+use options::Options;
+use reporters::Reporters;
 
 const INSTALL: &str = "Install Chef InSpec or Cinc Auditor (https://cinc.sh/download), or name the \
                        program by `inspec`.";
 const REPORT: &str = "inspec.json";
-/// What InSpec says by its exit code: a control failed; some were skipped; the licence was not
-/// accepted, or is not there.
+/// Exit codes of InSpec that come with a report.
 const FAILED: i32 = 100;
 const SKIPPED: i32 = 101;
-const NO_LICENCE: [i32; 2] = [172, 174];
+const PROFILE_NOT_LOADED: i32 = 102;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Inspec {
@@ -66,6 +72,7 @@ impl Inspec {
 impl Verifier for Inspec {
     fn info(&self) -> PluginInfo {
         PluginInfo::of::<Config>(self.name, "InSpec or Cinc Auditor against the instance")
+            .with::<licence::Acceptance>()
             .with::<Base>()
             .paths(Base::paths())
             .paths([
@@ -90,6 +97,21 @@ impl Verifier for Inspec {
     fn check(&self, cx: &Context) -> Result<()> {
         base(cx)?;
         cx.config::<Config>()?.profiles(cx).map(|_| ())
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        let config = cx.config::<Config>();
+        config.map(|it| it.warnings()).unwrap_or_default()
+    }
+
+    fn check_workstation(&self, cx: &Context) -> Result<()> {
+        let config: Config = cx.config()?;
+        let program = self.program(&config);
+        // A program with a path is checked as a path of the settings.
+        if !program.contains('/') && !config.profiles(cx)?.is_empty() {
+            tool::needs(program, INSTALL)?;
+        }
+        Ok(())
     }
 
     /// Tests of several suites can share helpers.
@@ -117,45 +139,24 @@ impl Verifier for Inspec {
         tool::needs(program, INSTALL)?;
         let stage = Stage::new(&cx.kitchen_dir)?;
         let (way, variables) = target::way(cx, &config, &base)?;
+        let mut options = Options::of_user(cx)?;
+        options.add_target(way);
+        options.add_settings(cx, &config, &stage)?;
+        let report = stage.path().join(REPORT);
+        let reporters = Reporters::new(config.reporters(cx), options.reporters(), &report);
         let mut words = vec![program.to_owned(), "exec".into()];
-        words.extend(profiles.words.iter().cloned());
-        if !profiles.depends.is_empty() {
-            words.push(wrapper(&stage, &profiles.depends)?);
-        }
-        let own = stage.path().join(REPORT).display().to_string();
-        let (reporters, report) = reporters(config.reporters(cx), &own);
-        let report = cx.root.join(report);
-        cases::forget(&report)?;
-        words.push("--reporter".into());
-        words.extend(reporters);
-        // A word after the list of reporters that begins with dashes ends it.
-        words.extend(["--config", "-", "--no-create-lockfile"].map(String::from));
-        words.push(
-            if config.color {
-                "--color"
-            } else {
-                "--no-color"
-            }
-            .into(),
-        );
-        if config.load_plugins == Some(false) {
-            words.push("--disable-user-plugins".into());
-        }
-        let options = options(cx, &config, way, &stage)?;
+        words.extend(arguments(&config, &profiles, &reporters, &stage)?);
+        words.extend(options.arguments());
         let mut command = process::local_command(cx, &shell_words::join(&words));
         command.envs(state.environment()).envs(variables);
-        for (name, value) in [
-            ("CHEF_LICENSE_KEY", config.chef_license_key.as_ref()),
-            (
-                "CHEF_LICENSE_SERVER",
-                config.chef_license_server.as_ref().map(|text| &text.0),
-            ),
-        ] {
-            command.envs(value.map(|value| (name, value)));
-        }
-        let stdin = Stdin::bytes(options.to_string());
+        command.envs(licence::variables(cx, &config)?);
+        let stdin = Stdin::bytes(options.into_json().to_string());
         let status = process::run(command, &stdin, &*cx.output).await?;
-        results(program, status, cases::read(&report))
+        let report = cases::read(&report);
+        if let Ok(report) = &report {
+            reporters.copy_report(cx, report)?;
+        }
+        results(program, status, report)
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
@@ -164,52 +165,30 @@ impl Verifier for Inspec {
     }
 }
 
-/// The reporters with one that writes JSON to a file, and that file. A reporter can be named once
-/// only.
-fn reporters(mut wanted: Vec<String>, own: &str) -> (Vec<String>, String) {
-    if let Some(path) = wanted.iter().find_map(|it| it.strip_prefix("json:")) {
-        let path = path.to_owned();
-        return (wanted, path);
+/// The arguments of `inspec exec`.
+fn arguments(
+    config: &Config,
+    profiles: &Profiles,
+    reporters: &Reporters,
+    stage: &Stage,
+) -> Result<Vec<String>> {
+    let mut words = profiles.words.clone();
+    if !profiles.depends.is_empty() {
+        words.push(wrapper(stage, &profiles.depends)?);
     }
-    wanted.retain(|name| name != "json");
-    wanted.push(format!("json:{own}"));
-    (wanted, own.to_owned())
-}
-
-/// InSpec's configuration, for its standard input: no secret is an argument or a file.
-fn options(cx: &Context, config: &Config, way: Map<String, Value>, stage: &Stage) -> Result<Value> {
-    let mut options = way;
-    let mut inputs = config.files(&cx.root, [&config.input_files, &config.attrs]);
-    let values = config.inputs();
-    if !values.is_empty() {
-        // JSON is YAML.
-        stage.write_secret("inputs.yml", Value::Object(values).to_string())?;
-        inputs.push(stage.path().join("inputs.yml").display().to_string());
+    words.push("--reporter".into());
+    words.extend(reporters.arguments.iter().cloned());
+    let color = if config.color {
+        "--color"
+    } else {
+        "--no-color"
+    };
+    // A word after the list of reporters that begins with dashes ends it.
+    words.extend(["--config", "-", "--no-create-lockfile", color].map(String::from));
+    if config.load_plugins == Some(false) {
+        words.push("--disable-user-plugins".into());
     }
-    let waivers = config.files(&cx.root, [&config.waiver_files, &Default::default()]);
-    for (key, list) in [
-        ("input_file", inputs),
-        ("waiver_file", waivers),
-        ("controls", config.controls.0.clone()),
-    ] {
-        if !list.is_empty() {
-            options.insert(key.into(), json!(list));
-        }
-    }
-    options.insert(
-        "backend_cache".into(),
-        json!(config.backend_cache.unwrap_or(true)),
-    );
-    if let Some(path) = &config.profiles_path {
-        let path = cx.root.join(path).display().to_string();
-        options.insert("profiles_path".into(), json!(path));
-    }
-    let mut all = json!({"version": "1.1", "cli_options": options});
-    if !config.plugin_config.is_empty() {
-        all["version"] = json!("1.2");
-        all["plugins"] = json!(config.plugin_config);
-    }
-    Ok(all)
+    Ok(words)
 }
 
 /// A profile that brings others, for what no argument can say (a branch, a path inside).
@@ -225,22 +204,20 @@ fn wrapper(stage: &Stage, depends: &[Map<String, Value>]) -> Result<String> {
 }
 
 fn results(program: &str, status: ExitStatus, report: Result<String>) -> Result<Vec<TestCase>> {
-    let finished = [0, FAILED, SKIPPED].contains(&status.0);
+    let finished = [0, FAILED, SKIPPED, PROFILE_NOT_LOADED].contains(&status.0);
     if !finished || report.is_err() {
         let mut error = Error::new(
             ErrorKind::Action,
             format!("{program} exec: exit code {}", status.0),
         );
         error.exit_code = Some(status.0);
-        return Err(if NO_LICENCE.contains(&status.0) {
-            error.hint("Accept its licence: CHEF_LICENSE=accept-no-persist in the environment.")
-        } else {
-            error.hint("It ended before it had a result; what it said is above.")
-        });
+        let hint = licence::hint(status.0);
+        let hint = hint.unwrap_or("It ended before it had a result; what it said is above.");
+        return Err(error.hint(hint));
     }
     let cases = report::cases(&report?)?;
     match status.0 {
-        FAILED => Ok(cases::with_exit(cases, program, status)),
+        FAILED | PROFILE_NOT_LOADED => Ok(cases::with_exit(cases, program, status)),
         _ => Ok(cases),
     }
 }
@@ -248,30 +225,6 @@ fn results(program: &str, status: ExitStatus, report: Result<String>) -> Result<
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_json_file_that_is_wished_for_is_the_one_that_is_read() {
-        let words = |list: &[&str]| {
-            list.iter()
-                .map(std::string::ToString::to_string)
-                .collect::<Vec<_>>()
-        };
-        assert_eq!(
-            reporters(words(&["cli", "junit:a.xml"]), "/r.json"),
-            (
-                words(&["cli", "junit:a.xml", "json:/r.json"]),
-                "/r.json".into()
-            )
-        );
-        assert_eq!(
-            reporters(words(&["json:out.json", "cli"]), "/r.json"),
-            (words(&["json:out.json", "cli"]), "out.json".into())
-        );
-        assert_eq!(
-            reporters(words(&["json"]), "/r.json"),
-            (words(&["json:/r.json"]), "/r.json".into())
-        );
-    }
 
     #[test]
     fn what_no_argument_can_say_is_a_profile() {

@@ -9,11 +9,34 @@ use crate::Config;
 /// Options of `inspec exec` (as its configuration file has them) and variables for it.
 pub(crate) type Way = (Map<String, Value>, Vec<(String, String)>);
 
+/// Keys of the transports that InSpec has under the same names.
+const RETRY_KEYS: [&str; 3] = [
+    "connection_retries",
+    "connection_retry_sleep",
+    "max_wait_until_ready",
+];
+const SSH_KEYS: [&str; 6] = [
+    "connection_timeout",
+    "keepalive",
+    "keepalive_interval",
+    "compression",
+    "compression_level",
+    "forward_agent",
+];
+
 /// How InSpec reaches the instance (kitchen-inspec, `runner_options_for_*`).
 pub(crate) fn way(cx: &Context, config: &Config, base: &Base) -> Result<Way> {
     match cx.target() {
-        Target::Ssh(ssh) => Ok((over_ssh(cx.shell(), &ssh, config, base), Vec::new())),
-Target::Winrm(winrm) => Ok((over_winrm(&winrm, config), Vec::new())),
+        Target::Ssh(ssh) => {
+            let mut options = transport_options(cx, &[&RETRY_KEYS[..], &SSH_KEYS].concat());
+            options.extend(over_ssh(cx.shell(), &ssh, config, base));
+            Ok((options, Vec::new()))
+        }
+        Target::Winrm(winrm) => {
+            let mut options = transport_options(cx, &RETRY_KEYS);
+            options.extend(over_winrm(&winrm, config));
+            Ok((options, Vec::new()))
+        }
         Target::Container(container) => {
             let options = object(json!({"backend": "docker", "host": container.id}));
             let mut variables = vec![("DOCKER_HOST".to_owned(), container.engine)];
@@ -29,6 +52,15 @@ Target::Winrm(winrm) => Ok((over_winrm(&winrm, config), Vec::new())),
         )
         .hint("Reach it by the transport ssh.")),
     }
+}
+
+/// The numbers and switches that the transport's settings have for these keys.
+fn transport_options(cx: &Context, keys: &[&str]) -> Map<String, Value> {
+    let entry = |key: &&str| {
+        let value = cx.transport_setting(key)?;
+        (value.is_number() || value.is_boolean()).then(|| ((*key).to_owned(), value.clone()))
+    };
+    keys.iter().filter_map(entry).collect()
 }
 
 fn over_winrm(winrm: &WinrmTarget, config: &Config) -> Map<String, Value> {
@@ -73,7 +105,7 @@ fn over_ssh(shell: Shell, ssh: &SshTarget, config: &Config, base: &Base) -> Map<
         "password": ssh.password,
         "sudo": sudo.then_some(true),
         "sudo_password": ssh.sudo_password.as_ref().filter(|_| sudo),
-        "sudo_command": base.sudo_command.as_ref().filter(|_| sudo),
+        "sudo_command": sudo.then(|| base.sudo_command.as_deref().unwrap_or("sudo -E")),
         "sudo_options": config.sudo_options.as_ref().filter(|_| sudo),
         "proxy_command": proxy,
         "forward_agent": config.forward_agent,
@@ -131,7 +163,8 @@ mod tests {
         assert_eq!(
             Value::Object(over_ssh(Shell::Posix, &ssh("kitchen"), &config, &base)),
             json!({"backend": "ssh", "host": "10.0.0.2", "port": 22, "user": "kitchen",
-                   "password": "secret", "sudo": true, "proxy_command": "ssh -W %h:%p gate"})
+                   "password": "secret", "sudo": true, "sudo_command": "sudo -E",
+                   "proxy_command": "ssh -W %h:%p gate"})
         );
         assert_eq!(
             over_ssh(Shell::Posix, &ssh("root"), &config, &base).get("sudo"),

@@ -10,7 +10,7 @@ use banquet_exec::transport;
 use banquet_inspec::Inspec;
 use banquet_sdk::{
     Connection, Context, ErrorKind, PluginInfo, Result, SshTarget, State, Target, TestCase,
-    Verifier, async_trait,
+    Verifier, WinrmTarget, async_trait,
 };
 use banquet_sdk_testing::{self as conformance, Bench, VerifierSubject, results};
 use serde_json::{Value, json};
@@ -26,6 +26,9 @@ fn bench() -> Option<Bench> {
 
 fn with(bench: &Bench, mut values: Value) -> Value {
     values["inspec"] = json!(bench.path("bin/inspec"));
+    if values["chef_license"].is_null() {
+        values["chef_license"] = json!("accept-no-persist");
+    }
     values
 }
 
@@ -241,8 +244,7 @@ async fn reporters_have_the_platform_and_the_suite_in_their_paths() {
     let reporter = json!(["cli", "junit:out/%{platform}_%{suite}.xml", "json:own.json"]);
     let cases = verify(&bench, json!({"reporter": reporter})).await.unwrap();
     assert_eq!(results(&cases), ["+ only: web"]);
-    let wanted = json!(["cli", "junit:out/here_web.xml", "json:own.json"]);
-    assert_eq!(seen(&bench)["reporters"], wanted);
+    assert!(bench.root().join("out/here_web.xml").exists());
     assert!(bench.root().join("own.json").exists());
 }
 
@@ -250,8 +252,7 @@ async fn reporters_have_the_platform_and_the_suite_in_their_paths() {
 async fn what_keeps_inspec_from_testing_is_reported() {
     let Some(bench) = bench() else { return };
     let bench = bench.file("test/integration/web/a_test.rb", "");
-    let bench = bench.file("no-licence", "");
-    let error = verify(&bench, json!({"inspec_tests": "no-licence"}))
+    let error = verify(&bench, json!({"chef_license": "no"}))
         .await
         .unwrap_err();
     assert!(
@@ -280,4 +281,60 @@ async fn what_keeps_inspec_from_testing_is_reported() {
         Inspec::chef().doctor(&cx).await.unwrap()[0].message,
         error.message
     );
+}
+
+#[tokio::test]
+async fn a_dependency_counts_from_the_project_or_from_the_profile() {
+    for path in ["test/integration/common", "../common"] {
+        let Some(bench) = bench() else { return };
+        let metadata = format!("name: web\ndepends:\n- name: common\n  path: {path}\n");
+        let bench = bench
+            .file("test/integration/common/inspec.yml", "name: common\n")
+            .file("test/integration/web/inspec.yml", &metadata);
+        let cases = verify(&bench, json!({})).await.unwrap();
+        assert_eq!(results(&cases), ["+ only: web"], "{path}");
+    }
+}
+
+#[tokio::test]
+async fn a_profile_that_does_not_load_is_a_failed_case_beside_the_others() {
+    let Some(bench) = bench() else { return };
+    let bench = bench.file("good/a.rb", "").file("broken/a.rb", "");
+    let settings = json!({"inspec_tests": ["good", "broken"]});
+    let cases = verify(&bench, settings).await.unwrap();
+    assert_eq!(results(&cases), ["+ only: good", "- profile broken"]);
+    assert_eq!(cases[1].message.as_deref(), Some("syntax error"));
+}
+
+#[tokio::test]
+async fn a_git_repository_needs_no_suffix() {
+    let Some(bench) = bench() else { return };
+    let bench = bench.file("repository/HEAD", "");
+    let tests = json!([{"git": format!("file://{}", bench.path("repository"))}]);
+    let cases = verify(&bench, json!({"inspec_tests": tests})).await;
+    assert_eq!(results(&cases.unwrap()), ["+ only: profile"]);
+}
+
+#[tokio::test]
+async fn a_profile_runs_once_under_any_spelling_and_gets_small_numbers() {
+    let Some(bench) = bench() else { return };
+    let bench = bench.file("test/integration/web/a.rb", "");
+    let tests = ["./test/integration/web/", "test/../test/integration/web"];
+    let settings = json!({"inspec_tests": tests, "inputs": {"small": 1e-7}});
+    let cases = verify(&bench, settings).await.unwrap();
+    assert_eq!(results(&cases), ["+ only: web"]);
+    assert_eq!(seen(&bench)["inputs"], json!([{"small": 1e-7}]));
+}
+
+#[tokio::test]
+async fn basic_authentication_of_winrm_takes_effect() {
+    let Some(bench) = bench() else { return };
+    let bench = bench.file("test/integration/web/a.rb", "");
+    let winrm = WinrmTarget {
+        basic: true,
+        ..WinrmTarget::default()
+    };
+    let cx = context(&bench, json!({}), Target::Winrm(Box::new(winrm)));
+    bench.verify_as(&cx, &mut State::in_memory()).await.unwrap();
+    assert_eq!(seen(&bench)["options"]["winrm_transport"], "plaintext");
 }
