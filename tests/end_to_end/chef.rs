@@ -136,7 +136,7 @@ fn dokken_brings_chef_in_a_volume_and_leaves_nothing() {
             "driver: {{name: dokken, chef_image: {}, chef_version: 18, pull_chef_image: false, \
              pull_platform_image: false, image: 'banquet/debian-ssh:1'}}\n\
              transport: {{name: dokken}}\n\
-             provisioner: {{name: dokken, enforce_idempotency: true, multiple_converge: 2}}\n\
+             provisioner: {{name: dokken, chef_license: accept, enforce_idempotency: true, multiple_converge: 2}}\n\
              verifier: {{name: shell, remote_exec: true}}\n\
              platforms: [{{name: debian-12}}]\n\
              {}",
@@ -200,7 +200,7 @@ fn on_the_workstation(more: &str) -> Option<Project> {
         "kitchen.yml",
         &format!(
             "driver: {{name: exec}}\nplatforms: [{{name: here}}]\nprovisioner:\n  name: chef_infra\n  \
-             sudo: false\n  install_strategy: skip\n  root_path: {here}/instance\n  \
+             chef_license: accept\n  sudo: false\n  install_strategy: skip\n  root_path: {here}/instance\n  \
              chef_client_path: {here}/stand-in/chef-client\n  attributes: {{dir: {here}}}\n{more}"
         ),
     );
@@ -291,6 +291,8 @@ fn a_tool_that_is_missing_is_reported_by_doctor_before_a_converge_needs_it() {
             .exits(3)
             .complains(&missing)
             .complains(install);
+        assert!(!project.has(".kitchen/web-here.yml"), "nothing was created");
+        project.kitchen("validate --strict").succeeds();
     }
 }
 

@@ -8,6 +8,7 @@ mod built_images;
 mod changed;
 mod chaos;
 mod chef;
+mod chef_projects;
 mod chromium;
 mod cluster;
 mod compat;

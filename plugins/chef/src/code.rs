@@ -7,7 +7,38 @@ use shell_words::quote;
 
 use crate::sandbox::{INSTALL, LIST, MANAGED};
 
-/// Removes from `root` what went since the last converge: of what is managed every file that the
+/// Makes `root` ready for an upload. The client runs as root and creates directories there, into
+/// which the user could not write. If that cannot be repaired, the upload reports it.
+pub fn before_upload(shell: Shell, root: &str, forgets_node: bool) -> Option<String> {
+    if shell == Shell::PowerShell {
+        let code = || {
+            powershell::script(
+                "Remove-KitchenPath $kitchen.nodes",
+                &json!({"nodes": format!("{root}/nodes")}),
+            )
+        };
+        return forgets_node.then(code);
+    }
+    let forget = if forgets_node {
+        "as_root rm -rf nodes || exit\n"
+    } else {
+        ""
+    };
+    Some(format!(
+        r#"cd {root} 2>/dev/null || exit 0
+{forget}user=$(id -u)
+if [ "$user" != 0 ]; then
+    as_root chown -hR "$user" {managed} nodes 2>/dev/null
+    [ -O cache ] || as_root chown -h "$user" cache 2>/dev/null
+fi
+exit 0
+"#,
+        root = quote(root),
+        managed = MANAGED.join(" "),
+    ))
+}
+
+/// Removes from `root` what went since the last converge: of what is managed everything that the
 /// list does not name, and the nodes of members that are gone. Where there are no tools to look, it
 /// stays.
 pub fn prune(shell: Shell, root: &str, gone: &[String]) -> String {
@@ -24,7 +55,7 @@ pub fn prune(shell: Shell, root: &str, gone: &[String]) -> String {
         r#"cd {root} || exit
 {gone}if command -v find >/dev/null && command -v xargs >/dev/null && command -v grep >/dev/null; then
     find {managed} ! -type d 2>/dev/null | grep -vxF -f {LIST} | tr '\n' '\0' | as_root xargs -0 rm -f --
-    as_root find {managed} -depth -type d -exec rmdir {{}} \; 2>/dev/null
+    find {managed} -depth -type d 2>/dev/null | grep -vxF -f {LIST} | tr '\n' '\0' | as_root xargs -0 rmdir -- 2>/dev/null
 fi
 mkdir -p cookbooks
 "#,

@@ -12,6 +12,7 @@ use tokio::process::Command;
 
 use crate::flavour::{Flavour, Kind};
 use crate::patterns::Patterns;
+use crate::sandbox::local_path;
 use crate::settings::Settings;
 use crate::tools::{BERKS, CHEF_CLI, CINC_CLI, Tool};
 
@@ -57,14 +58,19 @@ impl Source {
         if flavour.kind == Kind::Apply {
             return Ok(Self::Nothing);
         }
+        let existing =
+            |key: &str, path: &str| required(cx, key, &local_path(cx, path).to_string_lossy());
         let policyfile = settings.policyfile_path.as_ref();
         let policyfile = match (policyfile, &settings.policyfile) {
-            (Some(path), _) => required(cx, "policyfile_path", path)?,
-            (None, Some(path)) => required(cx, "policyfile", path)?,
+            (Some(path), _) => existing("policyfile_path", path)?,
+            (None, Some(path)) => existing("policyfile", path)?,
+            (None, None) if flavour.is_policyfile_zero() => {
+                existing("policyfile", "Policyfile.rb")?
+            }
             (None, None) => cx.root.join("Policyfile.rb"),
         };
         let berksfile = match &settings.berksfile_path {
-            Some(path) => required(cx, "berksfile_path", path)?,
+            Some(path) => existing("berksfile_path", path)?,
             None => cx.root.join("Berksfile"),
         };
         if policyfile.is_file() {
@@ -99,6 +105,14 @@ impl Source {
             Self::Berksfile(path) => Some((&BERKS, what(path))),
             _ => None,
         }
+    }
+
+    /// The name that the Policyfile itself states. It is known before there is a lock.
+    pub fn declared_policy_name(&self) -> Option<String> {
+        let Self::Policyfile(path) = self else {
+            return None;
+        };
+        declared_name(&std::fs::read_to_string(path).ok()?).map(String::from)
     }
 
     /// The Policyfile's lock, which says its name.
@@ -253,15 +267,15 @@ fn project(root: &Path, patterns: &Patterns, stage: &Stage) -> Result<()> {
     let metadata = root.join("metadata.rb");
     let text = std::fs::read_to_string(&metadata)
         .map_err(|error| Error::from(error).while_doing(format!("read {}", metadata.display())))?;
-    let name = cookbook_name(&text).ok_or_else(|| {
+    let name = declared_name(&text).ok_or_else(|| {
         Error::machine(format!("read {}: it gives no name", metadata.display()))
             .hint("Add a line `name 'NAME'` to it.")
     })?;
     patterns.copy(root, stage, &Path::new("cookbooks").join(name))
 }
 
-/// The argument of `name` in a `metadata.rb`, without Ruby: a text in quotes.
-fn cookbook_name(metadata: &str) -> Option<&str> {
+/// The argument of `name` in a `metadata.rb` or Policyfile, without Ruby: a text in quotes.
+pub fn declared_name(metadata: &str) -> Option<&str> {
     metadata.lines().find_map(|line| {
         let rest = line.trim_start().strip_prefix("name")?;
         let rest = rest.trim_start_matches(['(', ' ', '\t']);
@@ -269,7 +283,7 @@ fn cookbook_name(metadata: &str) -> Option<&str> {
         rest[1..]
             .split(quote)
             .next()
-            .filter(|name| !name.is_empty())
+            .filter(|name| !name.is_empty() && !name.contains("#{"))
     })
 }
 
@@ -284,8 +298,8 @@ mod tests {
             "# name 'x'\n  name(\"web\")\nversion '1'",
             "name\t \"web\" # our",
         ] {
-            assert_eq!(cookbook_name(text), Some("web"), "{text}");
+            assert_eq!(declared_name(text), Some("web"), "{text}");
         }
-        assert_eq!(cookbook_name("namespace 'x'\nname NAME"), None);
+        assert_eq!(declared_name("namespace 'x'\nname NAME"), None);
     }
 }

@@ -3,15 +3,20 @@
 use banquet_sdk::lenient::List;
 use banquet_sdk::{Alternative, Context, LocalPath, PluginInfo, Result, Retry, Shell};
 use banquet_sdk_tools::tool::Base;
-use shell_words::quote;
 
 use crate::settings::Settings;
+use crate::{cinc, node_file, program};
 
 /// Directory of the instance for the files of `dokken` (`root_path`).
 const DOKKEN_ROOT: &str = "/opt/kitchen";
 
+/// The provisioner that chef-cli ships.
+const POLICYFILE_ZERO: &str = "policyfile_zero";
+/// The provisioner of kitchen-nodes.
+const NODES: &str = "nodes";
+
 /// Keys that only some of the provisioners know.
-const INFRA: [&str; 10] = [
+const INFRA: [&str; 11] = [
     "named_run_list",
     "client_rb",
     "json_attributes",
@@ -20,11 +25,12 @@ const INFRA: [&str; 10] = [
     "chef_zero_host",
     "chef_zero_port",
     "slow_resource_report",
-    "chef_license_key",
-    "chef_license_server",
+    "cinc_client_path",
+    "cinc_zero_host",
+    "cinc_zero_port",
 ];
-const SOLO: [&str; 3] = ["solo_rb", "chef_solo_path", "legacy_mode"];
-const APPLY: [&str; 2] = ["apply_path", "chef_apply_path"];
+const SOLO: [&str; 4] = ["solo_rb", "chef_solo_path", "cinc_solo_path", "legacy_mode"];
+const APPLY: [&str; 3] = ["apply_path", "chef_apply_path", "cinc_apply_path"];
 const DOKKEN: [&str; 7] = [
     "chef_binary",
     "chef_options",
@@ -56,7 +62,7 @@ pub struct Flavour {
     pub product: &'static str,
 }
 
-pub const ALL: [Flavour; 9] = {
+pub const ALL: [Flavour; 11] = {
     const fn named(name: &'static str, kind: Kind, product: &'static str) -> Flavour {
         Flavour {
             name,
@@ -74,6 +80,8 @@ pub const ALL: [Flavour; 9] = {
         named("cinc_solo", Kind::Solo, "cinc"),
         named("cinc_apply", Kind::Apply, "cinc"),
         named("dokken", Kind::Dokken, "chef"),
+        named(POLICYFILE_ZERO, Kind::Client, "chef"),
+        named(NODES, Kind::Client, "chef"),
     ]
 };
 
@@ -92,6 +100,8 @@ impl Flavour {
     /// Name and keys.
     pub fn info(&self) -> PluginInfo {
         let summary = match self.kind {
+            _ if self.is_policyfile_zero() => "Chef Infra Client with a locked Policyfile",
+            _ if self.writes_node_file() => "Chef Infra Client, with a node file for each instance",
             Kind::Client => "Chef Infra or Cinc Client in local mode",
             Kind::Solo => "Chef or Cinc Solo",
             Kind::Apply => "single recipes with Chef or Cinc Apply",
@@ -103,23 +113,52 @@ impl Flavour {
             Kind::Apply => [&INFRA[1..], &SOLO, &DOKKEN].concat(),
             Kind::Dokken => [&SOLO[..], &APPLY].concat(),
         };
+        // The provisioner `nodes` creates its directory.
+        let is_input = |path: &&str| !(self.writes_node_file() && *path == "/nodes_path/*");
         let info = PluginInfo::of::<Settings>(self.name, summary)
+            .with::<cinc::Keys>()
             .without(unknown)
             .with::<Base>()
             .paths(Base::paths())
             .alternatives(const { &[Alternative::overriding("policyfile_path", "policyfile")] })
-            .paths(PATHS.map(LocalPath::any));
+            .paths(PATHS.into_iter().filter(is_input).map(LocalPath::any));
         match self.kind {
             Kind::Dokken => info
                 .default_of("root_path", DOKKEN_ROOT)
                 .default_of("sudo", false),
+            _ if self.writes_node_file() => info.with::<node_file::Keys>(),
             _ => info,
         }
     }
 
-    /// The product to install.
+    pub fn is_policyfile_zero(&self) -> bool {
+        self.name == POLICYFILE_ZERO
+    }
+
+    pub fn writes_node_file(&self) -> bool {
+        self.name == NODES
+    }
+
+    /// This provisioner and its settings, with the defaults that depend on the name or the project.
+    pub fn resolve(mut self, cx: &Context) -> Result<(Self, Settings)> {
+        let mut settings = Settings::of(cx)?;
+        if self.name.starts_with("chef_") && cinc::is_used(cx) {
+            self.product = "cinc";
+        }
+        if self.is_policyfile_zero() {
+            settings.always_update_cookbooks.get_or_insert(false);
+            settings.attributes.clear();
+        }
+        Ok((self, settings))
+    }
+
+    /// The product to install. In older files it is the installer's option `-P`.
     pub fn product<'a>(&self, settings: &'a Settings) -> &'a str {
-        settings.product_name.as_deref().unwrap_or(self.product)
+        let options = settings.chef_omnibus_install_options.as_deref();
+        let mut words = options.unwrap_or_default().split_whitespace();
+        let from_options = words.find(|word| *word == "-P").and_then(|_| words.next());
+        let configured = settings.product_name.as_deref();
+        configured.or(from_options).unwrap_or(self.product)
     }
 
     /// Whether the product is one of Cinc's.
@@ -157,6 +196,9 @@ impl Flavour {
     pub fn installed_in(&self, settings: &Settings) -> String {
         match &settings.chef_omnibus_root {
             Some(root) => root.trim_end_matches('/').to_owned(),
+            None if self.product(settings) == "chef-ice" => {
+                program::habitat_root(settings.shell).into()
+            }
             None if settings.shell == Shell::PowerShell => {
                 let maker = if self.is_cinc(settings) {
                     "cinc-project"
@@ -169,28 +211,49 @@ impl Flavour {
         }
     }
 
-    /// The program's path on the instance, and the key that sets it.
+    /// The program's expected path on the instance, and the key that sets it.
     pub fn program(&self, settings: &Settings) -> (String, &'static str) {
-        let (key, configured, tool) = match self.kind {
-            Kind::Client => ("chef_client_path", &settings.chef_client_path, "client"),
-            Kind::Solo => ("chef_solo_path", &settings.chef_solo_path, "solo"),
-            Kind::Apply => ("chef_apply_path", &settings.chef_apply_path, "apply"),
-            Kind::Dokken => ("chef_binary", &settings.chef_binary, "client"),
+        let path = match self.configured_program(settings) {
+            Some(path) => path.to_owned(),
+            None => self.program_in(settings, &self.installed_in(settings)),
         };
-        let path = configured.as_ref().map(|path| path.trim().to_owned());
-        let path = path.unwrap_or_else(|| {
-            let brand = if self.is_cinc(settings) {
-                "cinc"
-            } else {
-                "chef"
-            };
-            let root = self.installed_in(settings);
-            match settings.shell {
-                Shell::Posix => format!("{root}/bin/{brand}-{tool}"),
-                Shell::PowerShell => format!(r"{root}\bin\{brand}-{tool}.bat"),
-            }
-        });
-        (path, key)
+        (path, self.program_setting(settings).0)
+    }
+
+    pub fn configured_program<'a>(&self, settings: &'a Settings) -> Option<&'a str> {
+        self.program_setting(settings).1.map(str::trim)
+    }
+
+    fn program_setting<'a>(&self, settings: &'a Settings) -> (&'static str, Option<&'a str>) {
+        match self.kind {
+            Kind::Client => ("chef_client_path", settings.chef_client_path.as_deref()),
+            Kind::Solo => ("chef_solo_path", settings.chef_solo_path.as_deref()),
+            Kind::Apply => ("chef_apply_path", settings.chef_apply_path.as_deref()),
+            Kind::Dokken => ("chef_binary", settings.chef_binary.as_deref()),
+        }
+    }
+
+    /// The program's name, such as `cinc-solo`.
+    pub fn program_name(&self, settings: &Settings) -> String {
+        let brand = if self.is_cinc(settings) {
+            "cinc"
+        } else {
+            "chef"
+        };
+        match self.kind {
+            Kind::Client | Kind::Dokken => format!("{brand}-client"),
+            Kind::Solo => format!("{brand}-solo"),
+            Kind::Apply => format!("{brand}-apply"),
+        }
+    }
+
+    /// The program's path in an installation at `root`.
+    pub fn program_in(&self, settings: &Settings, root: &str) -> String {
+        let name = self.program_name(settings);
+        match settings.shell {
+            Shell::Posix => format!("{root}/bin/{name}"),
+            Shell::PowerShell => format!(r"{root}\bin\{name}.bat"),
+        }
     }
 
     /// Name of the configuration file, and the settings for it.
@@ -204,218 +267,14 @@ impl Flavour {
             Kind::Apply => None,
         }
     }
-
-    /// The command lines of one converge with everything below `root`, without what makes them
-    /// root's.
-    pub fn commands(&self, settings: &Settings, root: &str) -> Vec<String> {
-        let program = quote(&self.program(settings).0).into_owned();
-        let file = |name: &str| quote(&format!("{root}/{name}")).into_owned();
-        match self.kind {
-            Kind::Client => {
-                let mut words = vec![program, "--local-mode".into()];
-                words.extend(common(settings, &file("client.rb")));
-                if settings.json_attributes != Some(false) {
-                    words.extend(["--json-attributes".into(), file("dna.json")]);
-                }
-                words.extend(reports(settings));
-                words.extend(zero(settings));
-                vec![words.join(" ")]
-            }
-            Kind::Solo => {
-                let mut words = vec![program];
-                words.extend(common(settings, &file("solo.rb")));
-                words.extend(["--json-attributes".into(), file("dna.json")]);
-                words.extend(reports(settings));
-                if settings.legacy_mode {
-                    words.push("--legacy-mode".into());
-                }
-                vec![words.join(" ")]
-            }
-            Kind::Apply => settings
-                .run_list()
-                .into_iter()
-                .map(|recipe| {
-                    let mut words = vec![program.clone(), file(&format!("apply/{recipe}.rb"))];
-                    words.extend(["--log_level".into(), quote(settings.level()).into_owned()]);
-                    words.push("--no-color".into());
-                    words.extend(log_file(settings));
-                    if let Some(license) = &settings.chef_license {
-                        words.extend(["--chef-license".into(), quote(&license.0).into_owned()]);
-                    }
-                    words.join(" ")
-                })
-                .collect(),
-            Kind::Dokken => vec![dokken(settings, &program, &file)],
-        }
-    }
-}
-
-fn common(settings: &Settings, config: &str) -> [String; 6] {
-    [
-        "--config".into(),
-        config.into(),
-        "--log_level".into(),
-        quote(settings.level()).into_owned(),
-        "--force-formatter".into(),
-        "--no-color".into(),
-    ]
-}
-
-fn log_file(settings: &Settings) -> Vec<String> {
-    let file = settings.log_file.iter();
-    file.flat_map(|file| ["--logfile".into(), quote(file).into_owned()])
-        .collect()
-}
-
-fn reports(settings: &Settings) -> Vec<String> {
-    let mut words = log_file(settings);
-    if settings.profile_ruby {
-        words.push("--profile-ruby".into());
-    }
-    words
-}
-
-fn zero(settings: &Settings) -> Vec<String> {
-    let mut words = Vec::new();
-    if let Some(host) = &settings.chef_zero_host {
-        words.extend(["--chef-zero-host".into(), quote(&host.0).into_owned()]);
-    }
-    let port = settings
-        .chef_zero_port
-        .as_ref()
-        .map_or("8889", |port| &port.0);
-    words.extend(["--chef-zero-port".into(), quote(port).into_owned()]);
-    words.extend(slow_report(settings));
-    words
-}
-
-fn slow_report(settings: &Settings) -> Vec<String> {
-    match settings
-        .slow_resource_report
-        .as_ref()
-        .map(|it| it.0.as_str())
-    {
-        None | Some("false") => Vec::new(),
-        Some("true") => vec!["--slow-report".into()],
-        Some(count) => vec!["--slow-report".into(), quote(count).into_owned()],
-    }
-}
-
-/// As provisioner/dokken.rb of kitchen-dokken writes it; `chef_options` are words for the shell.
-fn dokken(settings: &Settings, program: &str, file: &dyn Fn(&str) -> String) -> String {
-    let word = |value: &Option<banquet_sdk::lenient::Text>, default: &str| {
-        let value = value.as_ref().map(|it| it.0.trim()).unwrap_or_default();
-        let value = if value.is_empty() { default } else { value };
-        quote(value).into_owned()
-    };
-    let mut words = vec![
-        program.to_owned(),
-        settings
-            .chef_options
-            .as_deref()
-            .unwrap_or("-z")
-            .trim()
-            .to_owned(),
-        format!("-l {}", word(&settings.chef_log_level, "warn")),
-        format!("-F {}", word(&settings.chef_output_format, "doc")),
-        format!("-c {}", file("client.rb")),
-        format!("-j {}", file("dna.json")),
-    ];
-    words.extend(reports(settings));
-    words.extend(slow_report(settings));
-    words.join(" ")
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
-
     use super::*;
 
     fn flavour(name: &str) -> Flavour {
         *ALL.iter().find(|flavour| flavour.name == name).unwrap()
-    }
-
-    fn commands(name: &str, root: &str, values: Value) -> Vec<String> {
-        let settings: Settings = serde_json::from_value(values).unwrap();
-        flavour(name).commands(&settings, root)
-    }
-
-    #[test]
-    fn the_client_is_called_as_test_kitchen_calls_it() {
-        assert_eq!(
-            commands("chef_zero", "/tmp/kitchen", json!({})),
-            [
-                "/opt/chef/bin/chef-client --local-mode --config /tmp/kitchen/client.rb \
-                 --log_level auto --force-formatter --no-color \
-                 --json-attributes /tmp/kitchen/dna.json --chef-zero-port 8889"
-            ]
-        );
-        assert_eq!(
-            commands(
-                "chef_infra",
-                "/srv/my kitchen",
-                json!({
-                    "product_name": "cinc", "log_level": "debug",
-                    "json_attributes": false, "log_file": "/tmp/l", "chef_zero_host": "::1",
-                    "chef_zero_port": "8889-9999", "slow_resource_report": 5, "profile_ruby": true,
-                })
-            ),
-            [
-                "/opt/cinc/bin/cinc-client --local-mode --config '/srv/my kitchen/client.rb' \
-                 --log_level debug --force-formatter --no-color --logfile /tmp/l --profile-ruby \
-                 --chef-zero-host ::1 --chef-zero-port 8889-9999 --slow-report 5"
-            ]
-        );
-    }
-
-    #[test]
-    fn solo_and_apply_are_called_as_test_kitchen_calls_them() {
-        assert_eq!(
-            commands(
-                "chef_solo",
-                "/tmp/kitchen",
-                json!({"legacy_mode": true, "chef_omnibus_root": "/opt/chefdk"})
-            ),
-            [
-                "/opt/chefdk/bin/chef-solo --config /tmp/kitchen/solo.rb --log_level auto \
-                 --force-formatter --no-color --json-attributes /tmp/kitchen/dna.json --legacy-mode"
-            ]
-        );
-        assert_eq!(
-            commands(
-                "cinc_apply",
-                "/tmp/kitchen",
-                json!({"run_list": ["a", "b"], "chef_license": "accept"})
-            ),
-            ["a", "b"].map(|recipe| format!(
-                "/opt/cinc/bin/cinc-apply /tmp/kitchen/apply/{recipe}.rb --log_level auto \
-                 --no-color --chef-license accept"
-            ))
-        );
-    }
-
-    #[test]
-    fn dokken_is_called_as_kitchen_dokken_calls_it() {
-        assert_eq!(
-            commands(
-                "dokken",
-                "/opt/kitchen",
-                json!({"product_name": "cinc", "chef_log_level": " "})
-            ),
-            [
-                "/opt/cinc/bin/cinc-client -z -l warn -F doc -c /opt/kitchen/client.rb \
-              -j /opt/kitchen/dna.json"
-            ]
-        );
-        assert_eq!(
-            commands(
-                "dokken",
-                "/k",
-                json!({"chef_binary": " /bin/true ", "chef_options": "-z -E test"})
-            ),
-            ["/bin/true -z -E test -l warn -F doc -c /k/client.rb -j /k/dna.json"]
-        );
     }
 
     #[test]

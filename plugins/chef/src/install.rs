@@ -7,9 +7,13 @@ use shell_words::quote;
 
 use crate::flavour::{Flavour, Kind};
 use crate::settings::{Settings, Strategy};
+use crate::{licence, program};
 
 /// The work, which reads what [`script`] puts before it.
 const WORK: &str = include_str!("install.sh");
+
+/// The default of `chef_omnibus_url` in Test Kitchen.
+const OMNITRUCK_SCRIPT: &str = "https://omnitruck.chef.io/install.sh";
 
 /// The product to install, and when.
 #[derive(Debug, PartialEq, Eq)]
@@ -53,12 +57,16 @@ fn wanted<'a>(settings: &'a Settings, flavour: &Flavour) -> Option<Wanted<'a>> {
 /// is to be installed.
 pub fn script(settings: &Settings, flavour: &Flavour, root: &str) -> Option<String> {
     let wanted = wanted(settings, flavour).filter(|_| settings.shell == Shell::Posix)?;
-    let url = settings.install_sh_url.as_ref();
-    let url = url.or(settings.chef_omnibus_url.as_ref()).cloned();
+    let url = custom_script(settings).cloned();
     let url = url.unwrap_or_else(|| makers_script(settings, flavour, "sh"));
     let head = [
         ("product", flavour.product(settings).to_owned()),
         ("root", flavour.installed_in(settings)),
+        ("other_root", other_root(settings, flavour).into()),
+        (
+            "license_key",
+            licence::key(settings, flavour).unwrap_or_default(),
+        ),
         ("strategy", wanted.strategy.to_owned()),
         ("version", wanted.version.unwrap_or_default().to_owned()),
         ("script_url", url),
@@ -80,13 +88,14 @@ pub fn script(settings: &Settings, flavour: &Flavour, root: &str) -> Option<Stri
 /// The command that installs on Windows; none where nothing is to be installed.
 pub fn on_windows(settings: &Settings, flavour: &Flavour, root: &str) -> Option<String> {
     let wanted = wanted(settings, flavour)?;
-    let url = settings
-        .install_ps1_url
-        .clone()
+    let url = custom_script(settings)
+        .cloned()
         .unwrap_or_else(|| makers_script(settings, flavour, "ps1"));
     let parameters = json!({
         "product": flavour.product(settings),
         "root": flavour.installed_in(settings),
+        "other_root": other_root(settings, flavour),
+        "architecture": settings.architecture,
         "strategy": wanted.strategy,
         "version": wanted.version.unwrap_or("latest"),
         "channel": settings.channel.as_ref().map_or("stable", |it| &it.0),
@@ -98,13 +107,51 @@ pub fn on_windows(settings: &Settings, flavour: &Flavour, root: &str) -> Option<
     Some(powershell::script(include_str!("install.ps1"), &parameters))
 }
 
+/// Whether the product is installed by the script of Chef or Cinc.
+pub fn uses_makers_script(settings: &Settings, flavour: &Flavour) -> bool {
+    wanted(settings, flavour).is_some()
+        && custom_script(settings).is_none()
+        && settings.download_url.is_none()
+}
+
+fn custom_script(settings: &Settings) -> Option<&String> {
+    if settings.shell == Shell::PowerShell {
+        return settings.install_ps1_url.as_ref();
+    }
+    let url = settings.install_sh_url.as_ref();
+    let url = url.or(settings.chef_omnibus_url.as_ref());
+    url.filter(|url| *url != OMNITRUCK_SCRIPT)
+}
+
+/// With a licence key, Chef comes from the licensed download services (mixlib-install).
 fn makers_script(settings: &Settings, flavour: &Flavour, extension: &str) -> String {
-    let host = if flavour.is_cinc(settings) {
-        "omnitruck.cinc.sh"
-    } else {
-        "omnitruck.chef.io"
+    if flavour.is_cinc(settings) {
+        return format!("https://omnitruck.cinc.sh/install.{extension}");
+    }
+    let Some(key) = licence::key(settings, flavour) else {
+        return format!("https://omnitruck.chef.io/install.{extension}");
     };
-    format!("https://{host}/install.{extension}")
+    let service = if key.starts_with("trial-") {
+        "trial"
+    } else {
+        "commercial"
+    };
+    let encode = |byte: u8| match byte {
+        b'-' | b'_' | b'.' => char::from(byte).to_string(),
+        _ if byte.is_ascii_alphanumeric() => char::from(byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    let key: String = key.bytes().map(encode).collect();
+    format!("https://chefdownload-{service}.chef.io/install.{extension}?license_id={key}")
+}
+
+/// A second place in which the product counts as installed, or an empty text.
+fn other_root(settings: &Settings, flavour: &Flavour) -> &'static str {
+    if flavour.product(settings) == "chef" && settings.chef_omnibus_root.is_none() {
+        program::habitat_root(settings.shell)
+    } else {
+        ""
+    }
 }
 
 /// Words for the installing script. A script of the user's own need not know more than `-v`, as
@@ -204,5 +251,37 @@ mod tests {
             ),
             "script_url='http://x/i.sh?a=b c'"
         );
+    }
+
+    #[test]
+    fn a_licence_key_selects_the_licensed_download_service() {
+        for (name, key, extension, url) in [
+            ("chef_infra", "", "sh", "omnitruck.chef.io/install.sh"),
+            (
+                "chef_solo",
+                "a-1&b",
+                "sh",
+                "chefdownload-commercial.chef.io/install.sh?license_id=a-1%26b",
+            ),
+            (
+                "chef_infra",
+                "trial-1",
+                "ps1",
+                "chefdownload-trial.chef.io/install.ps1?license_id=trial-1",
+            ),
+            ("cinc_infra", "a-1", "sh", "omnitruck.cinc.sh/install.sh"),
+        ] {
+            let settings = settings(json!({"chef_license_key": key}));
+            assert_eq!(
+                makers_script(&settings, &flavour(name), extension),
+                format!("https://{url}")
+            );
+        }
+    }
+
+    #[test]
+    fn the_installers_option_names_the_product() {
+        let settings = settings(json!({"chef_omnibus_install_options": "-c current -P chefdk"}));
+        assert_eq!(flavour("chef_zero").installed_in(&settings), "/opt/chefdk");
     }
 }

@@ -6,17 +6,24 @@
 //! others.
 
 mod changes;
+mod cinc;
 mod code;
+mod command_line;
 mod config_rb;
 mod cookbooks;
 mod flavour;
 mod install;
+mod licence;
+mod node_file;
 mod nodes;
 mod patterns;
+mod program;
 mod provisioner;
+mod run_list;
 mod sandbox;
 mod settings;
 mod tools;
+mod warnings;
 
 pub use provisioner::Chef;
 pub use settings::{Settings, Strategy};

@@ -11,7 +11,6 @@ use serde_json::{Map, Value, json};
 use crate::config_rb::node_name;
 use crate::cookbooks::Source;
 use crate::flavour::{Flavour, Kind};
-use crate::settings::Settings;
 
 /// State key: the run id under which the member's node was reported.
 const REPORTED: &str = "chef_node_reported";
@@ -37,7 +36,7 @@ pub fn introduce(cx: &Context, flavour: &Flavour, state: &State) -> Result<()> {
     if flavour.kind == Kind::Apply || state.get(REPORTED).is_some() && path.is_file() {
         return Ok(());
     }
-    let settings = Settings::of(cx)?;
+    let (_, settings) = flavour.resolve(cx)?;
     let own = flavour.config_file(&settings).map(|(_, own)| own.clone());
     let own = own.unwrap_or_default();
     let name = node_name(&own, &cx.identity.instance);
@@ -48,10 +47,10 @@ pub fn introduce(cx: &Context, flavour: &Flavour, state: &State) -> Result<()> {
         "chef_environment".into(),
         json!(environment.unwrap_or("_default")),
     );
-    // Before the first resolution there may be no lock; the run reports the policy. What is wrong with
-    // the Policyfile is the converge's to say.
-    let policy = Source::of(cx, &settings, flavour).and_then(|source| policy_name(&source));
-    if let Ok(Some(policy)) = policy {
+    // The converge reports what is wrong with the Policyfile.
+    let source = Source::of(cx, &settings, flavour).unwrap_or(Source::Nothing);
+    let policy = source.declared_policy_name();
+    if let Some(policy) = policy.or_else(|| policy_name(&source).ok()?) {
         let group = settings.policy_group.as_ref();
         node.insert("policy_name".into(), json!(policy));
         node.insert(
@@ -279,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_policy_is_named_once_its_lock_says_its_name() {
+    fn a_policy_is_named_by_its_policyfile_or_its_lock() {
         let root = tempfile::tempdir().unwrap();
         let web = cx(root.path(), "web", json!({}));
         let policy = |values: Value| {
@@ -296,6 +295,15 @@ mod tests {
         )
         .unwrap();
         assert_eq!(policy(json!({})), Some(json!("shop")));
+        std::fs::write(
+            root.path().join("db.rb"),
+            "named_run_list :a, 'b'\nname 'db'\n",
+        )
+        .unwrap();
+        assert_eq!(
+            policy(json!({"policyfile_path": "db.rb"})),
+            Some(json!("db"))
+        );
     }
 
     #[test]

@@ -13,7 +13,7 @@ use crate::cookbooks::Source;
 use crate::flavour::{ALL, Flavour, Kind};
 use crate::sandbox::{self, INSTALL, Plan};
 use crate::settings::Settings;
-use crate::{code, config_rb, install, nodes};
+use crate::{code, command_line, config_rb, install, licence, node_file, nodes, program, warnings};
 
 /// A provisioner for Chef or Cinc, under one of its names.
 #[derive(Clone, Copy, Debug)]
@@ -23,6 +23,13 @@ impl Chef {
     /// All of them.
     pub fn all() -> impl Iterator<Item = Self> {
         ALL.into_iter().map(Self)
+    }
+
+    /// The error about the program that resolves the cookbooks, if that is missing.
+    fn missing_tool(&self, cx: &Context) -> Result<Option<Error>> {
+        let (flavour, settings) = self.0.resolve(cx)?;
+        let tool = Source::of(cx, &settings, &flavour)?.tool(flavour.is_cinc(&settings));
+        Ok(tool.and_then(|(tool, what)| tool.find(&what).err()))
     }
 }
 
@@ -35,6 +42,18 @@ impl Provisioner for Chef {
     fn check(&self, cx: &Context) -> Result<()> {
         let settings = Settings::of(cx)?;
         Source::of(cx, &settings, &self.0).map(drop)
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        // `resolve` drops settings that deserve a warning.
+        match (self.0.resolve(cx), Settings::of(cx)) {
+            (Ok((flavour, _)), Ok(settings)) => warnings::collect(cx, &settings, &flavour),
+            _ => Vec::new(),
+        }
+    }
+
+    fn check_workstation(&self, cx: &Context) -> Result<()> {
+        self.missing_tool(cx)?.map_or(Ok(()), Err)
     }
 
     fn reports_changes(&self, _cx: &Context) -> Result<()> {
@@ -75,24 +94,21 @@ impl Provisioner for Chef {
     ) -> Result<Converged> {
         let base = self.0.base(cx)?;
         let mut guest = Guest::new(cx, connection, &base);
+        let (flavour, settings) = self.0.resolve(cx)?;
+        guest.environment.insert("IS_KITCHEN", "true");
+        guest
+            .environment
+            .extend(licence::variables(&settings, &flavour));
+        if flavour.writes_node_file() {
+            node_file::write(&guest, &settings, state).await?;
+        }
         let plan = Plan {
-            settings: Settings::of(cx)?,
-            flavour: self.0,
+            settings,
+            flavour,
             root: &base.root_path,
             nodes: &nodes::of_peers(cx)?,
             cx,
         };
-        let settings = &plan.settings;
-        for (name, value) in [
-            ("IS_KITCHEN", Some("true".to_owned())),
-            ("CHEF_LICENSE", text(&settings.chef_license)),
-            ("CHEF_LICENSE_KEY", text(&settings.chef_license_key)),
-            ("CHEF_LICENSE_SERVER", servers(settings)),
-        ] {
-            guest
-                .environment
-                .extend(value.map(|value| (name.to_owned(), value)));
-        }
         guest.uploads().await?;
         let run = Run { guest, plan };
         run.prepare().await?;
@@ -105,26 +121,13 @@ impl Provisioner for Chef {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let settings = Settings::of(cx)?;
-        let source = Source::of(cx, &settings, &self.0)?;
-        let tool = source.tool(self.0.is_cinc(&settings));
-        let missing = tool.and_then(|(tool, what)| tool.find(&what).err());
+        let missing = self.missing_tool(cx)?;
         let fault = |error: Error| Finding {
             advice: error.hints.join(" "),
             message: error.message,
         };
         Ok(missing.map(fault).into_iter().collect())
     }
-}
-
-fn text(value: &Option<banquet_sdk::lenient::Text>) -> Option<String> {
-    value.as_ref().map(|value| value.0.clone())
-}
-
-fn servers(settings: &Settings) -> Option<String> {
-    let servers = settings.chef_license_server.0.iter();
-    let servers: Vec<&str> = servers.map(|server| server.0.as_str()).collect();
-    (!servers.is_empty()).then(|| servers.join(","))
 }
 
 /// One converge on its way.
@@ -140,9 +143,15 @@ impl Run<'_> {
         let stage = self.plan.build().await?;
         let entries = sandbox::entries(&stage)?;
         let paths: Vec<&Path> = entries.iter().map(std::path::PathBuf::as_path).collect();
+        let what = format!("prepare {root}");
+        let forgets_node = self.plan.flavour.kind == Kind::Dokken
+            && self.plan.settings.clean_dokken_sandbox != Some(false);
+        if let Some(code) = code::before_upload(cx.shell(), root, forgets_node) {
+            self.guest.must(&what, &code).await?;
+        }
         self.guest.connection.upload(&paths, root).await?;
         let prune = code::prune(cx.shell(), root, &nodes::of_the_dead(cx)?);
-        self.guest.must(&format!("prepare {root}"), &prune).await?;
+        self.guest.must(&what, &prune).await?;
         let installation = match cx.shell() {
             Shell::Posix => stage
                 .path()
@@ -167,8 +176,10 @@ impl Run<'_> {
             root,
             ..
         } = &self.plan;
-        let (program, key) = flavour.program(settings);
-        let commands = flavour.commands(settings, root);
+        let (_, key) = flavour.program(settings);
+        let words = program::locate(&self.guest, settings, flavour).await?;
+        let commands = command_line::build(flavour, settings, &words, root);
+        let program = words.into_iter().next().unwrap_or_default();
         let node = self.node_file();
         let code = code::converge(settings.shell, &program, &commands, node.as_deref());
         let (mut all, mut last) = (Changes::Unchanged, Changes::Unchanged);
@@ -215,6 +226,7 @@ fn failed(program: &str, key: &str, status: ExitStatus) -> Error {
             "Exit code 127: a program was not found. `product_name` and `install_strategy` say what \
              is installed, `{key}` where it is."
         )),
+        licence::NOT_ACCEPTED => error.hint(licence::HOW_TO_ACCEPT),
         _ => error,
     }
 }

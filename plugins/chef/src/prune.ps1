@@ -6,7 +6,7 @@ function Remove-Unlisted($Path, $Name) {
         $directory = [IO.DirectoryInfo]$Path
         if ($directory.Attributes -band [IO.FileAttributes]::ReparsePoint) { return }
         foreach ($item in $directory.GetFileSystemInfos()) { Remove-Unlisted $item.FullName "$Name/$($item.Name)" }
-        if ($Name -ne 'cookbooks' -and !$directory.GetFileSystemInfos()) { $directory.Delete() }
+        if ($Name -ne 'cookbooks' -and !$kept[$Name] -and !$directory.GetFileSystemInfos()) { $directory.Delete() }
     } elseif (!$kept[$Name]) {
         [IO.File]::Delete($Path)
     }

@@ -12,7 +12,7 @@ use crate::cookbooks::{self, Resolver, Source};
 use crate::flavour::{Flavour, Kind};
 use crate::nodes::{Node, policy_name};
 use crate::settings::Settings;
-use crate::{config_rb, install};
+use crate::{config_rb, install, licence};
 
 /// A key that is valid and opens nothing: the client wants one to register with itself.
 const VALIDATION_KEY: &str = include_str!("validation.pem");
@@ -81,7 +81,8 @@ impl Plan<'_> {
         self.copy(&stage).await?;
         self.write(&stage, &source)?;
         if let Some(script) = install::script(settings, flavour, self.root) {
-            stage.write(INSTALL, script)?;
+            // It may contain a licence key.
+            stage.write_secret(INSTALL, script)?;
         }
         stage.write(LIST, managed(stage.path())?.join("\n") + "\n")?;
         Ok(stage)
@@ -113,7 +114,7 @@ impl Plan<'_> {
                 SECRET => Path::is_file,
                 _ => Path::is_dir,
             };
-            let configured = configured.0.iter().map(|path| cx.root.join(path));
+            let configured = configured.0.iter().map(|path| local_path(cx, path));
             let mut paths: Vec<PathBuf> = configured.collect();
             if paths.is_empty() {
                 paths.extend(lookup(cx, None, name, is_there));
@@ -138,7 +139,12 @@ impl Plan<'_> {
             return Ok(());
         };
         let node = config_rb::node_name(own, &self.cx.identity.instance);
-        stage.write(name, config_rb::text(&self.settings, own, self.root, node))?;
+        let mut own = own.clone();
+        // A `sudo_command` may drop the environment.
+        if let Some(acceptance) = licence::acceptance(&self.settings, &self.flavour) {
+            own.entry("chef_license").or_insert(acceptance.into());
+        }
+        stage.write(name, config_rb::text(&self.settings, &own, self.root, node))?;
         let dna = dna(&self.settings, source)?;
         stage.write("dna.json", Value::Object(dna).to_string())?;
         stage.write("validation.pem", VALIDATION_KEY)?;
@@ -147,6 +153,14 @@ impl Plan<'_> {
             stage.write(format!("nodes/{}.json", other.name), json)?;
         }
         Ok(())
+    }
+}
+
+/// A configured path of the workstation; `~/` is the home directory.
+pub fn local_path(cx: &Context, text: &str) -> PathBuf {
+    match text.strip_prefix("~/").zip(std::env::home_dir()) {
+        Some((rest, home)) => home.join(rest),
+        None => cx.root.join(text),
     }
 }
 
@@ -165,7 +179,7 @@ pub fn entries(stage: &Stage) -> Result<Vec<PathBuf>> {
     Ok(entries)
 }
 
-/// Every file below what is managed, by its path.
+/// Every file and directory below what is managed, by its path.
 fn managed(stage: &Path) -> Result<Vec<String>> {
     let mut found = Vec::new();
     for name in MANAGED {
@@ -176,10 +190,15 @@ fn managed(stage: &Path) -> Result<Vec<String>> {
 
 fn list(path: &Path, name: &str, found: &mut Vec<String>) -> Result<()> {
     if path.is_dir() {
+        let before = found.len();
         for entry in std::fs::read_dir(path)? {
             let entry = entry?;
             let name = format!("{name}/{}", entry.file_name().to_string_lossy());
             list(&entry.path(), &name, found)?;
+        }
+        // An empty data bag is a data bag, but an empty directory is not a cookbook.
+        if found.len() > before || !name.starts_with("cookbooks/") {
+            found.push(name.to_owned());
         }
     } else if path.exists() {
         found.push(name.to_owned());

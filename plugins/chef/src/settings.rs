@@ -54,7 +54,7 @@ pub struct Settings {
     /// File with the secret of encrypted data bags.
     pub encrypted_data_bag_secret_key_path: List<String>,
 
-    /// The product to install; default: `chef`, of the `cinc_` provisioners `cinc`.
+    /// The product to install, such as `chef-ice` for Chef 19; default: `chef`, of the `cinc_` provisioners `cinc`.
     pub product_name: Option<String>,
     /// Version to install; default: the latest.
     pub product_version: Option<Text>,
@@ -62,8 +62,8 @@ pub struct Settings {
     pub channel: Option<Text>,
     /// `once`: only if it is missing; `always`; `skip`.
     pub install_strategy: Strategy,
-    /// Package to install in place of the one that the download service selects: `rpm`, `deb` or
-    /// `sh`.
+    /// Package to install in place of the one that the download service selects: `rpm`, `deb`,
+    /// `sh`, `dmg`, `pkg`, `bff`, `p5p`, `solaris`, or on Windows `msi`.
     pub download_url: Option<String>,
     /// SHA-256 of the package of `download_url`.
     pub checksum: Option<String>,
@@ -78,9 +78,10 @@ pub struct Settings {
     pub chef_omnibus_install_options: Option<String>,
     /// Directory in which Chef is installed; default: `/opt/PRODUCT`.
     pub chef_omnibus_root: Option<String>,
-    /// Whether you accept the licence of Chef: `accept`, `accept-silent`, `accept-no-persist`.
+    /// Whether you accept the licence of Chef: `accept`, `accept-silent`, `accept-no-persist`;
+    /// default: what is accepted on the workstation.
     pub chef_license: Option<Text>,
-    /// Licence key, in the environment as `CHEF_LICENSE_KEY`.
+    /// Licence key for the download and for the client; default: `CHEF_LICENSE_KEY`.
     pub chef_license_key: Option<Text>,
     /// Licence servers, in the environment as `CHEF_LICENSE_SERVER`.
     pub chef_license_server: List<Text>,
@@ -88,7 +89,7 @@ pub struct Settings {
     pub platform: Option<Text>,
     /// Without effect, as `platform`.
     pub platform_version: Option<Text>,
-    /// Without effect, as `platform`.
+    /// On Windows: architecture of the package; default: that of the machine.
     pub architecture: Option<Text>,
     /// On Windows: another name of `download_url`.
     pub install_msi_url: Option<String>,
@@ -148,11 +149,11 @@ pub struct Settings {
     pub chef_binary: Option<String>,
     /// Options of `chef_binary`; default: `-z`.
     pub chef_options: Option<String>,
-    /// Log level of the client; default: `warn`.
+    /// Log level of the client unless `log_level` sets one; default: `warn`.
     pub chef_log_level: Option<Text>,
     /// Output format of the client; default: `doc`.
     pub chef_output_format: Option<Text>,
-    /// Without effect: nothing is left on the workstation.
+    /// Whether each converge starts without the node of the previous one; default: true.
     pub clean_dokken_sandbox: Option<bool>,
     /// Without effect: the driver knows the engine.
     pub docker_host_url: Option<String>,
@@ -183,7 +184,9 @@ pub enum Strategy {
 impl Settings {
     /// The section of `cx`.
     pub fn of(cx: &Context) -> Result<Self> {
-        let mut settings: Self = cx.section.written().parse()?;
+        let mut section = cx.section.written();
+        crate::cinc::rename_keys(&mut section);
+        let mut settings: Self = section.parse()?;
         settings.shell = cx.shell();
         if cx.debug && settings.log_level.is_none() {
             settings.log_level = Some(Text("debug".into()));

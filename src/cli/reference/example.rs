@@ -7,7 +7,7 @@ use super::excerpts::{Excerpts, TECHNOLOGIES};
 /// The directory below `plugins/` in which the plugin is; none where it is somebody else's.
 pub fn technology(kind: Kind, name: &str) -> Option<&'static str> {
     let wanted = match (kind, name) {
-        (Kind::Provisioner, "dokken") => "chef",
+        (Kind::Provisioner, "dokken" | "policyfile_zero" | "nodes") => "chef",
         (_, "dokken") => "docker",
         (Kind::Transport, "sftp" | "rsync" | "speedy_ssh") => "ssh",
         (Kind::Verifier, "cinc_auditor" | "cinc-auditor") => "inspec",

@@ -49,10 +49,14 @@ impl Server {
                     Some(body) => ("200 OK", body.as_str()),
                     None => ("404 Not Found", ""),
                 };
+                let name = match path.as_str() {
+                    "/download" => "Content-Disposition: attachment; filename=\"chef-18.sh\"\r\n",
+                    _ => "",
+                };
                 noted.lock().unwrap().push(path);
                 let length = body.len();
                 let answer = format!(
-                    "HTTP/1.1 {status}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}"
+                    "HTTP/1.1 {status}\r\n{name}Content-Length: {length}\r\nConnection: close\r\n\r\n{body}"
                 );
                 stream.write_all(answer.as_bytes()).await.unwrap();
             }
@@ -153,6 +157,7 @@ async fn a_script_that_is_not_there_is_named() {
     );
     let wanted = format!("download of {}/install.sh failed", server.url);
     assert!(error.message.contains(&wanted), "{}", error.message);
+    assert!(error.message.contains("404"), "{}", error.message);
     assert!(!bench.said().contains("private"), "a licence is a secret");
 }
 
@@ -196,4 +201,18 @@ async fn an_installation_that_fails_is_reported_with_its_last_words() {
         .unwrap_err();
     assert_eq!(error.exit_code, Some(3));
     assert!(error.message.contains("no space left"), "{}", error.message);
+}
+
+#[tokio::test]
+async fn a_package_without_a_file_name_is_known_by_the_answer_or_its_content() {
+    if !python() {
+        return;
+    }
+    for (path, first_line) in [("/download", ""), ("/latest", "#!/bin/sh\n")] {
+        let bench = Bench::new();
+        let server = Server::with(&[(path, format!("{first_line}{}", script(&bench)))]).await;
+        let values = json!({"download_url": format!("{}{path}?p=el&m=x86_64", server.url)});
+        converge(&bench, "chef_infra", values).await.unwrap();
+        assert!(bench.has("made"), "{path}");
+    }
 }

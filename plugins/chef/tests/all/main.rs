@@ -4,3 +4,4 @@
 mod bench;
 mod converge;
 mod install;
+mod test_kitchen;

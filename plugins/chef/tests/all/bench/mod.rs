@@ -96,7 +96,7 @@ impl Bench {
         let mut values = json!({
             "sudo": false, "install_strategy": "skip", "chef_omnibus_root": self.path("opt"),
             "root_path": self.path("kitchen"), "run_list": ["recipe[app]"],
-            "attributes": {"dir": self.path("")},
+            "attributes": {"dir": self.path("")}, "chef_license": "accept-no-persist",
         });
         let all = values.as_object_mut().unwrap();
         let more: Map<String, Value> = serde_json::from_value(more).unwrap();

@@ -1,0 +1,109 @@
+//! Expands the roles of a run list on the workstation.
+
+use std::path::{Path, PathBuf};
+
+use banquet_sdk::{Error, Result};
+use serde_json::Value;
+
+/// The recipes of `run_list`, each once and in order. A role that is in none of the directories
+/// `roles` adds nothing; the client reports it.
+pub fn recipes(run_list: &[&str], roles: &[PathBuf], environment: &str) -> Result<Vec<String>> {
+    let mut pending: Vec<String> = run_list.iter().rev().map(|it| (*it).to_owned()).collect();
+    let (mut recipes, mut seen_roles) = (Vec::new(), Vec::new());
+    while let Some(entry) = pending.pop() {
+        let inside = |kind: &str| entry.strip_prefix(kind)?.strip_suffix(']');
+        if let Some(role) = inside("role[") {
+            if !seen_roles.contains(&entry) {
+                pending.extend(of_role(role, roles, environment)?.into_iter().rev());
+                seen_roles.push(entry);
+            }
+            continue;
+        }
+        let recipe = inside("recipe[").unwrap_or(&entry);
+        let recipe = recipe.split('@').next().unwrap_or(recipe).to_owned();
+        if !recipes.contains(&recipe) {
+            recipes.push(recipe);
+        }
+    }
+    Ok(recipes)
+}
+
+fn of_role(name: &str, directories: &[PathBuf], environment: &str) -> Result<Vec<String>> {
+    // A later directory overwrites an earlier one on the instance.
+    for directory in directories.iter().rev() {
+        let json = directory.join(format!("{name}.json"));
+        if json.is_file() {
+            return of_json_role(&json, environment);
+        }
+        if let Ok(text) = std::fs::read_to_string(directory.join(format!("{name}.rb"))) {
+            return Ok(of_ruby_role(&text));
+        }
+    }
+    Ok(Vec::new())
+}
+
+fn of_json_role(path: &Path, environment: &str) -> Result<Vec<String>> {
+    let failed = |error: String| Error::action(format!("read {}: {error}", path.display()));
+    let text = std::fs::read(path).map_err(|error| failed(error.to_string()))?;
+    let role: Value = serde_json::from_slice(&text).map_err(|error| failed(error.to_string()))?;
+    let list = role["env_run_lists"][environment].as_array();
+    let entries = list.or(role["run_list"].as_array()).into_iter().flatten();
+    Ok(entries
+        .filter_map(Value::as_str)
+        .map(String::from)
+        .collect())
+}
+
+/// The quoted texts or the `%w` words of the call of `run_list`, which may span lines.
+fn of_ruby_role(text: &str) -> Vec<String> {
+    let lines = text
+        .lines()
+        .map(|line| line.split('#').next().unwrap_or(line).trim());
+    let mut call = String::new();
+    for line in lines.skip_while(|line| !line.starts_with("run_list")) {
+        call = format!("{call} {line}");
+        let is_open = call.matches(['(', '[', '{']).count() > call.matches([')', ']', '}']).count();
+        if !is_open && !call.trim_end().ends_with([',', '\\']) {
+            break;
+        }
+    }
+    if let Some((_, words)) = call.split_once("%w") {
+        let words = words.get(1..).unwrap_or_default();
+        let words = match words.strip_suffix(']') {
+            Some(words) => words,
+            None => words.trim_end_matches([')', '}']),
+        };
+        return words.split_whitespace().map(String::from).collect();
+    }
+    call.split(['"', '\''])
+        .skip(1)
+        .step_by(2)
+        .map(String::from)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn roles_in_json_and_ruby_are_expanded_once() {
+        let roles = tempfile::tempdir().unwrap();
+        for (name, text) in [
+            (
+                "a.json",
+                r#"{"run_list": ["no"], "env_run_lists": {"test": ["role[b]", "x"]}}"#,
+            ),
+            (
+                "b.rb",
+                "name 'b'\nrun_list(\n  'recipe[y::z@1.0]', # it's y\n  \"role[c]\"\n)\ndescription 'no'",
+            ),
+            ("c.rb", "run_list %w(role[a] recipe[w])\n"),
+        ] {
+            std::fs::write(roles.path().join(name), text).unwrap();
+        }
+        let run_list = ["role[a]", "role[missing]", "recipe[x]"];
+        let recipes = recipes(&run_list, &[roles.path().into()], "test").unwrap();
+        assert_eq!(recipes, ["y::z", "w", "x"]);
+    }
+}
