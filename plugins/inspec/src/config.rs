@@ -211,14 +211,26 @@ impl Config {
     }
 }
 
+/// The key of Test Kitchen's base verifier that selects the tests.
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
+pub(crate) struct SuiteName {
+    /// Name of the directory with the suite's tests; default: the name of the suite.
+    suite_name: Option<Text>,
+}
+
 /// Where the suite's own tests are: in `inspec` where another framework's stand beside them.
 /// `test/recipes` is looked into before `test/integration`.
 pub fn own(cx: &Context) -> Result<Found> {
     let recipes = cx.root.join("test/recipes");
+    // busser has chosen the directory already.
+    let name = cx.config::<SuiteName>()?.suite_name;
+    let name = name.filter(|_| cx.plugins.verifier != "busser");
+    let name = name.as_ref().map_or(&cx.tests_name, |name| &name.0);
     let base = if recipes.is_dir() {
-        recipes.join(&cx.tests_name)
+        recipes.join(name)
     } else {
-        cx.tests()
+        cx.test_dir.join(name)
     };
     let directory = if OTHERS.iter().any(|other| base.join(other).exists()) {
         base.join("inspec")

@@ -73,6 +73,7 @@ impl Verifier for Inspec {
     fn info(&self) -> PluginInfo {
         PluginInfo::of::<Config>(self.name, "InSpec or Cinc Auditor against the instance")
             .with::<licence::Acceptance>()
+            .with::<config::SuiteName>()
             .with::<Base>()
             .paths(Base::paths())
             .paths([

@@ -338,3 +338,13 @@ async fn basic_authentication_of_winrm_takes_effect() {
     bench.verify_as(&cx, &mut State::in_memory()).await.unwrap();
     assert_eq!(seen(&bench)["options"]["winrm_transport"], "plaintext");
 }
+
+#[tokio::test]
+async fn suite_name_selects_the_tests_of_another_suite() {
+    let Some(bench) = bench() else { return };
+    let bench = bench
+        .file("test/integration/web/a.rb", "")
+        .file("test/integration/common/a.rb", "");
+    let cases = verify(&bench, json!({"suite_name": "common"})).await;
+    assert_eq!(results(&cases.unwrap()), ["+ only: common"]);
+}
