@@ -11,7 +11,8 @@ use super::{Base, Stage, Sudo, Tail, Watch, download, prefixed, upload, variable
 use crate::process::Collect;
 
 /// Shell functions for code that runs with [`Guest`]: `packages_update`, `packages_install NAME...`
-/// by whatever installs packages there, and `fetch URL FILE`.
+/// by whatever installs packages there, and `fetch URL FILE`. A failed `fetch` leaves no file, and
+/// prints the address (without credentials and query) and the reason.
 pub const PACKAGES: &str = r#"
 have() { command -v "$1" >/dev/null 2>&1; }
 packages_update() {
@@ -38,10 +39,21 @@ packages_install() {
     fi
 }
 fetch() {
-    if have curl; then curl -fsSL --retry 3 -o "$2" "$1"
-    elif have wget; then wget -q -O "$2" "$1"
-    else echo "neither curl nor wget to download $1" >&2; return 1
-    fi
+    if have curl; then fetch_output=$(curl -fsSL --retry 3 -o "$2" "$1" 2>&1)
+    elif have wget; then fetch_output=$(LC_ALL=C wget -O "$2" "$1" 2>&1)
+    elif have python3; then
+        fetch_output=$(python3 -c 'import sys, urllib.request
+try: urllib.request.urlretrieve(*sys.argv[1:])
+except Exception as error: sys.exit("python3: %s" % error)' "$1" "$2" 2>&1)
+    else fetch_output='error: the instance has no curl, wget or python3'; false
+    fi && return
+    fetch_code=$?
+    rm -f "$2"
+    fetch_reason=$(printf '%s\n' "$fetch_output" |
+        grep -iE '^(curl|wget|python3): |error|failed|denied|no such|unsupported' | tail -n 1)
+    printf 'download of %s failed: %s\n' "$1" "${fetch_reason:-exit code $fetch_code}" |
+        sed -e 's,://[^/ ]*@,://,g' -e 's,\(://[^? ]*\)?[^ ]*,\1,g' >&2
+    return "$fetch_code"
 }
 "#;
 
@@ -167,5 +179,77 @@ impl<'a> Guest<'a> {
         let changes = work.await;
         self.downloads().await;
         Ok(Converged { changes: changes? })
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::io::{BufRead, BufReader, Write};
+    use std::net::TcpListener;
+    use std::process::{Command, Output};
+
+    use super::PACKAGES;
+    use crate::tool::on_path;
+
+    /// Runs `fetch` in `directory`, on a machine whose only download tool is `tool`.
+    fn fetch_with(tool: &str, url: &str, directory: &std::path::Path) -> Output {
+        let code = format!("{PACKAGES}\nhave() {{ [ \"$1\" = {tool} ]; }}\nfetch \"$0\" file");
+        let mut command = Command::new("sh");
+        command.args(["-c", &code, url]).current_dir(directory);
+        command.env("no_proxy", "127.0.0.1").output().unwrap()
+    }
+
+    /// Answers one request, and returns the address of the server.
+    fn serve_once(status: &'static str) -> String {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            lines.take_while(|line| !line.is_empty()).for_each(drop);
+            write!(stream, "HTTP/1.0 {status}\r\nContent-Length: 2\r\n\r\nhi").unwrap();
+        });
+        address
+    }
+
+    fn installed_tools() -> impl Iterator<Item = &'static str> {
+        let tools = ["curl", "wget", "python3"].into_iter();
+        tools.filter(|tool| on_path(tool).is_some())
+    }
+
+    #[test]
+    fn every_tool_downloads() {
+        for tool in installed_tools() {
+            let directory = tempfile::tempdir().unwrap();
+            let url = format!("http://{}/install.sh", serve_once("200 OK"));
+            let output = fetch_with(tool, &url, directory.path());
+            assert!(output.status.success(), "{tool}: {output:?}");
+            assert_eq!(std::fs::read(directory.path().join("file")).unwrap(), b"hi");
+        }
+    }
+
+    #[test]
+    fn failed_download_names_address_and_reason_and_leaves_no_file() {
+        for tool in installed_tools() {
+            let directory = tempfile::tempdir().unwrap();
+            let url = format!("http://{}/install.sh", serve_once("404 Not Found"));
+            let output = fetch_with(tool, &format!("{url}?token=secret"), directory.path());
+            let message = String::from_utf8_lossy(&output.stderr);
+            let reason = message.strip_prefix(&format!("download of {url} failed: "));
+            assert!(reason.is_some_and(|it| it.contains("404")), "{message}");
+            assert!(!output.status.success() && !message.contains("secret"));
+            assert!(!directory.path().join("file").exists(), "{tool}");
+        }
+    }
+
+    #[test]
+    fn missing_download_tool_is_reported_without_credentials() {
+        let directory = tempfile::tempdir().unwrap();
+        let output = fetch_with("none", "http://me:secret@127.0.0.1/x", directory.path());
+        assert_eq!(
+            String::from_utf8_lossy(&output.stderr),
+            "download of http://127.0.0.1/x failed: error: the instance has no curl, wget or python3\n"
+        );
+        assert!(!output.status.success());
     }
 }
