@@ -11,7 +11,7 @@ use shell_words::quote;
 use crate::play::{self, TOOL};
 use crate::recap::Recap;
 use crate::settings::Config;
-use crate::{install, inventory};
+use crate::{conventions, install, inventory};
 
 /// What the instance is called in its own inventory, as in kitchen-ansible.
 const OWN: &str = "localhost";
@@ -94,12 +94,7 @@ async fn stage(cx: &Context, config: &Config) -> Result<Files> {
     stage.copy(&playbook, &name, &all)?;
     roles(cx, config, &stage).await?;
     directories(cx, config, &stage).await?;
-    let cfg = play::file(
-        cx,
-        "ansible_cfg_path",
-        config.ansible_cfg_path.as_ref(),
-        "ansible.cfg",
-    )?;
+    let cfg = play::ansible_cfg(cx, config);
     let configured = match cfg.filter(|_| !config.ignore_ansible_cfg) {
         Some(cfg) => stage.copy(&cfg, "ansible.cfg", &all).map(|()| true)?,
         None if config.ansible_cfg_overwrite => stage
@@ -127,6 +122,7 @@ async fn stage(cx: &Context, config: &Config) -> Result<Files> {
     let vaults = vaults(cx, config, &stage)?;
     let variables = variables(cx, config, &stage)?;
     let inventory = inventory(cx, config, &stage)?;
+    conventions::stage(cx, config, &stage, inventory.as_deref() == Some(INVENTORY))?;
     Ok(Files {
         stage,
         playbook: name,
@@ -290,7 +286,7 @@ fn program(config: &Config) -> String {
 /// Code before the play: known hosts, keys, roles and collections.
 fn prepare(guest: &Guest<'_>, config: &Config, files: &Files) -> String {
     let root = quote(guest.root()).into_owned();
-    let mut lines = Vec::new();
+    let mut lines = conventions::commands(guest.cx, config, guest.root());
     for host in &config.ssh_known_hosts.0 {
         let (host, port) = host.split_once(':').unwrap_or((host, "22"));
         lines.push(format!(

@@ -1,10 +1,12 @@
 //! Ansible playbooks: on the instance itself, as kitchen-ansible has it, or from the workstation, as
 //! kitchen-ansiblepush has it. Both know the cluster: every member is in the inventory.
 
+mod conventions;
 mod guest;
 mod install;
 mod inventory;
 mod play;
+mod preflight;
 mod provisioner;
 mod recap;
 mod settings;

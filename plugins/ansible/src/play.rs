@@ -45,6 +45,14 @@ pub fn file(
     }
 }
 
+/// The Ansible configuration. As in kitchen-ansible, a configured file may be missing.
+pub fn ansible_cfg(cx: &Context, config: &Config) -> Option<PathBuf> {
+    match &config.ansible_cfg_path {
+        Some(configured) => Some(cx.root.join(configured)).filter(|path| path.exists()),
+        None => tool::lookup(cx, Some(TOOL), "ansible.cfg", Path::is_file),
+    }
+}
+
 /// The directory that `roles_path` names, or the one that is looked up; and whether it is a single
 /// role.
 pub fn roles(cx: &Context, config: &Config) -> Result<(PathBuf, bool)> {

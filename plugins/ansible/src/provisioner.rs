@@ -1,14 +1,14 @@
 //! The provisioner, under both of its names.
 
 use banquet_sdk::{
-    Alternative, Connection, Context, Converged, Finding, LocalPath, PluginInfo, Provisioner,
-    Result, State, WeakSetting, async_trait,
+    Alternative, Connection, Context, Converged, Error, Finding, LocalPath, PluginInfo,
+    Provisioner, Result, State, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::tool::{Base, Guest};
 use banquet_sdk_tools::weaker;
 
 use crate::settings::{Config, Place, WithoutEffect};
-use crate::{guest, play, workstation};
+use crate::{guest, play, preflight, workstation};
 
 /// Runs a playbook.
 #[derive(Clone, Copy, Debug)]
@@ -86,12 +86,24 @@ impl Provisioner for Ansible {
 
     fn check(&self, cx: &Context) -> Result<()> {
         let config: Config = cx.config()?;
-        if matches!(self.place(&config), Place::Instance) {
-            cx.needs_posix("Ansible without `run_from: workstation`")?;
+        preflight::check(cx, &config, self.place(&config))
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        match (cx.config(), cx.config()) {
+            (Ok(config), Ok(ignored)) => preflight::warnings(cx, &config, &ignored),
+            // `check` reports invalid settings.
+            _ => Vec::new(),
         }
-        play::playbook(cx, &config)?;
-        play::vault_files(cx, &config)?;
-        Ok(())
+    }
+
+    fn check_workstation(&self, cx: &Context) -> Result<()> {
+        match cx.config() {
+            Ok(config) if self.place(&config) == Place::Workstation => {
+                workstation::check_program(cx, &config)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// The recap of Ansible lists the changes.

@@ -142,7 +142,8 @@ pub struct Config {
     /// Directory with lookups; default: `lookup_plugins`, looked up likewise.
     #[serde(deserialize_with = "or_false")]
     pub lookup_plugins_path: Option<String>,
-    /// Files and directories to put into `root_path`, each under its own name.
+    /// Files and directories to put into `root_path`, each under its own name; default:
+    /// `additional_copy`, looked up as the playbook is.
     #[serde(deserialize_with = "or_false")]
     pub additional_copy_path: Option<List<String>>,
     /// Files and directories to put into `root_path`, each under its path.

@@ -46,11 +46,8 @@ pub async fn converge(cx: &Context, config: &Config, base: &Base, push: bool) ->
         ("ftp_proxy", &base.ftp_proxy),
         ("no_proxy", &base.no_proxy),
     ];
-    let generated = config.generate_inv && own_inventory(config).is_none();
-    if generated && cx.target() == Target::Other {
-        let message = "Ansible on the workstation cannot go the way of this transport";
-        return Err(Error::config("/run_from", message)
-            .hint("Use the transport ssh, or run it on the instance: `run_from: instance`."));
+    if generates_inventory(config) && cx.target() == Target::Other {
+        return Err(unreachable_transport(cx));
     }
     let mut run = Run {
         cx,
@@ -66,6 +63,34 @@ pub async fn converge(cx: &Context, config: &Config, base: &Base, push: bool) ->
     let ended = run.all().await;
     run.hang_up().await;
     ended
+}
+
+/// Whether the kitchen writes the inventory, and so must know how Ansible reaches the instance.
+pub fn generates_inventory(config: &Config) -> bool {
+    config.generate_inv && own_inventory(config).is_none()
+}
+
+/// The error for a transport that Ansible has no connection plugin for.
+pub fn unreachable_transport(cx: &Context) -> Error {
+    let is_explicit = cx.section.values.contains_key("run_from");
+    let key = if is_explicit { "/run_from" } else { "/name" };
+    Error::config(
+        key,
+        "Ansible on the workstation cannot go the way of this transport",
+    )
+    .hint("Use the transport ssh, or run it on the instance: `run_from: instance`.")
+}
+
+/// Fails if the workstation has no `ansible-playbook`.
+pub fn check_program(cx: &Context, config: &Config) -> Result<()> {
+    let program = name(cx, config);
+    tool::needs(&program, INSTALL)
+        .map(drop)
+        .map_err(|mut error| {
+            // A hook may still create a program that is given by its path.
+            error.missing = program.contains('/');
+            error
+        })
 }
 
 /// What is missing on the workstation.
@@ -169,7 +194,7 @@ impl Run<'_> {
         if config.ignore_ansible_cfg || (self.push && configured.is_none()) {
             return Ok(None);
         }
-        play::file(cx, "ansible_cfg_path", configured, "ansible.cfg")
+        Ok(play::ansible_cfg(cx, config))
     }
 
     /// Whether the transport takes any host key; Ansible is to be no less strict.

@@ -483,3 +483,30 @@ async fn a_playbook_that_is_not_there_is_the_configurations_error() {
         assert!(error.message.ends_with(message), "{error}");
     }
 }
+
+#[tokio::test]
+async fn files_of_kitchen_ansible_arrive_without_being_configured() {
+    let bench = Bench::new()
+        .file("default.yml", "")
+        .file("spec/spec_helper.rb", "helper")
+        .file("spec/key", "")
+        .file("test/integration/additional_copy/file", "more");
+    let values = json!({
+        "hosts": "servers", "require_ansible_repo": false, "require_plays": false,
+        "private_key": "spec/key", "ansible_cfg_path": "gone.cfg",
+        "ansible_playbook_command": "ls -l spec/key",
+    });
+    bench.converge(Ansible::playbook(), values).await.unwrap();
+    assert_eq!(bench.read("kitchen/spec/spec_helper.rb"), "helper");
+    assert_eq!(bench.read("kitchen/additional_copy/file"), "more");
+    assert!(
+        bench
+            .read("kitchen/hosts")
+            .ends_with("[servers]\nlocalhost\n")
+    );
+    assert!(
+        bench.printed().contains("-rw-------"),
+        "{}",
+        bench.printed()
+    );
+}
