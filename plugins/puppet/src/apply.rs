@@ -42,7 +42,7 @@ pub async fn converge(cx: &Context, config: &Config, mut guest: Guest<'_>) -> Re
     if config.puppet_apply_command.is_none() {
         find(&guest, config).await?;
     }
-    let clean = prepare::clean(config);
+    let clean = prepare::clean(config, &files);
     guest
         .must("remove what earlier converges left", &clean)
         .await?;
@@ -116,6 +116,9 @@ fn apply(config: &Config, files: &Files, root: &str) -> String {
     let paths: Vec<String> = own.into_iter().chain(config.facterlib.clone()).collect();
     if !paths.is_empty() {
         variables.push(format!("FACTERLIB={}", paths.join(":")));
+    }
+    if !config.require_puppet_collections && config.puppet_environment.is_none() {
+        variables.push(format!("MANIFESTDIR={root}/manifests"));
     }
     let mut words = vec![
         config.program(),

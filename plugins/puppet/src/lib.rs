@@ -4,6 +4,7 @@
 mod apply;
 mod install;
 mod log;
+mod preflight;
 mod prepare;
 mod provisioner;
 mod settings;

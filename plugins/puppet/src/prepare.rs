@@ -7,7 +7,7 @@ use crate::settings::Config;
 use crate::stage::Files;
 
 /// Takes away what earlier converges left outside `root_path`.
-pub fn clean(config: &Config) -> String {
+pub fn clean(config: &Config, files: &Files) -> String {
     let directory = config.puppet_dir();
     let mut old = vec![
         config.hiera_data_remote().to_owned(),
@@ -15,7 +15,7 @@ pub fn clean(config: &Config) -> String {
         format!("{directory}/hiera.yaml"),
         format!("{directory}/fileserver.conf"),
     ];
-    if config.spec_files_path.is_some() {
+    if files.specs {
         old.push(config.spec_files_remote_path.clone());
     }
     if let Some(environment) = &config.puppet_environment {

@@ -7,7 +7,7 @@ use banquet_sdk::{
 use banquet_sdk_tools::tool::{self, Base, Guest};
 
 use crate::settings::{Config, WithoutEffect};
-use crate::{apply, stage};
+use crate::{apply, preflight, stage};
 
 /// Applies manifests on the instance.
 #[derive(Clone, Copy, Debug, Default)]
@@ -37,8 +37,19 @@ impl Provisioner for Puppet {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        cx.needs_posix("provisioner puppet_apply")?;
-        stage::manifest(cx, &cx.config()?).map(drop)
+        preflight::check(cx, &cx.config()?)
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        // `check` reports invalid settings.
+        cx.config()
+            .map(|config| preflight::warnings(&config))
+            .unwrap_or_default()
+    }
+
+    fn check_workstation(&self, cx: &Context) -> Result<()> {
+        cx.config()
+            .map_or(Ok(()), |config| preflight::check_workstation(cx, &config))
     }
 
     fn reports_changes(&self, cx: &Context) -> Result<()> {

@@ -21,7 +21,7 @@ pub struct Config {
     pub modules_path: Option<String>,
     /// `metadata.json` that makes the project a module; default: the one that is looked up.
     pub metadata_json_path: Option<String>,
-    /// If the project is a module: names of files and directories that are not copied.
+    /// Names of files and directories at the top of each module that are not copied.
     #[serde(default = "specs")]
     pub ignored_paths_from_root: List<String>,
     /// File that names modules to download; default: `Puppetfile`, looked up.
@@ -173,7 +173,7 @@ pub struct Config {
     pub puppet_git_init: Option<String>,
     /// Number of a pull request of `puppet_git_init` to check out.
     pub puppet_git_pr: Option<Text>,
-    /// Directory of specs to copy to the instance; default: none.
+    /// Directory of specs to copy to the instance; default: `spec`, looked up.
     pub spec_files_path: Option<String>,
     /// Directory of the instance for the specs.
     #[serde(default = "spec_place")]

@@ -1,5 +1,6 @@
 //! The files that go to the instance.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Stdin};
@@ -148,27 +149,12 @@ fn manifests(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     }
 }
 
-/// Those that are downloaded, the project where it is one, and those of `modules_path`; the first
-/// of a name wins.
+/// The project if it is a module, then the modules of `modules_path`; the first of a name wins.
+/// All of them replace downloaded modules of the same name.
 async fn modules(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     stage.directory("modules")?;
     download(cx, config, stage).await?;
-    if let Some((name, path)) = own_module(cx, config)? {
-        let excluded = |path: &Path| {
-            let name = file_name(path);
-            let ignored = &config.ignored_paths_from_root.0;
-            name.starts_with('.')
-                || ["modules", "pkg"].contains(&name.as_str())
-                || ignored.iter().any(|it| name.ends_with(it.as_str()))
-        };
-        stage.directory(format!("modules/{name}"))?;
-        for entry in entries(&path)? {
-            if !excluded(&entry) {
-                let to = format!("modules/{name}/{}", file_name(&entry));
-                stage.copy(&entry, to, &|_| true)?;
-            }
-        }
-    }
+    let mut local: BTreeMap<String, PathBuf> = own_module(cx, config)?.into_iter().collect();
     let paths = match &config.modules_path {
         Some(configured) => configured
             .split(':')
@@ -182,20 +168,41 @@ async fn modules(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
                 .await;
             continue;
         }
-        for module in entries(&path)?.iter().filter(|path| path.is_dir()) {
-            let to = format!("modules/{}", file_name(module));
-            let name = file_name(module);
-            let keep = |path: &Path| !["spec", "pkg", ".git"].contains(&&*file_name(path));
-            if !name.starts_with('.') && !stage.path().join(&to).exists() {
-                stage.copy(module, to, &keep)?;
+        for module in entries(&path)? {
+            let name = file_name(&module);
+            if module.is_dir() && !name.starts_with('.') {
+                local.entry(name).or_insert(module);
             }
+        }
+    }
+    for (name, path) in local {
+        copy_module(config, &path, &format!("modules/{name}"), stage)?;
+    }
+    Ok(())
+}
+
+/// Copies a module. Exclusions apply only to its top directory: `manifests/pkg/` is code.
+fn copy_module(config: &Config, from: &Path, to: &str, stage: &Stage) -> Result<()> {
+    let downloaded = stage.path().join(to);
+    if downloaded.exists() {
+        std::fs::remove_dir_all(downloaded)?;
+    }
+    stage.directory(to)?;
+    let ignored = &config.ignored_paths_from_root.0;
+    for entry in entries(from)? {
+        let name = file_name(&entry);
+        let excluded = name.starts_with('.')
+            || ["modules", "pkg"].contains(&name.as_str())
+            || ignored.iter().any(|it| name.ends_with(it.as_str()));
+        if !excluded && entry.exists() {
+            stage.copy(&entry, format!("{to}/{name}"), &|_| true)?;
         }
     }
     Ok(())
 }
 
 /// The name of the project as a module, where `metadata.json` has one, and where it is.
-fn own_module(cx: &Context, config: &Config) -> Result<Option<(String, PathBuf)>> {
+pub fn own_module(cx: &Context, config: &Config) -> Result<Option<(String, PathBuf)>> {
     let key = "metadata_json_path";
     let configured = config.metadata_json_path.as_deref();
     let Some(path) = find(cx, key, configured, &["metadata.json"])? else {
@@ -212,6 +219,9 @@ fn own_module(cx: &Context, config: &Config) -> Result<Option<(String, PathBuf)>
         .as_str()
         .ok_or_else(|| failed("there is none".into()))?;
     let name = name.rsplit(['-', '/']).next().unwrap_or(name);
+    if name.is_empty() || name.starts_with('.') {
+        return Err(failed(format!("{name:?} is not a valid name")));
+    }
     Ok(Some((name.to_owned(), cx.root.clone())))
 }
 
@@ -337,10 +347,13 @@ pub fn scalar(value: &Value) -> Option<String> {
 }
 
 fn specs(cx: &Context, config: &Config, stage: &Stage) -> Result<bool> {
-    let Some(configured) = &config.spec_files_path else {
+    let from = match &config.spec_files_path {
+        Some(configured) => Some(tool::required(cx, "spec_files_path", configured)?),
+        None => tool::lookup(cx, Some(TOOL), "spec", Path::is_dir),
+    };
+    let Some(from) = from else {
         return Ok(false);
     };
-    let from = tool::required(cx, "spec_files_path", configured)?;
     let keep = |path: &Path| !config.ignore_spec_fixtures || file_name(path) != "fixtures";
     stage.copy(&from, "spec", &keep).map(|()| true)
 }
@@ -367,6 +380,17 @@ mod tests {
     use banquet_sdk_testing::members;
 
     use super::*;
+
+    #[test]
+    fn a_local_module_replaces_a_downloaded_one() {
+        let root = tempfile::tempdir().unwrap();
+        let stage = Stage::new(&root.path().join(".kitchen")).unwrap();
+        stage.write("modules/web/downloaded", "").unwrap();
+        std::fs::write(root.path().join("local"), "").unwrap();
+        copy_module(&Config::default(), root.path(), "modules/web", &stage).unwrap();
+        let module = stage.path().join("modules/web");
+        assert_eq!(entries(&module).unwrap(), [module.join("local")]);
+    }
 
     #[test]
     fn every_fact_of_a_member_is_an_external_fact() {

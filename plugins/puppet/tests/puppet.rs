@@ -224,3 +224,22 @@ async fn modules_of_a_puppetfile_are_downloaded() {
     assert_eq!(error.kind, ErrorKind::Action);
     assert!(error.message.starts_with("r10k of "), "{error}");
 }
+
+#[tokio::test]
+async fn specs_and_nested_directories_of_modules_arrive() {
+    let Some(machine) = Machine::of("puppet").await else {
+        return;
+    };
+    let machine = machine
+        .file("modules/web/manifests/pkg/apt.pp", "")
+        .file("modules/web/pkg/old.tar", "")
+        .file("modules/web/vendor/gem", "")
+        .file("spec/web_spec.rb", "");
+    let values = json!({"puppet_apply_command": "true", "ignored_paths_from_root": ["vendor"]});
+    machine.converge(&Puppet, own(values)).await.unwrap();
+    let files = "find /tmp/kitchen/modules /etc/puppet/spec -type f";
+    assert_eq!(
+        machine.prints(files).await,
+        "/tmp/kitchen/modules/web/manifests/pkg/apt.pp\n/etc/puppet/spec/web_spec.rb\n"
+    );
+}
