@@ -68,7 +68,9 @@ packages_update && packages_install salt-minion salt-common",
         .next()
         .unwrap_or_default();
     Ok(Some(format!(
-        "command -v {program} >/dev/null || {{ {install}\n}} || exit",
+        "command -v {program} >/dev/null || {{
+! have locale-gen || as_root locale-gen en_US.UTF-8
+{install}\n}} || exit",
         program = quote(program)
     )))
 }

@@ -5,6 +5,7 @@ mod dependencies;
 mod highstate;
 mod install;
 mod minion;
+mod preflight;
 mod provisioner;
 mod settings;
 mod solo;

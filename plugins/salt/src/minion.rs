@@ -15,11 +15,7 @@ pub fn stage(cx: &Context, config: &Config, stage: &Stage, root: &str) -> Result
         Some(template) => {
             let key = "salt_minion_config_template";
             let path = tool::required(cx, key, template)?;
-            if template.ends_with(".erb") {
-                let message = "templates of the minion's configuration are not evaluated";
-                return Err(Error::config(format!("/{key}"), message)
-                    .hint("Give a file without `.erb`, or use `salt_minion_extra_config`."));
-            }
+            check_template(config)?;
             stage.copy(&path, minion, &|_| true)?;
         }
         None => stage.write(minion, yaml(&own(config, root)))?,
@@ -40,6 +36,18 @@ pub fn stage(cx: &Context, config: &Config, stage: &Stage, root: &str) -> Result
     }
     let grains = Path::new(&below(&config.salt_config)).join("grains");
     stage.write(grains, yaml(&self::grains(cx, config)))
+}
+
+/// Refuses an ERB template, which would need the objects of kitchen-salt.
+pub fn check_template(config: &Config) -> Result<()> {
+    match &config.salt_minion_config_template {
+        Some(template) if template.ends_with(".erb") => {
+            let message = "templates of the minion's configuration are not evaluated";
+            Err(Error::config("/salt_minion_config_template", message)
+                .hint("Give a file without `.erb`, or use `salt_minion_extra_config`."))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// As the template of kitchen-salt has it.

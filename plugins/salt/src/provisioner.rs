@@ -7,7 +7,7 @@ use banquet_sdk::{
 use banquet_sdk_tools::tool::{self, Base, Guest};
 
 use crate::settings::{Config, WithoutEffect};
-use crate::{solo, states};
+use crate::{preflight, solo, states};
 
 /// Applies states on the instance.
 #[derive(Clone, Copy, Debug, Default)]
@@ -44,8 +44,19 @@ impl Provisioner for Salt {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        cx.needs_posix("provisioner salt_solo")?;
-        states::check(cx, &cx.config()?)
+        preflight::check(cx, &cx.config()?)
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        // `check` reports invalid settings.
+        cx.config()
+            .map(|config| preflight::warnings(&config))
+            .unwrap_or_default()
+    }
+
+    fn check_workstation(&self, cx: &Context) -> Result<()> {
+        cx.config()
+            .map_or(Ok(()), |config| preflight::check_workstation(&config))
     }
 
     fn reports_changes(&self, cx: &Context) -> Result<()> {
@@ -79,13 +90,8 @@ impl Provisioner for Salt {
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let config: Config = cx.config()?;
-        let wanted = [
-            (config.remote_states.is_some(), "git"),
-            (config.gpg_key.is_some(), "gpg"),
-        ];
-        let wanted = wanted.iter().filter(|(wanted, _)| *wanted);
-        Ok(wanted
-            .flat_map(|(_, program)| tool::doctor(program, &states::advice(program)))
+        Ok(preflight::programs(&config)
+            .flat_map(|program| tool::doctor(program, &states::advice(program)))
             .collect())
     }
 }

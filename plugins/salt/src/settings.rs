@@ -93,7 +93,8 @@ pub struct Config {
     pub init_environment: Option<String>,
     /// Code to run before the installation.
     pub prepare_salt_environment: Option<String>,
-    /// Commands of the workstation to run beforehand.
+    /// Commands of the workstation to run beforehand. `%{sandbox_path}` is the directory that is
+    /// sent as `root_path`.
     pub cache_commands: List<String>,
     /// How a missing Salt is installed: `bootstrap`, `pip`, `apt`, `yum`, `ppa`,
     /// `distrib`; `none` or false: not at all.

@@ -17,28 +17,27 @@ const ANSWER: &str = "highstate.json";
 /// Longest answer, in bytes.
 const LARGEST: u64 = 64 << 20;
 const KEY: &str = "gpgkey.txt";
+/// Placeholder in `cache_commands` for the directory that becomes `root_path`.
+const SANDBOX: &str = "%{sandbox_path}";
 /// File below `root_path` that is there once `pre_salt_command` has succeeded.
 const PREPARED: &str = "pre_salt_command.done";
 
 /// Converges; what it changed.
 pub async fn converge(cx: &Context, config: &Config, guest: &Guest<'_>) -> Result<Changes> {
     let root = guest.root().to_owned();
-    for command in &config.cache_commands.0 {
-        let status = process::run(
-            process::local_command(cx, command),
-            &Stdin::Empty,
-            &*cx.output,
-        )
-        .await?;
-        status.into_result(&format!("cache_commands: {command}"))?;
-    }
     let install = install::code(cx, config, &root)?;
     let stage = Stage::new(&cx.kitchen_dir)?;
+    // Early commands can fetch states. From the first that uses the stage, they find it filled.
+    let commands = &config.cache_commands.0;
+    let first_late = commands.iter().position(|it| it.contains(SANDBOX));
+    let (early, late) = commands.split_at(first_late.unwrap_or(commands.len()));
+    run_cache_commands(cx, early, &stage).await?;
     states::stage(cx, config, &stage).await?;
     minion::stage(cx, config, &stage, &root)?;
     install::stage(cx, config, &stage)?;
     spm(config, &stage, &root)?;
     key(cx, config, &stage).await?;
+    run_cache_commands(cx, late, &stage).await?;
     if let Some(code) = &config.init_environment {
         guest.must("init_environment", code).await?;
     }
@@ -79,6 +78,16 @@ pub async fn converge(cx: &Context, config: &Config, guest: &Guest<'_>) -> Resul
     } else {
         changes
     })
+}
+
+async fn run_cache_commands(cx: &Context, commands: &[String], stage: &Stage) -> Result<()> {
+    let directory = stage.path().to_string_lossy();
+    for command in commands {
+        let local = process::local_command(cx, &command.replace(SANDBOX, &quote(&directory)));
+        let status = process::run(local, &Stdin::Empty, &*cx.output).await?;
+        status.into_result(&format!("cache_commands: {command}"))?;
+    }
+    Ok(())
 }
 
 /// Repositories of spm are files.
@@ -164,7 +173,7 @@ async fn find(cx: &Context, guest: &Guest<'_>, config: &Config) -> Result<()> {
     }
     let version = found.split_whitespace().nth(1).unwrap_or_default();
     let wanted = &config.salt_version.0;
-    if install::is_version(version, wanted) {
+    if config.salt_install.0 == "false" || install::is_version(version, wanted) {
         return Ok(());
     }
     // What a bootstrap script installs need not be called as it was asked for: a branch, a tag.

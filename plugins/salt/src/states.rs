@@ -23,37 +23,39 @@ const CODE: [&str; 7] = [
     "_utils",
 ];
 
-/// Whether what the settings name is there.
+/// Checks that states are configured, and that their files exist.
 pub fn check(cx: &Context, config: &Config) -> Result<()> {
-    let collection = config.state_collection.0.as_ref();
-    let collection = collection.filter(|name| name.0 != "true").map(|it| &it.0);
-    let of_states = match (&config.local_salt_root, collection) {
-        (Some(local), _) => Some(("local_salt_root", local)),
-        (None, Some(name)) => Some(("state_collection", name)),
-        (None, None) => None,
-    };
-    if let Some((key, path)) = of_states {
-        tool::required(cx, key, path)?;
-    } else if collection.is_none() && !config.is_file_root && config.remote_states.is_none() {
-        let formula = config
-            .formula
-            .as_ref()
-            .map(|name| (name, cx.root.join(name)));
-        if let Some((name, from)) = formula.filter(|(_, from)| !from.is_dir()) {
-            let message = format!("formula {name}: no directory {}", from.display());
-            return Err(Error::missing("/formula", message));
+    if is_collection(config) {
+        collection_directory(cx, config)?;
+    } else if let Some(remote) = &config.remote_states {
+        if remote.repo != "git" {
+            let message = format!("{:?}: repositories of states are `git`", remote.repo);
+            return Err(Error::config("/remote_states/repo", message));
         }
+    } else if let Some(name) = &config.formula {
+        formula_directory(&cx.root, name, "formula")?;
+    } else if config.dependencies.0.is_empty() && config.vendor_path.is_none() {
+        return Err(Error::config("/formula", "no states are configured").hint(
+            "Set `formula`, `state_collection`, `local_salt_root` or `is_file_root: true`.",
+        ));
+    }
+    if config.state_top_from_file {
+        top_file(cx, config)?;
     }
     let own = config.dependencies.0.iter();
     let own = own.filter(|dependency| dependency.repo.is_none());
-    for path in own.filter_map(|dependency| dependency.path.as_ref()) {
-        tool::required(cx, "dependencies", path)?;
+    for dependency in own {
+        if let Some(path) = &dependency.path {
+            let path = tool::required(cx, "dependencies", path)?;
+            formula_directory(&path, &dependency.name, "dependencies")?;
+        }
     }
     Ok(())
 }
 
 /// Puts all of it into the stage.
 pub async fn stage(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
+    check(cx, config)?;
     states(cx, config, stage).await?;
     pillars(cx, config, stage)?;
     top(cx, config, stage)?;
@@ -74,11 +76,9 @@ fn keep(config: &Config) -> impl Fn(&Path) -> bool {
 
 /// The states of the project, and the formulas that they need. What both have is the project's.
 async fn states(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
-    if let Some(remote) = &config.remote_states {
-        // Git clones into an empty directory only.
-        if !is_collection(config) {
-            clone(cx, config, remote, stage).await?;
-        }
+    // Git clones into an empty directory only.
+    if let Some(remote) = remote(config) {
+        clone(cx, config, remote, stage).await?;
     }
     needed(cx, config, stage)?;
     if is_collection(config) {
@@ -87,22 +87,23 @@ async fn states(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     match &config.formula {
         _ if config.remote_states.is_some() => Ok(()),
         Some(name) => formula(config, &cx.root, name, stage, "formula"),
-        None if config.dependencies.0.is_empty() && config.vendor_path.is_none() => {
-            Err(Error::config("/formula", "no states are configured").hint(
-                "Set `formula`, `state_collection`, `local_salt_root` or `is_file_root: true`.",
-            ))
-        }
         None => stage.directory(below(&config.salt_file_root)),
     }
+}
+
+/// The repository that is cloned. A collection takes precedence over it.
+pub fn remote(config: &Config) -> Option<&RemoteStates> {
+    config
+        .remote_states
+        .as_ref()
+        .filter(|_| !is_collection(config))
 }
 
 fn is_collection(config: &Config) -> bool {
     config.state_collection.0.is_some() || config.is_file_root || config.local_salt_root.is_some()
 }
 
-/// A directory that holds many states.
-fn collection(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
-    let root = below(&config.salt_file_root);
+fn collection_directory(cx: &Context, config: &Config) -> Result<PathBuf> {
     let from = match (&config.local_salt_root, &config.state_collection.0) {
         (Some(local), _) => tool::required(cx, "local_salt_root", local)?.join("salt"),
         (None, Some(name)) if name.0 != "true" => tool::required(cx, "state_collection", &name.0)?,
@@ -112,6 +113,13 @@ fn collection(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
         let message = format!("{}: no such directory", from.display());
         return Err(Error::missing("/local_salt_root", message));
     }
+    Ok(from)
+}
+
+/// A directory that holds many states.
+fn collection(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
+    let root = below(&config.salt_file_root);
+    let from = collection_directory(cx, config)?;
     let name = config.collection_name.as_ref().or(config.formula.as_ref());
     let to = match name {
         Some(name) => format!("{root}/{name}"),
@@ -142,14 +150,19 @@ fn needed(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     Ok(())
 }
 
-/// Directory `name` of `path`, and the Python code beside it.
-fn formula(config: &Config, path: &Path, name: &str, stage: &Stage, key: &str) -> Result<()> {
-    let root = below(&config.salt_file_root);
+fn formula_directory(path: &Path, name: &str, key: &str) -> Result<PathBuf> {
     let from = path.join(name);
     if !from.is_dir() {
         let message = format!("formula {name}: no directory {}", from.display());
         return Err(Error::missing(format!("/{key}"), message));
     }
+    Ok(from)
+}
+
+/// Directory `name` of `path`, and the Python code beside it.
+fn formula(config: &Config, path: &Path, name: &str, stage: &Stage, key: &str) -> Result<()> {
+    let root = below(&config.salt_file_root);
+    let from = formula_directory(path, name, key)?;
     stage.copy(&from, format!("{root}/{name}"), &keep(config))?;
     for code in CODE {
         if path.join(code).is_dir() {
@@ -160,10 +173,6 @@ fn formula(config: &Config, path: &Path, name: &str, stage: &Stage, key: &str) -
 }
 
 async fn clone(cx: &Context, config: &Config, remote: &RemoteStates, stage: &Stage) -> Result<()> {
-    if remote.repo != "git" {
-        let message = format!("{:?}: repositories of states are `git`", remote.repo);
-        return Err(Error::config("/remote_states/repo", message));
-    }
     tool::needs("git", &advice("git"))?;
     let to = stage.path().join(below(&config.salt_file_root));
     let branch = remote.branch.as_ref();
@@ -224,6 +233,10 @@ fn top(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     if !config.state_top_from_file {
         return stage.write(to, yaml(&json!(config.state_top)));
     }
+    stage.copy(&top_file(cx, config)?, to, &|_| true)
+}
+
+fn top_file(cx: &Context, config: &Config) -> Result<PathBuf> {
     let collection = config
         .state_collection
         .0
@@ -234,8 +247,7 @@ fn top(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
         (None, Some(name)) => format!("{}/top.sls", name.0),
         (None, None) => "top.sls".into(),
     };
-    let from = tool::required(cx, "state_top_from_file", &from)?;
-    stage.copy(&from, to, &|_| true)
+    tool::required(cx, "state_top_from_file", &from)
 }
 
 fn entries(directory: &Path) -> Result<Vec<PathBuf>> {

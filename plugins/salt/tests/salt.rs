@@ -209,3 +209,18 @@ async fn commands_run_before_and_a_failure_of_theirs_is_one() {
         assert_eq!(error.message, format!("{name}: exit code 7\n    said"));
     }
 }
+
+#[tokio::test]
+async fn cache_commands_run_before_and_after_staging() {
+    let Some(machine) = Machine::of("salt").await else {
+        return;
+    };
+    let mut values = state("web");
+    values["run_salt_call"] = json!(false);
+    values["cache_commands"] = json!([
+        "mkdir web && echo fetched > web/init.sls",
+        "cp %{sandbox_path}/srv/salt/web/init.sls %{sandbox_path}/copy",
+    ]);
+    machine.converge(&Salt, values).await.unwrap();
+    assert_eq!(machine.prints("cat /tmp/kitchen/copy").await, "fetched\n");
+}
