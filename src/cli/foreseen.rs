@@ -9,7 +9,7 @@ use banquet_core::matrix::{Cluster, Instance, Matrix};
 use banquet_core::plan::{Command, Facts, Obstacle, Options, Planner, Subject};
 use banquet_core::registry::Registry;
 use banquet_core::state::Project;
-use banquet_sdk::Section;
+use banquet_sdk::{Section, Shell};
 
 /// What is described, and what is asked about it.
 pub struct Foresight<'a> {
@@ -49,7 +49,7 @@ impl Foresight<'_> {
         };
         let mut found: Vec<Problem> = Vec::new();
         for task in &plan.tasks {
-            let of_settings = |it: &Obstacle| obstacles || it.at.is_some();
+            let of_settings = |it: &Obstacle| obstacles || is_about_settings(it);
             let errors = task.obstacles.iter();
             let errors = errors.filter(|it| it.of_files && of_settings(it));
             let errors = errors.map(|it| (it, Problem::error(&it.message)));
@@ -66,20 +66,29 @@ impl Foresight<'_> {
     }
 }
 
-/// Settings by their address, with the suite or platform that they are used for.
-type Seen<'a> = HashSet<(*const Section, &'a str)>;
+/// Whether a plugin refuses its settings. Such an obstacle has no place in a file if the key is
+/// absent, or if it is `name`, which means that the plugin cannot work on this instance at all.
+fn is_about_settings(obstacle: &Obstacle) -> bool {
+    let message = &obstacle.message;
+    obstacle.at.is_some() || message.starts_with("provisioner ") || message.contains(": `name`: ")
+}
+
+/// Settings by their address, with the suite or platform that they are used for, and the shell.
+type Seen<'a> = HashSet<(*const Section, &'a str, bool)>;
 
 /// Whether `instance` has settings that no earlier one had. Forty suites on forty platforms share
 /// theirs, so eighty instances show all that is wrong.
 fn has_new_settings<'a>(instance: &'a Instance, seen: &mut Seen<'a>) -> bool {
     let before = seen.len();
     let (suite, platform) = (instance.suite.as_str(), instance.platform.as_str());
-    seen.extend([
-        (Arc::as_ptr(&instance.driver.section), platform),
-        (Arc::as_ptr(&instance.transport.section), platform),
-        (Arc::as_ptr(&instance.provisioner.section), suite),
-        (Arc::as_ptr(&instance.verifier.section), suite),
-    ]);
+    let is_posix = instance.shell() == Shell::Posix;
+    let sections = [
+        (&instance.driver, platform),
+        (&instance.transport, platform),
+        (&instance.provisioner, suite),
+        (&instance.verifier, suite),
+    ];
+    seen.extend(sections.map(|(plugin, name)| (Arc::as_ptr(&plugin.section), name, is_posix)));
     // Hooks run on some platforms only, and may make what is missing.
     seen.len() > before || !instance.lifecycle.values.is_empty()
 }

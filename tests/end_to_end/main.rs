@@ -47,6 +47,7 @@ mod plugin_pages;
 mod plugin_requests;
 mod plugins;
 mod pool;
+mod provisioner_checks;
 mod reboot;
 mod refused;
 mod report;

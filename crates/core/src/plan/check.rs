@@ -375,6 +375,13 @@ impl Planner<'_> {
 fn checked(kind: Kind, used: &PluginUse, error: Error, found: &mut Vec<Obstacle>) {
     let open = if error.missing {
         error.message.contains("{{")
+    } else if let (Kind::Provisioner, Some(key)) = (kind, &error.key) {
+        // Other keys often hold Jinja for Ansible or Salt, which says nothing about this one.
+        let value = used
+            .section
+            .values
+            .get(key.split('/').nth(1).unwrap_or_default());
+        error.message.contains("{{") || value.is_some_and(|it| it.to_string().contains("{{"))
     } else {
         let mut values = used.section.values.values();
         values.any(|value| value.to_string().contains("{{"))
