@@ -104,7 +104,8 @@ impl Default for Config {
 impl Config {
     /// The settings; an error names what cannot be done.
     pub fn of(cx: &Context) -> Result<Self> {
-        let config: Self = cx.config()?;
+        let mut config: Self = cx.config()?;
+        config.patterns.0.iter_mut().for_each(remove_shell_quotes);
         if config.require_runner {
             let message = "runners of other repositories are not fetched";
             return Err(Error::config("/require_runner", message).hint(
@@ -172,6 +173,15 @@ pub fn spec_opts(format: &str, report: &str) -> String {
         quote(format),
         quote(report)
     )
+}
+
+/// kitchen-verifier-serverspec passes patterns to a shell, so projects quote them to protect `**`.
+fn remove_shell_quotes(pattern: &mut String) {
+    if pattern.contains(['\'', '"'])
+        && let Ok([word]) = shell_words::split(pattern).as_deref()
+    {
+        pattern.clone_from(word);
+    }
 }
 
 fn program(directory: Option<&str>, name: &str) -> String {

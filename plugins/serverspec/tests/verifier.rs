@@ -108,7 +108,8 @@ async fn the_workstation_looks_in_the_default_path() {
         .file("specs/shared_helper.rb", "COLOR = 'red'\n")
         .file("specs/a_spec.rb", test)
         .file("test/integration/web/serverspec/b_spec.rb", test);
-    for values in [json!({"patterns": "a_spec.rb"}), json!({})] {
+    let quoted = json!({"patterns": "'**/a_spec.rb'"});
+    for values in [json!({"patterns": "a_spec.rb"}), quoted, json!({})] {
         let mut values = values;
         values["remote_exec"] = json!(false);
         values["default_path"] = json!("specs");
