@@ -2,10 +2,12 @@
 //! kitchen-ansiblepush has it. Both know the cluster: every member is in the inventory.
 
 mod cluster;
+mod conventions;
 mod guest;
 mod install;
 mod inventory;
 mod play;
+mod preflight;
 mod provisioner;
 mod recap;
 mod settings;
