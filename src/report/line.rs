@@ -1,0 +1,56 @@
+//! One line of output, before it is formatted for a terminal or a log file.
+
+use banquet_core::run::Place;
+use clap::ValueEnum;
+
+/// How important a line is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+#[allow(missing_docs, reason = "the usual words")]
+pub enum Level {
+    Debug,
+    #[default]
+    Info,
+    Warn,
+    Error,
+    Fatal,
+}
+
+/// What a line is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Banner,
+    /// A word of the kitchen.
+    Word,
+    /// Output of a command.
+    Output,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Line {
+    /// How important it is.
+    pub level: Level,
+    pub kind: Kind,
+    /// The cluster, or the instance by itself; empty: the whole run.
+    pub subject: String,
+    /// Whose it is.
+    pub instance: Option<String>,
+    /// The text; not made safe for a terminal.
+    pub text: String,
+}
+
+pub(super) fn word(level: Level, place: &Place, text: impl Into<String>) -> Line {
+    Line {
+        level,
+        kind: Kind::Word,
+        subject: place.subject.clone(),
+        instance: place.instance.clone(),
+        text: text.into(),
+    }
+}
+
+pub(super) fn banner(place: &Place, text: impl Into<String>) -> Line {
+    Line {
+        kind: Kind::Banner,
+        ..word(Level::Info, place, text)
+    }
+}
