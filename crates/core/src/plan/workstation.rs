@@ -26,7 +26,7 @@ pub(super) fn report_missing_tool(
         ..Obstacle::default()
     };
     let converges_workstation =
-        instance.transport.name == "exec" && instance.provisioner.name != "dummy";
+        matches!(instance.transport.name.as_str(), "exec" | "localhost") && instance.provisioner.name != "dummy";
     if maker.has_run_local_command() || (kind == Kind::Verifier && converges_workstation) {
         maker.warn(obstacle);
     } else {
