@@ -210,8 +210,9 @@ impl Parsed {
             Body::Block { kind, .. } => kind,
         };
         let mut all = |list: &'a [Self]| {
-            list.iter()
-                .for_each(|it| it.collect_names(platform, with_recruits, into))
+            for step in list {
+                step.collect_names(platform, with_recruits, into);
+            }
         };
         match kind {
             Kind::Concurrent(steps) | Kind::Sequence(steps) => all(steps),
