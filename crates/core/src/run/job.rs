@@ -47,6 +47,9 @@ pub(super) struct Job<'a> {
     pub baselines: Baselines,
     /// Names of the snapshots that this run has saved or restored. No limit removes them now.
     pub snapshots: tokio::sync::Mutex<Vec<String>>,
+    /// Steps that create or destroy a member share it. Telling the members about each other takes
+    /// it alone, so that it neither reaches a member that is going nor writes an outdated list.
+    pub membership: tokio::sync::RwLock<()>,
     /// Whether anything has given a verdict.
     tested: AtomicBool,
 }
@@ -134,6 +137,7 @@ impl<'a> Job<'a> {
             baselines: Baselines::default(),
             journal: Journal::default(),
             snapshots: Default::default(),
+            membership: Default::default(),
             tested: AtomicBool::new(false),
         };
         job.look_around();

@@ -109,10 +109,12 @@ async fn act(job: &Job<'_>, member: &Member, step: &Step, scope: &Scope) -> Resu
 async fn create(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
     let member = job.of_step(step)?;
     let made = async {
+        let _changing = wait_for(job.membership.read(), step, scope).await?;
         gossip(job, std::slice::from_ref(&member.instance), scope).await?;
         act(job, member, step, scope).await
     };
     made.await.map_err(|it| it.of_driver(step))?;
+    let _settled = wait_for(job.membership.write(), step, scope).await?;
     relink_all(job, scope).await?;
     late_gossip(job, scope).await
 }
@@ -120,9 +122,20 @@ async fn create(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure
 async fn destroy(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
     let member = job.of_step(step)?;
     job.ledger.begins(&step.text);
+    let changing = wait_for(job.membership.read(), step, scope).await?;
     let removed = act(job, member, step, scope).await;
+    drop(changing);
     removed.map_err(|it| it.of_driver(step))?;
+    let _settled = wait_for(job.membership.write(), step, scope).await?;
     lost(job, member, scope).await?;
     late_gossip(job, scope).await?;
     none_outlives(job, std::slice::from_ref(&member.instance))
+}
+
+async fn wait_for<T>(
+    lock: impl Future<Output = T>,
+    step: &Step,
+    scope: &Scope,
+) -> Result<T, Failure> {
+    scope.limit(&step.text, lock.map(Ok)).await
 }
