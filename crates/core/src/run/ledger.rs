@@ -98,6 +98,16 @@ impl Ledger {
         record.write(kitchen, cluster)
     }
 
+    /// The seed for a random choice: `own`, or if the run `resumes`, that of the run before.
+    pub fn choose_seed(&self, own: u32, resumes: bool) -> Result<u32, Error> {
+        let stored = locked(&self.record).seed;
+        let seed = stored.filter(|_| resumes).unwrap_or(own);
+        if stored != Some(seed) {
+            self.change(|record| record.seed = Some(seed))?;
+        }
+        Ok(seed)
+    }
+
     /// Notes on disk what `step` is about to break. `groups` are names of instances.
     pub fn note(
         &self,

@@ -16,6 +16,9 @@ pub struct ClusterRecord {
     pub run: String,
     /// Whether every living member has heard of all others.
     pub gossiped: bool,
+    /// The seed of the last random choice of members, which `--resume` uses again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seed: Option<u32>,
     /// What is broken, noted before it is broken, until it is mended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub broken: Vec<Broken>,
@@ -310,6 +313,7 @@ mod tests {
         let record = ClusterRecord {
             run: "r".into(),
             gossiped: true,
+            seed: Some(6),
             steps: vec![Ended {
                 inputs: String::new(),
                 number: 2,

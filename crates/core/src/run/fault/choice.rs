@@ -58,13 +58,19 @@ pub(in crate::run) async fn groups<'a>(
         .map(|group| Vec::from_iter(group.iter().map(|it| it.instance.suite.as_str())).join(" "))
         .collect();
     let seed = if all.iter().any(|it| matches!(it.1, Choice::Share(..))) {
-        format!(" (--seed {})", job.run.options.seed)
+        format!(" (--seed {})", seed(job)?)
     } else {
         String::new()
     };
     job.note(scope, format!("chosen: {}{seed}", names.join(" | ")))
         .await;
     Ok(groups)
+}
+
+fn seed(job: &Job<'_>) -> Result<u32, Failure> {
+    Ok(job
+        .ledger
+        .choose_seed(job.run.options.seed, job.task.resumes)?)
 }
 
 /// The narrowest choice comes first, so that `role:leader | store` leaves the leader on its side.
@@ -109,7 +115,7 @@ impl<'a> Chooser<'a> {
                         .count();
                     let (count, moment) = (
                         share.of(all.len()),
-                        (self.job.run.options.seed, &self.scope.step, round),
+                        (seed(self.job)?, &self.scope.step, round),
                     );
                     all.retain(|it| self.free.iter().any(|free| std::ptr::eq(*it, *free)));
                     let breaks =
