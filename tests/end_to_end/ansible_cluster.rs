@@ -74,22 +74,31 @@ fn results_and_idempotence_are_per_member() {
 }
 
 #[test]
-fn members_that_a_failure_stopped_are_retried_too() {
+fn a_retry_runs_the_playbook_for_all_members() {
     let Some(project) = cluster("  - {step: converge db*, retries: 1}\n") else {
         return;
     };
     let tasks = "  - raw: test -e /srv/tried || { touch /srv/tried; false; }
-    run_once: true
-  - debug: {msg: 'the end of {{ id }}'}
+    when: id == 'two'
+  - debug: {msg: '{{ id }} ends beside {{ ansible_play_hosts | length }}'}
 ";
     let ran = project
         .file("converge.yml", &play("db", tasks))
         .kitchen("test");
-    let ran = ran
-        .succeeds()
-        .prints("the end of one")
-        .prints("the end of two");
-    assert_eq!(ran.transcript().matches("PLAY RECAP").count(), 2);
+    ran.succeeds().prints("two ends beside 2");
+}
+
+#[test]
+fn a_member_that_another_one_stopped_has_not_failed_as_expected() {
+    let Some(project) = cluster("  - create db*\n  - {step: verify db*, expect_failure: true}\n")
+    else {
+        return;
+    };
+    let tasks = "  - {name: is first, assert: {that: inventory_hostname == 'db1'}, any_errors_fatal: true}\n";
+    let ran = project
+        .file("verify.yml", &play("db", tasks))
+        .kitchen("test --destroy=always");
+    ran.exits(10).complains("stopped by task `is first` on db2");
 }
 
 #[test]

@@ -41,6 +41,10 @@ fn every_key_of_every_plugin_is_in_the_example_or_in_the_plugins_readme() {
             .find_map(|path| std::fs::read_to_string(path).ok())
             .or_else(|| titled(root, &title))
             .expect("every plugin has a README");
+        let readme = match &*info.name {
+            "ansible" => std::fs::read_to_string(root.join("plugins/ansible/cluster.md")).unwrap(),
+            _ => readme,
+        };
         for key in info.keys() {
             if !example.contains(&format!("{key}:")) && !readme.contains(&format!("`{key}`")) {
                 missing.push(format!("{}: {key}", info.name));

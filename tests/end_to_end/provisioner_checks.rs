@@ -83,7 +83,7 @@ fn ansible_on_the_workstation_needs_a_transport_that_it_can_use() {
         "kitchen.yml",
         &config.replace("transport: ssh", "transport: dummy"),
     );
-    assert_refused(&project, "cannot go the way of this transport");
+    assert_refused(&project, "cannot use this transport");
 }
 
 #[test]

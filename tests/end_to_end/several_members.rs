@@ -1,6 +1,6 @@
 //! Steps that name several suites, a pattern or a role.
 
-use crate::support::Project;
+use crate::support::{Project, needs};
 
 const CONFIG: &str = "\
 driver: exec
@@ -141,6 +141,7 @@ fn mistakes_are_reported_once() {
             "converge web1 wbe2",
             "the step `converge wbe2` names no known suite",
         ),
+        ("verify role:ap", "no suite has the role `ap`"),
         ("converge cache*", "`cache*` matches no member"),
         ("{step: converge web*, retires: 2}", "retires"),
         ("destroy any:app", "is chosen when a step runs"),
@@ -152,4 +153,35 @@ fn mistakes_are_reported_once() {
             "{step}: {problems:?}"
         );
     }
+}
+
+#[test]
+fn members_come_and_go_together_and_patterns_mean_those_that_exist() {
+    if !needs("sandbox") {
+        return;
+    }
+    let steps = "  steps:
+  - converge db
+  - {step: exec *, command: 'test {{instance.suite}} = db'}
+  - create web1 web2
+  - {step: exec *, command: grep web1 $KITCHEN_PEERS_FILE && grep web2 $KITCHEN_PEERS_FILE}
+  - destroy role:app
+  - {step: exec *, command: '! grep web $KITCHEN_PEERS_FILE'}
+";
+    let config = format!("{CONFIG}{steps}").replace("driver: exec", "driver: sandbox");
+    Project::new()
+        .file("kitchen.yml", &config)
+        .kitchen("test")
+        .succeeds();
+}
+
+#[test]
+fn resume_repeats_the_random_choice_of_the_failed_run() {
+    let project =
+        cluster("  steps:\n  - converge web*\n  - {step: exec any:app, command: 'false'}\n");
+    project.kitchen("test --seed 6").exits(10);
+    project
+        .kitchen("test --resume --destroy=always")
+        .exits(10)
+        .prints("(--seed 6)");
 }

@@ -74,11 +74,8 @@ pub fn generates_inventory(config: &Config) -> bool {
 pub fn unreachable_transport(cx: &Context) -> Error {
     let is_explicit = cx.section.values.contains_key("run_from");
     let key = if is_explicit { "/run_from" } else { "/name" };
-    Error::config(
-        key,
-        "Ansible on the workstation cannot go the way of this transport",
-    )
-    .hint("Use the transport ssh, or run it on the instance: `run_from: instance`.")
+    Error::config(key, "Ansible on the workstation cannot use this transport")
+        .hint("Use the transport ssh, the provisioner `ansible`, or `run_from: instance`.")
 }
 
 /// Fails if the workstation has no `ansible-playbook`.

@@ -27,6 +27,7 @@ struct Multisuite<'a> {
     filter: Filter,
     steps: Vec<Parsed>,
     roles: BTreeMap<String, String>,
+    changes_members: bool,
     /// Whether its own filter names platforms that there are not.
     strange: bool,
 }
@@ -64,6 +65,7 @@ pub fn add(
             rolling: false,
             faults: &faults,
             roles: BTreeMap::new(),
+            changes_members: false,
         };
         if let Some(multisuite) = read(node, &mut reader) {
             multisuites.push(multisuite);
@@ -244,6 +246,7 @@ fn read<'a>(node: &'a Node, reader: &mut Reader<'_>) -> Option<Multisuite<'a>> {
         filter,
         steps,
         roles: std::mem::take(&mut reader.roles),
+        changes_members: reader.changes_members,
         strange,
     })
 }
@@ -412,6 +415,7 @@ impl Builder<'_, '_> {
             members.iter().map(|at| &*instances[*at]).collect(),
             &multisuite.roles,
         );
+        cast.changes_members = multisuite.changes_members;
         let steps = multisuite.steps.iter();
         let steps: Vec<_> = steps.filter_map(|it| it.on(&mut cast)).collect();
         let names: Vec<&str> = cast.members.iter().map(|it| it.suite.as_str()).collect();

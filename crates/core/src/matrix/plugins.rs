@@ -20,6 +20,11 @@ pub trait Plugins {
         &[]
     }
 
+    /// Whether a provisioner or verifier runs once for all members of a step.
+    fn takes_batches(&self, _kind: Kind, _name: &str) -> bool {
+        false
+    }
+
     /// The drivers in this process, by name. Only they declare types and conditional defaults.
     fn builtin_drivers(&self) -> Option<&BTreeMap<String, Arc<dyn Driver>>> {
         None

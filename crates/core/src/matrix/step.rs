@@ -217,6 +217,12 @@ impl Step {
         }
     }
 
+    /// Whether the run decides which of its suites take part.
+    pub fn chooses_members(&self) -> bool {
+        let group = self.options.group.as_ref();
+        !self.choices.is_empty() || group.is_some_and(|group| !group.choices.is_empty())
+    }
+
     /// Every suite that it names, in order.
     pub fn suites(&self) -> impl Iterator<Item = &String> {
         self.suite.iter().chain(self.groups.iter().flatten())

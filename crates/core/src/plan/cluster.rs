@@ -310,7 +310,7 @@ pub(super) fn late(cluster: &Cluster) -> HashSet<String> {
     let mut seen = HashSet::new();
     for node in &cluster.steps {
         each(node, &mut |step| {
-            for suite in step.suites().filter(|_| step.choices.is_empty()) {
+            for suite in step.suites().filter(|_| !step.chooses_members()) {
                 if seen.insert(suite.clone()) && step.action == Action::Create {
                     late.insert(suite.clone());
                 }

@@ -109,9 +109,8 @@ impl Walk<'_> {
     }
 
     fn step(&mut self, step: &Step) {
-        let group = step.options.group.as_ref();
         // A choice at run time only takes members that exist.
-        if self.gone.is_empty() || group.is_some_and(|group| !group.choices.is_empty()) {
+        if self.gone.is_empty() || (step.options.group.is_some() && step.chooses_members()) {
             return;
         }
         let acts = !step.action.kind().form().plugins.is_empty();

@@ -25,8 +25,8 @@ pub(super) fn report_missing_tool(
         hints: error.hints,
         ..Obstacle::default()
     };
-    let converges_workstation =
-        matches!(instance.transport.name.as_str(), "exec" | "localhost") && instance.provisioner.name != "dummy";
+    let converges_workstation = matches!(instance.transport.name.as_str(), "exec" | "localhost")
+        && instance.provisioner.name != "dummy";
     if maker.has_run_local_command() || (kind == Kind::Verifier && converges_workstation) {
         maker.warn(obstacle);
     } else {

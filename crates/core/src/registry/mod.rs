@@ -250,6 +250,20 @@ impl std::fmt::Debug for Registry {
 }
 
 impl Plugins for Registry {
+    fn takes_batches(&self, kind: Kind, name: &str) -> bool {
+        match kind {
+            Kind::Provisioner => self
+                .provisioners
+                .get(name)
+                .is_some_and(|it| it.as_batch().is_some()),
+            Kind::Verifier => self
+                .verifiers
+                .get(name)
+                .is_some_and(|it| it.as_batch().is_some()),
+            Kind::Driver | Kind::Transport => false,
+        }
+    }
+
     fn alternatives(&self, kind: Kind, name: &str) -> &'static [banquet_sdk::Alternative] {
         // The protocol has no such list, so a plugin in another process need not be started.
         match self.outside(kind, name) {

@@ -114,8 +114,7 @@ async fn report_skipped(job: &Job<'_>, node: &StepNode, scope: &Scope) {
     .await;
 }
 
-/// Starts the batches whenever all members that have not left are ready. Members that retry
-/// together therefore get a batch together again.
+/// Starts the batches whenever all members that have not left are ready.
 async fn collect_batches(
     job: &Job<'_>,
     count: usize,

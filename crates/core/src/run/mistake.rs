@@ -35,7 +35,8 @@ pub(super) fn is_mistake(line: &str) -> bool {
         "is not recognized as a name of a cmdlet",
         "is not recognized as the name of a cmdlet",
     ];
-    const ANSIBLE: [&str; 2] = [
+    const ANSIBLE: [&str; 3] = [
+        "Unsupported parameters for (",
         "Ansible cannot run the playbook",
         "includes an option with an undefined variable",
     ];

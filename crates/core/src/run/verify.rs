@@ -76,6 +76,10 @@ pub(super) async fn run_tests(
     if !has_batch_tests && cases.iter().all(|it| it.status == CaseStatus::Skipped) {
         return untested(job, &cx, &keys, &lookup, &cases, work, scope).await;
     }
+    if cases.is_empty() {
+        let message = "no test was run on this member, only on others of the step";
+        report_no_test(job, work, message.into(), scope).await;
+    }
     job.tested();
     capture_failures(&cases, scope);
     check_cases(&cases)
@@ -117,15 +121,19 @@ async fn untested(
         );
         return Err(failure);
     }
-    let place = job.place(&work.instance, scope);
     if skipped.is_empty() {
-        let mut case = TestCase::new(NO_TEST, CaseStatus::Skipped);
-        case.message = Some(message.clone());
-        let place = place.clone();
-        job.send(EventKind::TestFinished { place, case }).await;
+        report_no_test(job, work, message.clone(), scope).await;
     }
+    let place = job.place(&work.instance, scope);
     job.send(EventKind::Warned { place, message }).await;
     Ok(())
+}
+
+async fn report_no_test(job: &Job<'_>, work: &Work, message: String, scope: &Scope) {
+    let mut case = TestCase::new(NO_TEST, CaseStatus::Skipped);
+    case.message = Some(message);
+    let place = job.place(&work.instance, scope);
+    job.send(EventKind::TestFinished { place, case }).await;
 }
 
 /// Why a verify ran no test, and where it looked.

@@ -122,6 +122,7 @@ class CallbackModule(CallbackBase):
                 "name": task.get_name().strip(),
                 "action": str(task.action).rpartition(".")[2],
                 "status": status,
+                "run_once": bool(task.run_once),
                 "changed": bool(data.get("changed")),
                 "message": describe_failure(data)[:LONGEST_MESSAGE] if has_failed else None,
                 "seconds": now - self._started.pop((name, task._uuid), now),

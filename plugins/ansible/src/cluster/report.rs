@@ -5,6 +5,16 @@ use std::time::Duration;
 use banquet_sdk::{CaseStatus, Changes, Converged, Error, Result, TestCase};
 use serde::Deserialize;
 
+/// Messages that mean that a task is wrong, and not the host.
+const MISTAKES: [&str; 6] = [
+    "undefined variable",
+    "is undefined",
+    "Unsupported parameters for",
+    "missing required arguments",
+    "No such file or directory: b'",
+    "Error executing command",
+];
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Status {
@@ -24,6 +34,7 @@ struct Task {
     action: String,
     status: Status,
     changed: bool,
+    run_once: bool,
     message: Option<String>,
     seconds: f64,
 }
@@ -53,9 +64,17 @@ impl Task {
         matches!(self.status, Status::Failed | Status::Unreachable)
     }
 
-    /// Gathering facts checks nothing, and must not make an empty playbook count as a test.
-    fn is_test(&self) -> bool {
-        self.has_failed() || self.action != "gather_facts"
+    /// Loading facts, variables and tasks does nothing to a host, so it counts only if it fails.
+    fn is_work(&self) -> bool {
+        const LOADING: [&str; 6] = [
+            "gather_facts",
+            "setup",
+            "include_vars",
+            "include_tasks",
+            "include_role",
+            "add_host",
+        ];
+        self.has_failed() || !LOADING.contains(&self.action.as_str())
     }
 
     fn describe_failure(&self) -> String {
@@ -69,9 +88,8 @@ impl Task {
 
     fn to_case(&self) -> TestCase {
         let message = self.message.clone().unwrap_or_default();
-        let is_mistake = ["undefined variable", "is undefined"]
-            .iter()
-            .any(|it| message.contains(it));
+        let is_mistake = message.starts_with("exit code 127\n")
+            || MISTAKES.iter().any(|it| message.contains(it));
         let mut case = match self.status {
             Status::Ok => TestCase::new(&self.name, CaseStatus::Passed),
             Status::Skipped | Status::Ignored => TestCase::new(&self.name, CaseStatus::Skipped),
@@ -104,14 +122,14 @@ impl Report {
                 error.with_changes(&changed)
             });
         }
-        if self.tasks().is_empty() && require_plays {
+        if require_plays && !self.tasks().iter().any(Task::is_work) {
             let message = format!(
                 "no task of {} is for {}",
                 self.playbook,
                 self.members.join(" or ")
             );
             return Err(Error::action(message).hint(
-                "`hosts` of a play takes suites, roles and `all`. `require_plays: false` allows a converge without tasks.",
+                "`hosts` of a play takes suites, roles and `all`. Check `tags` too. `require_plays: false` allows a converge without tasks.",
             ));
         }
         let changes = if changed.is_empty() {
@@ -132,14 +150,17 @@ impl Report {
         }
         // The tests of `localhost` are listed once, but its failures count for every member.
         let is_first = self.members.first().is_some_and(|first| first == suite);
-        let tasks = self.tasks_for(suite).filter(|task| task.is_test());
+        let tasks = self.tasks_for(suite).filter(|task| task.is_work());
         let tasks = tasks.filter(|task| task.host == suite || is_first || task.has_failed());
         let mut cases: Vec<TestCase> = tasks.map(Task::to_case).collect();
         if let Some(cause) = self.stopping_task().filter(|_| failure.is_none()) {
+            let case = cause.to_case();
             cases.push(TestCase {
                 name: format!("the rest of {}", self.playbook),
                 message: Some(format!("stopped by {}", cause.describe_failure())),
-                ..cause.to_case()
+                // Only a task that runs once is a check of this member too.
+                broken: case.broken || !cause.run_once,
+                ..case
             });
         }
         Ok(cases)

@@ -20,6 +20,8 @@ pub struct Cast<'a> {
     pub wrong: Vec<(String, Span)>,
     /// Problems of steps with several members.
     pub problems: Vec<Problem>,
+    /// Whether steps create or destroy members. Then a pattern means those that exist at its step.
+    pub changes_members: bool,
 }
 
 impl<'a> Cast<'a> {
@@ -36,6 +38,7 @@ impl<'a> Cast<'a> {
             members,
             wrong: Vec::new(),
             problems: Vec::new(),
+            changes_members: false,
         }
     }
 }
@@ -48,7 +51,12 @@ impl Cast<'_> {
             ..StepGroup::default()
         };
         let mut suites = Vec::new();
-        if group.can_choose && group.names.iter().any(|name| self.is_chosen(name)) {
+        let has_exact_name = group
+            .names
+            .iter()
+            .any(|name| self.suites.contains(name.as_str()));
+        let is_chosen = group.names.iter().any(|name| self.is_chosen(name));
+        if group.can_choose && (is_chosen || (self.changes_members && !has_exact_name)) {
             let names = group.names.iter();
             let choices = names.map(|name| self.choice(name, group.span, &mut suites));
             shared.choices = choices.collect();
@@ -65,7 +73,11 @@ impl Cast<'_> {
             self.problems.extend(candidate.problems.iter().cloned());
             steps.extend(candidate.step.as_deref());
         }
-        into_block(&steps, shared)
+        let is_batch = group
+            .candidates
+            .iter()
+            .any(|it| it.is_batch && suites.contains(&it.suite));
+        into_block(&steps, shared, is_batch)
     }
 
     pub(super) fn all_meant(&mut self, names: &[String], span: Span) -> Vec<String> {
@@ -131,7 +143,7 @@ impl Cast<'_> {
             .map(str::to_owned)
             .collect();
         if found.is_empty() {
-            let what = if is_pattern(name) {
+            let what = if is_pattern(name) || name == "all" {
                 "matches no member"
             } else {
                 "is neither a member nor a role"

@@ -22,22 +22,38 @@ pub(super) struct Group {
 pub(super) struct Candidate {
     pub suite: String,
     pub step: Option<Arc<Step>>,
+    /// Whether its plugin runs once for all members of the step.
+    pub is_batch: bool,
     /// Reported only if the suite is a member: a pattern may also match suites of other clusters.
     pub problems: Vec<Problem>,
 }
 
 /// The block for `steps`, which all come from one line. `None` if there are no steps.
-pub(super) fn into_block(steps: &[&Step], mut group: StepGroup) -> Option<StepNode> {
+pub(super) fn into_block(
+    steps: &[&Step],
+    mut group: StepGroup,
+    is_batch: bool,
+) -> Option<StepNode> {
     let first = steps.first()?;
     group.name.clone_from(&first.options.name);
     let group = Arc::new(group);
-    let options = block_options(&first.options, &group);
+    let mut options = block_options(&first.options, &group);
+    // With fewer members, a playbook would be another test: `run_once` would move to another host.
+    let retries_together = is_batch && first.options.retries > 0;
+    if retries_together {
+        options.retries = first.options.retries;
+        options.retry_wait = first.options.retry_wait;
+        options.allow_failure = first.options.allow_failure;
+    }
     let children = steps.iter().map(|step| {
         let mut step = Step::clone(step);
         let suite = step.suite.as_deref().unwrap_or_default();
         step.options.name = group.name.as_ref().map(|name| format!("{name}: {suite}"));
         step.options.group = Some(group.clone());
         step.options.repeat = None;
+        if retries_together {
+            (step.options.retries, step.options.allow_failure) = (0, false);
+        }
         if options.limit.is_some() {
             (step.options.timeout, step.options.limit) = (None, None);
         }

@@ -8,9 +8,10 @@ use super::fault::groups;
 use super::group::{Candidate, Group};
 use super::names::{meant, plain, share};
 use super::parsed::{Body, Parsed};
-use crate::config::{Map, Node, Span};
+use crate::config::{Map, Node, Span, nearest};
 use crate::matrix::Instance;
 use crate::matrix::names::filter;
+use crate::matrix::step::Step;
 
 impl Reader<'_> {
     /// Whether `members` is anything but the name of one suite.
@@ -80,6 +81,13 @@ impl Reader<'_> {
         };
         for name in &names {
             let inner = share(name).map_or(name.as_str(), |(_, inner)| inner);
+            if let Some(role) = self.unknown_role(inner) {
+                let help = match nearest(role, self.suites.roles.iter().copied()) {
+                    Some(near) => format!("did you mean `role:{near}`?"),
+                    None => "add it to the `roles` of a suite".into(),
+                };
+                return self.report(format!("no suite has the role `{role}`"), span, &help);
+            }
             let is_valid = if can_choose {
                 self.is_chosen_later(inner) || self.is_known(inner, word, span)
             } else {
@@ -92,10 +100,28 @@ impl Reader<'_> {
         Some(names)
     }
 
+    fn unknown_role<'n>(&self, name: &'n str) -> Option<&'n str> {
+        let role = name.strip_prefix("role:")?;
+        let is_known =
+            self.suites.has(role) || self.suites.has(name) || self.roles.contains_key(role);
+        (!is_known).then_some(role)
+    }
+
     fn is_chosen_later(&self, name: &str) -> bool {
         let is_rest = name == "rest" && !self.suites.has(name);
         !self.suites.known.contains(name)
             && (is_rest || share(name).is_some() || self.roles.contains_key(plain(name)))
+    }
+
+    fn runs_as_batch(&self, step: &Step, suite: &str) -> bool {
+        let Some(kind) = step.action.kind().user_code() else {
+            return false;
+        };
+        let mut instances = self.suites.by_suite.get(suite).into_iter().flatten();
+        instances.any(|it| {
+            self.plugins
+                .takes_batches(kind, &it.for_step(step).plugin(kind).name)
+        })
     }
 
     fn candidate(
@@ -107,12 +133,16 @@ impl Reader<'_> {
     ) -> Candidate {
         let earlier = std::mem::take(&mut self.problems.list);
         let parsed = self.single_step(word, suite, span, (node, map), &[]);
+        let step = match parsed.map(|it| it.body) {
+            Some(Body::Step(step, _)) => Some(step),
+            _ => None,
+        };
         Candidate {
             suite: suite.to_owned(),
-            step: match parsed.map(|it| it.body) {
-                Some(Body::Step(step, _)) => Some(step),
-                _ => None,
-            },
+            is_batch: step
+                .as_ref()
+                .is_some_and(|step| self.runs_as_batch(step, suite)),
+            step,
             problems: std::mem::replace(&mut self.problems.list, earlier),
         }
     }

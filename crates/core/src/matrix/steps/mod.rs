@@ -110,6 +110,8 @@ pub struct Reader<'a> {
     pub faults: &'a BTreeMap<String, Arc<OwnFault>>,
     /// The command of each role of the multisuite.
     pub roles: BTreeMap<String, String>,
+    /// Whether the multisuite has a step that creates or destroys a member.
+    pub changes_members: bool,
 }
 
 impl Reader<'_> {

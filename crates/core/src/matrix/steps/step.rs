@@ -114,6 +114,7 @@ impl Reader<'_> {
             }
             Err(_) => return None,
         };
+        self.changes_members |= matches!(action, Action::Create | Action::Destroy);
         let step = Step {
             text: text.to_owned(),
             action,
