@@ -81,7 +81,7 @@ fn ansible_on_the_workstation_needs_a_transport_that_it_can_use() {
     let config = project.read("kitchen.yml");
     project.write(
         "kitchen.yml",
-        &config.replace("transport: ssh", "transport: dummy"),
+        &config.replace("transport: ssh", "transport: sandbox"),
     );
     assert_refused(&project, "cannot go the way of this transport");
 }
@@ -175,4 +175,29 @@ suites: [{name: default}]
     let ran = project.kitchen("test --destroy=always").exits(11);
     ran.prints("download of http://127.0.0.1:9/install.sh failed: ")
         .prints("refused");
+}
+
+#[test]
+fn ansible_files_are_linked_into_etc_without_replacing_any() {
+    if !needs("sandbox") {
+        return;
+    }
+    let config = "driver: sandbox
+provisioner:
+  name: ansible_playbook
+  require_ansible_repo: false
+  require_plays: false
+  ansible_playbook_command: cat /etc/ansible/group_vars/all.yml /etc/ansible/ansible.cfg
+lifecycle:
+  pre_converge:
+  - remote: mkdir -p /etc/ansible && echo from the image > /etc/ansible/ansible.cfg
+platforms: [{name: debian-12}]
+suites: [{name: default}]
+";
+    let project = Project::new()
+        .file("kitchen.yml", config)
+        .file("default.yml", "")
+        .file("group_vars/all.yml", "color: red\n");
+    let ran = project.kitchen("test --destroy=always").succeeds();
+    ran.prints_in_order(&["color: red", "from the image"]);
 }

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use banquet_sdk::{Context, Result, Target};
-use banquet_sdk_tools::tool::{self, Stage};
+use banquet_sdk_tools::tool::{self, Base, Stage};
 use shell_words::quote;
 
 use crate::play::{self, TOOL};
@@ -35,7 +35,8 @@ pub fn stage(cx: &Context, config: &Config, stage: &Stage, generated: bool) -> R
 pub fn commands(cx: &Context, config: &Config, root: &str) -> Vec<String> {
     let mut commands = Vec::new();
     // The links replace nothing, and the play does not need them, so a failure is ignored.
-    if cx.target() != Target::Local {
+    let may_use_root = cx.config::<Base>().is_ok_and(|base| base.sudo);
+    if may_use_root && cx.target() != Target::Local {
         commands.push(format!(
             "{{ as_root sh -c 'mkdir -p /etc/ansible && for name in ansible.cfg group_vars host_vars; do
     [ ! -e \"$0/$name\" ] || [ -e \"/etc/ansible/$name\" ] || ln -s \"$0/$name\" /etc/ansible/

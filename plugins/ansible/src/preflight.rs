@@ -11,7 +11,7 @@ use crate::settings::{Config, Place, WithoutEffect};
 use crate::workstation;
 
 /// Built-in transports for which Ansible has no connection plugin.
-const UNREACHABLE: [&str; 3] = ["dummy", "kubernetes", "sandbox"];
+const UNREACHABLE: [&str; 2] = ["kubernetes", "sandbox"];
 
 /// Fails for settings that a converge would refuse. The kitchen checks the declared paths itself.
 pub fn check(cx: &Context, config: &Config, place: Place) -> Result<()> {
