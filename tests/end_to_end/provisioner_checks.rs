@@ -164,8 +164,9 @@ provisioner:
   name: puppet_apply
   require_puppet_omnibus: true
   puppet_omnibus_url: http://127.0.0.1:9/install.sh
-  # Hides the workstation's Puppet, and curl, which explains its own failures.
-  custom_pre_install_command: have() { [ $1 != puppet ] && [ $1 != curl ] && command -v $1 >/dev/null; }
+  puppet_coll_remote_path: /opt/no-puppet
+  # Hides curl, which explains its own failures.
+  custom_pre_install_command: have() { [ $1 != curl ] && command -v $1 >/dev/null; }
 platforms: [{name: debian-12}]
 suites: [{name: default}]
 ";

@@ -28,8 +28,14 @@ pub fn code(config: &Config) -> Option<String> {
 fn omnibus(config: &Config) -> String {
     let version = config.puppet_version.as_ref();
     let version = version.map(|it| format!(" -v {}", quote(&it.0)));
+    // Another Puppet on the PATH does not help if the converge runs that of the collections.
+    let program = match config.puppet_apply_command {
+        Some(_) => "puppet".into(),
+        None => config.program(),
+    };
     format!(
-        "have puppet || {{ fetch {} /tmp/install_puppet.sh && as_root sh /tmp/install_puppet.sh{}; }}",
+        "have {} || {{ fetch {} /tmp/install_puppet.sh && as_root sh /tmp/install_puppet.sh{}; }}",
+        quote(&program),
         quote(&config.puppet_omnibus_url),
         version.unwrap_or_default()
     )
@@ -178,7 +184,7 @@ mod tests {
             ),
             (
                 json!({"require_puppet_omnibus": true}),
-                "have puppet || { fetch https://raw.",
+                "have /opt/puppetlabs/bin/puppet || { fetch https://raw.",
             ),
             (
                 json!({"hiera_eyaml": true}),
