@@ -6,7 +6,8 @@ use crate::support::{Project, needs};
 fn holds(fixture: &str, check: &str) {
     if needs("docker-stores") {
         Project::copy_of(fixture)
-            .kitchen("test --gate --destroy=always")
+            .start("test --gate --destroy=always")
+            .wait_while_it_prints()
             .succeeds()
             .prints(&format!("check {check} holds"));
     }
