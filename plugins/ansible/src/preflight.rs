@@ -17,14 +17,16 @@ const UNREACHABLE: [&str; 2] = ["kubernetes", "sandbox"];
 pub fn check(cx: &Context, config: &Config, place: Place) -> Result<()> {
     if place == Place::Instance {
         cx.needs_posix("Ansible without `run_from: workstation`")?;
-    } else if workstation::generates_inventory(config)
-        && UNREACHABLE.contains(&cx.plugins.transport.as_str())
-    {
-        return Err(workstation::unreachable_transport(cx));
     }
     play::options(config, false)?;
     play::playbook(cx, config)?;
     play::vault_files(cx, config)?;
+    if place == Place::Workstation
+        && workstation::generates_inventory(config)
+        && UNREACHABLE.contains(&cx.plugins.transport.as_str())
+    {
+        return Err(workstation::unreachable_transport(cx));
+    }
     if let (None, Some(file)) = (&config.ansible_inventory, &config.ansible_inventory_file)
         && file != "none"
     {
