@@ -1,6 +1,6 @@
-//! The contract of provisioners and verifiers whose tool runs once for several members.
+//! The input of provisioners and verifiers whose tool runs once for several members.
 
-use crate::{Context, Converged, Exec, ExitStatus, Output, Result, Shell, TestCase, async_trait};
+use crate::{Context, Exec, ExitStatus, Output, Result, Shell, async_trait};
 
 /// The members of one step that use the same plugin, such as those of `converge db1 db2`.
 #[non_exhaustive]
@@ -36,19 +36,4 @@ pub trait Machines: Send + Sync {
 
     /// The language of commands on the member of `suite`.
     fn shell(&self, suite: &str) -> Shell;
-}
-
-/// See [`Provisioner::as_batch`](crate::Provisioner::as_batch).
-#[async_trait]
-pub trait BatchProvisioner: Send + Sync {
-    /// Converges the members, and returns one result for each, in order.
-    async fn converge_batch(&self, batch: &Batch<'_>) -> Vec<Result<Converged>>;
-}
-
-/// See [`Verifier::as_batch`](crate::Verifier::as_batch).
-#[async_trait]
-pub trait BatchVerifier: Send + Sync {
-    /// Tests the members, and returns one result for each, in order. A member without test cases
-    /// passes if another member has run a test.
-    async fn verify_batch(&self, batch: &Batch<'_>) -> Vec<Result<Vec<TestCase>>>;
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::{Connection, Context, PluginInfo, Result, Retry, State, async_trait};
+use crate::{Batch, Connection, Context, PluginInfo, Result, Retry, State, async_trait};
 
 /// What a converge changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -79,7 +79,7 @@ pub trait Provisioner: Send + Sync {
 
     /// If this returns a value, the kitchen calls it once for all members of a step, instead of
     /// [`converge`](Self::converge) for each.
-    fn as_batch(&self) -> Option<&dyn crate::BatchProvisioner> {
+    fn as_batch(&self) -> Option<&dyn BatchProvisioner> {
         None
     }
 
@@ -87,4 +87,11 @@ pub trait Provisioner: Send + Sync {
     async fn doctor(&self, _cx: &Context) -> Result<Vec<crate::Finding>> {
         Ok(Vec::new())
     }
+}
+
+/// See [`Provisioner::as_batch`].
+#[async_trait]
+pub trait BatchProvisioner: Send + Sync {
+    /// Converges the members, and returns one result for each, in order.
+    async fn converge_batch(&self, batch: &Batch<'_>) -> Vec<Result<Converged>>;
 }

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::lenient::Seconds;
-use crate::{Connection, Context, PluginInfo, Result, State, async_trait};
+use crate::{Batch, Connection, Context, PluginInfo, Result, State, async_trait};
 
 /// How one test ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -196,7 +196,7 @@ pub trait Verifier: Send + Sync {
 
     /// If this returns a value, the kitchen calls it once for all members of a step, instead of
     /// [`verify`](Self::verify) for each.
-    fn as_batch(&self) -> Option<&dyn crate::BatchVerifier> {
+    fn as_batch(&self) -> Option<&dyn BatchVerifier> {
         None
     }
 
@@ -213,4 +213,12 @@ pub trait Verifier: Send + Sync {
     ) -> Result<Vec<crate::Finding>> {
         Ok(Vec::new())
     }
+}
+
+/// See [`Verifier::as_batch`].
+#[async_trait]
+pub trait BatchVerifier: Send + Sync {
+    /// Tests the members, and returns one result for each, in order. A member without test cases
+    /// passes if another member has run a test.
+    async fn verify_batch(&self, batch: &Batch<'_>) -> Vec<Result<Vec<TestCase>>>;
 }

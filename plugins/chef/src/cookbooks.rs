@@ -12,8 +12,7 @@ use tokio::process::Command;
 
 use crate::flavour::{Flavour, Kind};
 use crate::patterns::Patterns;
-use crate::sandbox::local_path;
-use crate::settings::Settings;
+use crate::settings::{Settings, local_path};
 use crate::tools::{BERKS, CHEF_CLI, CINC_CLI, Tool};
 
 /// How often a lock is asked for again.

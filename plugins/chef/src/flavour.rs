@@ -5,7 +5,7 @@ use banquet_sdk::{Alternative, Context, LocalPath, PluginInfo, Result, Retry, Sh
 use banquet_sdk_tools::tool::Base;
 
 use crate::settings::Settings;
-use crate::{cinc, node_file, program};
+use crate::{cinc, node_file};
 
 /// Directory of the instance for the files of `dokken` (`root_path`).
 const DOKKEN_ROOT: &str = "/opt/kitchen";
@@ -95,6 +95,14 @@ const PATHS: [&str; 7] = [
     "/clients_path/*",
     "/encrypted_data_bag_secret_key_path/*",
 ];
+
+/// The directories of Chef 19 and later, which is a Habitat package: `…/VERSION/RELEASE`.
+pub fn habitat_root(shell: Shell) -> &'static str {
+    match shell {
+        Shell::Posix => "/hab/pkgs/chef/chef-infra-client/*/*",
+        Shell::PowerShell => r"$env:SystemDrive\hab\pkgs\chef\chef-infra-client\*\*",
+    }
+}
 
 impl Flavour {
     /// Name and keys.
@@ -196,9 +204,7 @@ impl Flavour {
     pub fn installed_in(&self, settings: &Settings) -> String {
         match &settings.chef_omnibus_root {
             Some(root) => root.trim_end_matches('/').to_owned(),
-            None if self.product(settings) == "chef-ice" => {
-                program::habitat_root(settings.shell).into()
-            }
+            None if self.product(settings) == "chef-ice" => habitat_root(settings.shell).into(),
             None if settings.shell == Shell::PowerShell => {
                 let maker = if self.is_cinc(settings) {
                     "cinc-project"

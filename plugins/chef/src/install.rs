@@ -5,9 +5,9 @@ use banquet_sdk_tools::powershell;
 use serde_json::json;
 use shell_words::quote;
 
-use crate::flavour::{Flavour, Kind};
+use crate::flavour::{Flavour, Kind, habitat_root};
+use crate::licence;
 use crate::settings::{Settings, Strategy};
-use crate::{licence, program};
 
 /// The work, which reads what [`script`] puts before it.
 const WORK: &str = include_str!("install.sh");
@@ -148,7 +148,7 @@ fn makers_script(settings: &Settings, flavour: &Flavour, extension: &str) -> Str
 /// A second place in which the product counts as installed, or an empty text.
 fn other_root(settings: &Settings, flavour: &Flavour) -> &'static str {
     if flavour.product(settings) == "chef" && settings.chef_omnibus_root.is_none() {
-        program::habitat_root(settings.shell)
+        habitat_root(settings.shell)
     } else {
         ""
     }

@@ -12,8 +12,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::run_list;
-use crate::sandbox::local_path;
-use crate::settings::Settings;
+use crate::settings::{Settings, local_path};
 
 /// The key of kitchen-nodes.
 #[derive(Debug, Default, Deserialize, JsonSchema)]

@@ -6,7 +6,7 @@ use banquet_sdk_tools::tool::Guest;
 use serde_json::json;
 use shell_words::quote;
 
-use crate::flavour::Flavour;
+use crate::flavour::{Flavour, habitat_root};
 use crate::settings::Settings;
 
 /// The words that start the client. If nothing is found, it is the expected path, so that the
@@ -66,14 +66,6 @@ fn candidates(settings: &Settings, flavour: &Flavour) -> Vec<String> {
     candidates.push(flavour.program_name(settings));
     candidates.dedup();
     candidates
-}
-
-/// The directories of Chef 19 and later, which is a Habitat package: `…/VERSION/RELEASE`.
-pub fn habitat_root(shell: Shell) -> &'static str {
-    match shell {
-        Shell::Posix => "/hab/pkgs/chef/chef-infra-client/*/*",
-        Shell::PowerShell => r"$env:SystemDrive\hab\pkgs\chef\chef-infra-client\*\*",
-    }
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 use crate::cookbooks::{self, Resolver, Source};
 use crate::flavour::{Flavour, Kind};
 use crate::nodes::{Node, policy_name};
-use crate::settings::Settings;
+use crate::settings::{Settings, local_path};
 use crate::{config_rb, install, licence};
 
 /// A key that is valid and opens nothing: the client wants one to register with itself.
@@ -153,14 +153,6 @@ impl Plan<'_> {
             stage.write(format!("nodes/{}.json", other.name), json)?;
         }
         Ok(())
-    }
-}
-
-/// A configured path of the workstation; `~/` is the home directory.
-pub fn local_path(cx: &Context, text: &str) -> PathBuf {
-    match text.strip_prefix("~/").zip(std::env::home_dir()) {
-        Some((rest, home)) => home.join(rest),
-        None => cx.root.join(text),
     }
 }
 

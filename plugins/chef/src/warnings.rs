@@ -7,8 +7,7 @@ use banquet_sdk::{Context, Error};
 use crate::cookbooks::{Source, declared_name};
 use crate::flavour::Flavour;
 use crate::install;
-use crate::sandbox::local_path;
-use crate::settings::Settings;
+use crate::settings::{Settings, local_path};
 
 const PROXIES: [&str; 3] = ["http_proxy", "https_proxy", "ftp_proxy"];
 
