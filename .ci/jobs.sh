@@ -68,6 +68,11 @@ close_service_inputs() {
     done
 }
 
+# usage: run_client COMMAND…. A process that it leaves behind must not keep the input of a service open.
+run_client() {
+    (close_service_inputs && "$@")
+}
+
 stop_services() {
     local name deadline=$((SECONDS + 120))
     close_service_inputs
