@@ -106,12 +106,7 @@ impl Findings {
 
     /// What goes wrong early often goes wrong again later: once is enough.
     fn add(&mut self, problem: Problem) {
-        let at = |problem: &Problem| problem.place().map(|place| place.span);
-        let known = self
-            .problems
-            .iter()
-            .any(|other| other.message == problem.message && at(other) == at(&problem));
-        if !known {
+        if !self.problems.iter().any(|it| it.is_duplicate_of(&problem)) {
             self.problems.push(problem);
         }
     }

@@ -427,12 +427,7 @@ impl Builder<'_, '_> {
             names => format!("The members on `{platform}` are: {}.", names.join(", ")),
         };
         for problem in cast.problems {
-            let span = |problem: &Problem| problem.place().map(|place| place.span);
-            let is_same =
-                |it: &Problem| it.message == problem.message && span(it) == span(&problem);
-            if !self.problems.list.iter().any(is_same) {
-                self.problems.push(problem);
-            }
+            self.problems.push_once(problem);
         }
         for (message, span) in cast.wrong {
             self.problems.push(

@@ -13,7 +13,6 @@ use super::expected_failure::Captured;
 use super::fault::undo_faults_of;
 use super::group::run_group;
 use super::job::Job;
-use super::member::Member;
 use super::mistake::Mistake;
 use super::node::RunNode;
 use super::observe::observe_check;
@@ -66,20 +65,9 @@ impl RunNode for Job<'_> {
     }
 }
 
-/// The member that a step names.
-fn member_of<'a>(job: &'a Job<'_>, node: &StepNode) -> Option<&'a Member> {
-    match node {
-        StepNode::Step(step) => job.of_step(step).ok(),
-        StepNode::Block(_) => None,
-    }
-}
-
 impl<'a> Tries<'a> {
     fn of(job: &'a Job<'a>, node: &'a StepNode, scope: &Scope) -> Self {
-        let place = match member_of(job, node) {
-            Some(member) => job.place(&member.instance, scope),
-            None => job.place_of_subject(scope),
-        };
+        let place = job.place_of_node(node, scope);
         Self {
             job,
             node,
@@ -279,7 +267,7 @@ impl<'a> Tries<'a> {
             let hint = format!("Its code has a mistake: {line}");
             ended = ended.map_err(|failure| failure.with_verdict(false).hint(hint));
         }
-        if let (Err(failure), Some(member)) = (&ended, member_of(self.job, self.node))
+        if let (Err(failure), Some(member)) = (&ended, self.job.member_of(self.node))
             && failure.cause == Cause::Infrastructure
         {
             // The way may be broken: the next attempt finds a new one.
@@ -337,7 +325,10 @@ impl<'a> Tries<'a> {
         let Some(reason) = &self.options.failure_reason else {
             return Ok(None);
         };
-        let instance = member_of(self.job, self.node).map(|member| &*member.instance);
+        let instance = self
+            .job
+            .member_of(self.node)
+            .map(|member| &*member.instance);
         let expressions = self
             .job
             .expressions(instance, self.node.has(&|step| step.rolling));

@@ -94,10 +94,7 @@ async fn choose_suites(
 }
 
 async fn report_skipped(job: &Job<'_>, node: &StepNode, scope: &Scope) {
-    let place = match step_of(node).and_then(|step| job.of_step(step).ok()) {
-        Some(member) => job.place(&member.instance, scope),
-        None => job.place_of_subject(scope),
-    };
+    let place = job.place_of_node(node, scope);
     job.send(EventKind::StepStarted {
         place: place.clone(),
         title: title(node),

@@ -19,7 +19,7 @@ use super::recorder::Recorder;
 use super::scope::Scope;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::expression::Names;
-use crate::matrix::{Action, Instance, Step};
+use crate::matrix::{Action, Instance, Step, StepNode};
 use crate::plan::{self, Item, Task, made_otherwise};
 use crate::reuse::Marks;
 use crate::state::{Damage, Error, Lock};
@@ -240,6 +240,22 @@ impl<'a> Job<'a> {
         Place {
             instance: Some(instance.name.clone()),
             ..self.place_of_subject(scope)
+        }
+    }
+
+    /// The member that `node` names, if it is a step that has one.
+    pub fn member_of(&self, node: &StepNode) -> Option<&Member> {
+        match node {
+            StepNode::Step(step) => self.of_step(step).ok(),
+            StepNode::Block(_) => None,
+        }
+    }
+
+    /// The place of a step's member, or that of the subject for a block or a step without a member.
+    pub fn place_of_node(&self, node: &StepNode, scope: &Scope) -> Place {
+        match self.member_of(node) {
+            Some(member) => self.place(&member.instance, scope),
+            None => self.place_of_subject(scope),
         }
     }
 

@@ -15,7 +15,7 @@ use super::options::{Incomplete, idempotent, incomplete, options};
 use super::parsed::{Body, Parsed};
 use super::wait::CONDITIONS;
 use super::{Reader, fault, heartbeat, workload};
-use crate::config::{Map, Node, Problem, Span, Value, nearest, section};
+use crate::config::{Map, Node, Span, Value, nearest, section};
 
 impl Reader<'_> {
     /// A step written as `text`, with the options in `map`, of which `node` is the whole. Keys in
@@ -106,7 +106,9 @@ impl Reader<'_> {
             sources: self.sources,
         };
         let replaced_settings = keyed.replaced_settings();
-        keyed.problems().into_iter().for_each(|it| self.push(it));
+        for problem in keyed.problems() {
+            self.problems.push_once(problem);
+        }
         let (options, action) = match read {
             Ok(read) => read,
             Err(wrong) if self.problems.list.len() == before => {
@@ -352,15 +354,6 @@ impl Reader<'_> {
         let of_it = suite.and_then(|suite| self.suites.by_suite.get(suite));
         let of_it = of_it.into_iter().flatten().copied();
         of_it.filter(|it| lets(it)).collect()
-    }
-
-    /// Notes what is wrong; a step that is read for several members reports it once.
-    fn push(&mut self, problem: Problem) {
-        let at = |problem: &Problem| problem.place().map(|place| place.span);
-        let mut reported = self.problems.list.iter();
-        if !reported.any(|other| other.message == problem.message && at(other) == at(&problem)) {
-            self.problems.push(problem);
-        }
     }
 }
 
