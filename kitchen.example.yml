@@ -259,6 +259,7 @@ multisuites:
     command: uptime
     environment: {LANG: C}
     expect: {exit_code: 0, contains: load, matches: 'load average: \d'}
+  # A step can name several suites, a pattern or a role: `converge db1 db2`, `verify role:web`.
   # Expressions: {{peers.SUITE.FACT}}, {{instance.FACT}}, {{cluster.name}}, {{suite.name}},
   # {{platform.name}}; facts are suite, instance, platform, hostname, address, roles. All other
   # double braces are passed on as they are; \{{peers… writes these.

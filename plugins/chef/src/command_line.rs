@@ -105,7 +105,7 @@ fn slow_report(settings: &Settings) -> Vec<String> {
     }
 }
 
-/// As provisioner/dokken.rb of kitchen-dokken writes it; `chef_options` are words for the shell.
+/// The command line of kitchen-dokken's provisioner/dokken.rb; `chef_options` are words for the shell.
 fn dokken(settings: &Settings, program: &str, file: &dyn Fn(&str) -> String) -> String {
     let word = |value: &Option<banquet_sdk::lenient::Text>, default: &str| {
         let value = value.as_ref().map(|it| it.0.trim()).unwrap_or_default();

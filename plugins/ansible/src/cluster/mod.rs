@@ -24,11 +24,11 @@ use banquet_sdk_tools::tool;
 use self::run::run_playbooks;
 use self::settings::{ConvergeSettings, INSTALL_HINT, Purpose, Settings};
 
-/// The provisioner `ansible`.
+/// The provisioner `ansible`, which runs one playbook for all members of a step.
 #[derive(Clone, Copy, Debug)]
 pub struct ClusterProvisioner;
 
-/// The verifier `ansible`.
+/// The verifier `ansible`, which reports each task of one playbook as a test case.
 #[derive(Clone, Copy, Debug)]
 pub struct ClusterVerifier;
 

@@ -79,7 +79,7 @@ pub const TRANSPORT: Keys = &[
     (Position::Argument, &["socket", "username", "working_dir"]),
 ];
 
-/// What was found while a section was expanded.
+/// Errors, warnings and substituted values from the expansion of a section.
 #[derive(Clone, Debug, Default)]
 pub struct Findings {
     /// Substitutions that only a real shell can make.

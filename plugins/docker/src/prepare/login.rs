@@ -50,7 +50,7 @@ if ! grep -qs ':0016 0*:0000 0A' /proc/net/tcp /proc/net/tcp6; then
 fi
 ";
 
-/// What the transport needs to run commands as a login by ssh would.
+/// The directory and shell in which the transport runs commands, to imitate an ssh login.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct Login {
