@@ -1,6 +1,8 @@
 //! The contract of a driver, which creates, switches and removes machines.
 
 use std::borrow::Cow;
+use std::net::IpAddr;
+use std::sync::Arc;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -8,8 +10,8 @@ use serde_json::{Map, Value};
 
 use crate::error::Finding;
 use crate::{
-    Context, Disk, DiskAction, Error, Identity, LinkFault, Links, Peers, PluginInfo, Result,
-    Snapshots, State, async_trait,
+    Context, Disk, DiskAction, Error, Identity, LinkFault, Links, Peers, PluginInfo, Relay,
+    RelayPlace, Result, Snapshots, State, async_trait,
 };
 
 /// What a driver can do; the plan refuses what it cannot before anything runs.
@@ -236,6 +238,48 @@ pub trait Driver: Send + Sync {
     /// empty if it reaches them directly.
     async fn local_prefix(&self, _cx: &Context, _state: &State) -> Result<Vec<String>> {
         Ok(Vec::new())
+    }
+
+    /// Whether a command of the workstation, behind [`Driver::local_prefix`], reaches the `address`
+    /// of the machine. None if the driver does not know.
+    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
+        Ok(None)
+    }
+
+    /// A relay that sends requests from `place`. None if the kitchen gets there by itself, or if
+    /// the driver has no relay.
+    async fn relay(
+        &self,
+        _cx: &Context,
+        _state: &State,
+        _place: RelayPlace,
+    ) -> Result<Option<Arc<dyn Relay>>> {
+        Ok(None)
+    }
+
+    /// The addresses that lead to the machine, in all families and networks. Network faults cover
+    /// them in addition to the `address` of the state.
+    async fn addresses(&self, _cx: &Context, _state: &State) -> Result<Vec<IpAddr>> {
+        Ok(Vec::new())
+    }
+
+    /// Writes `list` to the machine's file of peers, and replaces the kitchen's block in its hosts
+    /// file by `hosts`. Returns false if the driver leaves this to the kitchen, which then runs a
+    /// script as root over the transport.
+    async fn write_peers(
+        &self,
+        _cx: &Context,
+        _state: &State,
+        _list: &str,
+        _hosts: Option<&str>,
+    ) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// Fails if the service that runs the machine, such as a container engine, was interrupted
+    /// while this process used it. The kitchen asks before it blames a failure on the test.
+    async fn check_infrastructure(&self, _cx: &Context, _state: &State) -> Result<()> {
+        Ok(())
     }
 
     /// The TCP ports of the workstation that lead to this machine.
