@@ -6,6 +6,7 @@
 mod project;
 mod ran;
 mod remains;
+mod remote_engine;
 mod running;
 
 use std::io::Write;
@@ -15,6 +16,7 @@ use std::time::Duration;
 pub use project::Project;
 pub use ran::Ran;
 pub use remains::{ask_docker, labelled, processes};
+pub use remote_engine::{RemoteEngine, send_signal};
 pub use running::Running;
 
 /// The name of the project in a directory, as its machines are labelled with it.
@@ -52,6 +54,7 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "curl" => succeeds("curl", &["--version"]),
         "make" => succeeds("make", &["--version"]),
         "docker" => images(&["busybox", "debian-redis"]),
+        "remote-engine" => remote_engine::check_programs(),
         "ansible" => succeeds("ansible-playbook", &["--version"]),
         "vagrant" => succeeds("vagrant", &["--version"]).and_then(|()| images(&["debian-vagrant"])),
         "openstack" => images(&["debian-openstack"]),

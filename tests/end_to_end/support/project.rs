@@ -18,6 +18,8 @@ pub struct Project {
     only_these: bool,
     /// Where the command is, if a user without rights runs a copy of it.
     copy: Option<PathBuf>,
+    /// The words before the command, such as those that enter a namespace.
+    prefix: Vec<String>,
 }
 
 impl Project {
@@ -30,6 +32,7 @@ impl Project {
             environment: Vec::new(),
             only_these: false,
             copy: None,
+            prefix: Vec::new(),
         }
     }
 
@@ -65,6 +68,13 @@ impl Project {
     #[must_use]
     pub fn env(mut self, name: &str, value: &str) -> Self {
         self.environment.push((name.into(), value.into()));
+        self
+    }
+
+    /// Every command is run behind these words: `unshare -n kitchen …`.
+    #[must_use]
+    pub fn behind(mut self, words: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.prefix.extend(words.into_iter().map(Into::into));
         self
     }
 
@@ -200,6 +210,11 @@ impl Project {
                 command
             }
         };
+        if let Some((program, words)) = self.prefix.split_first() {
+            let inner = std::mem::replace(&mut command, Command::new(program));
+            command.args(words).arg(inner.get_program());
+            command.args(inner.get_args());
+        }
         for (name, _) in std::env::vars_os() {
             if self.only_these || name.to_string_lossy().starts_with("KITCHEN_") {
                 command.env_remove(name);
