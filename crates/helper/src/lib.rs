@@ -1,0 +1,12 @@
+//! The helper: a static Linux program that the Docker driver runs in a container of its own.
+//!
+//! It opens connections where the workstation has no route, and talks to the kernel of the engine.
+//! The kitchen drives it with [`frame::Frame`]s on its standard input, and it exits when that input
+//! ends. `src/main.rs` and `src/program/` are the program. This library is the kitchen's view of it.
+
+#![warn(missing_docs)]
+
+pub mod frame;
+
+/// The program for the processor of this build. Empty if the build could not make it.
+pub static PROGRAM: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/banquet-helper"));

@@ -1,0 +1,13 @@
+//! The helper program. See the library of this crate.
+
+#[cfg(target_os = "linux")]
+mod frame;
+#[cfg(target_os = "linux")]
+mod program;
+
+fn main() -> std::io::Result<()> {
+    #[cfg(target_os = "linux")]
+    return program::serve();
+    #[cfg(not(target_os = "linux"))]
+    Err(std::io::Error::other("the helper runs on Linux only"))
+}
