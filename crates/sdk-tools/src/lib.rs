@@ -19,6 +19,7 @@ pub mod lookup;
 pub mod on_machine;
 pub mod outside;
 mod owner;
+pub mod peer_files;
 pub mod powershell;
 pub mod private;
 pub mod process;

@@ -12,6 +12,7 @@ use super::block::run_block;
 use super::expected_failure::Captured;
 use super::fault::undo_faults_of;
 use super::group::run_group;
+use super::heartbeat::prepare_relays;
 use super::job::Job;
 use super::mistake::Mistake;
 use super::node::RunNode;
@@ -424,7 +425,10 @@ impl<'a> Tries<'a> {
             StepNode::Step(step) => perform(self.job, step, scope).await,
             StepNode::Block(block) => match &block.options.group {
                 Some(group) => run_group(self.job, block, group, scope).boxed().await,
-                None => run_block(self.job, block, scope).await,
+                None => {
+                    prepare_relays(self.job, block, scope).boxed().await;
+                    run_block(self.job, block, scope).await
+                }
             },
         }
     }

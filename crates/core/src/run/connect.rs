@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, State};
+use banquet_sdk::{Connection, Relay, RelayPlace, State};
 
 use super::context::context;
 use super::job::Job;
@@ -14,6 +14,7 @@ use super::sink::Printed;
 use super::work::Work;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Kind};
+use crate::state::Damage;
 
 /// The connection to a member: the one that is open, or a new one. A step that has settings of its
 /// own for the transport gets one for itself.
@@ -91,4 +92,37 @@ pub(super) async fn network_of(
     let cx = context(job, &work, Kind::Driver, &state, scope).await?;
     let found = driver.network_prefix(&cx, &state).await;
     found.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+}
+
+/// The driver's relay at `place` of `member`, if it has one.
+pub(super) async fn relay_of(
+    job: &Job<'_>,
+    member: &Member,
+    place: RelayPlace,
+    scope: &Scope,
+) -> Result<Option<Arc<dyn Relay>>, Failure> {
+    let work = Work::of(Action::Create, &member.instance, job.task);
+    let state = member.state();
+    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    let found = job.driver_of(member)?.relay(&cx, &state, place).await;
+    found.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+}
+
+/// The relay by which the workstation reaches `target`. None if it needs none.
+pub(super) async fn relay_to(
+    job: &Job<'_>,
+    target: &Member,
+    scope: &Scope,
+) -> Result<Option<Arc<dyn Relay>>, Failure> {
+    let is_on = |member: &&Member| {
+        let fault = job.ledger.silenced(&member.instance.name);
+        member.lives() && fault.is_none_or(|it| it.what != Damage::Off)
+    };
+    // A member that is off has no network, so another one of its driver stands in for it.
+    let others = job.members.iter();
+    let others = others.filter(|it| it.instance.driver.name == target.instance.driver.name);
+    match std::iter::once(target).chain(others).find(is_on) {
+        Some(member) => relay_of(job, member, RelayPlace::Network, scope).await,
+        None => Ok(None),
+    }
 }

@@ -110,7 +110,7 @@ async fn inform(
     job: &Job<'_>,
     member: &Member,
     peers: &Peers,
-    files: &PeerFiles<'_>,
+    files: &PeerFiles,
     scope: &Scope,
 ) -> Result<(), Failure> {
     let instance = &member.instance;
@@ -127,7 +127,9 @@ async fn inform(
         introduce(job, &work, &mut state, scope).await?;
         state.checkpoint().map_err(error)?;
         let capabilities = driver.capabilities();
-        if instance.is_workstation(&*driver) {
+        if instance.is_workstation(&*driver)
+            || files.offer_to(&*driver, &cx, &state).await.map_err(error)?
+        {
             return Ok(());
         }
         let connection = connect(job, member, &work, &state, scope).await?;
@@ -141,18 +143,21 @@ async fn inform(
 
 /// Writes the peers again on a member that was off: a container begins with a new hosts file.
 pub(super) async fn remind(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
-    let capabilities = job.driver_of(member)?.capabilities();
-    if capabilities.names_resolve || job.is_workstation(&member.instance) {
+    let driver = job.driver_of(member)?;
+    if driver.capabilities().names_resolve || job.is_workstation(&member.instance) {
         return Ok(());
     }
     let state = member.state();
     let work = Work::of(Action::Create, &member.instance, job.task);
     let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    let error = |error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver);
+    let files = PeerFiles::new(&cx.peers);
+    if files.offer_to(&*driver, &cx, &state).await.map_err(error)? {
+        return Ok(());
+    }
     let connection = connect(job, member, &work, &state, scope).await?;
-    let applied = PeerFiles::new(&cx.peers)
-        .write(&*connection, cx.shell(), true)
-        .await;
-    applied.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+    let applied = files.write(&*connection, cx.shell(), true).await;
+    applied.map_err(error)
 }
 
 /// The member's provisioner leaves word for those of the others.

@@ -27,6 +27,23 @@ pub(super) struct Question {
 }
 
 impl Question {
+    /// The request as [`ask`] sends it.
+    pub fn to_bytes(&self) -> Result<Vec<u8>> {
+        let request = self.to_request()?;
+        let (method, uri, host) = (request.method(), request.uri(), &self.host);
+        Ok(format!("{method} {uri} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n").into())
+    }
+
+    fn to_request(&self) -> Result<hyper::Request<Empty<Bytes>>> {
+        hyper::Request::builder()
+            .method(self.method.as_str())
+            .uri(&self.path)
+            .header("Host", &self.host)
+            .header("Connection", "close")
+            .body(Empty::new())
+            .map_err(|error| Error::config("/http", format!("{:?}: {error}", self.path)))
+    }
+
     pub fn get(host: &str, path: &str) -> Self {
         Self {
             method: "GET".into(),
@@ -104,14 +121,7 @@ pub(super) async fn ask(stream: Box<dyn PortStream>, question: &Question) -> Res
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
         .await
         .map_err(spoken)?;
-    let path = &question.path;
-    let request = hyper::Request::builder()
-        .method(question.method.as_str())
-        .uri(path)
-        .header("Host", &question.host)
-        .header("Connection", "close")
-        .body(Empty::<Bytes>::new())
-        .map_err(|error| Error::config("/http", format!("{path:?}: {error}")))?;
+    let request = question.to_request()?;
     let answer = async {
         let answer = sender.send_request(request).await.map_err(spoken)?;
         let status = answer.status().as_u16();

@@ -3,10 +3,10 @@
 use std::net::IpAddr;
 use std::sync::OnceLock;
 
-use banquet_sdk::{Connection, Error, Exec, Peers, Shell};
-use banquet_sdk_tools::powershell;
+use banquet_sdk::{Connection, Context, Driver, Error, Exec, Peers, Shell, State};
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::Commands;
+use banquet_sdk_tools::{peer_files, powershell};
 use serde_json::json;
 
 /// Runs what it reads as root. A transport that knows the password of sudo gives it an askpass.
@@ -14,17 +14,34 @@ use serde_json::json;
 const AS_ROOT: &str = "cat | { [ \"$(id -u)\" = 0 ] && exec sh -s; [ -z \"$SUDO_ASKPASS\" ] || exec sudo sh -s; exec sudo -n sh -s; }";
 
 /// Writes the files on members. A command is as long as the cluster, so each kind is made once.
-pub(super) struct PeerFiles<'a> {
-    peers: &'a Peers,
+pub(super) struct PeerFiles {
+    list: String,
+    entries: String,
     commands: [[OnceLock<Exec>; 2]; 2],
 }
 
-impl<'a> PeerFiles<'a> {
-    pub fn new(peers: &'a Peers) -> Self {
+impl PeerFiles {
+    pub fn new(peers: &Peers) -> Self {
         Self {
-            peers,
+            list: list(peers),
+            entries: entries(peers),
             commands: Default::default(),
         }
+    }
+
+    fn entries(&self, hosts: bool) -> Option<&str> {
+        hosts.then_some(&self.entries)
+    }
+
+    /// Lets the driver write the files. Returns false if it leaves that to [`write`](Self::write).
+    pub async fn offer_to(
+        &self,
+        driver: &dyn Driver,
+        cx: &Context,
+        state: &State,
+    ) -> banquet_sdk::Result<bool> {
+        let entries = self.entries(!driver.capabilities().names_resolve);
+        driver.write_peers(cx, state, &self.list, entries).await
     }
 
     /// Writes the list, and with `hosts` the hosts file too.
@@ -35,9 +52,11 @@ impl<'a> PeerFiles<'a> {
         hosts: bool,
     ) -> banquet_sdk::Result<()> {
         let exec = self.commands[shell as usize][usize::from(hosts)].get_or_init(|| match shell {
-            Shell::Posix => Exec::new(AS_ROOT).stdin(script(self.peers, hosts)),
+            Shell::Posix => {
+                Exec::new(AS_ROOT).stdin(peer_files::script(&self.list, self.entries(hosts)))
+            }
             Shell::PowerShell => {
-                let (list, entries) = (list(self.peers), hosts.then(|| entries(self.peers)));
+                let (list, entries) = (&self.list, self.entries(hosts));
                 let parameters =
                     json!({"file": shell.peers_file(), "list": list, "entries": entries});
                 Exec::new(powershell::script(
@@ -65,24 +84,6 @@ pub(super) fn is_host_name(name: &str) -> bool {
     (1..=253).contains(&name.len()) && !name.starts_with('-') && name.chars().all(allowed)
 }
 
-/// Writes the list of peers and, where names do not resolve, a block of the hosts file. A second
-/// time changes nothing. The hosts file keeps its inode: it may be mounted.
-fn script(peers: &Peers, hosts: bool) -> String {
-    let (list, file) = (list(peers), Shell::Posix.peers_file());
-    let mut script = format!(
-        "set -e\nmkdir -p \"$(dirname {file})\"\ncat > {file} <<'KITCHEN_END'\n{list}\nKITCHEN_END\n"
-    );
-    if hosts {
-        let entries = entries(peers);
-        script += &format!(
-            "test ! -e /etc/hosts || test -f /etc/hosts || {{ echo '/etc/hosts is no regular file' >&2; exit 1; }}\n\
-             rest=$(sed '/^# BEGIN kitchen$/,/^# END kitchen$/d' /etc/hosts)\n\
-             cat > /etc/hosts <<KITCHEN_END\n$rest\n# BEGIN kitchen\n{entries}# END kitchen\nKITCHEN_END\n"
-        );
-    }
-    script
-}
-
 /// The peers as JSON.
 fn list(peers: &Peers) -> String {
     // Strings only: there is nothing that JSON could refuse.
@@ -108,6 +109,11 @@ mod tests {
     use banquet_sdk::Peer;
 
     use super::*;
+
+    fn script(peers: &Peers, hosts: bool) -> String {
+        let files = PeerFiles::new(peers);
+        peer_files::script(&files.list, files.entries(hosts))
+    }
 
     #[test]
     fn the_hosts_block_is_marked_and_names_every_peer() {

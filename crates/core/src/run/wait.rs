@@ -8,7 +8,7 @@ use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
 use tokio::time::Instant;
 
-use super::connect::connect;
+use super::connect::{connect, relay_to};
 use super::context::{context, on_member};
 use super::heartbeat::{Http, ask_once};
 use super::http::{self, Question, Target};
@@ -58,6 +58,16 @@ pub(super) async fn wait(
         }
         _ => failure,
     })?;
+    if let Wanted::Port(_)
+    | Wanted::Http {
+        route: Route::Own, ..
+    } = wanted
+    {
+        // If the driver has no way to the member, that is not a condition to wait for.
+        scope
+            .limit(&step.text, relay_to(job, member, scope))
+            .await?;
+    }
     let waiter = Waiter {
         job,
         member,

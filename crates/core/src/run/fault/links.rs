@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use banquet_sdk::{Delay, Filter, Links};
+use banquet_sdk::{Delay, Filter, Links, RelayPlace};
 use futures::future::join_all;
 use tokio::time::Instant;
 
@@ -120,11 +120,9 @@ pub(super) async fn set_links(
     };
     if let Some(silenced) = job.ledger.silenced(&member.instance.name) {
         let reached = silenced.what == Damage::Frozen
-            && driver
-                .network_prefix(&cx, &state)
-                .await
-                .map_err(error)?
-                .is_some();
+            && (driver.network_prefix(&cx, &state).await.map_err(error)?.is_some()
+                // Podman starts no helper beside a paused container.
+                || matches!(driver.relay(&cx, &state, RelayPlace::Machine).await, Ok(Some(_))));
         if !reached {
             member.missed_links.store(true, Ordering::Relaxed);
             return Ok(());

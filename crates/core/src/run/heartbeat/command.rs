@@ -5,16 +5,14 @@ use std::time::Duration;
 
 use banquet_sdk::Exec;
 use banquet_sdk_tools::powershell;
-use futures::StreamExt;
-use futures::stream::FuturesUnordered;
 use serde_json::json;
-use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::asker::Http;
-use super::record::{OFTEN, Record};
+use super::pace::{self, Reply};
+use super::record::Record;
 
-use crate::event::{Cause, Failure, Sample};
+use crate::event::{Cause, Failure};
 use crate::matrix::Heartbeat;
 use crate::matrix::Probe;
 use crate::run::http::Target;
@@ -34,62 +32,27 @@ pub(super) async fn ask_by_command(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let runner = &Runner::new(job, from, scope).await?;
-    let slots = &Semaphore::new(beat.concurrency);
-    let (started, began) = (Instant::now(), job.clock.now());
-    let first_number = record.statistics.sent();
     let shell = from.map(|it| it.instance.shell()).unwrap_or_default();
     let exec = &if matches!(beat.probe, Probe::Exec(_)) {
         runner.check_command(line, shell)
     } else {
         Exec::new(line)
     };
-    let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
     let answered = &AtomicBool::new(false);
-    let one = |number: u64, due: Instant| async move {
-        let _slot = slots.acquire().await;
-        let late = micros(due.elapsed());
+    let ask = || async move {
+        let started = Instant::now();
         let lost = runner.ask(exec.clone(), beat.timeout).await.err();
         if lost.as_ref().is_none_or(|seen| seen.answered) {
             answered.store(true, Ordering::Relaxed);
         }
-        Sample {
-            number: first_number + number,
-            planned: began + micros(due - started),
-            late,
-            took: micros(due.elapsed()),
+        Ok(Reply {
+            took: started.elapsed(),
             error: lost.map(|seen| seen.text),
-        }
+        })
     };
-    let enough = scope.enough.clone().unwrap_or_default();
-    let mut running = FuturesUnordered::new();
-    let mut often = tokio::time::interval(OFTEN);
-    let (mut number, mut more, mut last) = (0, true, None);
-
-    while more || !running.is_empty() {
-        let offset = beat.every.as_secs_f64() * number as f64;
-        let due = started + Duration::try_from_secs_f64(offset).unwrap_or(Duration::MAX / 4);
-        tokio::select! {
-            () = enough.failed.cancelled(), if more => more = false,
-            () = enough.over.cancelled(), if more && record.over.is_none() => {
-                record.over = Some(began + micros(started.elapsed()));
-                running.push(one(number, Instant::now()));
-                number += 1;
-            }
-            () = tokio::time::sleep_until(due), if more => {
-                running.push(one(number, due));
-                number += 1;
-                more = beat.count.is_none_or(|count| number < count);
-            }
-            Some(sample) = running.next() => {
-                last.clone_from(&sample.error);
-                if record.add_and_check_end(sample, beat).await {
-                    more = false;
-                }
-            }
-            _ = often.tick() => record.report().await,
-        }
-    }
-    match last {
+    let (pacer, collector) = pace::pair(beat, record);
+    let ((), last) = tokio::join!(pacer.run(ask), collector.run(beat, record, scope));
+    match last? {
         // Not once did the command say anything about what it is to ask.
         Some(error) if !answered.load(Ordering::Relaxed) => {
             let message = format!("its command could not be run: {error}");

@@ -1,18 +1,21 @@
 //! Heartbeats: questions at fixed moments, whatever becomes of the answers. `asker` asks over the
-//! network, `command` by commands. The rules of the verdict count and judge the answers.
+//! network, `relay` through a driver, `command` by commands. The rules of the verdict count and judge the answers.
 
 mod asker;
 mod command;
-
+mod pace;
+mod prepare;
 mod record;
+mod relay;
 
 use std::ffi::OsString;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Exec, Peers, wording};
+use banquet_sdk::{Exec, Peers, Relay, RelayPlace, wording};
 use banquet_sdk_tools::process;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
@@ -21,10 +24,12 @@ pub(super) use asker::Http;
 pub use asker::asker_main;
 use asker::{ASKER, Task};
 use command::ask_by_command;
+pub(super) use prepare::prepare_relays;
+use relay::RelayedRequest;
 
 pub(super) use record::{OFTEN, Record};
 
-use super::connect::{local_prefix, network_of};
+use super::connect::{local_prefix, network_of, relay_of, relay_to};
 use super::expression::living;
 use super::http::{self, Question, Target};
 use super::job::Job;
@@ -182,6 +187,11 @@ pub(super) async fn ask_once(
         .await?
         .zip(job.run.kitchen.program.as_ref())
     else {
+        if let Some(relay) = relay_of(job, from, RelayPlace::Machine, scope).await? {
+            let address = resolved(target, Some(from), &job.members.known().peers).await?;
+            let request = RelayedRequest::new(address, Some(http), timeout)?;
+            return Ok(request.send(&*relay).await?.error.map(Seen::no));
+        }
         let line = match from.instance.shell() {
             banquet_sdk::Shell::Posix => command::asking(target, Some(&http), timeout),
             banquet_sdk::Shell::PowerShell => command::asking_by_powershell(target, Some(&http)),
@@ -273,6 +283,10 @@ async fn asked(
         None => Some(local_prefix(job, scope).await?),
         Some(member) => network_of(job, member, scope).await?,
     };
+    if let Some((relay, address)) = find_relay(job, &target, from, prefix.is_some(), scope).await? {
+        let request = RelayedRequest::new(address, http, beat.timeout)?;
+        return request.repeat(relay, beat, record, scope).await;
+    }
     match prefix {
         Some(prefix) => {
             let task = Task {
@@ -295,6 +309,39 @@ async fn asked(
             ask_by_command(job, beat, from, &line, record, scope).await
         }
     }
+}
+
+/// The relay and the address for requests that no process of the workstation can send.
+async fn find_relay(
+    job: &Job<'_>,
+    target: &Target,
+    from: Option<&Member>,
+    has_prefix: bool,
+    scope: &Scope,
+) -> Result<Option<(Arc<dyn Relay>, SocketAddr)>, Failure> {
+    let host = target.host.as_deref().map(|it| it.trim_matches(['[', ']']));
+    let member = host.and_then(|host| job.members.by_host(host));
+    let relay = match (from, member) {
+        (Some(from), _) if !has_prefix => {
+            // Only the member's own resolver knows names such as its aliases.
+            let is_known = host.is_none_or(|host| {
+                member.is_some() || host.parse::<IpAddr>().is_ok() || http::is_loopback(host)
+            });
+            if !is_known {
+                return Ok(None);
+            }
+            relay_of(job, from, RelayPlace::Machine, scope).await?
+        }
+        (None, Some(member)) if !host.is_some_and(http::is_loopback) => {
+            relay_to(job, member, scope).await?
+        }
+        _ => None,
+    };
+    let Some(relay) = relay else {
+        return Ok(None);
+    };
+    let address = resolved(target, from, &job.members.known().peers).await?;
+    Ok(Some((relay, address)))
 }
 
 async fn ask_over_network(
