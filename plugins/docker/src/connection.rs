@@ -2,25 +2,22 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use banquet_sdk::{
-    Connection, Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stream, async_trait,
+    Connection, Exec, ExitStatus, Identity, Line, Output, PortStream, Result, Stream, async_trait,
 };
-use bollard::models::ContainerInspectResponse;
-use tokio::net::TcpStream;
 
 use crate::engine::Engine;
-use crate::errors::gone;
 use crate::exec::{self, Place};
-use crate::{container, files, find};
-
-/// Longest time a container may take to accept a connection.
-const DIAL: Duration = Duration::from_secs(10);
+use crate::files;
+use crate::reach::Reach;
 
 /// A way to a container through its engine.
 pub struct ToContainer {
     pub engine: Engine,
+    pub reach: Arc<Reach>,
+    /// The owner of the helpers that a connection to a port may need.
+    pub identity: Identity,
     /// Id or name of the container.
     pub container: String,
     /// Who runs commands, and where.
@@ -72,42 +69,9 @@ impl Connection for ToContainer {
     }
 
     async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
-        let doing = format!("connect to port {port} of the container");
-        // Addresses change when a container is started anew.
-        let found = find::inspect(&self.engine, &self.container).await?;
-        let found = found.ok_or_else(gone)?;
-        let (host, port) = self.way_to(&found, port)?;
-        let stream = tokio::time::timeout(DIAL, TcpStream::connect((host.as_str(), port)))
-            .await
-            .map_err(|_| Error::timeout(&doing, DIAL))?
-            .map_err(|error| Error::from(error).while_doing(format!("{doing} at {host}:{port}")))?;
-        Ok(Box::new(stream))
-    }
-}
-
-impl ToContainer {
-    /// Where the workstation reaches `port` of the container: at its own address, else where the
-    /// engine publishes it.
-    fn way_to(&self, found: &ContainerInspectResponse, port: u16) -> Result<(String, u16)> {
-        let endpoint = &self.engine.endpoint;
-        let shared = found
-            .host_config
-            .as_ref()
-            .and_then(|config| config.network_mode.as_deref())
-            == Some("host");
-        let address = container::address(found, None);
-        match address {
-            Some(address) if endpoint.is_local() => return Ok((address, port)),
-            _ if shared => return Ok((container::reachable_at(endpoint, None), port)),
-            _ => {}
-        }
-        let published = container::published(found, port);
-        let Some(published) = published else {
-            return Err(Error::unsupported(format!(
-                "connect to port {port} of the container: its network is out of reach and the port is not published"
-            ))
-            .hint(format!("Publish it: ports: [{port}].")));
-        };
-        Ok((container::reachable_at(endpoint, None), published))
+        let found = self
+            .reach
+            .look_up(&self.engine, &self.identity, &self.container);
+        found.await?.dial(port).await
     }
 }

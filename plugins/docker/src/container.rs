@@ -238,35 +238,44 @@ pub fn published(container: &ContainerInspectResponse, port: u16) -> Option<u16>
 /// The address under which peers reach the container: that of `network` where it is given, else that
 /// of its first network; none where it shares the engine's own network.
 pub fn address(container: &ContainerInspectResponse, network: Option<&str>) -> Option<String> {
-    let settings = container.network_settings.as_ref()?;
-    let networks = settings.networks.as_ref()?;
-    let of = |endpoint: &EndpointSettings| {
-        [&endpoint.ip_address, &endpoint.global_ipv6_address]
-            .into_iter()
-            .flatten()
-            .find(|address| !address.is_empty())
-            .cloned()
-    };
+    address_of(attachment(container, network)?.1).cloned()
+}
+
+/// The name of the network that [`address`] uses by default.
+pub fn first_network(container: &ContainerInspectResponse) -> Option<String> {
+    Some(attachment(container, None)?.0.clone())
+}
+
+/// The id of that network. Podman reports its name instead.
+pub fn network_id(container: &ContainerInspectResponse) -> Option<String> {
+    attachment(container, None)?.1.network_id.clone()
+}
+
+fn address_of(endpoint: &EndpointSettings) -> Option<&String> {
+    [&endpoint.ip_address, &endpoint.global_ipv6_address]
+        .into_iter()
+        .flatten()
+        .find(|address| !address.is_empty())
+}
+
+fn attachment<'a>(
+    container: &'a ContainerInspectResponse,
+    network: Option<&str>,
+) -> Option<(&'a String, &'a EndpointSettings)> {
+    let networks = container.network_settings.as_ref()?.networks.as_ref()?;
+    let has_address = |it: &(&String, &EndpointSettings)| address_of(it.1).is_some();
     let first = container.host_config.as_ref();
     let first = first.and_then(|it| it.network_mode.as_deref());
     network
         .or(first.map(|name| if name == "default" { "bridge" } else { name }))
-        .and_then(|name| networks.get(name))
-        .and_then(of)
-        .or_else(|| {
-            let mut names: Vec<_> = networks.keys().collect();
-            names.sort();
-            names.into_iter().find_map(|name| of(&networks[name]))
-        })
+        .and_then(|name| networks.get_key_value(name))
+        .filter(has_address)
+        .or_else(|| networks.iter().filter(has_address).min_by_key(|it| it.0))
 }
 
-/// Where the workstation connects: the container's address where it is in reach, else the engine's
-/// machine, whose published ports lead to the container.
-pub fn reachable_at(endpoint: &Endpoint, address: Option<&str>) -> String {
-    match address {
-        Some(address) if endpoint.is_local() => address.to_owned(),
-        _ => endpoint.remote_host().unwrap_or("localhost").to_owned(),
-    }
+/// The machine that has the published ports of the containers.
+pub fn engine_host(endpoint: &Endpoint) -> &str {
+    endpoint.remote_host().unwrap_or("localhost")
 }
 
 #[cfg(test)]
@@ -364,6 +373,6 @@ mod tests {
             certificates: None,
             origin: String::new(),
         };
-        assert_eq!(reachable_at(&remote, Some("10.0.0.2")), "lab");
+        assert_eq!(engine_host(&remote), "lab");
     }
 }

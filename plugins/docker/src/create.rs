@@ -12,6 +12,7 @@ use crate::errors::{Cause, cause};
 use crate::find::{self, BUILT, IMAGE, NAME, NETWORK};
 use crate::image::Images;
 use crate::prepare::login::Login;
+use crate::reach::Reach;
 use crate::snapshot::{RESTORED, Saved};
 use crate::spec::Spec;
 use crate::{attach, build, container, labels, network, project_network, values};
@@ -21,6 +22,7 @@ use crate::{attach, build, container, labels, network, project_network, values};
 pub struct Shared {
     pub engines: Arc<Engines>,
     pub images: Images,
+    pub reach: Arc<Reach>,
     /// Held while a cluster's network is looked for and made.
     networks: tokio::sync::Mutex<()>,
 }
@@ -185,7 +187,7 @@ impl Wanted<'_> {
             name: Some(self.name.to_owned()),
             platform: settings.platform().unwrap_or_default().to_owned(),
         };
-        let adjusted = settings.container_settings(cx, &engine.endpoint);
+        let adjusted = settings.container_settings(&engine.endpoint);
         let mut body = container::body(&adjusted, &cx.identity, image, self.network);
         if let Some(network) = self.network.filter(|it| container::is_user_defined(it)) {
             let endpoint = attach::endpoint(&settings.first_network, cx, settings);

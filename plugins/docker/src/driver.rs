@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use banquet_sdk::{
-    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault,
-    LocalPath, Orphan, Peers, PluginInfo, Power, Result, Section, Snapshots, State, Status,
-    async_trait,
+    Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault, Links,
+    LocalPath, Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Result, Section, Snapshots,
+    State, Status, async_trait,
 };
 use bollard::models::ContainerConfig;
 use bollard::query_parameters::CommitContainerOptionsBuilder;
@@ -18,13 +18,15 @@ use crate::engine::{self, Engine};
 use crate::find::{self, BUILT, ID, IMAGE, NAME, NETWORK};
 use crate::flavor::Flavor;
 use crate::power::switch;
+use crate::reach::Destination;
 use crate::settings::{Pull, Settings, Unneeded};
 use crate::spec::{MoreKeys, Spec};
 use crate::start::Starter;
 use crate::transport::DockerTransport;
 use crate::{
-    chef_container, cli, container, diff, dokken, inside, labels, namespace, network, orphans,
-    prepare, project_network, remove, snapshot, subnet, tls, warnings,
+    chef_container, cli, container, diff, doctor, dokken, helper, inside, labels, links, namespace,
+    network, orphans, peer_files, prepare, project_network, remove, snapshot, subnet, tls,
+    warnings,
 };
 
 /// Makes containers with Docker or Podman. What it keeps are connections and the knowledge of what
@@ -119,10 +121,20 @@ impl Driver for Docker {
         .await
     }
 
+    async fn late_gossip(&self, cx: &Context, _peers: &Peers, state: &mut State) -> Result<()> {
+        // The start of the helper must not use up the time of a step. Its users report a failure.
+        let _ = self.relay(cx, state, RelayPlace::Network).await;
+        Ok(())
+    }
+
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
-        let gone = remove::instance(&engine, cx, &settings, state);
+        self.shared.reach.helpers.release(&cx.identity);
+        let gone = async {
+            helper::remove_for_instance(&engine, cx).await?;
+            remove::instance(&engine, cx, &settings, state).await
+        };
         cx.bounded("removing the container", gone).await?;
         for key in [
             ID,
@@ -152,6 +164,7 @@ impl Driver for Docker {
         };
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, &State::in_memory()).await?;
+        helper::remove_for_owner(&engine, cx).await?;
         network::remove(&engine, cx, cluster).await
     }
 
@@ -167,6 +180,10 @@ impl Driver for Docker {
         let engine = self.engine(cx, &settings, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?.to_owned();
         let word = format!("{power:?}").to_lowercase();
+        if matches!(power, Power::Stop | Power::Kill) && cx.identity.cluster.is_some() {
+            // A helper that started later would take the address that becomes free.
+            let _ = self.relay(cx, state, RelayPlace::Network).await;
+        }
         let switching = switch(&engine, &id, power);
         cx.bounded(&format!("the {word} of the container"), switching)
             .await?;
@@ -180,7 +197,7 @@ impl Driver for Docker {
 
     fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
         let settings = self.settings(cx).ok()?;
-        namespace::lacks(&settings, fault)
+        links::lacks(&settings, fault)
     }
 
     fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
@@ -195,7 +212,53 @@ impl Driver for Docker {
             return Ok(None);
         };
         let found = find::inspect(&engine, id).await?;
-        Ok(found.and_then(|found| namespace::prefix(&engine.endpoint, id, &found)))
+        Ok(found.and_then(|found| namespace::prefix(&engine.endpoint, &found)))
+    }
+
+    async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, state).await?;
+        links::set(&self.look_up(&engine, cx, state).await?, &settings, wanted).await
+    }
+
+    async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
+        let engine = self.engine(cx, &*self.settings(cx)?, state).await?;
+        let member = self.look_up(&engine, cx, state).await?;
+        if !member.is_on() {
+            return Ok(None);
+        }
+        member.is_direct().await.map(Some)
+    }
+
+    async fn relay(
+        &self,
+        cx: &Context,
+        state: &State,
+        place: RelayPlace,
+    ) -> Result<Option<Arc<dyn Relay>>> {
+        let engine = self.engine(cx, &*self.settings(cx)?, state).await?;
+        let member = self.look_up(&engine, cx, state).await?;
+        Ok(match place {
+            _ if !member.is_on() => None,
+            RelayPlace::Network if member.is_direct().await? => None,
+            RelayPlace::Network => Some(member.helper_beside().await?),
+            RelayPlace::Machine if helper::missing_program().is_some() => None,
+            RelayPlace::Machine => Some(member.helper_inside().await?),
+        })
+    }
+
+    async fn write_peers(
+        &self,
+        cx: &Context,
+        state: &State,
+        list: &str,
+        hosts: Option<&str>,
+    ) -> Result<bool> {
+        let engine = self.engine(cx, &*self.settings(cx)?, state).await?;
+        let id = state.str(ID).ok_or_else(not_created)?;
+        let writing = peer_files::write(&engine, &self.shared.reach, cx, id, list, hosts);
+        cx.bounded("writing the peers", writing).await?;
+        Ok(true)
     }
 
     async fn published_ports(&self, cx: &Context, state: &State) -> Result<Vec<u16>> {
@@ -307,7 +370,10 @@ impl Driver for Docker {
         };
         // A cached client does not say whether the engine still answers.
         match engine.asked.version().await {
-            Ok(_) => Ok(Vec::new()),
+            Ok(_) => {
+                let reported = doctor::report_path(&engine, cx, &settings).await;
+                Ok(reported.err().map(Finding::from).into_iter().collect())
+            }
             Err(error) => Ok(vec![Finding::from(
                 engine.error("ask for the engine's version", error),
             )]),
@@ -353,6 +419,7 @@ impl Docker {
     pub fn transport(&self) -> DockerTransport {
         DockerTransport {
             engines: self.shared.engines.clone(),
+            reach: self.shared.reach.clone(),
             flavor: self.flavor,
         }
     }
@@ -364,6 +431,16 @@ impl Docker {
             shared: &self.shared,
             transport: self.transport(),
         }
+    }
+
+    async fn look_up<'a>(
+        &'a self,
+        engine: &'a Engine,
+        cx: &'a Context,
+        state: &State,
+    ) -> Result<Destination<'a>> {
+        let id = state.str(ID).ok_or_else(not_created)?;
+        self.shared.reach.look_up(engine, &cx.identity, id).await
     }
 
     fn settings(&self, cx: &Context) -> Result<Spec> {

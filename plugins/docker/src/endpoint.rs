@@ -160,14 +160,6 @@ impl Endpoint {
         self
     }
 
-    /// Whether the addresses of containers are in reach: a socket on Linux, but not one of a user's
-    /// own engine, which keeps its networks to itself.
-    pub fn is_local(&self) -> bool {
-        cfg!(target_os = "linux")
-            && self.host.starts_with("unix://")
-            && !self.host.contains("/run/user/")
-    }
-
     /// The host name or address of an engine that is reached over the network.
     pub fn remote_host(&self) -> Option<&str> {
         let (scheme, rest) = self.host.split_once("://")?;
@@ -304,7 +296,6 @@ mod tests {
         assert_eq!(endpoint.remote_host(), Some("10.0.0.1"));
         let plain = find(None, &variables[..1], &[]).unwrap();
         assert_eq!(plain.certificates, None);
-        assert!(!plain.is_local());
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //!
 //! [`Docker`] makes containers, [`DockerTransport`] reaches them. `endpoint` and `engine` find and
 //! call the engine, `settings` reads the section, `container`, `image`, `build`, `built` and `network` hold what is
-//! made, `namespace` enters a container's network, `exec` and `files` are the transport; `errors` alone knows what engines answer.
+//! made, `reach`, `helper` and `namespace` lead into a container's network, `exec` and `files` are the transport; `errors` alone knows what engines answer.
 //! `spec` turns a section of any `flavor` into settings, and `prepare` adds the user and sshd.
 
 mod attach;
@@ -17,6 +17,7 @@ mod container;
 mod create;
 mod credentials;
 mod diff;
+mod doctor;
 mod dokken;
 mod driver;
 mod each_key;
@@ -29,16 +30,20 @@ mod files;
 mod find;
 mod flags;
 mod flavor;
+mod helper;
 mod image;
 mod inside;
 mod labels;
+mod links;
 mod namespace;
 mod network;
 mod options;
 mod orphans;
+mod peer_files;
 mod power;
 mod prepare;
 mod project_network;
+mod reach;
 mod remove;
 mod settings;
 mod snapshot;

@@ -1,62 +1,53 @@
-//! The network of a container, entered from the workstation: where the engine is on this machine
-//! and the kitchen is root, a container needs neither tools nor rights of its own for faults of its
-//! links.
+//! The network stack of a container, entered from the workstation. That is quicker than a helper,
+//! and needs root on the machine of the engine.
 
 use std::fs;
+use std::path::Path;
 
-use banquet_sdk::{Error, LinkFault};
-use banquet_sdk_tools::links;
 use bollard::models::ContainerInspectResponse;
 
-use crate::endpoint::{Endpoint, Surroundings};
-use crate::settings::Settings;
+use crate::endpoint::Endpoint;
 
-/// Words before a command so that it runs in the container's network; none where this machine does
-/// not run it, or the kitchen is not root.
-pub fn prefix(
-    endpoint: &Endpoint,
-    id: &str,
-    found: &ContainerInspectResponse,
-) -> Option<Vec<String>> {
-    if !is_in_reach(endpoint) {
-        return None;
-    }
+/// The bits of `CAP_NET_ADMIN` and `CAP_SYS_ADMIN`.
+const CAPABILITIES: u64 = 1 << 12 | 1 << 21;
+
+/// The id of the container's first process, if this process can see it.
+pub fn local_process(found: &ContainerInspectResponse) -> Option<i64> {
     let pid = found.state.as_ref()?.pid.filter(|pid| *pid > 0)?;
     // An engine in a virtual machine has numbers of its own.
     let groups = fs::read_to_string(format!("/proc/{pid}/cgroup")).ok()?;
-    groups.contains(id).then(|| {
-        let words = ["nsenter", "--target", &pid.to_string(), "--net", "--"];
-        words.map(String::from).to_vec()
-    })
+    groups.contains(found.id.as_deref()?).then_some(pid)
 }
 
-/// Why links of containers cannot have this fault.
-pub fn lacks(settings: &Settings, fault: LinkFault) -> Option<Error> {
-    let endpoint = Endpoint::find(settings.socket.as_deref(), &Surroundings::real()).ok()?;
-    if is_in_reach(&endpoint) {
-        return links::lacks(fault);
-    }
-    if settings.has_capability("NET_ADMIN") {
-        return None;
-    }
-    Some(
-        Error::unsupported(
-            "the links of a container are out of reach: the kitchen is not root on the engine's \
-             machine, and the container may not change its network",
-        )
-        .hint("Add `cap_add: NET_ADMIN` to the driver, with nftables or iptables in the image.")
-        .hint("Or run the kitchen as root beside the engine."),
-    )
+/// Words before a command so that it runs in the container's network; none if that is impossible.
+pub fn prefix(endpoint: &Endpoint, found: &ContainerInspectResponse) -> Option<Vec<String>> {
+    let pid = local_process(found).filter(|_| may_enter(endpoint))?;
+    // The root of a user namespace has the capabilities, and may not open this.
+    fs::File::open(format!("/proc/{pid}/ns/net")).ok()?;
+    let words = ["nsenter", "--target", &pid.to_string(), "--net", "--"];
+    Some(words.map(String::from).to_vec())
 }
 
-fn is_in_reach(endpoint: &Endpoint) -> bool {
-    cfg!(target_os = "linux") && endpoint.host.starts_with("unix://") && is_root()
+/// Whether the kitchen could enter the containers, if the engine is on this machine.
+pub fn may_enter(endpoint: &Endpoint) -> bool {
+    endpoint.host.starts_with("unix://") && has_capabilities() && has_program("nsenter")
 }
 
-fn is_root() -> bool {
-    fs::read_to_string("/proc/self/status").is_ok_and(|status| {
-        let line = status.lines().find_map(|line| line.strip_prefix("Uid:"));
-        // Real, effective, saved, file system.
-        line.and_then(|ids| ids.split_whitespace().nth(1)) == Some("0")
-    })
+/// Whether the workstation has the programs that set and remove all network faults.
+pub fn has_fault_tools() -> bool {
+    ["nft", "tc", "ip"].into_iter().all(has_program)
+}
+
+fn has_program(name: &str) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let system = ["/usr/sbin", "/sbin"].map(|it| Path::new(it).to_owned());
+    let mut directories = std::env::split_paths(&path).chain(system);
+    directories.any(|directory| directory.join(name).is_file())
+}
+
+fn has_capabilities() -> bool {
+    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let effective = status.lines().find_map(|line| line.strip_prefix("CapEff:"));
+    let effective = effective.and_then(|bits| u64::from_str_radix(bits.trim(), 16).ok());
+    effective.is_some_and(|bits| bits & CAPABILITIES == CAPABILITIES)
 }

@@ -1,6 +1,7 @@
 //! The private network of a cluster.
 
 use std::collections::HashMap;
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
@@ -42,6 +43,18 @@ pub async fn is_pinned(engine: &Engine, name: &str, subnet: &str) -> bool {
         .ok()
         .and_then(|it| it.labels);
     labels.is_some_and(|labels| labels.get(PINNED).is_some_and(|it| it == subnet))
+}
+
+/// A random address near the end of the network `name`, if [`ensure`] has chosen its subnet and no
+/// range keeps the engine's addresses apart from fixed ones.
+pub async fn high_address(engine: &Engine, name: &str) -> Option<Ipv4Addr> {
+    let network = engine.asked.inspect_network(name, None).await.ok()?;
+    let config = network.ipam?.config?.into_iter().next()?;
+    let (first, prefix) = network.labels.as_ref()?.get(PINNED)?.split_once('/')?;
+    let size = 1_u32.checked_shl(32_u32.checked_sub(prefix.parse().ok()?)?)?;
+    let last = u32::from(first.parse::<Ipv4Addr>().ok()?) | (size - 1);
+    let is_free = config.ip_range.is_none_or(|range| range.is_empty()) && size >= 256;
+    is_free.then(|| (last - rand::random_range(1..size / 4)).into())
 }
 
 /// The name of the cluster's network, which is made unless it is there. `wanted` is its name where

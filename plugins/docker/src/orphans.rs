@@ -10,7 +10,7 @@ use crate::built::{self, Built};
 use crate::engine::{Engine, until_nothing_new};
 use crate::image::Images;
 use crate::spec::Spec;
-use crate::{build, labels, network, remove, snapshot};
+use crate::{build, helper, labels, network, remove, snapshot};
 
 const CONTAINER: &str = "container";
 const NETWORK: &str = "network";
@@ -42,6 +42,7 @@ pub async fn list(
         networks,
         snapshot::orphans(engine, cx).await?,
         images,
+        helper::orphaned_images(engine).await?,
     ]
     .concat())
 }
@@ -179,6 +180,7 @@ pub async fn reclaim(engine: &Engine, cx: &Context, orphan: &Orphan) -> Result<(
         CONTAINER => containers(engine).await?,
         NETWORK => networks(engine).await?,
         snapshot::KIND => snapshot::orphans(engine, cx).await?,
+        helper::IMAGE_KIND => return helper::remove_all(engine, cx, &orphan.identity).await,
         _ => return reclaim_image(engine, cx, orphan).await,
     };
     let found = now.iter().find(|it| is_same(it, orphan));

@@ -227,16 +227,13 @@ impl Spec {
         self.flavor == Flavor::Dokken && self.network.is_none() && cx.identity.cluster.is_none()
     }
 
-    /// Whether sshd is reached by a published port. Members of a cluster keep their own addresses.
-    pub fn publishes_ssh(&self, cx: &Context, endpoint: &Endpoint) -> bool {
-        self.has_login()
-            && self.has_own_network()
-            && !self.keys.use_internal_docker_network
-            && (cx.identity.cluster.is_none() || !endpoint.is_local())
+    /// Whether the port of sshd is published. The workstation may have no other way to it.
+    pub fn publishes_ssh(&self) -> bool {
+        self.has_login() && self.has_own_network() && !self.keys.use_internal_docker_network
     }
 
     /// The settings of the container, with the command and the port that its flavor implies.
-    pub fn container_settings(&self, cx: &Context, endpoint: &Endpoint) -> Settings {
+    pub fn container_settings(&self, endpoint: &Endpoint) -> Settings {
         let mut settings = self.settings.clone();
         // The plugins of Test Kitchen always pass a command, so the entry point of the image runs.
         let has_entrypoint = self.entrypoint.as_ref().is_some_and(|it| !it.0.is_empty());
@@ -245,7 +242,7 @@ impl Spec {
             settings.run_command.get_or_insert_with(waiting);
         }
         let (published, _) = crate::values::ports(&self.all_ports()).unwrap_or_default();
-        if self.publishes_ssh(cx, endpoint) && !published.contains(&format!("{SSH_PORT}/tcp")) {
+        if self.publishes_ssh() && !published.contains(&format!("{SSH_PORT}/tcp")) {
             let address = endpoint.remote_host().map_or("127.0.0.1::", |_| "");
             settings.ports.0.push(format!("{address}{SSH_PORT}"));
         }

@@ -8,7 +8,6 @@ use bollard::models::ContainerInspectResponse;
 
 use crate::create::Shared;
 use crate::engine::Engine;
-use crate::errors::gone;
 use crate::find::{self, ID, NETWORK};
 use crate::flavor::Flavor;
 use crate::prepare::login::{Login, Started};
@@ -79,8 +78,13 @@ impl Starter<'_> {
     /// Notes what the engine gives anew at every start, waits for an init to boot, and sets up the
     /// login of a prepared container.
     pub async fn started(&self, spec: &Spec, id: &str, state: &mut State) -> Result<()> {
-        let found = find::inspect(self.engine, id).await?.ok_or_else(gone)?;
-        note_addresses(self.engine, found.clone(), state)?;
+        let reach = &self.shared.reach;
+        let member = reach.look_up(self.engine, &self.cx.identity, id).await?;
+        let has_address = container::address(&member.container, None).is_some();
+        // Whoever needs the path later reports why it cannot be measured.
+        let is_direct = has_address && member.is_direct().await.unwrap_or(false);
+        let found = member.container;
+        note_addresses(self.engine, found.clone(), is_direct, state)?;
         let (boots, has_login) = (boot::has_init(&found), Login::of(state).is_some());
         if !boots && !has_login {
             return Ok(());
@@ -98,6 +102,7 @@ impl Starter<'_> {
             spec,
             endpoint: &self.engine.endpoint,
             container: &found,
+            is_direct,
             connection: &*connection,
         };
         match started.set_up_login(state).await {
@@ -114,12 +119,14 @@ impl Starter<'_> {
 fn note_addresses(
     engine: &Engine,
     found: ContainerInspectResponse,
+    is_direct: bool,
     state: &mut State,
 ) -> Result<()> {
     let address = container::address(&found, state.str(NETWORK));
+    let direct = address.as_deref().filter(|_| is_direct);
     state.set(
         "hostname",
-        container::reachable_at(&engine.endpoint, address.as_deref()),
+        direct.unwrap_or(container::engine_host(&engine.endpoint)),
     );
     let own_name = found.config.and_then(|config| config.hostname);
     match own_name.filter(|name| !name.is_empty()) {

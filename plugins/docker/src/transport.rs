@@ -24,6 +24,7 @@ use crate::exec::Place;
 use crate::find::{self, ID};
 use crate::flavor::Flavor;
 use crate::prepare::login::{self, Login};
+use crate::reach::Reach;
 use crate::values::Variables;
 use crate::{container, expand, warnings};
 
@@ -64,6 +65,7 @@ impl TransportSettings {
 #[derive(Clone, Debug, Default)]
 pub struct DockerTransport {
     pub(crate) engines: Arc<Engines>,
+    pub(crate) reach: Arc<Reach>,
     pub(crate) flavor: Flavor,
 }
 
@@ -154,6 +156,8 @@ impl Transport for DockerTransport {
         let variables = &settings.env_variables.0;
         Ok(Box::new(ToContainer {
             engine,
+            reach: self.reach.clone(),
+            identity: cx.identity.clone(),
             container,
             place: Place {
                 user: settings.username,

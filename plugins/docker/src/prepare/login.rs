@@ -2,11 +2,14 @@
 //!
 //! The key is not a part of the image, so the image stays valid if `.kitchen` is removed.
 
+use std::time::Duration;
+
 use banquet_sdk::{Connection, Context, Error, Exec, Result, State};
 use banquet_sdk_tools::process::Collect;
 use bollard::models::ContainerInspectResponse;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use tokio::net::TcpStream;
 
 use super::SSH_PORT;
 use super::key::KeyFiles;
@@ -18,6 +21,9 @@ use crate::{boot, container};
 const LOGIN: &str = "docker_login";
 pub const USERNAME: &str = "username";
 pub const STATE_KEYS: [&str; 5] = [LOGIN, USERNAME, "port", "ssh_key", "image_id"];
+
+/// How long a published port may take to accept a connection.
+const CONNECT: Duration = Duration::from_secs(1);
 
 /// Prints what the container has, one `name=value` a line. A Dockerfile may provide none of it.
 const PROBE: &str = r#"
@@ -77,6 +83,8 @@ pub struct Started<'a> {
     pub spec: &'a Spec,
     pub endpoint: &'a Endpoint,
     pub container: &'a ContainerInspectResponse,
+    /// Whether the workstation reaches the address of the container.
+    pub is_direct: bool,
     pub connection: &'a dyn Connection,
 }
 
@@ -141,15 +149,24 @@ impl Started<'_> {
                 .await?;
         }
         state.set("ssh_key", private);
-        self.note_port(state);
+        self.note_port(state).await;
         Ok(())
     }
 
-    fn note_port(&self, state: &mut State) {
-        let published = container::published(self.container, SSH_PORT);
-        let is_wanted = self.spec.publishes_ssh(self.cx, self.endpoint);
-        if let Some(port) = published.filter(|_| is_wanted) {
-            state.set("hostname", container::reachable_at(self.endpoint, None));
+    /// Prefers the container's own address in a cluster, and if the published port is on a machine
+    /// that the workstation does not see, as in a job container.
+    async fn note_port(&self, state: &mut State) {
+        let host = container::engine_host(self.endpoint);
+        let mut published =
+            container::published(self.container, SSH_PORT).filter(|_| self.spec.publishes_ssh());
+        if let Some(port) = published.filter(|_| self.is_direct) {
+            let connecting = tokio::time::timeout(CONNECT, TcpStream::connect((host, port)));
+            if self.cx.identity.cluster.is_some() || !matches!(connecting.await, Ok(Ok(_))) {
+                published = None;
+            }
+        }
+        if let Some(port) = published {
+            state.set("hostname", host);
             state.set("port", port);
             return;
         }

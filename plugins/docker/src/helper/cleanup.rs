@@ -1,0 +1,70 @@
+//! Removes helpers and their image, also those of other and of killed processes.
+
+use std::time::Duration;
+
+use banquet_sdk::{Context, Identity, Result};
+use banquet_sdk_tools::removal;
+use futures::future::try_join_all;
+
+use super::image;
+use crate::engine::{Engine, appearing};
+use crate::{find, labels, remove};
+
+const REMOVAL: Duration = Duration::from_secs(30);
+/// How long the engine may take to finish a request of a killed kitchen.
+const LATE: Duration = Duration::from_millis(500);
+
+/// Removes the helpers of one instance. Podman removes no container whose network another shares.
+pub async fn remove_for_instance(engine: &Engine, cx: &Context) -> Result<()> {
+    if cx.identity.cluster.is_none() {
+        return remove_for_owner(engine, cx).await;
+    }
+    if !image::exists(engine, &cx.identity).await? {
+        return Ok(());
+    }
+    let mut filter = labels::instance_filter(&cx.identity);
+    let conditions = filter.entry("label".into()).or_default();
+    conditions.push(image::LABEL.into());
+    let found = find::list(engine, filter).await?;
+    remove_containers(engine, cx, found.into_iter().filter_map(|it| it.id)).await
+}
+
+/// Removes all helpers of the cluster, or of the instance if it has none, and their image.
+pub async fn remove_for_owner(engine: &Engine, cx: &Context) -> Result<()> {
+    if image::exists(engine, &cx.identity).await? {
+        if cx.after_crash {
+            let tag = image::tag(&cx.identity);
+            appearing(LATE, || containers(engine, &tag)).await?;
+        }
+        remove_all(engine, cx, &cx.identity).await?;
+    }
+    Ok(())
+}
+
+/// Removes the helpers and the image of `owner`, which may belong to another project.
+pub async fn remove_all(engine: &Engine, cx: &Context, owner: &Identity) -> Result<()> {
+    let tag = &image::tag(owner);
+    let remove = |id: String| async move {
+        remove_containers(engine, cx, containers(engine, tag).await?).await?;
+        image::request_removal(engine, &id).await
+    };
+    let list = || image::ids(engine, tag);
+    removal::remove_listed(cx, "images", REMOVAL, list, remove, |_| async {}).await
+}
+
+async fn containers(engine: &Engine, tag: &str) -> Result<Vec<String>> {
+    let found = find::list(engine, image::filter(tag)).await?;
+    let own = found
+        .into_iter()
+        .filter(|it| labels::are_own(it.labels.as_ref(), it.names.as_deref()));
+    Ok(own.filter_map(|it| it.id).collect())
+}
+
+async fn remove_containers(
+    engine: &Engine,
+    cx: &Context,
+    ids: impl IntoIterator<Item = String>,
+) -> Result<()> {
+    let remove = |id: String| async move { remove::remove_one(engine, cx, &id).await };
+    try_join_all(ids.into_iter().map(remove)).await.map(drop)
+}

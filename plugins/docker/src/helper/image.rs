@@ -1,0 +1,123 @@
+//! The image of the helpers, which has only the program. Each cluster has its own, and so has an
+//! instance outside of clusters, so it can be removed with its owner.
+
+use std::collections::HashMap;
+
+use banquet_sdk::{Identity, Orphan, Result};
+use bollard::models::ImageSummary;
+use bollard::query_parameters::{CreateImageOptions, ListImagesOptionsBuilder, RemoveImageOptions};
+use futures::TryStreamExt;
+
+use super::program;
+use crate::engine::Engine;
+use crate::errors::{Cause, cause};
+use crate::{labels, snapshot};
+
+/// The first word of the name that `gc` shows.
+pub const KIND: &str = "helper-image";
+/// The path of the program in the image.
+pub const PROGRAM: &str = "/banquet-helper";
+/// Marks the image, and the containers that inherit its labels. The value is the image's tag.
+pub const LABEL: &str = "org.banquet.helper";
+const PROGRAM_HASH: &str = "org.banquet.helper.program";
+/// No engine looks for this name in a public registry.
+const REPOSITORY: &str = "localhost/banquet-helper";
+
+/// The cluster of `identity`, or the instance itself if it has none.
+pub fn owner(identity: &Identity) -> Identity {
+    let mut owner = identity.clone();
+    if owner.cluster.is_some() {
+        for name in [&mut owner.instance, &mut owner.suite, &mut owner.platform] {
+            name.clear();
+        }
+    }
+    owner
+}
+
+pub fn tag(identity: &Identity) -> String {
+    let owner = owner(identity);
+    let cluster = owner.cluster.unwrap_or_default();
+    let unique = [owner.project, cluster, owner.instance].join("\n");
+    blake3::hash(unique.as_bytes()).to_hex()[..16].to_owned()
+}
+
+fn name(identity: &Identity) -> String {
+    format!("{REPOSITORY}:{}", tag(identity))
+}
+
+/// Whether the owner of `identity` has an image. Without one it has no helpers.
+pub async fn exists(engine: &Engine, identity: &Identity) -> Result<bool> {
+    Ok(snapshot::inspect(engine, &name(identity)).await?.is_some())
+}
+
+/// Imports the image unless the engine has it with this program. Returns its name.
+pub async fn ensure(engine: &Engine, identity: &Identity) -> Result<String> {
+    let version = engine.asked.version().await;
+    let version = version.map_err(engine.doing("ask for the engine's processor"))?;
+    let program = program::load(&version.arch.unwrap_or_default())?;
+    let hash = blake3::hash(&program).to_hex()[..16].to_owned();
+    let name = name(identity);
+    let found = snapshot::inspect(engine, &name).await?;
+    if found.and_then(|it| it.config?.labels?.remove(PROGRAM_HASH)) == Some(hash.clone()) {
+        return Ok(name);
+    }
+    let mut all = labels::of_instance(&owner(identity));
+    all.extend([(LABEL.into(), tag(identity)), (PROGRAM_HASH.into(), hash)]);
+    let options = CreateImageOptions {
+        from_src: Some("-".into()),
+        repo: Some(name.clone()),
+        changes: vec![labels::as_instruction(all).trim_end().to_owned()],
+        ..CreateImageOptions::default()
+    };
+    let archive = crate::files::archive_of_one(PROGRAM, 0o755, &program)?;
+    let body = Some(bollard::body_full(archive.into()));
+    let import = engine.asked.create_image(Some(options), body, None);
+    let imported = import.try_collect::<Vec<_>>().await;
+    imported.map_err(engine.doing("import the image of the helper"))?;
+    Ok(name)
+}
+
+/// A filter for the images and containers of the helpers with this tag.
+pub fn filter(tag: &str) -> HashMap<String, Vec<String>> {
+    HashMap::from([("label".into(), vec![format!("{LABEL}={tag}")])])
+}
+
+async fn list(engine: &Engine, filter: &HashMap<String, Vec<String>>) -> Result<Vec<ImageSummary>> {
+    let options = ListImagesOptionsBuilder::default().filters(filter).build();
+    let listed = engine.asked.list_images(Some(options)).await;
+    listed.map_err(engine.doing("list the images of helpers"))
+}
+
+/// The ids of the images with this tag, also of those that have lost their name to a newer one.
+pub async fn ids(engine: &Engine, tag: &str) -> Result<Vec<String>> {
+    let found = list(engine, &filter(tag)).await?;
+    Ok(found.into_iter().map(|image| image.id).collect())
+}
+
+/// Asks for the removal of an image. It is no error if the image is gone or still in use.
+pub async fn request_removal(engine: &Engine, id: &str) -> Result<()> {
+    let removal = engine
+        .docker
+        .remove_image(id, None::<RemoveImageOptions>, None);
+    match removal.await {
+        Err(error) if cause(&error) == Cause::Other && !error.to_string().contains("in use") => {
+            Err(engine.error("remove the image of the helper", error))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The images of all projects. They have no names for `gc`, because no state mentions them.
+pub async fn orphans(engine: &Engine) -> Result<Vec<Orphan>> {
+    let any = HashMap::from([("label".into(), vec![LABEL.to_owned()])]);
+    let orphans = list(engine, &any).await?.into_iter().filter_map(|image| {
+        let identity = labels::identity(&image.labels)?;
+        let age = jiff::Timestamp::now().as_second() - image.created;
+        let resource = format!("{KIND} {}", name(&identity));
+        (image.labels.get(LABEL) == Some(&tag(&identity))).then(|| Orphan {
+            age: age.try_into().ok(),
+            ..Orphan::new(identity, resource)
+        })
+    });
+    Ok(orphans.collect())
+}

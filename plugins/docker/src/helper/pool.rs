@@ -1,0 +1,103 @@
+//! The helpers that this process has started.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+
+use banquet_sdk::{Identity, Result};
+
+use super::image;
+use super::launch::{Site, launch};
+use super::session::{Interruption, Session};
+use crate::engine::Engine;
+
+#[derive(Debug, Default)]
+pub struct Helpers {
+    /// By the tag of their image.
+    owners: Mutex<HashMap<String, Arc<Owner>>>,
+}
+
+/// The helpers of one cluster, or of one instance outside of clusters.
+#[derive(Debug, Default)]
+struct Owner {
+    slots: Mutex<HashMap<Key, Arc<tokio::sync::Mutex<Slot>>>>,
+    /// Held while the image is imported.
+    import: tokio::sync::Mutex<()>,
+    interruption: Interruption,
+}
+
+#[derive(Debug, PartialEq, Eq, Hash)]
+enum Key {
+    /// The engine's address and the network.
+    Network(String, String),
+    Instance(String),
+}
+
+#[derive(Debug, Default)]
+struct Slot {
+    site: Option<Site>,
+    session: Weak<Session>,
+    /// Keeps the helper running between its uses.
+    kept: Option<Arc<Session>>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Helpers {
+    /// The helper at `site`, which is started unless it runs.
+    pub async fn get(
+        &self,
+        engine: &Engine,
+        identity: &Identity,
+        site: Site,
+    ) -> Result<Arc<Session>> {
+        let owner = self.owner(identity);
+        let key = match &site {
+            Site::Network(name) => Key::Network(engine.endpoint.host.clone(), name.clone()),
+            Site::Member { .. } => Key::Instance(identity.instance.clone()),
+        };
+        let slot = lock(&owner.slots).entry(key).or_default().clone();
+        let mut slot = slot.lock().await;
+        let running = slot.session.upgrade();
+        let session = match running.filter(|it| it.is_open() && slot.site.as_ref() == Some(&site)) {
+            Some(session) => session,
+            None => {
+                let image = {
+                    let _turn = owner.import.lock().await;
+                    image::ensure(engine, identity).await?
+                };
+                let interruption = owner.interruption.clone();
+                Arc::new(launch(engine, identity, &image, &site, interruption).await?)
+            }
+        };
+        *slot = Slot {
+            site: Some(site),
+            session: Arc::downgrade(&session),
+            kept: Some(session.clone()),
+        };
+        Ok(session)
+    }
+
+    /// Lets the instance's helper and those of its networks exit as soon as nobody uses them.
+    pub fn release(&self, identity: &Identity) {
+        let own = Key::Instance(identity.instance.clone());
+        for (key, slot) in &*lock(&self.owner(identity).slots) {
+            if (matches!(key, Key::Network(..)) || *key == own)
+                && let Ok(mut slot) = slot.try_lock()
+            {
+                slot.kept = None;
+            }
+        }
+    }
+
+    /// Fails if a helper has ended while it was in use, once for each such end.
+    pub fn check(&self, identity: &Identity) -> Result<()> {
+        self.owner(identity).interruption.take().map_or(Ok(()), Err)
+    }
+
+    fn owner(&self, identity: &Identity) -> Arc<Owner> {
+        let mut owners = lock(&self.owners);
+        owners.entry(image::tag(identity)).or_default().clone()
+    }
+}

@@ -1,0 +1,192 @@
+//! The queues that delay, duplicate, reorder and corrupt packets. On each interface a `prio` queue
+//! sends the packets for the peers through `netem`. The numbers are those of `linux/pkt_sched.h`
+//! and `linux/pkt_cls.h`.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use banquet_sdk::{Delay, Filter, Links};
+
+use super::netlink::{CREATE, DUMP, EXCLUSIVE, attribute, message, messages, text, word};
+
+const NEW_QUEUE: u16 = 36;
+const DELETE_QUEUE: u16 = 37;
+const GET_QUEUE: u16 = 38;
+const NEW_FILTER: u16 = 44;
+
+const LOOPBACK: u32 = 1;
+const ROOT: u32 = u32::MAX;
+/// The handles `ba9:`, `ba9:4` and `ba8:`.
+const PRIO: u32 = 0xba9 << 16;
+const SLOW_BAND: u32 = PRIO | 4;
+const NETEM: u32 = 0xba8 << 16;
+/// The most packets that wait in netem, as with `tc`.
+const LIMIT: u32 = 1000;
+
+/// The root queue of an interface.
+pub struct Root {
+    interface: u32,
+    handle: u32,
+}
+
+pub fn list() -> Vec<u8> {
+    message(GET_QUEUE, DUMP, &[&words(&[0; 5])])
+}
+
+/// The root queues in the replies to [`list`], without that of the loopback interface.
+pub fn roots(replies: &[u8]) -> Vec<Root> {
+    let root = |(kind, body)| {
+        let (interface, handle) = (word(body, 4)?, word(body, 8)?);
+        let is_wanted = kind == NEW_QUEUE && word(body, 12)? == ROOT && interface != LOOPBACK;
+        is_wanted.then_some(Root { interface, handle })
+    };
+    messages(replies).filter_map(root).collect()
+}
+
+/// Removes our queues, and no others.
+pub fn remove(roots: &[Root]) -> Vec<u8> {
+    let ours = roots.iter().filter(|root| root.handle == PRIO);
+    ours.flat_map(|root| {
+        message(
+            DELETE_QUEUE,
+            0,
+            &[&words(&[0, root.interface, PRIO, ROOT, 0])],
+        )
+    })
+    .collect()
+}
+
+/// Adds the queues that `links` needs; empty if it needs none.
+pub fn add(roots: &[Root], links: &Links) -> Vec<u8> {
+    let Some(netem) = netem_options(links).filter(|_| !links.peers.is_empty()) else {
+        return Vec::new();
+    };
+    let mut all = Vec::new();
+    for root in roots {
+        let mut create = |kind, [handle, parent, info]: [u32; 3], name, options: &[u8]| {
+            let place = words(&[0, root.interface, handle, parent, info]);
+            let body = [&place[..], &text(1, name), &attribute(2, options)];
+            all.extend(message(kind, CREATE | EXCLUSIVE, &body));
+        };
+        // Four bands, and all priorities go to the first.
+        create(NEW_QUEUE, [PRIO, ROOT, 0], "prio", &words(&[4, 0, 0, 0, 0]));
+        create(NEW_QUEUE, [NETEM, SLOW_BAND, 0], "netem", &netem);
+        for peer in &links.peers {
+            let (protocol, options) = filter_options(*peer);
+            let info = protocol.swap_bytes().into();
+            create(NEW_FILTER, [0, PRIO, info], "u32", &options);
+        }
+    }
+    all
+}
+
+fn netem_options(links: &Links) -> Option<Vec<u8>> {
+    let probability = |percent: f64| (percent / 100.0 * f64::from(u32::MAX)).round() as u32;
+    let (mut duplicate, mut reorder, mut corrupt) = (None, None, None);
+    for filter in &links.filters {
+        match *filter {
+            Filter::Duplicate(percent) => duplicate = Some(probability(percent)),
+            Filter::Reorder(percent) => reorder = Some(probability(percent)),
+            Filter::Corrupt(percent) => corrupt = Some(probability(percent)),
+            _ => {}
+        }
+    }
+    // Packets can only overtake others that wait.
+    let least = Delay {
+        by: Duration::from_millis(if reorder.is_some() { 10 } else { 0 }),
+        jitter: Duration::ZERO,
+    };
+    let delay = links
+        .delay
+        .or(duplicate.or(reorder).or(corrupt).map(|_| least))?;
+    let nanos = |time: Duration| i64::try_from(time.as_nanos()).unwrap_or(i64::MAX);
+    let ticks = |time| u32::try_from(nanos(time) / 64).unwrap_or(u32::MAX);
+    let (loss, gap) = (0, u32::from(reorder.is_some()));
+    let (latency, jitter) = (ticks(delay.by), ticks(delay.jitter));
+    let mut options = words(&[latency, LIMIT, loss, gap, duplicate.unwrap_or(0), jitter]);
+    // The kernel keeps a probability and its correlation.
+    for (kind, probability) in [(3, reorder), (4, corrupt)] {
+        options.extend(
+            probability
+                .into_iter()
+                .flat_map(|it| attribute(kind, &words(&[it, 0]))),
+        );
+    }
+    options.extend(attribute(10, &nanos(delay.by).to_le_bytes()));
+    options.extend(attribute(11, &nanos(delay.jitter).to_le_bytes()));
+    Some(options)
+}
+
+/// The Ethernet protocol, and a filter that sends the packets for `peer` to the slow band.
+fn filter_options(peer: IpAddr) -> (u16, Vec<u8>) {
+    let (protocol, offset, bytes) = match peer {
+        IpAddr::V4(address) => (0x0800, 16, address.octets().to_vec()),
+        IpAddr::V6(address) => (0x86dd, 24, address.octets().to_vec()),
+    };
+    let (terminal, keys) = (1, bytes.len() as u8 / 4);
+    let mut selector = [&[terminal, 0, keys][..], &[0; 13]].concat();
+    for (part, offset) in bytes.chunks(4).zip((offset..).step_by(4)) {
+        selector.extend([&[0xff; 4], part, &words(&[offset, 0])].concat());
+    }
+    let class = attribute(1, &SLOW_BAND.to_le_bytes());
+    (protocol, [class, attribute(5, &selector)].concat())
+}
+
+fn words(values: &[u32]) -> Vec<u8> {
+    values
+        .iter()
+        .flat_map(|value| value.to_le_bytes())
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn hex(bytes: &[u8]) -> String {
+        bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    }
+
+    /// The expected bytes are those that `tc` of iproute2 6.1 sends for the script's commands.
+    #[test]
+    fn options_are_those_that_tc_sends() {
+        let links = Links {
+            peers: vec![[10, 0, 0, 3].into(), "fd00::2".parse().unwrap()],
+            delay: Some(Delay {
+                by: Duration::from_millis(100),
+                jitter: Duration::from_millis(5),
+            }),
+            filters: vec![
+                Filter::Duplicate(5.0),
+                Filter::Reorder(25.0),
+                Filter::Corrupt(0.5),
+            ],
+            ..Links::default()
+        };
+        let root = Root {
+            interface: 2,
+            handle: 0,
+        };
+        let sent = hex(&add(&[root], &links));
+        std::fs::write("/tmp/l/queues.hex", &sent).unwrap();
+        for expected in [
+            "0400000000000000000000000000000000000000",
+            "84d71700e80300000000000001000000cdcccc0c2d3101000c00030000000040000000000c00040014ae470100000000",
+            "080001000400a90b2400050001000100000000000000000000000000ffffffff0a0000031000000000000000",
+            "5400050001000400000000000000000000000000fffffffffd0000001800000000000000",
+            "ffffffff000000022400000000000000",
+        ] {
+            assert!(sent.contains(expected), "{expected} in {sent}");
+        }
+    }
+
+    #[test]
+    fn only_our_queues_are_removed() {
+        let queue =
+            |interface, handle| message(NEW_QUEUE, 0, &[&words(&[0, interface, handle, ROOT, 0])]);
+        let roots = roots(&[queue(1, 0), queue(2, PRIO), queue(3, 0x8001 << 16)].concat());
+        let removal = remove(&roots);
+        let interfaces: Vec<_> = messages(&removal).map(|(_, body)| word(body, 4)).collect();
+        assert_eq!(interfaces, [Some(2)]);
+    }
+}
