@@ -101,7 +101,11 @@ install_for_windows() {
 }
 
 install_for_packages() {
-    install_debian_packages binutils chromium python3-pyte
+    install_debian_packages binutils chromium python3-pyte gcc-aarch64-linux-gnu libc6-dev-arm64-cross
+    # The packages have the helper for aarch64 too. conda-forge has the standard library of this version.
+    export HELPER_RUSTC=$tools/rust-cross/bin/rustc
+    [ -x "$HELPER_RUSTC" ] ||
+        micromamba create -qy -p "$tools/rust-cross" -c conda-forge rust=1.94 rust-std-aarch64-unknown-linux-gnu >/dev/null
     install_conda_package mdbook mdbook
     images+=(debian)
 }
