@@ -13,6 +13,7 @@ mod faults;
 mod large;
 mod list;
 mod measure;
+mod no_route;
 #[cfg(unix)]
 mod openstack;
 mod project;
@@ -90,6 +91,9 @@ fn main() {
     if has_docker && wanted("docker") {
         docker::measure(&mut table, runs.min(7));
         faults::measure(&mut table, &driver, "Docker", &faults::DOCKER, runs.min(7));
+    }
+    if cfg!(target_os = "linux") && has_docker && wanted("no-route") {
+        no_route::measure(&mut table, runs.min(7));
     }
     #[cfg(unix)]
     if has_docker && wanted("openstack") {

@@ -19,6 +19,7 @@ mod debug;
 mod docker_options;
 mod docker_prepare;
 mod docs;
+mod engines;
 mod evidence;
 mod example;
 mod example_plugins;

@@ -18,6 +18,8 @@ pub struct Project {
     only_these: bool,
     /// Where the command is, if a user without rights runs a copy of it.
     copy: Option<PathBuf>,
+    /// The group of that user.
+    group: String,
     /// The words before the command, such as those that enter a namespace.
     prefix: Vec<String>,
 }
@@ -32,6 +34,7 @@ impl Project {
             environment: Vec::new(),
             only_these: false,
             copy: None,
+            group: ORDINARY.into(),
             prefix: Vec::new(),
         }
     }
@@ -106,6 +109,13 @@ impl Project {
             assert!(owned.expect("chown runs").success());
             self.copy = Some(copy);
         }
+        self
+    }
+
+    /// The user of [`Project::as_ordinary_user`] is in this group.
+    #[must_use]
+    pub fn in_group(mut self, group: u32) -> Self {
+        self.group = group.to_string();
         self
     }
 
@@ -205,7 +215,13 @@ impl Project {
             Some(copy) => {
                 let mut command = Command::new("setpriv");
                 command
-                    .args(["--reuid", ORDINARY, "--regid", ORDINARY, "--clear-groups"])
+                    .args([
+                        "--reuid",
+                        ORDINARY,
+                        "--regid",
+                        &self.group,
+                        "--clear-groups",
+                    ])
                     .arg(copy);
                 command
             }

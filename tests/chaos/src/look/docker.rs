@@ -68,6 +68,7 @@ impl Docker {
     /// Things that have `token` in their name or labels, but for those in `ours`.
     pub fn named(&self, token: &str, ours: &Planted) -> Result<Vec<Found>, String> {
         let mut found = self.images(token, ours)?;
+        found.extend(self.helper_images(token)?);
         for (kind, arguments) in LISTS {
             let listed = self.run(arguments)?;
             let named = listed.lines().filter(|line| line.contains(token));
@@ -98,6 +99,21 @@ impl Docker {
         Ok(others
             .map(|(id, name)| Found::Docker("image", id.into(), name.into()))
             .collect())
+    }
+
+    /// The images of helper containers, whose labels name their cluster or instance.
+    fn helper_images(&self, token: &str) -> Result<Vec<Found>, String> {
+        let ids = self.run(&["image", "ls", "-q", "--filter=label=org.banquet.helper"])?;
+        let found = ids.lines().filter_map(|id| {
+            // That of another worker may be gone by now.
+            let labels = self
+                .run(&["image", "inspect", "-f{{.Config.Labels}}", id])
+                .ok()?;
+            labels
+                .contains(token)
+                .then(|| Found::Docker("image", id.into(), labels))
+        });
+        Ok(found.collect())
     }
 
     /// Removes what was found.

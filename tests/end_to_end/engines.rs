@@ -1,0 +1,357 @@
+//! The same cluster gives the same verdict wherever the Docker engine is.
+#![cfg(target_os = "linux")]
+
+use std::os::unix::fs::MetadataExt;
+use std::process::Command;
+
+use crate::support::{Project, RemoteEngine, ask_docker, labelled, needs, project_id};
+
+const FIXTURE: &str = "fixtures/any-engine";
+const DIRECT: &str = "are reached directly";
+const THROUGH_HELPER: &str = "are reached through a helper container";
+const SOCKET: &str = "/var/run/docker.sock";
+
+/// `project` in an empty network namespace and without root, as with Docker Desktop. `setup` is a
+/// script that runs there first.
+fn without_route(project: Project, setup: &str) -> Project {
+    let script = format!("ip link set lo up\n{setup}\nexec \"$@\"");
+    project.behind([
+        "unshare",
+        "--map-root-user",
+        "--net",
+        "sh",
+        "-ec",
+        &script,
+        "sh",
+    ])
+}
+
+fn has_docker() -> bool {
+    needs("root") && needs("docker") && needs("nftables")
+}
+
+fn assert_nothing_is_left(project: &Project) {
+    let filter = format!("label=org.banquet.project={}", project_id(project.path()));
+    assert_eq!(labelled(project), Vec::<String>::new());
+    assert_eq!(ask_docker(&["images", "--quiet", "--filter", &filter]), "");
+}
+
+/// The fixture passes. With a service that dies in the partition, the heartbeat fails it.
+fn assert_right_verdicts(project: &Project, path: &str) {
+    project.kitchen("doctor").succeeds().prints(path);
+    project.kitchen("test --destroy=always").succeeds();
+    let broken = project.read("kitchen.yml").replace(
+        "    - heal\n",
+        "    - {step: exec web, command: killall httpd && sleep 0.2}\n",
+    );
+    project.write("kitchen.yml", &broken);
+    let ran = project.kitchen("test --destroy=always").exits(10);
+    assert!(
+        ran.transcript().contains("were lost"),
+        "{}",
+        ran.transcript()
+    );
+}
+
+fn assert_right_verdicts_with_docker(project: &Project, path: &str) {
+    assert_right_verdicts(project, path);
+    assert_nothing_is_left(project);
+}
+
+#[test]
+fn local_engine_as_root() {
+    if has_docker() {
+        assert_right_verdicts_with_docker(&Project::copy_of(FIXTURE), DIRECT);
+    }
+}
+
+#[test]
+fn local_engine_as_a_member_of_its_group() {
+    if has_docker() && needs("ordinary-user") {
+        let group = std::fs::metadata(SOCKET).unwrap().gid();
+        let project = Project::copy_of(FIXTURE).as_ordinary_user().in_group(group);
+        assert_right_verdicts_with_docker(&project, DIRECT);
+    }
+}
+
+#[test]
+fn no_route_to_the_containers() {
+    if has_docker() {
+        let project = without_route(Project::copy_of(FIXTURE), "");
+        assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
+    }
+}
+
+#[test]
+fn job_container_with_the_socket() {
+    if !has_docker() {
+        return;
+    }
+    let project = Project::copy_of(FIXTURE);
+    let script = format!(
+        r#"kitchen=$1; shift
+        exec docker run --rm --network none -v {SOCKET}:{SOCKET} -v "$kitchen:/bin/kitchen:ro" \
+            -v "$PWD:/job$PWD" -w "/job$PWD" banquet/debian:1 kitchen "$@""#
+    );
+    let project = project.behind(["sh", "-c", &script, "sh"]);
+    assert_right_verdicts(&project, THROUGH_HELPER);
+    project.kitchen("gc").succeeds().prints_no("banquet-trio");
+}
+
+#[test]
+fn remote_engine_with_tls() {
+    if has_docker() && needs("remote-engine") {
+        let engine = RemoteEngine::tls();
+        let project = Project::copy_of(FIXTURE).with_engine(&engine);
+        assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
+    }
+}
+
+#[test]
+fn remote_engine_by_ssh() {
+    if has_docker() && needs("remote-engine") {
+        let engine = RemoteEngine::ssh();
+        let project = Project::copy_of(FIXTURE).with_engine(&engine);
+        assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
+    }
+}
+
+#[test]
+fn an_answer_from_another_machine_at_the_address_is_not_a_route() {
+    if has_docker() {
+        // The namespace answers for every address, as another engine with the same subnet would.
+        let decoy = "ip route add local 0.0.0.0/0 dev lo";
+        let project = without_route(Project::copy_of(FIXTURE), decoy);
+        let ran = project.kitchen("doctor").succeeds().prints(THROUGH_HELPER);
+        ran.prints("does not lead to the container");
+        project.kitchen("test --destroy=always").succeeds();
+    }
+}
+
+fn pair(driver: &str, steps: &str) -> Project {
+    let text = format!(
+        "driver: {{name: docker, image: 'banquet/busybox:1', {driver}}}
+provisioner: {{name: shell, command: httpd -p 8080 -h /tmp}}
+platforms: [{{name: linux}}]
+suites: [{{name: web}}, {{name: app}}]
+multisuites:
+- name: pair
+  steps:{steps}"
+    );
+    Project::new().file("kitchen.yml", &text)
+}
+
+/// The names of the running helpers of `project`.
+fn helpers(project: &Project) -> Vec<String> {
+    let own = format!("label=org.banquet.project={}", project_id(project.path()));
+    let filters = ["--filter", &own, "--filter", "label=org.banquet.helper"];
+    let names = ask_docker(&[&["ps", "--format={{.Names}}"][..], &filters].concat());
+    names.lines().map(String::from).collect()
+}
+
+#[test]
+fn a_published_port_without_a_listener_fails_the_wait() {
+    if has_docker() {
+        let steps = "\n  - {step: wait web, port: 5432, timeout: 3s}\n  - converge app";
+        let project = without_route(pair("ports: ['127.0.0.1::5432']", steps), "");
+        let ran = project.kitchen("test --destroy=always").exits(10);
+        assert!(
+            ran.transcript().contains("port 5432"),
+            "{}",
+            ran.transcript()
+        );
+    }
+}
+
+const LONG_HEARTBEAT: &str = "
+  - converge web app
+  - {step: exec web, command: echo up >/tmp/index.html}
+  - during:
+      heartbeat: {http: 'http://web:8080/', every: 10ms, timeout: 20s}
+    steps: [{step: run, command: 'echo beating$((1+1)); sleep 100'}]";
+
+#[test]
+fn a_killed_helper_is_not_an_outage() {
+    if !has_docker() {
+        return;
+    }
+    let project = without_route(pair("", LONG_HEARTBEAT), "");
+    let running = project.start("test --destroy=always").until("beating2");
+    let name = helpers(&project).pop().unwrap();
+    ask_docker(&["kill", &name]);
+    let transcript = running.wait().exits(20).transcript();
+    let cause = format!("the helper container {name} has ended");
+    assert!(transcript.contains(&cause), "{transcript}");
+    assert!(!transcript.contains("were lost"), "{transcript}");
+    assert_nothing_is_left(&project);
+}
+
+#[test]
+fn the_helper_ends_with_a_killed_kitchen_and_gc_removes_its_image() {
+    if !has_docker() {
+        return;
+    }
+    let project = without_route(pair("", LONG_HEARTBEAT), "");
+    let running = project.start("test").until("beating2");
+    let name = helpers(&project).pop().unwrap();
+    running.signal("KILL").wait();
+    // This fails if the engine has removed the container already.
+    let waited = Command::new("timeout")
+        .args(["60", "docker", "wait", &name])
+        .output();
+    assert_eq!(helpers(&project), Vec::<String>::new(), "{waited:?}");
+    std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
+    project
+        .kitchen("gc --yes")
+        .succeeds()
+        .prints("helper-image");
+    assert_nothing_is_left(&project);
+}
+
+#[test]
+fn a_heartbeat_through_the_helper_measures_an_outage_and_the_recovery() {
+    if !has_docker() {
+        return;
+    }
+    let driver = "run_command: [httpd, -f, -p, '8080', -h, /etc]";
+    let steps = "
+  - {step: wait web, port: 8080}
+  - during:
+      heartbeat: {http: {url: 'http://web:8080/hostname', body: ^web}, every: 20ms, max_outage: LIMIT}
+    steps: [{step: kill web, for: 300ms}]
+  - partition web | app
+  - {step: wait web, http: 'http://app:8080/hostname', timeout: 2s, expect_failure: true}";
+    for (limit, code) in [("2m", 0), ("100ms", 10)] {
+        let project = without_route(pair(driver, &steps.replace("LIMIT", limit)), "");
+        project.kitchen("test --destroy=always").exits(code);
+    }
+}
+
+#[test]
+fn large_transfers_pass_through_the_helper_in_both_directions() {
+    if !has_docker() || !needs("python3") {
+        return;
+    }
+    let client = "import socket, sys, threading, random
+host, port = sys.argv[1].split(':')
+data = random.Random(1).randbytes(8 << 20)
+stream = socket.create_connection((host, int(port)), 60)
+threading.Thread(target=lambda: (stream.sendall(data), stream.shutdown(socket.SHUT_WR))).start()
+assert stream.makefile('rb').read() == data
+";
+    let steps = "
+  - {step: wait web app, port: 7}
+  - {step: run, command: 'python3 client.py {{peers.web.ports.7}}'}";
+    let project = pair("run_command: [nc, -ll, -p, '7', -e, cat]", steps).file("client.py", client);
+    without_route(project, "")
+        .kitchen("test --destroy=always")
+        .succeeds();
+}
+
+#[test]
+fn the_helper_sets_the_same_rules_as_nft() {
+    if !has_docker() {
+        return;
+    }
+    let steps = "
+  - {step: drop web, percent: 12.5}
+  - {step: drop app > web, percent: 100}
+  - {step: limit web, rate: 4096}
+  - reset web
+  - dns web
+  - {step: run, command: 'echo first$((1+1)); read line <go'}
+  - heal
+  - partition web | app
+  - {step: run, command: 'echo second$((1+1)); read line <go'}
+  - heal
+  - {step: run, command: 'echo third$((1+1)); read line <go'}";
+    let rules = |project: Project| {
+        let fifo = project.path().join("go");
+        assert!(
+            Command::new("mkfifo")
+                .arg(&fifo)
+                .status()
+                .unwrap()
+                .success()
+        );
+        let (mut running, mut listed) = (project.start("test --destroy=always"), Vec::new());
+        for moment in ["first2", "second2", "third2"] {
+            running = running.until(moment);
+            listed.push(rules_of_web(&project));
+            std::fs::write(&fifo, "\n").unwrap();
+        }
+        running.wait().succeeds();
+        listed
+    };
+    let expected = rules(pair("", steps));
+    assert!(
+        expected[0].contains("numgen") && expected[1].contains("PEER drop"),
+        "{expected:?}"
+    );
+    assert_eq!(expected[2], "");
+    assert_eq!(rules(without_route(pair("", steps), "")), expected);
+}
+
+/// The kitchen's table in the member `web`, without the addresses that differ between runs.
+fn rules_of_web(project: &Project) -> String {
+    let state = project.read(".kitchen/web-linux.yml");
+    let id = state
+        .lines()
+        .find_map(|line| line.strip_prefix("container_id: "));
+    let pid = ask_docker(&[
+        "inspect",
+        "-f{{.State.Pid}}",
+        id.unwrap().trim_matches(['"', '\'']),
+    ]);
+    let list = [
+        "-n",
+        "-t",
+        &pid,
+        "nft",
+        "list",
+        "table",
+        "inet",
+        "banquet_links",
+    ];
+    let listed = Command::new("nsenter").args(list).output().unwrap().stdout;
+    let addresses = regex::Regex::new(r"\d+(\.\d+){3}|fe80::[0-9a-f:]+").unwrap();
+    addresses
+        .replace_all(&String::from_utf8_lossy(&listed), "PEER")
+        .into_owned()
+}
+
+#[test]
+fn peers_are_written_for_an_image_with_another_user() {
+    if has_docker() {
+        let steps = "\n  - {step: exec app web, command: 'id -u | grep 1500 && grep web /etc/hosts $KITCHEN_PEERS_FILE'}";
+        let ran = pair("run_options: --user 1500", steps).kitchen("test --destroy=always");
+        ran.succeeds().prints("/etc/hosts:").prints("peers.json:");
+    }
+}
+
+#[test]
+fn names_resolve_in_a_read_only_container() {
+    if has_docker() {
+        let steps = "\n  - {step: exec app web, command: grep app-linux /etc/hosts}";
+        let ran = pair("run_options: --read-only", steps).kitchen("test --destroy=always");
+        ran.succeeds().prints("the container is read-only");
+    }
+}
+
+#[test]
+fn an_image_without_a_shell_gets_its_peers_and_faults() {
+    if !has_docker() {
+        return;
+    }
+    let dockerfile = "FROM banquet/busybox:1 AS tools\nFROM scratch\n\
+                      COPY --from=tools /bin/busybox /httpd\nUSER 1500\n";
+    let driver = "dockerfile: Dockerfile, remove_images: true, run_command: [/httpd, -f, -p, '8080', -h, /etc]";
+    let steps = "
+  - {step: wait web, http: {url: ':8080/hosts', body: app-linux}}
+  - {step: wait app, http: {url: 'http://web:8080/kitchen/peers.json', body: app-linux}}
+  - partition web | app
+  - {step: wait app, http: 'http://web:8080/hosts', timeout: 1s, expect_failure: true}";
+    let project = without_route(pair(driver, steps).file("Dockerfile", dockerfile), "");
+    project.kitchen("test --destroy=always").succeeds();
+    assert_nothing_is_left(&project);
+}
