@@ -376,3 +376,21 @@ fn the_first_command_waits_until_systemd_has_started() {
         .prints("waiting for systemd");
     assert_eq!(hosts.each("cat /tmp/asked"), ["xxx"; 3]);
 }
+
+#[test]
+fn a_port_is_forwarded_over_ssh_across_a_restart() {
+    if !needs("docker-links") || !needs("curl") {
+        return;
+    }
+    let hosts = Hosts::start(3, "true", &[]);
+    let get = "curl -fsS --noproxy 127.0.0.1 -m 60 -o /dev/null";
+    let steps = format!(
+        "  - {{step: run, command: '{get} $KITCHEN_B_PORT_8080 && echo {{{{peers.b.ports.8080}}}} > first'}}\n  \
+         - kill b\n  - start b\n  \
+         - {{step: run, command: '{get} $(cat first)', expect_failure: {{exit_code: 7}}}}\n{LISTEN}  \
+         - {{step: run, command: '{get} $(cat first)'}}\n"
+    );
+    let project = project(&hosts, &steps);
+    project.kitchen("test").succeeds();
+    assert!(project.read("first").starts_with("127.0.0.1:"));
+}

@@ -51,6 +51,7 @@ mod plugin_pages;
 mod plugin_requests;
 mod plugins;
 mod pool;
+mod ports;
 mod provisioner_checks;
 mod reboot;
 mod refused;

@@ -53,6 +53,10 @@ impl Driver for Exec {
         Ok(())
     }
 
+    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
+        Ok(Some(true))
+    }
+
     async fn status(&self, _cx: &Context, state: &State) -> Result<Status> {
         Ok(match state.address() {
             Some(_) => Status::Running,

@@ -57,6 +57,10 @@ impl Driver for LocalhostDriver {
         driver::Exec.destroy(cx, state).await
     }
 
+    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
+        Ok(Some(true))
+    }
+
     async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
         driver::Exec.status(cx, state).await
     }

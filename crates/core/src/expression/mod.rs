@@ -4,13 +4,15 @@
 
 mod names;
 mod place;
+mod reach;
 mod read;
 mod split;
 mod tag;
 mod wrong;
 
-pub use names::Names;
+pub use names::{Names, parse_port};
 pub use place::exact;
+pub use reach::{Endpoint, EndpointUse, Owner, host_and_port};
 pub use read::{Template, read};
 pub use split::peers;
 pub use wrong::Wrong;

@@ -26,6 +26,8 @@ pub enum Shape {
     /// The members of a role.
     Members,
     Member,
+    /// `ports` of a member.
+    Ports,
     Cluster,
     /// `suite` or `platform`.
     Named,
@@ -105,8 +107,13 @@ impl Names {
         let Some((word, rest)) = path.split_once('.') else {
             return false;
         };
+        // Other tools have an `instance.port` or `instance.ports.http` of their own.
+        let port = rest.strip_prefix("ports.").unwrap_or_default();
+        let is_port = port.starts_with(|c: char| c.is_ascii_digit() || c == '[');
         let facts: &[&str] = match word {
             "peers" => return true,
+            "instance" if is_port => return true,
+            "member" if is_port && self.in_cluster => return true,
             "cluster" => &CLUSTER,
             "instance" => &FACTS,
             "suite" | "platform" if FACTS.contains(&fact_of(rest)) => return true,
@@ -153,9 +160,20 @@ impl Names {
             )),
             Shape::Member => match word {
                 "roles" => Ok(Shape::Texts),
+                "ports" if self.in_cluster => Ok(Shape::Ports),
+                "ports" => Err(outside_of_cluster()),
                 _ if FACTS.contains(&word) => Ok(Shape::Text),
-                _ => Err(unknown_fact("a member", word, &FACTS)),
+                _ => Err(unknown_fact(
+                    "a member",
+                    word,
+                    &[&FACTS[..], &["ports"]].concat(),
+                )),
             },
+            Shape::Ports if parse_port(word).is_some() => Ok(Shape::Text),
+            Shape::Ports => Err(Unknown::new(
+                format!("`{word}` is not a port"),
+                "Write a number from 1 to 65535, as in `ports.8080`.",
+            )),
             Shape::Cluster if CLUSTER.contains(&word) => Ok(Shape::Text),
             Shape::Cluster => Err(unknown_fact("a cluster", word, &CLUSTER)),
             Shape::Named if word == "name" => Ok(Shape::Text),
@@ -175,13 +193,7 @@ impl Names {
             )
         };
         match word {
-            "peers" | "cluster" if !self.in_cluster => Err(Unknown {
-                outside: true,
-                ..Unknown::new(
-                    "the instance belongs to no cluster",
-                    "Put the value into a suite or step of a multisuite.",
-                )
-            }),
+            "peers" | "cluster" if !self.in_cluster => Err(outside_of_cluster()),
             "peers" => Ok(Shape::Peers),
             "cluster" => Ok(Shape::Cluster),
             "platform" if self.in_cluster || self.of_member => Ok(Shape::Named),
@@ -220,9 +232,24 @@ impl Names {
     }
 }
 
+fn outside_of_cluster() -> Unknown {
+    Unknown {
+        outside: true,
+        ..Unknown::new(
+            "the instance belongs to no cluster",
+            "Put the value into a suite or step of a multisuite.",
+        )
+    }
+}
+
 /// The first word of a path.
 fn fact_of(path: &str) -> &str {
     path.split(['.', '/', '[']).next().unwrap_or_default()
+}
+
+/// A port from 1 to 65535, without a sign or leading zeros.
+pub fn parse_port(word: &str) -> Option<u16> {
+    word.parse().ok().filter(|_| !word.starts_with(['0', '+']))
 }
 
 fn is_number(word: &str) -> bool {

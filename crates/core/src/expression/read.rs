@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::names::{Names, Shape, Unknown};
+use super::reach::{EndpointUse, Reached};
 use super::split::{BLOCKS, Piece, split};
 use super::tag::{Kind, Tag, Word};
 use super::wrong::{ESCAPE, Wrong};
@@ -24,6 +25,7 @@ pub struct Template {
     stand_ins: [char; 2],
     /// The paths of the expressions as written, with the expressions.
     paths: Vec<(String, String)>,
+    endpoints: Vec<EndpointUse>,
 }
 
 impl Template {
@@ -41,6 +43,11 @@ impl Template {
             c => c,
         });
         restored.collect()
+    }
+
+    /// The addresses and ports that it names.
+    pub fn endpoints(&self) -> &[EndpointUse] {
+        &self.endpoints
     }
 
     /// The expression with `path`, as written.
@@ -66,6 +73,7 @@ pub fn read(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
             source: String::new(),
             stand_ins: stand_ins(text),
             paths: Vec::new(),
+            endpoints: Vec::new(),
         },
     };
     for piece in &pieces {
@@ -86,9 +94,9 @@ fn stand_ins(text: &str) -> [char; 2] {
 /// A block that is open.
 struct Open<'a> {
     /// What its paths begin at; none where that is as outside.
-    scope: Option<Shape>,
+    scope: Option<Reached>,
     /// Names that `as |name|` gave.
-    params: Vec<(&'a str, Shape)>,
+    params: Vec<(&'a str, Reached)>,
     loops: bool,
     /// Whether its `{{else}}` has been.
     turned: bool,
@@ -102,7 +110,7 @@ struct Reader<'a> {
 
 /// A path that was followed.
 struct Followed {
-    shape: Shape,
+    end: Reached,
     /// As Handlebars finds it from here.
     path: String,
 }
@@ -155,7 +163,7 @@ impl<'a> Reader<'a> {
             return Ok(());
         };
         let followed = self.follow(tag, path)?;
-        match followed.shape {
+        match followed.end.shape {
             Shape::Text => {
                 let source = self.rewritten(tag, &tag.words)?;
                 self.template.source += &source;
@@ -220,8 +228,8 @@ impl<'a> Reader<'a> {
                 "Write `{{#each peers.role.ROLE}}`.",
             ));
         };
-        let shape = self.follow(tag, path)?.shape;
-        let inner = match (name, shape) {
+        let mut inner = self.follow(tag, path)?.end;
+        inner.shape = match (name, inner.shape) {
             ("each", Shape::Members) => Shape::Member,
             ("each", Shape::Texts) => Shape::Text,
             ("with", shape) => shape,
@@ -235,12 +243,12 @@ impl<'a> Reader<'a> {
             let reason = format!("loops are nested more than {LOOPS} deep");
             return Err(Wrong::new(tag.source, reason, "Nest fewer loops."));
         }
-        open.scope = Some(inner);
+        open.scope = Some(inner.clone());
         let params = tag.words.iter().filter_map(|word| match word {
             Word::Param(name) => Some(*name),
             _ => None,
         });
-        open.params = params.zip([inner, Shape::Text]).collect();
+        open.params = params.zip([inner, Reached::new(Shape::Text)]).collect();
         Ok(open)
     }
 
@@ -303,6 +311,13 @@ impl<'a> Reader<'a> {
                     source += &tag.source[done..*at];
                     source += &followed.path;
                     done = at + path.len();
+                    if let Some((owner, endpoint)) = followed.end.owner.zip(followed.end.endpoint) {
+                        self.template.endpoints.push(EndpointUse {
+                            owner,
+                            endpoint,
+                            expression: tag.source.to_owned(),
+                        });
+                    }
                     let known = (followed.path, tag.source.to_owned());
                     self.template.paths.push(known);
                 }
@@ -322,25 +337,34 @@ impl<'a> Reader<'a> {
     }
 
     fn followed(&self, path: &str) -> Result<Followed, Unknown> {
-        let same = |shape| Followed {
-            shape,
+        let root = || Reached::new(Shape::Root);
+        let same = |end| Followed {
+            end,
             path: path.to_owned(),
         };
         if let Some(rest) = path.strip_prefix("@root.") {
-            return self.steps(Shape::Root, rest).map(same);
+            return self.steps(root(), rest).map(same);
         }
         if let Some(local) = path.strip_prefix('@') {
-            return self.local(local).map(|()| same(Shape::Text));
+            return self.local(local).map(|()| same(Reached::new(Shape::Text)));
         }
-        let mut scopes: Vec<Shape> = self.blocks.iter().filter_map(|it| it.scope).collect();
-        scopes.insert(0, Shape::Root);
+        let mut scopes: Vec<_> = self
+            .blocks
+            .iter()
+            .filter_map(|it| it.scope.clone())
+            .collect();
+        scopes.insert(0, root());
         let mut rest = path;
         let mut ups = 0;
         while let Some(up) = rest.strip_prefix("../") {
             rest = up;
             ups += 1;
         }
-        let Some(here) = scopes.len().checked_sub(ups + 1).map(|index| scopes[index]) else {
+        let Some(here) = scopes
+            .len()
+            .checked_sub(ups + 1)
+            .map(|index| scopes[index].clone())
+        else {
             return Err(Unknown::new(
                 format!("`{path}` leads out of all blocks"),
                 "Write `@root.` and the path.",
@@ -348,7 +372,7 @@ impl<'a> Reader<'a> {
         };
         if matches!(path, "this" | ".") {
             return Ok(Followed {
-                shape: here,
+                end: here,
                 path: "this".into(),
             });
         }
@@ -358,13 +382,13 @@ impl<'a> Reader<'a> {
         }
         let first = rest.split(['.', '/']).next().unwrap_or_default();
         let params = self.blocks.iter().rev().flat_map(|block| &block.params);
-        if let Some((_, shape)) = params.clone().find(|(name, _)| *name == first && ups == 0) {
+        if let Some((_, start)) = params.clone().find(|(name, _)| *name == first && ups == 0) {
             let rest = rest[first.len()..].trim_start_matches(['.', '/']);
-            return self.steps(*shape, rest).map(same);
+            return self.steps(start.clone(), rest).map(same);
         }
         if scopes.len() > 1 && ups == 0 && Names::begins(rest) {
-            return self.steps(Shape::Root, rest).map(|shape| Followed {
-                shape,
+            return self.steps(root(), rest).map(|end| Followed {
+                end,
                 path: format!("@root.{rest}"),
             });
         }
@@ -385,11 +409,14 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn steps(&self, from: Shape, path: &str) -> Result<Shape, Unknown> {
-        let words = path_words(path);
-        words
-            .iter()
-            .try_fold(from, |shape, word| self.names.step(shape, word))
+    fn steps(&self, from: Reached, path: &str) -> Result<Reached, Unknown> {
+        let mut words = path_words(path).into_iter();
+        let end = words.try_fold(from, |reached, word| reached.step(self.names, word))?;
+        if end.shape == Shape::Ports {
+            let help = "Add the number of the port, as in `ports.8080`.";
+            return Err(Unknown::new("it names no port", help));
+        }
+        Ok(end)
     }
 }
 

@@ -1,9 +1,10 @@
 //! Expressions that name nothing, checked before any machine is made.
 
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use banquet_sdk::{Origin, Section};
+use regex::Regex;
 use serde_json::Value;
 
 use super::Obstacle;
@@ -91,7 +92,11 @@ impl Search {
             for kind in USERS {
                 let rolling = only_rolling.get(&(instance.suite.clone(), kind)) == Some(&true);
                 let names = Names::of(cluster, Some(instance), rolling);
-                self.section(&instance.plugin(kind).section, &names);
+                self.section(&instance.plugin(kind).section, &names, |_| true);
+            }
+            if cluster.is_some() {
+                let names = Names::of(cluster, Some(instance), false);
+                self.section(&instance.lifecycle, &names, mentions_port);
             }
         }
     }
@@ -114,29 +119,48 @@ impl Search {
             self.text(text, &names, step.origin.as_ref());
         }
         if step.action.kind().user_code().is_some() {
-            self.section(&step.overrides, &names);
+            self.section(&step.overrides, &names, |_| true);
         }
     }
 
-    fn section(&mut self, section: &Section, names: &Names) {
+    fn section(&mut self, section: &Section, names: &Names, is_read: fn(&str) -> bool) {
         for (key, value) in &section.values {
-            self.value(value, &format!("/{}", escaped(key)), section, names);
+            self.value(
+                value,
+                &format!("/{}", escaped(key)),
+                section,
+                names,
+                is_read,
+            );
         }
     }
 
-    fn value(&mut self, value: &Value, pointer: &str, section: &Section, names: &Names) {
+    fn value(
+        &mut self,
+        value: &Value,
+        pointer: &str,
+        section: &Section,
+        names: &Names,
+        is_read: fn(&str) -> bool,
+    ) {
         match value {
-            Value::String(text) if text.contains("{{") => {
+            Value::String(text) if text.contains("{{") && is_read(text) => {
                 self.text(text, names, section.origin(pointer));
             }
             Value::Array(list) => {
                 for (index, item) in list.iter().enumerate() {
-                    self.value(item, &format!("{pointer}/{index}"), section, names);
+                    self.value(item, &format!("{pointer}/{index}"), section, names, is_read);
                 }
             }
             Value::Object(map) => {
                 for (key, item) in map {
-                    self.value(item, &format!("{pointer}/{}", escaped(key)), section, names);
+                    self.value(
+                        item,
+                        &format!("{pointer}/{}", escaped(key)),
+                        section,
+                        names,
+                        is_read,
+                    );
                 }
             }
             _ => {}
@@ -171,8 +195,16 @@ fn only_rolling(cluster: &Cluster) -> OnlyRolling {
     found
 }
 
+/// Whether `text` may have an expression with a port. Only such texts of hooks are expanded:
+/// Test Kitchen passes the braces in hooks on.
+pub(crate) fn mentions_port(text: &str) -> bool {
+    static PORT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\{\{[^}]*\bports[./]").expect("a valid pattern"));
+    text.contains("{{") && PORT.is_match(text)
+}
+
 /// The texts of an action that may hold expressions.
-pub(super) fn texts(action: &Action) -> Vec<&str> {
+pub(crate) fn texts(action: &Action) -> Vec<&str> {
     match action {
         Action::Exec {
             command,

@@ -18,6 +18,7 @@ mod maker;
 mod mutation;
 mod obstacle;
 mod planner;
+mod ports;
 mod render;
 mod request;
 mod shrink;
@@ -34,12 +35,16 @@ pub use chaos::{Strike, schedule};
 pub use cluster::number;
 pub use context::{context, context_of};
 pub use expressions::{Misnamed, misnamed};
+pub(crate) use expressions::{mentions_port, texts};
 pub use facts::Facts;
 pub use inputs::inputs;
 pub use lookup::Sought;
 pub use mutation::Mutation;
 pub use obstacle::Obstacle;
 pub(crate) use obstacle::no_machine;
+pub(crate) use ports::{
+    MemberPort, NamedPorts, owners, port_variable, section_texts, suite_variable,
+};
 pub use render::render;
 pub use shrink::{Suspect, fewest};
 pub use strays::{Strays, as_made, made_otherwise};

@@ -1,5 +1,7 @@
 //! One action on one instance: hooks around it, its plugin, what the state says afterwards.
 
+use std::sync::atomic::Ordering;
+
 use banquet_sdk::State;
 use futures::FutureExt;
 use tokio::time::Instant;
@@ -11,6 +13,8 @@ use super::hooks;
 use super::job::{BESIDE, Job};
 use super::member::Member;
 use super::observe::blame_timeout;
+use super::ports::access::Access;
+use super::ports::plugins::local_tool;
 use super::scope::Scope;
 use super::verify::run_tests;
 use super::work::Work;
@@ -91,12 +95,26 @@ async fn hooked(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let mut state = member.state();
-    let ended = scope
+    let mut access = None;
+    let mut ended = scope
         .limit(work.action.kind().word(), async {
             hooks::run(job, member, work, "pre", scope).boxed().await?;
+            if let Some(opening) =
+                local_tool(job, work).map(|it| Access::open(job, it, scope).boxed())
+            {
+                access = Some(Box::new(opening.await?));
+            }
+            let scope = access.as_ref().map_or(scope, |it| &it.scope);
+            let is_destroy = work.action == Action::Destroy;
+            member
+                .is_being_destroyed
+                .store(is_destroy, Ordering::Relaxed);
             perform(job, member, work, &mut state, scope).await
         })
         .await;
+    if let Some(access) = access {
+        ended = access.close(job, ended).boxed().await;
+    }
     let ended = ended.map_err(|mut failure| {
         if job.ended_with_others(&failure) {
             failure.message = BESIDE.into();
@@ -114,6 +132,7 @@ async fn hooked(
             |text| job.run.sink.secrets.mask(text).into_owned(),
         ),
     };
+    member.is_being_destroyed.store(false, Ordering::Relaxed);
     // In a phase all learn together, at its end.
     let alone = !scope.step.is_empty() || job.task.subject.members().len() == 1;
     if alone && matches!(work.action, Action::Create | Action::Destroy) {

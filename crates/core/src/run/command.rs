@@ -54,7 +54,9 @@ pub(super) async fn exec(
 ) -> Result<(), Failure> {
     let work = Work::step(step, &member.instance, job.task);
     let state = member.state();
-    let expressions = job.expressions(Some(&work.instance), step.rolling);
+    let expressions = job
+        .expressions(Some(&work.instance), step.rolling)
+        .with_ports(scope);
     let command = expressions.command(command, step.origin.as_ref())?;
     let mut cx = on_member(job, &work, &state, scope).await?;
     for (name, value) in environment {
@@ -101,10 +103,11 @@ pub(super) async fn run_step(
     scope: &Scope,
 ) -> Result<(), Failure> {
     forget_checkpoints(job, scope)?;
-    let expressions = job.expressions(None, step.rolling);
+    let expressions = job.expressions(None, step.rolling).with_ports(scope);
     let text = |text: &str| expressions.text(text, step.origin.as_ref());
     let command = expressions.command(command, step.origin.as_ref())?;
-    let variables = on_workstation(job);
+    let mut variables = on_workstation(job);
+    scope.set_port_variables(&mut variables);
     let line = stop_on_error_in_gate(&command, Shell::Posix, &variables);
     let mut process = process::shell(&local_prefix(job, scope).await?, &line);
     let root = &job.run.kitchen.project.root;

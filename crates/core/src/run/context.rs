@@ -30,7 +30,7 @@ pub(super) async fn context(
 ) -> Result<Context, Failure> {
     let (instance, kitchen) = (&*work.instance, job.run.kitchen);
     let known = job.members.known();
-    let section = section(job, work, kind)?;
+    let section = section(job, work, kind, scope)?;
     let mut cx = plan::context(&kitchen.project, instance, section, &job.run.id);
     cx.after_crash = job.after_crash;
     cx.debug = job.run.options.debug;
@@ -46,6 +46,7 @@ pub(super) async fn context(
     if kind != Kind::Driver {
         // Drivers run none of the user's code that asks for peers.
         cx.environment.share(known.environment.clone());
+        scope.set_port_variables(&mut cx.environment);
     }
     cx.environment.insert(TESTS_NAME, cx.tests_name.as_str());
     if job.run.options.gate {
@@ -115,13 +116,14 @@ fn keep_apart(
     }
 }
 
-fn section(job: &Job<'_>, work: &Work, kind: Kind) -> Result<Arc<Section>, Failure> {
+fn section(job: &Job<'_>, work: &Work, kind: Kind, scope: &Scope) -> Result<Arc<Section>, Failure> {
     let section: &Arc<Section> = &work.instance.plugin(kind).section;
     let user_code = matches!(kind, Kind::Provisioner | Kind::Verifier);
     if !job.run.kitchen.expressions || !user_code || !has_expressions(section) {
         return Ok(section.clone());
     }
     job.expressions(Some(&work.instance), work.rolling)
+        .with_ports(scope)
         .section(section)
 }
 

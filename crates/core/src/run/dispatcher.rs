@@ -18,6 +18,7 @@ use super::job::Job;
 use super::kitchen::{Kitchen, Options, Run, Stop};
 use super::ledger::left;
 use super::member::Member;
+use super::ports::serve::with_forwards;
 use super::secrets::secrets;
 use super::sink::Sink;
 use super::summary::{StepSummary, SubjectSummary, Summary};
@@ -247,7 +248,7 @@ impl Dispatcher<'_> {
             Err(failure) => return (Outcome::Failed(failure), Vec::new()),
         };
         let job = match Job::open(&self.run, task, &lock).await {
-            Ok(job) => job,
+            Ok(job) => Arc::new(job),
             Err(failure) => return (Outcome::Failed(failure), Vec::new()),
         };
         // Machines that were made for another cluster may be in use by a run of that one.
@@ -261,7 +262,7 @@ impl Dispatcher<'_> {
                 Err(failure) => return (Outcome::Failed(failure), Vec::new()),
             }
         }
-        Executor::new(job).run().await
+        with_forwards(&job, Executor::new(job.clone()).run().boxed()).await
     }
 
     /// The lock `name` for a task; tasks of one run share it.

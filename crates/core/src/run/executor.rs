@@ -27,7 +27,7 @@ use crate::verdict::rules;
 
 /// Does the work of one job.
 pub(super) struct Executor<'a> {
-    job: Job<'a>,
+    job: Arc<Job<'a>>,
     /// Those that have ended, in order.
     steps: Vec<StepSummary>,
     /// The index of the item of the task that began last.
@@ -35,7 +35,7 @@ pub(super) struct Executor<'a> {
 }
 
 impl<'a> Executor<'a> {
-    pub fn new(job: Job<'a>) -> Self {
+    pub fn new(job: Arc<Job<'a>>) -> Self {
         Self {
             job,
             steps: Vec::new(),

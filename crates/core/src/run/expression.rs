@@ -9,9 +9,11 @@ use handlebars::{Context, Handlebars, RenderErrorReason};
 use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
+use super::ports::table::{Forwarded, placeholder};
+use super::scope::Scope;
 use crate::config::escaped;
 use crate::event::{Cause, Failure};
-use crate::expression::{Names, Template, Wrong, exact, read};
+use crate::expression::{Endpoint, Names, Template, Wrong, exact, host_and_port, read};
 use crate::matrix::{Cluster, Instance};
 
 /// What expressions may name at a moment of the run. Facts of all members are gathered when a text asks
@@ -21,7 +23,31 @@ pub(super) struct Expressions {
     cluster: Option<Arc<Cluster>>,
     peers: Arc<Peers>,
     own: Option<Own>,
+    ports: PortValues,
     made: OnceLock<Made>,
+}
+
+/// The value of `ports.N`.
+enum PortValues {
+    /// The member's address and port.
+    Direct,
+    /// The same, unless the port is forwarded.
+    Forwarded(Arc<Forwarded>),
+    Placeholders,
+}
+
+impl PortValues {
+    fn get(&self, peer: &Peer, port: u16) -> Option<String> {
+        let direct = peer.address.as_ref().map(|it| host_and_port(it, port));
+        match self {
+            Self::Direct => direct,
+            Self::Forwarded(forwarded) => {
+                let local = forwarded.addresses.get(&(peer.suite.clone(), port));
+                local.map(ToString::to_string).or(direct)
+            }
+            Self::Placeholders => direct.map(|it| placeholder(&peer.suite, &it)),
+        }
+    }
 }
 
 /// The member that the value belongs to.
@@ -49,13 +75,19 @@ impl Own {
 }
 
 impl Made {
-    fn new(names: &Names, cluster: Option<&Cluster>, peers: &Peers, own: Option<&Own>) -> Self {
+    fn new(
+        names: &Names,
+        cluster: Option<&Cluster>,
+        peers: &Peers,
+        own: Option<&Own>,
+        facts_of: &dyn Fn(&Peer) -> Value,
+    ) -> Self {
         let mut engine = Handlebars::new();
         engine.set_strict_mode(true);
         engine.register_escape_fn(handlebars::no_escape);
         let mut facts = Map::new();
         if let Some(cluster) = cluster {
-            facts.insert("peers".into(), members(names, peers));
+            facts.insert("peers".into(), members(names, peers, facts_of));
             let all = json!({
                 "name": cluster.name, "platform": cluster.platform, "multisuite": cluster.multisuite
             });
@@ -89,14 +121,50 @@ impl Expressions {
             cluster,
             peers,
             own,
+            ports: PortValues::Direct,
             made: OnceLock::new(),
         }
     }
 
+    /// With the forwarded ports of `scope`, if its command runs on the workstation.
+    pub fn with_ports(mut self, scope: &Scope) -> Self {
+        let forwarded = scope.forwarded.clone();
+        if let Some(forwarded) = forwarded.filter(|it| !it.is_for_variables_only) {
+            self.ports = PortValues::Forwarded(forwarded);
+        }
+        self
+    }
+
+    /// For a command of the workstation that is stored and may run in a later process.
+    pub fn with_port_placeholders(mut self) -> Self {
+        self.ports = PortValues::Placeholders;
+        self
+    }
+
+    /// With other members than the known ones.
+    pub fn with_peers(mut self, peers: Peers) -> Self {
+        self.peers = Arc::new(peers);
+        self.made = OnceLock::new();
+        self
+    }
+
     fn made(&self) -> &Made {
-        let cluster = self.cluster.as_deref();
-        let make = || Made::new(&self.names, cluster, &self.peers, self.own.as_ref());
-        self.made.get_or_init(make)
+        self.made.get_or_init(|| self.make(&[]))
+    }
+
+    /// The facts, with these ports of each member.
+    fn make(&self, ports: &[u16]) -> Made {
+        let with_ports = |peer: &Peer| {
+            let mut facts = facts_of(peer);
+            if !ports.is_empty() {
+                let value =
+                    |port: &u16| Some((port.to_string(), self.ports.get(peer, *port)?.into()));
+                facts["ports"] = Value::Object(ports.iter().filter_map(value).collect());
+            }
+            facts
+        };
+        let (cluster, own) = (self.cluster.as_deref(), self.own.as_ref());
+        Made::new(&self.names, cluster, &self.peers, own, &with_ports)
     }
 
     /// `text` with its expressions replaced. `at` is where it is written.
@@ -105,7 +173,16 @@ impl Expressions {
         let Some(template) = template else {
             return Ok(text.into());
         };
-        let made = self.made();
+        let ports = template
+            .endpoints()
+            .iter()
+            .filter_map(|it| match it.endpoint {
+                Endpoint::Port(port) => Some(port),
+                Endpoint::Address => None,
+            });
+        let ports: Vec<u16> = ports.collect();
+        let with_ports = (!ports.is_empty()).then(|| self.make(&ports));
+        let made = with_ports.as_ref().unwrap_or_else(|| self.made());
         made.engine
             .render_template_with_context(template.source(), &made.facts)
             .map(|rendered| template.finished(&rendered))
@@ -161,6 +238,8 @@ impl Expressions {
         let words: Vec<&str> = path
             .trim_start_matches("@root.")
             .split(['.', '/'])
+            // A port has no value if the address has none.
+            .map(|word| if word == "ports" { "address" } else { word })
             .collect();
         let living = living(&self.made().living);
         let (reason, help) = match words.as_slice() {
@@ -217,7 +296,7 @@ fn facts_of(peer: &Peer) -> Value {
 
 /// The living members by suite, null for those that do not live, and those of each role, in order:
 /// `{{#each peers.role.web}}{{this.address}} {{/each}}`.
-fn members(names: &Names, peers: &Peers) -> Value {
+fn members(names: &Names, peers: &Peers, facts_of: &dyn Fn(&Peer) -> Value) -> Value {
     let living = peers.0.iter().map(|peer| (peer.suite.as_str(), peer));
     let living: HashMap<&str, &Peer> = living.collect();
     let of = |suite: &String| {

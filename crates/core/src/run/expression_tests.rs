@@ -156,3 +156,36 @@ fn every_string_of_a_section_is_rendered() {
     let expected = json!({"b": ["10.0.0.2", 1, "{{ item }}"]});
     assert_eq!(rendered.values["a"], expected);
 }
+
+#[test]
+fn port_is_the_address_and_the_port_of_the_member() {
+    is("{{peers.db.ports.5432}}", "10.0.0.2:5432");
+    is(
+        "{{#with peers.db}}{{ports.[1]}} {{this.ports.2}}{{/with}}",
+        "10.0.0.2:1 10.0.0.2:2",
+    );
+    is(
+        "{{ instance.port }} {{ instance.ports.http }}",
+        "{{ instance.port }} {{ instance.ports.http }}",
+    );
+    assert!(
+        fails("{{peers.web-1.ports.80}}")
+            .0
+            .contains("`web-1` has no address")
+    );
+    assert!(
+        fails("{{peers.gone.ports.80}}")
+            .0
+            .contains("`gone` is not alive")
+    );
+    let peer = Peer {
+        suite: "db".into(),
+        address: Some("fd00::2".into()),
+        ..Peer::default()
+    };
+    let expressions = expressions().with_peers(Peers(vec![peer]));
+    assert_eq!(
+        expressions.text("{{peers.db.ports.80}}", None).as_deref(),
+        Ok("[fd00::2]:80")
+    );
+}

@@ -1,7 +1,6 @@
 //! Lifecycle hooks: the user's commands around each action (lib/kitchen/lifecycle_hooks.rb).
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Exec, State, Stdin, wording};
@@ -13,10 +12,12 @@ use super::connect::connect;
 use super::context::{context, name_peers_file};
 use super::job::Job;
 use super::member::Member;
+use super::ports::access::{Access, LocalCommand};
 use super::scope::Scope;
 use super::work::Work;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Filter, Instance, Kind};
+use crate::plan::mentions_port;
 
 /// The variable with the address of the machine, for hooks; empty before it is known.
 const HOST_NAME: &str = "KITCHEN_INSTANCE_HOSTNAME";
@@ -157,17 +158,55 @@ async fn hook_context(
     scope: &Scope,
 ) -> Result<Context, Failure> {
     let mut cx = context(job, work, Kind::Transport, state, scope).await?;
-    if work.action == Action::Create && scope.step.is_empty() && job.task.cluster.is_some() {
-        let peers = job.members.peers();
-        cx.environment.share(Arc::new(peers.environment()));
+    if is_creating_cluster(job, work, scope) {
+        cx.environment
+            .share(job.members.variables(&job.members.peers()));
     }
     for (name, value) in &hook.environment {
-        cx.environment.insert(name.as_str(), text(value));
+        cx.environment
+            .insert(name.as_str(), expand(job, work, &text(value), scope)?);
     }
     Ok(cx)
 }
 
+fn is_creating_cluster(job: &Job<'_>, work: &Work, scope: &Scope) -> bool {
+    work.action == Action::Create && scope.step.is_empty() && job.task.cluster.is_some()
+}
+
+/// Replaces the expressions of a text that names a port. Other texts keep their braces.
+fn expand(job: &Job<'_>, work: &Work, text: &str, scope: &Scope) -> Result<String, Failure> {
+    if job.task.cluster.is_none() || !mentions_port(text) {
+        return Ok(text.into());
+    }
+    let mut expressions = job.expressions(Some(&work.instance), false);
+    if is_creating_cluster(job, work, scope) {
+        expressions = expressions.with_peers(job.members.peers());
+    }
+    expressions.with_ports(scope).text(text, None)
+}
+
 async fn local(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    hook: &Hook,
+    command: &str,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let values = hook.environment.values().filter_map(Value::as_str);
+    let local = LocalCommand {
+        texts: values.chain([command]).collect(),
+        own: Some(&work.instance),
+        cwd: hook.cwd.as_deref(),
+        ..LocalCommand::default()
+    };
+    let access = Access::open(job, local, scope).await?;
+    let command = expand(job, work, command, &access.scope)?;
+    let result = run_local(job, member, work, hook, &command, &access.scope).await;
+    access.close(job, result).await
+}
+
+async fn run_local(
     job: &Job<'_>,
     member: &Member,
     work: &Work,
@@ -221,6 +260,7 @@ async fn remote(
     let mut cx = hook_context(job, work, hook, &state, scope).await?;
     name_peers_file(job, &work.instance, &mut cx);
     let connection = connect(job, member, work, &state, scope).await?;
+    let command = &expand(job, work, command, scope)?;
     let exec = Exec::new(command).env(&cx.environment);
     let status = connection
         .exec(&exec, &*cx.output)

@@ -15,12 +15,13 @@ use super::ledger::Ledger;
 use super::log_marks::LogMarks;
 use super::member::Member;
 use super::members::Members;
+use super::ports::table::PortTable;
 use super::recorder::Recorder;
 use super::scope::Scope;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::expression::Names;
 use crate::matrix::{Action, Instance, Step, StepNode};
-use crate::plan::{self, Item, Task, made_otherwise};
+use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
 use crate::reuse::Marks;
 use crate::state::{Damage, Error, Lock};
 
@@ -45,6 +46,7 @@ pub(super) struct Job<'a> {
     pub recorder: Recorder,
     pub log_marks: LogMarks,
     pub baselines: Baselines,
+    pub ports: PortTable,
     /// Names of the snapshots that this run has saved or restored. No limit removes them now.
     pub snapshots: tokio::sync::Mutex<Vec<String>>,
     /// Steps that create or destroy a member share it. Telling the members about each other takes
@@ -122,19 +124,24 @@ impl<'a> Job<'a> {
             members.push(member);
         }
         let cluster = task.cluster.as_ref().map(|it| it.name.as_str());
+        let mut members = Members::new(members, cluster.is_some());
+        if let Some(cluster) = &task.cluster {
+            members.named_ports = NamedPorts::find(cluster);
+        }
         let clock = Clock::start();
         let job = Self {
             run,
             task,
             after_crash: lock.killed.is_some(),
             is_first: lock.is_new,
-            members: Members::new(members, cluster.is_some()),
+            members,
             made_otherwise: otherwise,
             ledger: Ledger::open(&project.kitchen(), cluster, &run.id, destroys, clock)?,
             clock,
             recorder: Recorder::new(clock),
             log_marks: LogMarks::default(),
             baselines: Baselines::default(),
+            ports: PortTable::default(),
             journal: Journal::default(),
             snapshots: Default::default(),
             membership: Default::default(),

@@ -24,6 +24,8 @@ pub(super) struct Member {
     pub links: tokio::sync::Mutex<()>,
     /// Whether its links were to change while it could not be reached.
     pub missed_links: AtomicBool,
+    /// Whether its driver is removing it. Its state still says that it lives.
+    pub is_being_destroyed: AtomicBool,
     pub connection: SharedConnection,
 }
 
@@ -124,6 +126,7 @@ impl Member {
             busy: tokio::sync::Mutex::default(),
             links: tokio::sync::Mutex::default(),
             missed_links: AtomicBool::new(false),
+            is_being_destroyed: AtomicBool::new(false),
             connection: SharedConnection::default(),
         }
     }

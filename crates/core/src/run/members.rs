@@ -8,6 +8,7 @@ use banquet_sdk::{Peer, Peers, Target};
 use super::member::Member;
 use crate::event::{Cause, Failure};
 use crate::matrix::Instance;
+use crate::plan::NamedPorts;
 
 /// The machines of a cluster, or one instance alone.
 pub(super) struct Members {
@@ -17,6 +18,7 @@ pub(super) struct Members {
     by_suite: HashMap<String, usize>,
     /// Whether they know each other: members of a cluster do.
     are_peers: bool,
+    pub named_ports: NamedPorts,
     /// The living members as the last change left them.
     known: Mutex<Arc<Known>>,
 }
@@ -57,6 +59,7 @@ impl Members {
             by_suite: index(|it| &it.suite),
             all,
             are_peers,
+            named_ports: NamedPorts::default(),
             known: Mutex::default(),
         }
     }
@@ -107,6 +110,13 @@ impl Members {
         Peers(self.all.iter().map(Member::peer).collect())
     }
 
+    /// The variables that describe `peers` and their ports.
+    pub fn variables(&self, peers: &Peers) -> Arc<BTreeMap<String, String>> {
+        let mut variables = peers.environment();
+        variables.extend(self.named_ports.variables(peers));
+        Arc::new(variables)
+    }
+
     /// What all know of the living members since the last [`look_around`](Self::look_around).
     pub fn known(&self) -> Arc<Known> {
         let known = self.known.lock();
@@ -118,7 +128,7 @@ impl Members {
         let mut known = Known::default();
         if self.are_peers {
             let peers = Peers(self.living().map(Member::peer).collect());
-            known.environment = Arc::new(peers.environment());
+            known.environment = self.variables(&peers);
             let suites = peers.0.iter().map(|peer| peer.suite.clone());
             known.by_suite = suites.zip(0..).collect();
             known.peers = Arc::new(peers);

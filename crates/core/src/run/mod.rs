@@ -49,6 +49,7 @@ mod node;
 mod observe;
 mod own;
 mod peer_files;
+mod ports;
 mod probe;
 mod recorder;
 mod reuse;

@@ -42,7 +42,7 @@ impl Runner {
         scope: &Scope,
     ) -> Result<Self, Failure> {
         let Some(member) = member else {
-            return Ok(Self::local(job, local_prefix(job, scope).await?));
+            return Ok(Self::local(job, local_prefix(job, scope).await?, scope));
         };
         let (work, state) = (
             Work::of(Action::Create, &member.instance, job.task),
@@ -55,13 +55,15 @@ impl Runner {
     }
 
     /// On the workstation, behind the words of `prefix`.
-    pub fn local(job: &Job<'_>, prefix: Vec<String>) -> Self {
+    pub fn local(job: &Job<'_>, prefix: Vec<String>, scope: &Scope) -> Self {
+        let mut environment = on_workstation(job);
+        scope.set_port_variables(&mut environment);
         Self {
             place: Place::Workstation {
                 prefix,
                 directory: job.run.kitchen.project.root.clone(),
             },
-            environment: on_workstation(job),
+            environment,
         }
     }
 

@@ -1,14 +1,16 @@
 //! Within which limits and where something is done.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Error, wording};
+use banquet_sdk::{Environment, Error, wording};
 use banquet_sdk_tools::cleanup;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::expected_failure::Captured;
 use super::mistake::Mistake;
+use super::ports::table::Forwarded;
 use super::seat::Seat;
 use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
@@ -34,6 +36,8 @@ pub(super) struct Scope {
     pub captured: Option<Captured>,
     /// Set if it is one member's part of a step with several members.
     pub seat: Option<Seat>,
+    /// Set if its command runs on the workstation.
+    pub forwarded: Option<Arc<Forwarded>>,
 }
 
 /// The end of the steps that something runs beside.
@@ -59,6 +63,14 @@ impl Scope {
             mistake: None,
             captured: None,
             seat: None,
+            forwarded: None,
+        }
+    }
+
+    /// Points the variables of forwarded ports to the workstation's loopback.
+    pub fn set_port_variables(&self, environment: &mut Environment) {
+        if let Some(forwarded) = &self.forwarded {
+            forwarded.set_variables(environment);
         }
     }
 

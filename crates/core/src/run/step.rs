@@ -12,6 +12,7 @@ use super::job::Job;
 use super::log_marking::mark_before_restart;
 use super::member::Member;
 use super::observe::{blame_timeout, can_lose_data};
+use super::ports::access::{Access, LocalCommand};
 use super::scope::{Scope, sleep};
 use super::snapshot;
 use super::wait::wait;
@@ -39,7 +40,14 @@ pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         mark_before_restart(job, member, scope).boxed().await;
     }
     let span = is_upgrade.then(|| job.recorder.converge_began(&scope.step, &step.text));
-    let result = perform_action(job, step, scope).await;
+    let result = match LocalCommand::of_step(job, step) {
+        Some(command) => {
+            perform_on_workstation(job, step, command, scope)
+                .boxed()
+                .await
+        }
+        None => perform_action(job, step, scope).await,
+    };
     if let Some(span) = span {
         job.recorder.converge_ended(span);
     }
@@ -48,6 +56,17 @@ pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         job.recorder.record_change(&step.text);
     }
     result.map_err(|failure| blame_timeout(failure, &step.action, job.of_step(step).ok()))
+}
+
+async fn perform_on_workstation(
+    job: &Job<'_>,
+    step: &Step,
+    command: LocalCommand<'_>,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let access = Access::open(job, command, scope).await?;
+    let result = perform_action(job, step, &access.scope).await;
+    access.close(job, result).await
 }
 
 async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {

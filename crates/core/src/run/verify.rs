@@ -12,6 +12,7 @@ use super::context::{TESTS_NAME, context};
 use super::job::Job;
 use super::member::Member;
 use super::no_machine::NoMachine;
+use super::ports::plugins::with_member_variables;
 use super::scope::Scope;
 use super::work::Work;
 use crate::event::NO_TEST;
@@ -41,7 +42,8 @@ pub(super) async fn run_tests(
     let connection = if work.action == Action::Verify && work.instance.has_no_machine() {
         Arc::new(NoMachine)
     } else {
-        connect(job, member, work, state, scope).await?
+        let connection = connect(job, member, work, state, scope).await?;
+        with_member_variables(job, work, connection, scope)
     };
     let own = keys.timeout.map(|limit| {
         let at = cx.section.origin("/timeout").map(|at| format!(", {at}"));

@@ -107,7 +107,9 @@ impl Wanted {
         work: &Work,
         scope: &Scope,
     ) -> Result<Self, Failure> {
-        let expressions = job.expressions(Some(&work.instance), step.rolling);
+        let expressions = job
+            .expressions(Some(&work.instance), step.rolling)
+            .with_ports(scope);
         let text = |text: &str| expressions.text(text, step.origin.as_ref());
         let pattern = |written: &str| {
             let text = &text(written)?;

@@ -324,6 +324,10 @@ impl Driver for SandboxDriver {
         ])
     }
 
+    async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
+        Ok(Some(true))
+    }
+
     fn lacks_link(&self, _cx: &Context, fault: LinkFault) -> Option<Error> {
         links::lacks(fault)
     }

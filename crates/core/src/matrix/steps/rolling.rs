@@ -195,8 +195,9 @@ impl Reader<'_> {
 
 /// Writes `suite` for `{{member.suite}}`, and `{{peers.SUITE.FACT}}` for the other facts.
 fn bind(node: &mut Node, suite: &str) {
-    static MEMBER: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\\?\{\{ *member\.([a-z_]+) *\}\}").expect("a valid pattern"));
+    static MEMBER: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"\\?\{\{ *member\.(ports\.[0-9]+|[a-z_]+) *\}\}").expect("a valid pattern")
+    });
     let fact = |found: &Captures<'_>| match &found[1] {
         _ if found[0].starts_with('\\') => found[0].to_owned(),
         "suite" => suite.to_owned(),

@@ -8,10 +8,12 @@ use tokio::time::Instant;
 
 use super::report::{report_healed, report_set};
 use crate::event::{Cause, Failure};
-use crate::matrix::{Inside, Instance, OwnFault};
+use crate::matrix::{Inside, Instance, OwnFault, TimeLimit};
 use crate::run::job::Job;
 use crate::run::ledger::left;
 use crate::run::member::{Member, names};
+use crate::run::ports::access::{Access, LocalCommand};
+use crate::run::ports::table::placeholder_ports;
 use crate::run::runner::Runner;
 use crate::run::scope::Scope;
 use crate::run::service;
@@ -29,7 +31,10 @@ pub(super) struct Commands {
 
 impl Commands {
     pub fn own(job: &Job<'_>, member: &Member, own: &OwnFault) -> Result<Self, Failure> {
-        let expressions = job.expressions(Some(&member.instance), true);
+        let mut expressions = job.expressions(Some(&member.instance), true);
+        if own.local {
+            expressions = expressions.with_port_placeholders();
+        }
         let line = |text: &String| expressions.command(text, None);
         Ok(Self {
             site: if own.local {
@@ -135,6 +140,31 @@ async fn run(
     timeout: Duration,
     scope: &Scope,
 ) -> Result<String, Failure> {
+    if site != Site::Workstation {
+        return run_filled(job, member, (site, line), timeout, scope).await;
+    }
+    let command = LocalCommand {
+        unprefixed_ports: placeholder_ports(line),
+        ..LocalCommand::default()
+    };
+    // The caller may be undoing a fault of a step that has run out of time.
+    let limit = TimeLimit::new(Duration::from_secs(60), "the limit for forwarding ports");
+    let scope = Scope::new(&job.run.stop.now).within(Some(&limit));
+    let access = Access::open(job, command, &scope).await?;
+    let forwarded = access.scope.forwarded.clone().unwrap_or_default();
+    let line = forwarded.fill_placeholders(line);
+    let result = run_filled(job, member, (site, &line), timeout, &access.scope).await;
+    access.close(job, result).await
+}
+
+/// As [`run`], for a line without placeholders.
+async fn run_filled(
+    job: &Job<'_>,
+    member: &Member,
+    (site, line): (Site, &String),
+    timeout: Duration,
+    scope: &Scope,
+) -> Result<String, Failure> {
     let name = &member.instance.name;
     let failed = |why: String| Failure::new(Cause::Infrastructure, format!("{name}: {why}"));
     let mut exec = if matches!(site, Site::Member | Site::Workstation) {
@@ -147,7 +177,7 @@ async fn run(
             ("KITCHEN_INSTANCE".into(), name.clone()),
             ("KITCHEN_SUITE".into(), member.instance.suite.clone()),
         ]);
-        Runner::local(job, Vec::new())
+        Runner::local(job, Vec::new(), scope)
     } else if let Some(broken) = job.ledger.silenced(name) {
         let message = format!("{name}: it cannot answer since `{}`", broken.step);
         return Err(Failure::new(Cause::Verify, message));

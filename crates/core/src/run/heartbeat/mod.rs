@@ -229,7 +229,7 @@ async fn asked(
 ) -> Result<(), Failure> {
     let known = job.members.known();
     let instance = from.map(|member| &*member.instance);
-    let expressions = job.expressions(instance, step.rolling);
+    let expressions = job.expressions(instance, step.rolling).with_ports(scope);
     let text = |text: &str| expressions.text(text, step.origin.as_ref());
     let (target, http) = match &beat.probe {
         Probe::Exec(line) => {

@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::context::on_workstation;
 use super::job::Job;
 use super::observe::observe;
+use super::ports::access::{Access, LocalCommand};
 use super::runner::Runner;
 use super::scope::Scope;
 use super::sink::Printed;
@@ -31,12 +32,13 @@ pub(super) async fn workload(
 ) -> Result<(), Failure> {
     let from = step.suite.as_ref().map(|_| job.living(step)).transpose()?;
     let instance = from.map(|it| &*it.instance);
-    let line = |text| {
+    let line = |text, scope: &Scope| {
         job.expressions(instance, step.rolling)
+            .with_ports(scope)
             .command(text, step.origin.as_ref())
     };
     let (command, runner) = (
-        line(&workload.command)?,
+        line(&workload.command, scope)?,
         Runner::new(job, from, scope).await?,
     );
     let mut reader = Reader::new(
@@ -70,12 +72,16 @@ pub(super) async fn workload(
                 workload.check_timeout,
                 "`check_timeout`",
             )));
-            scope
-                .limit(
-                    "the check",
-                    by_command(job, &line(command)?, reader, &scope),
-                )
-                .await
+            let local = LocalCommand {
+                texts: vec![command],
+                own: instance,
+                ..LocalCommand::default()
+            };
+            let access = Access::open(job, local, &scope).await?;
+            let command = line(command, &access.scope)?;
+            let checking = by_command(job, &command, reader, &access.scope);
+            let result = scope.limit("the check", checking).await;
+            access.close(job, result).await
         }
     };
     if let Err(failure) = &result {
