@@ -43,7 +43,7 @@ fn commands_of_the_workstation_get_a_forwarded_port() {
   - {step: run, command: './get {{peers.web.ports.8080}}', expect_failure: {exit_code: 7}}
   - start web
   - {step: run, command: './get $(cat first)'}
-  - rolling: {over: [web], steps: [{step: run, command: './get {{member.ports.8080}}'}]}
+  - rolling: {step: converge web, after: [{step: run, command: './get {{member.ports.8080}}'}]}
   - told web
 "#;
     let project = project(&head, web, steps);
