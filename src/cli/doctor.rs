@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use banquet_core::matrix::{Instance, Kind};
 use banquet_core::registry::Unknown;
-use banquet_sdk::Finding;
+use banquet_sdk::{Finding, Line, Output, Stream, async_trait};
 use banquet_sdk_tools::weaker;
 use clap::Args;
 
@@ -165,8 +165,24 @@ async fn examine_machine(loaded: &Loaded, machine: &Machine<'_>) -> Result<Vec<F
     findings.map_err(|error| machine.failed(&error))
 }
 
+/// Prints what a driver reports that is not a problem.
+struct Notes;
+
+#[async_trait]
+impl Output for Notes {
+    async fn line(&self, line: Line) {
+        if line.stream == Stream::Note {
+            // The next line of the command reports a closed output.
+            let _ = writeln!(mask::out(), "       {}", line.text);
+        }
+    }
+}
+
 async fn ask(loaded: &Loaded, machine: &Machine<'_>, kind: Kind) -> Result<Vec<Finding>, CliError> {
-    let context = machine.context(kind);
+    let mut context = machine.context(kind);
+    if kind == Kind::Driver {
+        context.output = Arc::new(Notes);
+    }
     let (registry, name) = (
         loaded.session.registry(),
         &machine.instance.plugin(kind).name,
