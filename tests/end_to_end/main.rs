@@ -46,6 +46,7 @@ mod messages;
 mod missing;
 mod one_check;
 mod openstack;
+mod ordinary_user;
 mod over_ssh;
 mod plugin_pages;
 mod plugin_requests;

@@ -86,6 +86,12 @@ pub enum Request {
         keeper: Target,
         layer: String,
     },
+    /// Send the paths that an instance has written.
+    ListLayer {
+        /// The group's keeper.
+        keeper: Target,
+        layer: String,
+    },
     /// Write a layer to a file of the workstation.
     SaveLayer(Transfer),
     /// Make a layer from such a file.
@@ -118,6 +124,19 @@ pub struct Boot {
     pub rootfs: Option<PathBuf>,
     /// Content of `/etc/resolv.conf`.
     pub resolv_conf: String,
+    /// Directories of the workstation's `/var` that the instance gets empty, with their modes.
+    pub service_directories: Vec<(Owned, u32)>,
+    /// A file that lists the [`Owned`] files of `rootfs` as JSON.
+    pub owners: Option<PathBuf>,
+}
+
+/// A file of an instance and its owner.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Owned {
+    /// Relative to the root directory.
+    pub path: String,
+    pub user: u32,
+    pub group: u32,
 }
 
 /// A command to run in an instance.
@@ -137,6 +156,10 @@ pub struct Run {
 /// What a helper says.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Answer {
+    /// The keeper has made a user namespace, and waits for one byte while the kitchen maps its ids.
+    Unmapped,
+    /// A part of a list of paths.
+    Paths(Vec<String>),
     /// The keeper or init is ready and is this.
     Ready(Target),
     /// It is under way; files come along where there are some.

@@ -42,6 +42,11 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "ordinary-user" => {
             succeeds("setpriv", &["--version"]).and_then(|()| succeeds("perl", &["-e", "1"]))
         }
+        "uidmap" => succeeds(
+            "sh",
+            &["-c", "command -v newuidmap && command -v newgidmap"],
+        ),
+        "nginx" => succeeds("/usr/sbin/nginx", &["-v"]),
         "bats" => succeeds("bats", &["--version"]),
         "testinfra" => succeeds("pytest", &["--ssh-identity-file=/", "--version"]),
         "serverspec" => succeeds("rspec", &["--version"]),

@@ -10,6 +10,10 @@ use super::{Ran, Running, is_root};
 /// User and group id of nobody that any machine knows.
 const ORDINARY: &str = "54321";
 
+/// Mounts the files of [`Project::with_subordinate_ids`], then runs its arguments.
+const MOUNT_ACCOUNTS: &str =
+    r#"for f in passwd subuid subgid; do mount --bind home/etc/$f /etc/$f; done; exec "$@""#;
+
 /// A temporary directory with a project in it.
 pub struct Project {
     dir: TempDir,
@@ -97,6 +101,18 @@ impl Project {
             self.copy = Some(copy);
         }
         self
+    }
+
+    /// As [`Project::as_ordinary_user`], with an account `tester` and this text in `/etc/subuid`
+    /// and `/etc/subgid`. Only the commands see these files. It needs root.
+    #[must_use]
+    pub fn with_subordinate_ids(self, table: &str) -> Self {
+        let mut accounts = std::fs::read_to_string("/etc/passwd").expect("/etc/passwd");
+        accounts.push_str(&format!("tester:x:{ORDINARY}:{ORDINARY}::/:/bin/sh\n"));
+        self.file("home/etc/passwd", &accounts)
+            .file("home/etc/subuid", table)
+            .file("home/etc/subgid", table)
+            .as_ordinary_user()
     }
 
     /// Where it is.
@@ -194,6 +210,10 @@ impl Project {
             None => Command::new(env!("CARGO_BIN_EXE_kitchen")),
             Some(copy) => {
                 let mut command = Command::new("setpriv");
+                if self.has("home/etc/subuid") {
+                    command = Command::new("unshare");
+                    command.args(["-m", "sh", "-ec", MOUNT_ACCOUNTS, "sh", "setpriv"]);
+                }
                 command
                     .args(["--reuid", ORDINARY, "--regid", ORDINARY, "--clear-groups"])
                     .arg(copy);

@@ -93,9 +93,10 @@ const FAMILIES: [i32; 6] = [
 /// Requests to a terminal that put keys into it (TIOCSTI) or paste into the console (TIOCLINUX).
 const KEYS: [u64; 2] = [0x5412, 0x541c];
 
-/// Gives up what no process of an instance needs. With users of its own (`own_users`) the instance
-/// has one user only, so that nothing in it can gain rights by set-uid programs.
-pub fn confine(own_users: bool) -> Result<()> {
+/// Gives up what no process of an instance needs. If root is its only user, nothing in it needs
+/// set-uid programs. Otherwise they work for the instance's own users: the kernel ignores the
+/// set-uid bit of a file whose owner is not mapped.
+pub fn confine(has_only_root: bool) -> Result<()> {
     raw::own_keyring().doing("take a session keyring of one's own")?;
     for capability in CapabilitySet::all().difference(KEPT).iter() {
         match remove_capability_from_bounding_set(capability) {
@@ -104,7 +105,7 @@ pub fn confine(own_users: bool) -> Result<()> {
             other => other.doing("give up a capability")?,
         }
     }
-    if own_users {
+    if has_only_root {
         set_no_new_privs(true).doing("give up new privileges")?;
     }
     for filter in [calls(), sockets()] {

@@ -2,6 +2,7 @@
 //! the first process of a PID namespace around theirs, so that all of it ends with it.
 
 use std::fs;
+use std::io::Read;
 use std::net::Ipv4Addr;
 use std::os::fd::OwnedFd;
 use std::path::Path;
@@ -12,8 +13,8 @@ use rustix::thread::UnshareFlags;
 
 use super::failure::{Doing, Failure, Result, answer, refuse};
 use super::netlink::{LOOPBACK, Netlink};
-use super::rootfs;
 use super::sys::{self, Fork};
+use super::{owners, rootfs};
 use crate::labels::parse_stat;
 use crate::store::{ETC, HOST, LAYERS, NOTHING};
 use crate::wire::{Answer, Process, Target};
@@ -25,8 +26,7 @@ pub const BRIDGE: &str = "banquet0";
 pub fn keep(socket: &OwnedFd, gateway: Ipv4Addr, prefix: u8) -> Result<()> {
     let own_users = !sys::is_admin();
     if own_users {
-        let ids = (geteuid().as_raw(), getegid().as_raw());
-        sys::new_users((0, 0), ids)?;
+        make_user_namespace(socket)?;
     }
     sys::unshare(UnshareFlags::NEWNS | UnshareFlags::NEWNET | UnshareFlags::NEWPID)
         .doing("make namespaces")?;
@@ -45,12 +45,28 @@ pub fn keep(socket: &OwnedFd, gateway: Ipv4Addr, prefix: u8) -> Result<()> {
     }
 }
 
+/// Only a process outside of the namespace can map subordinate ids, so the kitchen does that. If
+/// it cannot, the namespace has root only.
+fn make_user_namespace(socket: &OwnedFd) -> Result<()> {
+    let ids = (geteuid().as_raw(), getegid().as_raw());
+    sys::unshare(UnshareFlags::NEWUSER).doing("make a user namespace")?;
+    answer(socket, &Answer::Unmapped)?;
+    let stream = socket.try_clone().map(fs::File::from);
+    stream
+        .and_then(|mut it| it.read_exact(&mut [0]))
+        .doing("wait for the kitchen")?;
+    sys::map_own_ids((0, 0), ids)
+}
+
 fn prepare(socket: &OwnedFd, own_users: bool, gateway: Ipv4Addr, prefix: u8) -> Result<()> {
     sys::reap_children();
     let process = own_process("/proc")?;
     make_store()?;
     if own_users {
         rootfs::copy_tree(&Path::new(HOST).join("etc"), Path::new(ETC));
+        if sys::has_several_users("/host/proc/self") {
+            owners::write_shadow_files(Path::new(ETC))?;
+        }
     }
     let network = Netlink::open().doing("open netlink")?;
     network.up(LOOPBACK).doing("switch the loopback on")?;

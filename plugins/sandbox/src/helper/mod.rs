@@ -9,6 +9,7 @@
 mod boot;
 mod confine;
 mod copy;
+mod diff;
 mod failure;
 mod gate;
 mod inside;
@@ -17,6 +18,7 @@ mod layer;
 mod mounts;
 mod nat;
 mod netlink;
+mod owners;
 mod permit;
 mod rootfs;
 mod run;
@@ -96,6 +98,7 @@ fn dispatch(socket: &OwnedFd, request: Request) -> Result<()> {
         Request::Unpack { target, into } => copy::unpack(socket, target, &into),
         Request::Pack { target, paths } => copy::pack(socket, target, &paths),
         Request::Forget { keeper, layer } => copy::forget(socket, keeper, &layer),
+        Request::ListLayer { keeper, layer } => diff::list(socket, keeper, &layer),
         Request::SaveLayer(transfer) => layer::save(socket, &transfer),
         Request::LoadLayer(transfer) => layer::load(socket, &transfer),
         Request::Dial {

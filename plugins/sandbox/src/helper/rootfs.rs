@@ -12,7 +12,7 @@ use rustix::process::{fchdir, pivot_root};
 
 use super::failure::{Doing, Failure, Result};
 use super::inside::{self, Root};
-use super::{mounts, system};
+use super::{mounts, owners, system};
 use crate::store::{ETC, HOST, LAYERS, NOTHING};
 use crate::wire::Boot;
 
@@ -83,12 +83,15 @@ pub fn build(boot: &Boot, own_users: bool, proc: OwnedFd) -> Result<()> {
     make_dirs(&root)?;
     let root = match &boot.rootfs {
         Some(lower) => layer.of_directory(lower, &root)?,
-        None if own_users => layer.share_host(&root, first)?,
+        None if own_users => layer.share_host(&root, boot, first)?,
         None => layer.overlay_host(&root, first)?,
     };
     system::mount(&root, proc, own_users)?;
     if first {
         write_names(&root, boot)?;
+        if let Some(list) = &boot.owners {
+            owners::restore(&root, list)?;
+        }
         fs::write(layer.path.join(MADE), "").doing("note that the layer is made")?;
     }
     fchdir(&root).doing("enter the root directory")?;
@@ -191,7 +194,7 @@ impl Layer {
     }
 
     /// What an ordinary user can have: programs shared and read-only, all else anew.
-    fn share_host(&self, path: &Path, first: bool) -> Result<Root> {
+    fn share_host(&self, path: &Path, boot: &Boot, first: bool) -> Result<Root> {
         // Mounts need a mount above them that is this namespace's own.
         let own = mounts::copy(CWD, &path.display().to_string(), false);
         let root = place(own.doing("mount the root directory")?, path)?;
@@ -205,6 +208,7 @@ impl Layer {
             for (name, target) in [("var/run", "/run"), ("var/lock", "/run/lock")] {
                 root.link(name, Path::new(target))?;
             }
+            owners::make_service_directories(&root, &boot.service_directories)?;
         }
         let table = fs::read_to_string("/host/proc/self/mountinfo").doing("read the mounts")?;
         let points = all_mounts(&table);

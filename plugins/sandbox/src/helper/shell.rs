@@ -26,8 +26,11 @@ pub fn command(member: &Member, own_users: bool, name: &str) -> Result<Command> 
         | ThreadNameSpaceType::INTER_PROCESS_COMMUNICATION;
     member.enter(kinds)?;
     let user = User::find(name)?;
-    confine::confine(own_users)?;
-    user.become_it(own_users)?;
+    confine::confine(member.has_only_root)?;
+    // The root of an ordinary user keeps that user's groups.
+    if !own_users || user.uid != 0 {
+        user.become_it(member.has_only_root)?;
+    }
     let mut command = Command::new("/bin/sh");
     let home = if fs::metadata(&user.home).is_ok_and(|meta| meta.is_dir()) {
         user.home.as_str()
@@ -111,15 +114,12 @@ impl User {
         groups
     }
 
-    fn become_it(&self, own_users: bool) -> Result<()> {
-        if own_users {
-            return match self.uid {
-                0 => Ok(()),
-                _ => Err(Failure::new(format!(
-                    "user {:?} does not exist in a sandbox of an ordinary user, which has root only",
-                    self.name
-                ))),
-            };
+    fn become_it(&self, has_only_root: bool) -> Result<()> {
+        if has_only_root {
+            return Err(Failure::new(format!(
+                "user {:?} does not exist in this sandbox, which has root only",
+                self.name
+            )));
         }
         let (uid, gid) = (Uid::from_raw(self.uid), Gid::from_raw(self.gid));
         set_thread_groups(&self.groups()).doing("set the groups")?;

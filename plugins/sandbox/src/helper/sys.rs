@@ -42,6 +42,8 @@ pub struct Member {
     /// The user namespace of everything that runs in it.
     users: OwnedFd,
     spaces: [(ThreadNameSpaceType, File); 4],
+    /// Whether an ordinary user without subordinate ids has made it.
+    pub has_only_root: bool,
 }
 
 impl Member {
@@ -64,10 +66,16 @@ impl Member {
             ),
             (ThreadNameSpaceType::MOUNT, space("mnt")?),
         ];
+        let has_only_root =
+            target.own_users && !has_several_users(&format!("/proc/{}", target.process.pid));
         // Only what was opened before this is surely the instance's.
         open(target)?;
         let users = raw::users_of(&spaces[0].1).doing("find the instance's users")?;
-        Ok(Self { users, spaces })
+        Ok(Self {
+            users,
+            spaces,
+            has_only_root,
+        })
     }
 
     /// Becomes one of the instance's processes as far as `kinds` go: with its users, and so without
@@ -104,11 +112,29 @@ pub fn is_admin() -> bool {
 /// Makes a user namespace in which this process is `inside` (user and group).
 pub fn new_users(inside: (u32, u32), outside: (u32, u32)) -> Result<()> {
     unshare(UnshareFlags::NEWUSER).doing("make a user namespace")?;
-    // A group may be mapped without privilege only once `setgroups` is given up.
-    fs::write("/proc/self/setgroups", "deny").doing("give up setgroups")?;
+    map_own_ids(inside, outside)
+}
+
+/// Maps the user and the group of this process in its new user namespace, unless they are mapped.
+pub fn map_own_ids(inside: (u32, u32), outside: (u32, u32)) -> Result<()> {
+    let is_unmapped = |path| fs::read(path).is_ok_and(|map| map.is_empty());
     let map = |inside, outside| format!("{inside} {outside} 1\n");
-    fs::write("/proc/self/uid_map", map(inside.0, outside.0)).doing("map the user")?;
-    fs::write("/proc/self/gid_map", map(inside.1, outside.1)).doing("map the group")
+    if is_unmapped("/proc/self/gid_map") {
+        // A group may be mapped without privilege only once `setgroups` is given up.
+        fs::write("/proc/self/setgroups", "deny").doing("give up setgroups")?;
+        fs::write("/proc/self/gid_map", map(inside.1, outside.1)).doing("map the group")?;
+    }
+    if is_unmapped("/proc/self/uid_map") {
+        fs::write("/proc/self/uid_map", map(inside.0, outside.0)).doing("map the user")?;
+    }
+    Ok(())
+}
+
+/// Whether more than one user exists for the process whose directory in `/proc` is `process`.
+pub fn has_several_users(process: &str) -> bool {
+    let map = fs::read_to_string(format!("{process}/uid_map")).unwrap_or_default();
+    let counts = map.lines().filter_map(|it| it.split_whitespace().nth(2));
+    !counts.eq(["1"])
 }
 
 /// Gives back the memory that the program's code takes: a process that only waits needs next to

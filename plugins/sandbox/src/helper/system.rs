@@ -63,7 +63,7 @@ pub fn mount(root: &Root, proc: OwnedFd, own_users: bool) -> Result<()> {
     let lock = directory(&run, "lock").doing("make /run/lock")?;
     inside::set_mode(lock, 0o1777).doing("set the mode of /run/lock")?;
     mounts::attach(run, root.dir("run")?).doing("mount /run")?;
-    mount_devices(&root.dir("dev")?, own_users)
+    mount_devices(&root.dir("dev")?)
 }
 
 /// The workstation's own, where the kernel forbids a new one because parts of it are covered, as
@@ -106,7 +106,7 @@ fn protect_kernel(proc: &OwnedFd) -> Result<()> {
     Ok(())
 }
 
-fn mount_devices(place: &OwnedFd, own_users: bool) -> Result<()> {
+fn mount_devices(place: &OwnedFd) -> Result<()> {
     let flags = MountAttrFlags::MOUNT_ATTR_NOSUID | MountAttrFlags::MOUNT_ATTR_NOEXEC;
     let dev = mounts::new("tmpfs", &[("mode", "0755")], flags).doing("mount /dev")?;
     for (name, target) in [
@@ -128,12 +128,16 @@ fn mount_devices(place: &OwnedFd, own_users: bool) -> Result<()> {
     }
     let pts = directory(&dev, "pts").doing("make /dev/pts")?;
     let shm = directory(&dev, "shm").doing("make /dev/shm")?;
-    let mut terminals = vec![("newinstance", ""), ("ptmxmode", "0666"), ("mode", "0620")];
-    if !own_users {
-        // Group 5 is `tty` everywhere, but an ordinary user's instance has one group only.
-        terminals.push(("gid", "5"));
-    }
-    let terminals = mounts::new("devpts", &terminals, flags).doing("mount /dev/pts")?;
+    let options = [
+        ("gid", "5"),
+        ("newinstance", ""),
+        ("ptmxmode", "0666"),
+        ("mode", "0620"),
+    ];
+    // Group 5 is `tty` everywhere, but does not exist without subordinate ids.
+    let terminals = mounts::new("devpts", &options, flags)
+        .or_else(|_| mounts::new("devpts", &options[1..], flags))
+        .doing("mount /dev/pts")?;
     mounts::attach(terminals, pts).doing("mount /dev/pts")?;
     let memory = flags | MountAttrFlags::MOUNT_ATTR_NODEV;
     let memory = mounts::new("tmpfs", &[("mode", "1777")], memory).doing("mount /dev/shm")?;

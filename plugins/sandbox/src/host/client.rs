@@ -12,6 +12,7 @@ use tokio::net::unix::ReadHalf;
 use tokio::process::{Child, Command};
 
 use super::doctor;
+use super::subids::{self, Users};
 use crate::labels::Labels;
 use crate::wire::{self, Answer, Request, Target};
 
@@ -56,13 +57,39 @@ impl Call {
 
     /// The process that is ready, once all that only prepared it have ended.
     pub async fn ready(mut self) -> Result<Target> {
-        let Answer::Ready(target) = self.answer().await?.0 else {
+        let (answer, _) = self.answer().await?;
+        self.finish(answer).await
+    }
+
+    async fn finish(mut self, answer: Answer) -> Result<Target> {
+        let Answer::Ready(target) = answer else {
             return Err(Error::machine(
                 "the helper gave another answer than expected",
             ));
         };
         self.child.wait().await?;
         Ok(target)
+    }
+
+    /// As [`Call::ready`], for a keeper. Also returns its users, if it has a user namespace.
+    pub async fn keeper_ready(mut self) -> Result<(Target, Option<Users>)> {
+        match (self.answer().await?.0, self.child.id()) {
+            (Answer::Unmapped, Some(pid)) => {
+                let users = subids::map(pid).await;
+                self.socket.write_all(&[0]).await?;
+                Ok((self.ready().await?, Some(users)))
+            }
+            (first, _) => Ok((self.finish(first).await?, None)),
+        }
+    }
+
+    /// The paths of all answers up to the last.
+    pub async fn paths(mut self) -> Result<Vec<String>> {
+        let mut paths = Vec::new();
+        while let Answer::Paths(part) = self.answer().await?.0 {
+            paths.extend(part);
+        }
+        Ok(paths)
     }
 
     /// The socket for use by a thread, and the process, which must be kept meanwhile.

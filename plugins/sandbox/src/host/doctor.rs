@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use banquet_sdk::{Context, Driver, Error, Finding, Result, State};
 
+use super::limits::{self, Limits};
+use crate::Config;
 use crate::labels::new_id;
 
 const OTHERWISE: &str = "Or use `driver: docker`, or run the kitchen as root.";
@@ -46,9 +48,10 @@ pub async fn diagnose(driver: &dyn Driver, cx: &Context) -> Result<Vec<Finding>>
     trial.section = Arc::default();
     let mut state = State::in_memory();
     let made = driver.create(&trial, &mut state).await;
+    let limits = Limits::from_state(&state);
     driver.destroy(&trial, &mut state).await?;
     let Err(error) = made else {
-        return Ok(Vec::new());
+        return Ok(report_limits(cx, limits).await);
     };
     let findings = settings();
     if !findings.is_empty() {
@@ -58,6 +61,19 @@ pub async fn diagnose(driver: &dyn Driver, cx: &Context) -> Result<Vec<Finding>>
         message: error.message,
         advice: error.hints.join(" "),
     }])
+}
+
+/// Says which users a sandbox has. Only a `rootfs` that it cannot change is a problem.
+async fn report_limits(cx: &Context, limits: Option<Limits>) -> Vec<Finding> {
+    let Some(limits) = limits else {
+        cx.note("The sandbox is created by root, and has all users.")
+            .await;
+        return Vec::new();
+    };
+    cx.note(limits.describe_users()).await;
+    let rootfs = cx.config::<Config>().ok().map(|it| it.rootfs);
+    let rootfs = rootfs.filter(|it| it != "host").map(|it| cx.root.join(it));
+    Vec::from_iter(rootfs.and_then(|it| limits::check_rootfs(&it)))
 }
 
 /// What the kernel's settings forbid.

@@ -14,10 +14,15 @@ use rustix::process::Signal;
 
 use super::client::Helper;
 use super::group::{Group, Keeper, PREFIX};
-use super::{diff, doctor, hosts, image, keys, names, processes};
+use super::limits::{self, Limits};
+use super::subids::Users;
+use super::{doctor, hosts, image, keys, names, owners, processes};
 use crate::labels::{self, Labels, new_id, stat_of};
 use crate::wire::{Boot, Request, Target, Transfer};
 use crate::{Config, HELPER};
+
+/// The layer is in memory: a listing that takes this long will not end.
+const LIST_LIMIT: Duration = Duration::from_secs(600);
 
 /// Makes instances from Linux namespaces.
 #[derive(Clone, Debug)]
@@ -61,7 +66,15 @@ impl SandboxDriver {
         if online {
             group.open_gate(cx, &self.helper, &keeper).await?;
         }
+        let limits = group.users().map(|users| Limits {
+            users,
+            shares_host: rootfs.is_none(),
+            foreign_rootfs: rootfs.as_deref().and_then(limits::check_rootfs),
+        });
         drop(group);
+        if let Some(limits) = &limits {
+            state.set(keys::LIMITS, json(limits)?);
+        }
         state.set(keys::KEEPER, json(&keeper.target)?);
         state.set(keys::KEEPER_ID, keeper.id.clone());
         state.set("address", address.to_string());
@@ -69,9 +82,19 @@ impl SandboxDriver {
         let hostname = host_name(config.hostname.as_ref().unwrap_or(&cx.identity.instance));
         state.set("host_name", hostname.as_str());
         state.checkpoint()?;
+        let explain = |error| Limits::explain_boot(limits.as_ref(), error);
         if let Some(disk) = disk {
-            self.transfer(cx, state, disk, Request::LoadLayer).await?;
+            let loading = self.transfer(cx, state, disk, Request::LoadLayer);
+            loading.await.map_err(explain)?;
         }
+        let (service_directories, owners) = match (limits.as_ref().map(|it| &it.users), &rootfs) {
+            (Some(_), None) => (owners::service_directories(), None),
+            (Some(Users::Subordinate { .. }), Some(lower)) => (
+                Vec::new(),
+                owners::of_archive(cx, &config.rootfs, lower).await?,
+            ),
+            _ => (Vec::new(), None),
+        };
         let request = Request::Boot(Boot {
             keeper: keeper.target,
             layer: id.clone(),
@@ -81,6 +104,8 @@ impl SandboxDriver {
             gateway: online.then_some(gateway),
             rootfs,
             resolv_conf: names::resolv_conf(online.then_some(gateway)),
+            service_directories,
+            owners,
         });
         let labels = Labels::of_instance("boot", &cx.identity, &id);
         let init = self
@@ -88,7 +113,8 @@ impl SandboxDriver {
             .ask(&labels, &request, false)
             .await?
             .ready()
-            .await?;
+            .await
+            .map_err(explain)?;
         state.set(keys::INIT, json(&init)?);
         state.checkpoint()
     }
@@ -257,6 +283,7 @@ impl Driver for SandboxDriver {
             keys::KEEPER,
             keys::KEEPER_ID,
             keys::CLUSTER,
+            keys::LIMITS,
             keys::ID,
             "address",
             "hostname",
@@ -341,9 +368,14 @@ impl Driver for SandboxDriver {
     }
 
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
-        let (keeper, id) = layer_of(state)?;
-        let list = move || diff::paths(keeper.process, &id);
-        within(cx.within(diff::LIMIT), "listing the changed files", list).await
+        let (keeper, layer) = layer_of(state)?;
+        let labels = Labels::of_instance("layer", &cx.identity, &layer);
+        let request = Request::ListLayer { keeper, layer };
+        let listing = self.helper.ask(&labels, &request, false).await?.paths();
+        let limit = cx.within(LIST_LIMIT);
+        tokio::time::timeout(limit, listing)
+            .await
+            .unwrap_or_else(|_| Err(Error::timeout("listing the changed files", limit)))
     }
 
     async fn snapshot(
@@ -466,6 +498,6 @@ fn keeper_of(state: &State) -> Option<Keeper> {
     })
 }
 
-fn json(target: &Target) -> Result<serde_json::Value> {
-    Ok(serde_json::to_value(target).map_err(std::io::Error::from)?)
+fn json(value: &impl serde::Serialize) -> Result<serde_json::Value> {
+    Ok(serde_json::to_value(value).map_err(std::io::Error::from)?)
 }

@@ -11,6 +11,7 @@ use banquet_sdk::{Context, Error, Result};
 use serde::{Deserialize, Serialize};
 
 use super::client::Helper;
+use super::subids::Users;
 use super::{names, processes};
 use crate::Internet;
 use crate::internet::Permits;
@@ -39,6 +40,8 @@ struct Record {
     /// First two numbers of the network.
     network: Option<[u8; 2]>,
     keeper: Option<Keeper>,
+    /// The users of the keeper, if an ordinary user has made it.
+    users: Option<Users>,
     /// The process that is the way out.
     gate: Option<Keeper>,
     /// Last two numbers of each member's address, by instance.
@@ -147,11 +150,18 @@ impl Group {
             prefix: PREFIX,
         };
         let labels = Labels::of_group("keep", &cx.identity, &id);
-        let target = helper.ask(&labels, &request, false).await?.ready().await?;
+        let call = helper.ask(&labels, &request, false).await?;
+        let (target, users) = call.keeper_ready().await?;
+        self.record.users = users;
         let keeper = Keeper { id, target };
         self.record.keeper = Some(keeper.clone());
         self.save()?;
         Ok(keeper)
+    }
+
+    /// The users of the members; none if root has made the keeper.
+    pub fn users(&self) -> Option<Users> {
+        self.record.users.clone()
     }
 
     /// Notes for the gate what the member at `address` may reach; the gate reads it anew at every

@@ -1,17 +1,20 @@
 //! The kitchen's side: `driver` and `transport` are the plugin, `client` starts helpers and talks
 //! to them, `group` is what the members of a cluster share, `image` unpacks root directories,
 //! `hosts` and `names` give instances the names of others, `doctor` explains what the kernel
-//! forbids, `processes` ends, stops and finds processes.
+//! forbids, `processes` ends, stops and finds processes. For an ordinary user, `subids` maps
+//! subordinate ids, `owners` finds the files of other users, and `limits` explains failures.
 
 mod client;
-mod diff;
 mod doctor;
 mod driver;
 mod group;
 mod hosts;
 mod image;
+mod limits;
 mod names;
+mod owners;
 mod processes;
+mod subids;
 mod transport;
 
 pub use driver::SandboxDriver;
@@ -29,4 +32,6 @@ mod keys {
     pub const CLUSTER: &str = "sandbox_cluster";
     /// Key of the state with the id of the keeper.
     pub const KEEPER_ID: &str = "sandbox_keeper_id";
+    /// The limits of an ordinary user's instance.
+    pub const LIMITS: &str = "sandbox_limits";
 }

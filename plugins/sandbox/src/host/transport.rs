@@ -21,6 +21,7 @@ use tokio::sync::watch;
 use super::client::{Call, Helper, answer};
 use super::doctor;
 use super::driver::running;
+use super::limits::{Limits, Observer};
 use crate::labels::Labels;
 use crate::wire::{self, Answer, Request, Run, Target};
 use crate::{HELPER, TransportConfig, archive};
@@ -59,6 +60,7 @@ impl Transport for SandboxTransport {
             labels: Labels::of_instance("run", &cx.identity, id),
             address: address.unwrap_or(Ipv4Addr::LOCALHOST),
             user: config.username,
+            limits: Limits::from_state(state),
             output: cx.output.clone(),
         }))
     }
@@ -82,6 +84,7 @@ struct Sandbox {
     labels: Labels,
     address: Ipv4Addr,
     user: String,
+    limits: Option<Limits>,
     /// Hears of links that a download leaves out.
     output: Arc<dyn Output>,
 }
@@ -95,11 +98,8 @@ impl Sandbox {
         let (_, files) = call.answer().await?;
         Ok((call, files))
     }
-}
 
-#[async_trait]
-impl Connection for Sandbox {
-    async fn exec(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus> {
+    async fn run(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus> {
         let bytes = match &exec.stdin {
             Stdin::Empty => None,
             Stdin::Bytes(bytes) => Some(bytes),
@@ -152,6 +152,19 @@ impl Connection for Sandbox {
         let status = answer?;
         out?;
         err?;
+        Ok(status)
+    }
+}
+
+#[async_trait]
+impl Connection for Sandbox {
+    async fn exec(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus> {
+        let Some(limits) = &self.limits else {
+            return self.run(exec, output).await;
+        };
+        let observer = Observer::new(limits, output);
+        let status = self.run(exec, &observer).await?;
+        observer.finish(status).await;
         Ok(status)
     }
 

@@ -1,31 +1,34 @@
 //! What an instance has written: the names in its layer, which lies in the keeper's store.
 
 use std::os::fd::OwnedFd;
-use std::time::Duration;
 
-use banquet_sdk::{Error, Result};
 use rustix::fs::{Dir, FileType, Mode, OFlags, ResolveFlags, open, openat2};
 use rustix::io::Errno;
+use rustix::thread::ThreadNameSpaceType;
 
+use super::failure::{Doing, Result, answer};
+use super::sys;
 use crate::store::LAYERS;
-use crate::wire::Process;
+use crate::wire::{Answer, Target};
 
-/// The layer is in memory: a listing that takes so long will not end.
-pub const LIMIT: Duration = Duration::from_secs(600);
+/// This many of the longest paths fit into one frame.
+const PATHS_PER_ANSWER: usize = 500;
 
 const DIRECTORY: OFlags = OFlags::DIRECTORY.union(OFlags::CLOEXEC);
 
-/// The paths in `layer`, as the instance sees them. What it has removed is among them.
-pub fn paths(keeper: Process, layer: &str) -> Result<Vec<String>> {
-    walk(keeper, layer).map_err(|error| Error::machine(format!("list the changed files: {error}")))
+/// Sends the paths in `layer`, as the instance sees them. What it has removed is among them.
+pub fn list(socket: &OwnedFd, keeper: Target, layer: &str) -> Result<()> {
+    // Only the keeper's root can read the directories of all users.
+    sys::join_target(keeper, ThreadNameSpaceType::MOUNT)?;
+    let paths = walk(layer).doing("list the changed files")?;
+    for part in paths.chunks(PATHS_PER_ANSWER) {
+        answer(socket, &Answer::Paths(part.to_vec()))?;
+    }
+    answer(socket, &Answer::Done)
 }
 
-fn walk(keeper: Process, layer: &str) -> rustix::io::Result<Vec<String>> {
-    let store = open(
-        format!("/proc/{}/root{LAYERS}", keeper.pid),
-        DIRECTORY,
-        Mode::empty(),
-    )?;
+fn walk(layer: &str) -> rustix::io::Result<Vec<String>> {
+    let store = open(LAYERS, DIRECTORY, Mode::empty())?;
     let parts = entries(&store, layer)?.into_iter();
     let parts =
         parts.filter_map(|(name, _)| Some((format!("{layer}/{name}"), mount_point(&name)?)));
