@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_core::matrix::{Instance, Kind};
 use banquet_sdk::{Error, ExitStatus, Line, Output, Peers, Stream, async_trait};
-use banquet_sdk_tools::{Seams, first_line};
+use banquet_sdk_tools::{Seams, first_line, no_proxy};
 use clap::Args;
 use tokio_util::sync::CancellationToken;
 
@@ -101,8 +101,13 @@ fn living<'a>(
 }
 
 fn variables(members: &[Machine<'_>]) -> Arc<BTreeMap<String, String>> {
-    let peer = |machine: &Machine<'_>| machine.instance.peer(&machine.state);
-    Arc::new(Peers(members.iter().map(peer).collect()).environment())
+    let with_state = |it: &Machine<'_>| (it.instance.peer(&it.state), it.state.clone());
+    let members: Vec<_> = members.iter().map(with_state).collect();
+    let mut variables = Peers(members.iter().map(|it| it.0.clone()).collect()).environment();
+    if !members.is_empty() {
+        variables.insert(no_proxy::HOSTS.into(), no_proxy::list_hosts(&members));
+    }
+    Arc::new(variables)
 }
 
 impl Group<'_> {

@@ -44,6 +44,7 @@ mod large;
 mod left_in_force;
 mod messages;
 mod missing;
+mod no_proxy;
 mod one_check;
 mod openstack;
 mod ordinary_user;

@@ -16,6 +16,7 @@ pub mod first_line;
 pub mod http;
 pub mod links;
 pub mod lookup;
+pub mod no_proxy;
 pub mod on_machine;
 pub mod outside;
 mod owner;

@@ -37,7 +37,7 @@ impl From<&Context> for wire::Context {
                 shell: cx.platform.shell.clone(),
             },
             peers: peers(&cx.peers),
-            environment: cx.environment.to_map(),
+            environment: banquet_sdk_tools::no_proxy::for_workstation(&cx.environment),
             local_prefix: cx.local_prefix.clone(),
             targets: targets
                 .map(|(suite, it)| (suite.clone(), it.clone()))

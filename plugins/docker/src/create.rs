@@ -197,6 +197,7 @@ impl Wanted<'_> {
         body.exposed_ports.get_or_insert_default().extend(exposed);
         let own = labels::of_container(&cx.identity, self.name);
         body.labels.get_or_insert_default().extend(own);
+        crate::proxy_bypass::add_to_container(engine, cx, &mut body).await;
         let making = engine.docker.create_container(Some(options), body);
         Ok(engine
             .patiently(cx, "create the container", making)

@@ -99,6 +99,7 @@ impl Driver for Docker {
             state.set(NETWORK, labels::network_name(cluster, &cx.identity));
             state.checkpoint()?;
         }
+        crate::proxy_bypass::record_aliases(cx, &settings, state)?;
         subnet::record(
             cx,
             settings

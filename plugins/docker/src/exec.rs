@@ -51,6 +51,8 @@ pub struct Place {
     pub environment: Vec<String>,
     /// The shell of a prepared container. With it, `USER` and `LOGNAME` are set as in a login.
     pub login_shell: Option<String>,
+    /// The settings of proxies that commands inherit from the container and from `environment`.
+    pub proxies: std::collections::BTreeMap<String, String>,
 }
 
 /// What a command prints.
@@ -212,6 +214,7 @@ pub async fn run(
     exec: &Exec,
     to: &dyn Output,
 ) -> Result<ExitStatus> {
+    let exec = &*banquet_sdk_tools::no_proxy::for_machine(exec, &place.proxies);
     let bytes: &[u8] = match &exec.stdin {
         Stdin::Empty => &[],
         Stdin::Bytes(bytes) => bytes,

@@ -39,6 +39,7 @@ mod orphans;
 mod power;
 mod prepare;
 mod project_network;
+mod proxy_bypass;
 mod remove;
 mod settings;
 mod snapshot;

@@ -127,14 +127,14 @@ impl Transport for DockerTransport {
         let container = noted(state)?;
         let engine = self.engine(cx, &settings, state).await?;
         let limit = Duration::from_secs(settings.connection_timeout.unwrap_or(CONNECTION_TIMEOUT));
-        cx.poll(
+        let of_container = cx.poll(
             "waiting for the container to run",
             ASK_AGAIN,
             limit,
             || async {
                 let found = find::inspect(&engine, &container).await?.ok_or_else(gone)?;
                 match container::status(&found) {
-                    Status::Running => Ok(Some(())),
+                    Status::Running => Ok(Some(found.config.and_then(|it| it.env))),
                     Status::Paused => Err(Error::machine(
                         "run commands in the container: it is paused",
                     )),
@@ -149,9 +149,10 @@ impl Transport for DockerTransport {
                     _ => Ok(None),
                 }
             },
-        )
-        .await?;
+        );
+        let mut proxies = crate::proxy_bypass::parse(of_container.await?.iter().flatten());
         let variables = &settings.env_variables.0;
+        proxies.extend(variables.clone());
         Ok(Box::new(ToContainer {
             engine,
             container,
@@ -160,6 +161,7 @@ impl Transport for DockerTransport {
                 directory: settings.working_dir,
                 environment: variables.iter().map(|(k, v)| format!("{k}={v}")).collect(),
                 login_shell: Login::of(state).and_then(|login| login.shell),
+                proxies,
             },
             output: cx.output.clone(),
         }))

@@ -359,6 +359,9 @@ impl Connection for SshConnection {
     }
 
     async fn exec(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus> {
+        // `SendEnv` and `SetEnv` can pass a proxy on.
+        let sent = self.target.environment.iter().cloned().collect();
+        let exec = &*banquet_sdk_tools::no_proxy::for_machine(exec, &sent);
         if self.shell == Shell::PowerShell {
             return powershell::exec(self, exec, output).await;
         }

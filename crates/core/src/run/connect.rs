@@ -9,6 +9,7 @@ use super::context::context;
 use super::job::Job;
 use super::logged::Logged;
 use super::member::Member;
+use super::proxy_bypass::ProxyBypass;
 use super::scope::Scope;
 use super::sink::Printed;
 use super::work::Work;
@@ -61,7 +62,7 @@ async fn open(
     let opened = transport.connect(&cx, state).await;
     let opened = opened
         .map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Transport))?;
-    Ok(opened.into())
+    Ok(Arc::new(ProxyBypass(opened)))
 }
 
 /// The way into the members' network: that of the first living member which has one.

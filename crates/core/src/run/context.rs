@@ -70,6 +70,7 @@ pub(super) async fn context(
         cx.transport = transport.map(|it| (it.clone(), instance.transport.section.shared()));
     }
     if kind == Kind::Driver {
+        cx.environment.extend(known.hosts_variable());
         return Ok(cx);
     }
     if kind != Kind::Transport {

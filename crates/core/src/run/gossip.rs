@@ -49,6 +49,8 @@ pub(super) async fn gossip(
         };
         as_phase(job, ActionKind::Gossip, instance, scope, phase).await?;
     }
+    // Drivers have recorded aliases and addresses.
+    job.look_around();
     Ok(())
 }
 

@@ -1,7 +1,6 @@
 //! Lifecycle hooks: the user's commands around each action (lib/kitchen/lifecycle_hooks.rb).
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Exec, State, Stdin, wording};
@@ -159,7 +158,7 @@ async fn hook_context(
     let mut cx = context(job, work, Kind::Transport, state, scope).await?;
     if work.action == Action::Create && scope.step.is_empty() && job.task.cluster.is_some() {
         let peers = job.members.peers();
-        cx.environment.share(Arc::new(peers.environment()));
+        cx.environment.share(job.members.environment(&peers));
     }
     for (name, value) in &hook.environment {
         cx.environment.insert(name.as_str(), text(value));

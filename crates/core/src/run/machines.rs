@@ -66,7 +66,10 @@ impl Machines for ClusterMachines<'_> {
         exec: &Exec,
         output: &dyn Output,
     ) -> Result<ExitStatus, Error> {
-        self.connect(suite).await?.exec(exec, output).await
+        let mut exec = exec.clone();
+        let hosts = self.job.members.known().hosts_variable();
+        exec.environment.extend(hosts);
+        self.connect(suite).await?.exec(&exec, output).await
     }
 
     async fn disconnect(&self, suite: &str) {

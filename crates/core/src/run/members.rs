@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::{Peer, Peers, Target};
+use banquet_sdk_tools::no_proxy;
 
 use super::member::Member;
 use crate::event::{Cause, Failure};
@@ -34,6 +35,12 @@ pub(super) struct Known {
 }
 
 impl Known {
+    /// The variable that lists the hosts of a cluster, for commands without the other variables.
+    pub fn hosts_variable(&self) -> Option<(String, String)> {
+        let hosts = self.environment.get(no_proxy::HOSTS)?;
+        Some((no_proxy::HOSTS.into(), hosts.clone()))
+    }
+
     /// What is known of the living member of suite `suite`.
     pub fn peer(&self, suite: &str) -> Option<&Peer> {
         let index = self.by_suite.get(suite);
@@ -107,6 +114,18 @@ impl Members {
         Peers(self.all.iter().map(Member::peer).collect())
     }
 
+    /// The variables that describe `peers`, and the hosts of all members for `no_proxy`.
+    pub fn environment(&self, peers: &Peers) -> Arc<BTreeMap<String, String>> {
+        let with_state = |member: &Member| {
+            let state = member.state();
+            (member.instance.peer(&state), state)
+        };
+        let members: Vec<_> = self.all.iter().map(with_state).collect();
+        let mut environment = peers.environment();
+        environment.insert(no_proxy::HOSTS.into(), no_proxy::list_hosts(&members));
+        Arc::new(environment)
+    }
+
     /// What all know of the living members since the last [`look_around`](Self::look_around).
     pub fn known(&self) -> Arc<Known> {
         let known = self.known.lock();
@@ -118,7 +137,7 @@ impl Members {
         let mut known = Known::default();
         if self.are_peers {
             let peers = Peers(self.living().map(Member::peer).collect());
-            known.environment = Arc::new(peers.environment());
+            known.environment = self.environment(&peers);
             let suites = peers.0.iter().map(|peer| peer.suite.clone());
             known.by_suite = suites.zip(0..).collect();
             known.peers = Arc::new(peers);

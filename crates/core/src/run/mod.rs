@@ -50,6 +50,7 @@ mod observe;
 mod own;
 mod peer_files;
 mod probe;
+mod proxy_bypass;
 mod recorder;
 mod reuse;
 mod rollout;

@@ -61,6 +61,7 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
     output
         .debug(|| format!("run on the workstation: {}", words_of(&command)))
         .await;
+    crate::no_proxy::apply(command.as_std_mut());
     let directory = command.as_std().get_current_dir().map(Path::to_path_buf);
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     command.stdin(match stdin {

@@ -19,7 +19,8 @@ pub fn variables<'a>(
     for (name, value) in proxies {
         set_proxy(&mut all, name, value.as_deref());
     }
-    all.retain(|name, _| cx.environment.get(name).is_none());
+    // A plugin in another process finds the workstation's `no_proxy` in its context.
+    all.retain(|name, _| is_proxy(name) || cx.environment.get(name).is_none());
     let mut environment = cx.environment.clone();
     environment.extend(all);
     environment
