@@ -43,6 +43,7 @@ mod peer_files;
 mod power;
 mod prepare;
 mod project_network;
+mod proxy_bypass;
 mod reach;
 mod remove;
 mod settings;

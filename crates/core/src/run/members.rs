@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::{Peer, Peers, Target};
+use banquet_sdk_tools::no_proxy;
 
 use super::member::Member;
 use crate::event::{Cause, Failure};
@@ -36,6 +37,12 @@ pub(super) struct Known {
 }
 
 impl Known {
+    /// The variable that lists the hosts of a cluster, for commands without the other variables.
+    pub fn hosts_variable(&self) -> Option<(String, String)> {
+        let hosts = self.environment.get(no_proxy::HOSTS)?;
+        Some((no_proxy::HOSTS.into(), hosts.clone()))
+    }
+
     /// What is known of the living member of suite `suite`.
     pub fn peer(&self, suite: &str) -> Option<&Peer> {
         let index = self.by_suite.get(suite);
@@ -110,11 +117,17 @@ impl Members {
         Peers(self.all.iter().map(Member::peer).collect())
     }
 
-    /// The variables that describe `peers` and their ports.
+    /// The variables that describe `peers` and their ports, and the hosts of all members for `no_proxy`.
     pub fn variables(&self, peers: &Peers) -> Arc<BTreeMap<String, String>> {
-        let mut variables = peers.environment();
-        variables.extend(self.named_ports.variables(peers));
-        Arc::new(variables)
+        let with_state = |member: &Member| {
+            let state = member.state();
+            (member.instance.peer(&state), state)
+        };
+        let members: Vec<_> = self.all.iter().map(with_state).collect();
+        let mut environment = peers.environment();
+        environment.insert(no_proxy::HOSTS.into(), no_proxy::list_hosts(&members));
+        environment.extend(self.named_ports.variables(peers));
+        Arc::new(environment)
     }
 
     /// What all know of the living members since the last [`look_around`](Self::look_around).

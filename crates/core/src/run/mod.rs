@@ -51,6 +51,7 @@ mod own;
 mod peer_files;
 mod ports;
 mod probe;
+mod proxy_bypass;
 mod recorder;
 mod reuse;
 mod rollout;
