@@ -166,6 +166,41 @@ fn rules_over_ssh_cut_hosts_off_and_leave_nothing_when_they_are_healed() {
 }
 
 #[test]
+fn partition_over_ssh_covers_addresses_that_only_the_hosts_know() {
+    if !needs("docker-links") {
+        return;
+    }
+    let exec = |member, command: &str| format!("  - step: exec {member}\n    command: {command}\n");
+    let add = |member, host| {
+        let ipv4 = format!("sudo ip address add 198.18.0.{host}/24 dev eth0");
+        let ipv6 = format!("sudo ip address add fe80::{host}/64 dev eth0 nodad");
+        exec(member, &format!("{ipv4} && {ipv6}"))
+    };
+    let answers = |seconds, count| {
+        let ping = format!("sudo ping -c 1 -W {seconds}");
+        let pings = format!("({ping} 198.18.0.2 & {ping} fe80::2%eth0; wait)");
+        exec(
+            "a",
+            &format!("test $( {pings} | grep -c 'bytes from') = {count}"),
+        )
+    };
+    let steps = [
+        add("a", 1),
+        add("b", 2),
+        "  - partition a | b\n".into(),
+        answers(1, 0),
+        "  - heal\n".into(),
+        answers(20, 2),
+    ];
+    for first in [":", "rm -f /usr/sbin/nft"] {
+        let hosts = Hosts::start(3, first, &["--sysctl", "net.ipv6.conf.all.disable_ipv6=0"]);
+        project(&hosts, &steps.concat())
+            .kitchen("test --destroy=never")
+            .succeeds();
+    }
+}
+
+#[test]
 fn sudo_gets_its_password_for_rules_too() {
     if !needs("docker-links") {
         return;

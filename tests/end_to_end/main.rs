@@ -24,6 +24,7 @@ mod example;
 mod example_plugins;
 mod facts;
 mod false_green;
+mod fault_addresses;
 mod faults;
 mod faults_in_force;
 mod faults_over_ssh;

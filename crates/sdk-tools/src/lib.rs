@@ -3,6 +3,7 @@
 
 #![warn(missing_docs)]
 
+pub mod addresses;
 pub mod cases;
 pub mod cleanup;
 #[cfg(feature = "cloud")]

@@ -5,6 +5,7 @@
 //! call added and adds what is wanted now, so that healing leaves exactly what was there before. All
 //! of it lives in a table, chains and queues of our own.
 
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -15,16 +16,62 @@ use banquet_sdk::{
 use crate::powershell;
 use crate::process::{self, Collect};
 
+/// The variable of the context that has the addresses of each peer, as a JSON list of lists.
+const PEER_ADDRESSES: &str = "KITCHEN_PEER_ADDRESSES";
+
+/// The addresses of one peer, which share a rate in bytes a second in each direction.
+pub type SharedLimit = (BTreeSet<IpAddr>, u64);
+
+/// Notes in `cx` which addresses belong to the same peer, for [`shared_limits`].
+pub fn share_limits(cx: &mut Context, links: &Links, peers: &[Vec<IpAddr>]) {
+    if links
+        .filters
+        .iter()
+        .any(|it| matches!(it, Filter::Limit(..)))
+    {
+        let list = serde_json::json!(peers).to_string();
+        cx.environment.insert(PEER_ADDRESSES, list);
+    }
+}
+
+/// Each [`Filter::Limit`] of `links`, grouped by peer. `cx` is the context of [`Driver::links`].
+pub fn shared_limits(cx: &Context, links: &Links) -> Vec<SharedLimit> {
+    let list = cx.environment.get(PEER_ADDRESSES);
+    let peers: Option<Vec<Vec<IpAddr>>> = list.and_then(|it| serde_json::from_str(it).ok());
+    group_limits(links, &peers.unwrap_or_default())
+}
+
+fn group_limits(links: &Links, peers: &[Vec<IpAddr>]) -> Vec<SharedLimit> {
+    let first_of_peer: HashMap<&IpAddr, &IpAddr> = peers
+        .iter()
+        .flat_map(|peer| peer.iter().map(|address| (address, &peer[0])))
+        .collect();
+    let mut groups: BTreeMap<(IpAddr, u64), BTreeSet<IpAddr>> = BTreeMap::new();
+    for filter in &links.filters {
+        if let Filter::Limit(address, rate) = filter {
+            let peer = first_of_peer.get(address).copied().unwrap_or(address);
+            groups.entry((*peer, *rate)).or_default().insert(*address);
+        }
+    }
+    let groups = groups.into_iter();
+    groups.map(|((_, rate), group)| (group, rate)).collect()
+}
+
 /// A script for a shell that is root where the links are. Few processes, so that a fault is in
 /// force soon: one of nft removes and adds in one step, and says whether there may be rules
 /// of iptables.
 pub fn script(links: &Links) -> String {
+    script_with_limits(links, &group_limits(links, &[]))
+}
+
+fn script_with_limits(links: &Links, limits: &[SharedLimit]) -> String {
     let rules = rules(links);
-    let filters: Vec<_> = links.filters.iter().flat_map(filter_rules).collect();
+    let mut filters: Vec<_> = links.filters.iter().flat_map(filter_rules).collect();
+    filters.extend(limit_rules(limits));
     let table = if rules.is_empty() && filters.is_empty() {
         String::new()
     } else {
-        nft(&rules, &filters)
+        limit_chains(limits) + &nft(&rules, &filters)
     };
     let fallback = iptables(&rules);
     let mut script = format!(
@@ -89,11 +136,19 @@ unfilter() {
     done
 }
 late() {
+    # A link-local address can be behind any interface. Without a route there is nothing to delay.
+    case $1 in
+        fe80:*) routes=$(ip -6 -o route show fe80::/64 2>/dev/null || :) ;;
+        *) routes=$(ip -o route get "$1" 2>/dev/null || :) ;;
+    esac
+    for dev in $(echo "$routes" | sed -n 's/.* dev \([^ ]*\).*/\1/p' | sort -u); do
+        delay_on_dev "$@"
+    done
+}
+delay_on_dev() {
     more=$(shift 3; echo "$*")
     family=ip protocol=ip
     case $1 in *:*) family=ip6 protocol=ipv6 ;; esac
-    dev=$(ip -o route get "$1" | sed -n 's/.* dev \([^ ]*\).*/\1/p')
-    [ -n "$dev" ] || fail "no route to $1"
     if ! tc qdisc show dev "$dev" | grep -q '^qdisc prio ba9:'; then
         said=$(tc qdisc add dev "$dev" root handle ba9: prio bands 4 \
             priomap 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 2>&1 &&
@@ -125,10 +180,9 @@ fi
 
 /// The rules of nft for `filter`, each with its hook.
 fn filter_rules(filter: &Filter) -> Vec<(&'static str, String)> {
-    let family = |peer: IpAddr| if peer.is_ipv4() { "ip" } else { "ip6" };
     let both = |peer, rule: &str| {
         [("input", "saddr"), ("output", "daddr")]
-            .map(|(hook, side)| (hook, format!("{} {side} {peer} {rule}", family(peer))))
+            .map(|(hook, side)| (hook, format!("{} {side} {peer} {rule}", nft_family(peer))))
             .to_vec()
     };
     match *filter {
@@ -136,23 +190,53 @@ fn filter_rules(filter: &Filter) -> Vec<(&'static str, String)> {
             "input",
             format!(
                 "{} saddr {peer} {}drop",
-                family(peer),
+                nft_family(peer),
                 chance((percent * 100.0).round() as u32)
             ),
         )],
         Filter::Reset(peer) => both(peer, "tcp flags & rst == 0 reject with tcp reset"),
-        // The kernel hands over up to 64 KiB as one packet.
-        Filter::Limit(peer, bytes) => both(
-            peer,
-            &format!("limit rate over {bytes} bytes/second burst 64 kbytes drop"),
-        ),
         Filter::Dns => vec![
             ("input", "udp sport 53 drop".into()),
             ("output", "udp dport 53 drop".into()),
             ("output", "tcp dport 53 drop".into()),
         ],
-        Filter::Duplicate(_) | Filter::Reorder(_) | Filter::Corrupt(_) => Vec::new(),
+        Filter::Limit(..) | Filter::Duplicate(_) | Filter::Reorder(_) | Filter::Corrupt(_) => {
+            Vec::new()
+        }
     }
+}
+
+/// The rules that send all addresses of a peer through the same chain of [`limit_chains`].
+fn limit_rules(limits: &[SharedLimit]) -> Vec<(&'static str, String)> {
+    let mut rules = Vec::new();
+    for (index, (addresses, _)) in limits.iter().enumerate() {
+        for address in addresses {
+            let family = nft_family(*address);
+            for (hook, side) in [("input", "saddr"), ("output", "daddr")] {
+                let rule = format!("{family} {side} {address} jump limit_{hook}_{index}");
+                rules.push((hook, rule));
+            }
+        }
+    }
+    rules
+}
+
+fn limit_chains(limits: &[SharedLimit]) -> String {
+    let mut text = String::new();
+    for (index, (_, rate)) in limits.iter().enumerate() {
+        for hook in ["input", "output"] {
+            // The kernel hands over up to 64 KiB as one packet.
+            text += &format!(
+                "table inet banquet_links {{\nchain limit_{hook}_{index} {{\n\
+                 limit rate over {rate} bytes/second burst 64 kbytes drop\n}}\n}}\n"
+            );
+        }
+    }
+    text
+}
+
+fn nft_family(address: IpAddr) -> &'static str {
+    if address.is_ipv4() { "ip" } else { "ip6" }
 }
 
 /// The condition of nft that holds for `share` of 10,000 packets.
@@ -176,12 +260,24 @@ fn netem_words(filter: &Filter) -> Option<String> {
 fn nft(rules: &[Rule], filters: &[(&str, String)]) -> String {
     let chain = |hook: &str, side: &str| {
         let mut text = format!("chain {hook} {{\ntype filter hook {hook} priority -300\n");
+        // Like ARP, neighbour discovery passes. Otherwise a fault of one direction would hit
+        // both, and a link would stay down for a moment after it is healed.
+        text += "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept\n";
+        let filters = filters.iter().filter(|it| it.0 == hook).map(|it| &it.1);
+        let (by_address, by_port): (Vec<_>, Vec<_>) = filters.partition(|it| it.starts_with("ip"));
+        for rule in by_port {
+            text += &format!("{rule}\n");
+        }
+        // An address of a peer can move to this machine, which must still reach itself.
+        let interface = if hook == "input" { "iif" } else { "oif" };
+        text += &format!("{interface} lo ip {side} != 127.0.0.0/8 accept\n");
+        text += &format!("{interface} lo ip6 {side} != ::1 accept\n");
         for (peer, share) in rules {
-            let family = if peer.is_ipv4() { "ip" } else { "ip6" };
+            let family = nft_family(*peer);
             let share = share.map(chance).unwrap_or_default();
             text += &format!("{family} {side} {peer} {share}drop\n");
         }
-        for (_, rule) in filters.iter().filter(|it| it.0 == hook) {
+        for rule in by_address {
             text += &format!("{rule}\n");
         }
         text + "}\n"
@@ -203,8 +299,21 @@ fn iptables(rules: &[Rule]) -> String {
         if rules.peek().is_none() {
             continue;
         }
-        for hook in ["INPUT", "OUTPUT"] {
+        if !v4 {
+            // A kernel without IPv6 has no tables for it.
+            text += "if [ -e /proc/net/if_inet6 ]; then\n";
+        }
+        // The same exceptions as with nft.
+        let loopback = if v4 { "127.0.0.0/8" } else { "::1" };
+        for (hook, interface, side) in [("INPUT", "-i", "-s"), ("OUTPUT", "-o", "-d")] {
+            let append = format!("{tool} -w -A BANQUET-{hook}");
             text += &format!("{tool} -w -N BANQUET-{hook}\n");
+            text += &format!("{append} {interface} lo ! {side} {loopback} -j RETURN\n");
+            if !v4 {
+                for kind in ["neighbour-solicitation", "neighbour-advertisement"] {
+                    text += &format!("{append} -p ipv6-icmp --icmpv6-type {kind} -j RETURN\n");
+                }
+            }
         }
         for (peer, share) in rules {
             let share = match share {
@@ -220,6 +329,9 @@ fn iptables(rules: &[Rule]) -> String {
         }
         for hook in ["INPUT", "OUTPUT"] {
             text += &format!("{tool} -w -I {hook} -j BANQUET-{hook}\n");
+        }
+        if !v4 {
+            text += "fi\n";
         }
     }
     text
@@ -242,7 +354,7 @@ pub async fn set(
 
 async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, links: &Links) -> Result<()> {
     let said = Collect::default();
-    let script = Stdin::bytes(script(links));
+    let script = Stdin::bytes(script_with_limits(links, &shared_limits(cx, links)));
     let status = match driver.network_prefix(cx, state).await? {
         Some(prefix) => process::run(process::shell(&prefix, "exec sh -s"), &script, &said).await?,
         None if cx.shell() == Shell::PowerShell => return by_firewall(cx, state, links).await,
@@ -389,6 +501,55 @@ mod tests {
         assert!(script(&links()).ends_with("late 10.0.0.3 100000 5000\n"));
     }
 
+    /// The stand-in for `ip`: two interfaces, and no route to 10.9.0.0/16.
+    #[cfg(unix)]
+    const ROUTES: &str = "case $* in
+        *fe80::/64) echo 'fe80::/64 dev eth7 metric 256'; echo 'fe80::/64 dev eth8 metric 256' ;;
+        *fd00:*) echo 'fd00::3 from :: dev eth8 src fd00::2' ;;
+        *10.9.*) echo 'Network is unreachable' >&2; exit 2 ;;
+        *) echo '10.0.0.3 dev eth7 src 10.0.0.2' ;;
+    esac";
+
+    #[cfg(unix)]
+    #[test]
+    fn delay_follows_each_address_to_its_interfaces_and_skips_one_without_a_route() {
+        let peers = ["10.9.0.3", "10.0.0.3", "fd00::3", "fe80::3"];
+        let links = Links {
+            peers: peers.map(|it| it.parse().unwrap()).into(),
+            ..late()
+        };
+        let (log, ended) = with_stand_ins(&script(&links), ":");
+        assert!(ended.status.success(), "{ended:?}");
+        let filters = log.lines().filter(|it| it.starts_with("tc filter"));
+        let filters = filters.map(|it| it.split(' ').collect::<Vec<_>>());
+        let filters: Vec<_> = filters.map(|it| [it[4], it[8], it[13]].join(" ")).collect();
+        let expected = [
+            "eth7 ip 10.0.0.3",
+            "eth8 ipv6 fd00::3",
+            "eth7 ipv6 fe80::3",
+            "eth8 ipv6 fe80::3",
+        ];
+        assert_eq!(filters, expected);
+    }
+
+    #[test]
+    fn addresses_of_one_peer_share_a_limit() {
+        let [a4, a6, b] = ["10.0.0.2", "fd00::2", "10.0.0.3"].map(|it| it.parse().unwrap());
+        let links = Links {
+            filters: [a4, a6, b].map(|it| Filter::Limit(it, 1000)).into(),
+            ..Links::default()
+        };
+        let text = script_with_limits(&links, &group_limits(&links, &[vec![a4, a6], vec![b]]));
+        for line in [
+            "ip saddr 10.0.0.2 jump limit_input_0\n",
+            "ip6 saddr fd00::2 jump limit_input_0\n",
+            "ip daddr 10.0.0.3 jump limit_output_1\n",
+        ] {
+            assert!(text.contains(line), "{line} in {text}");
+        }
+        assert_eq!(text.matches("limit rate over 1000 ").count(), 4);
+    }
+
     /// Runs a script beside programs that only write down how they were called: stand-ins, for a
     /// kernel may have no netem. Gives what they wrote, and how the script ended.
     #[cfg(unix)]
@@ -397,7 +558,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let log = directory.path().join("log");
         let programs = [
-            ("ip", "echo '10.0.0.3 dev eth7 src 10.0.0.2'"),
+            ("ip", ROUTES),
             ("tc", tc),
             ("nft", ":"),
             ("iptables", "exit 1"),

@@ -1,5 +1,6 @@
 //! The driver: makes, switches and removes the container of an instance.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use banquet_sdk::{
@@ -22,6 +23,7 @@ use crate::settings::{Pull, Settings, Unneeded};
 use crate::spec::{MoreKeys, Spec};
 use crate::start::Starter;
 use crate::transport::DockerTransport;
+use crate::{addresses, shared_network};
 use crate::{
     chef_container, cli, container, diff, dokken, inside, labels, namespace, network, orphans,
     prepare, project_network, remove, snapshot, subnet, tls, warnings,
@@ -180,7 +182,13 @@ impl Driver for Docker {
 
     fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
         let settings = self.settings(cx).ok()?;
-        namespace::lacks(&settings, fault)
+        shared_network::refuse_faults(&settings).or_else(|| namespace::lacks(&settings, fault))
+    }
+
+    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
+        let settings = self.settings(cx)?;
+        let engine = self.engine(cx, &settings, state).await?;
+        addresses::list(&engine, state.str(ID).ok_or_else(not_created)?).await
     }
 
     fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {

@@ -5,6 +5,7 @@
 //! made, `namespace` enters a container's network, `exec` and `files` are the transport; `errors` alone knows what engines answer.
 //! `spec` turns a section of any `flavor` into settings, and `prepare` adds the user and sshd.
 
+mod addresses;
 mod attach;
 mod attachment;
 mod boot;
@@ -41,6 +42,7 @@ mod prepare;
 mod project_network;
 mod remove;
 mod settings;
+mod shared_network;
 mod snapshot;
 mod spec;
 mod start;

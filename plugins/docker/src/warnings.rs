@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use crate::container;
 use crate::flavor::Flavor;
+use crate::shared_network;
 use crate::spec::Spec;
 
 pub fn of_driver(cx: &Context, spec: &Spec) -> Vec<Error> {
@@ -58,6 +59,7 @@ pub fn of_driver(cx: &Context, spec: &Spec) -> Vec<Error> {
             "Create a network with `docker network create --ipv6`, and name it in `network_mode`.";
         warn("ipv6", "the network of a cluster has IPv4 only", hint);
     }
+    warnings.extend(shared_network::warning(cx, spec));
     warnings.extend(ssh_without_network(cx, spec));
     warnings.extend(dockerfile_for_buildkit(cx, spec));
     warnings

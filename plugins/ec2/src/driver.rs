@@ -109,6 +109,7 @@ impl Driver for Ec2 {
             "password",
             "hostname",
             "address",
+            banquet_sdk_tools::addresses::STATE_KEY,
         ] {
             state.remove(key);
         }

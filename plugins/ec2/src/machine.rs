@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use aws_sdk_ec2::types::{Filter, Instance, InstanceStateName};
 use banquet_sdk::{Context, Error, Result, State, Status};
-use banquet_sdk_tools::cloud;
+use banquet_sdk_tools::{addresses, cloud};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD as BASE64;
 
@@ -177,7 +177,21 @@ pub fn note_addresses(machine: &Instance, settings: &Settings, state: &mut State
     state.set("hostname", at);
     let peers = machine.private_ip_address().unwrap_or(at);
     state.set("address", peers);
+    state.set(addresses::STATE_KEY, public_addresses(machine));
     state.checkpoint()
+}
+
+/// EC2 translates these addresses, so the machine's own kernel does not list them.
+fn public_addresses(machine: &Instance) -> Vec<&str> {
+    let interfaces = machine.network_interfaces().iter();
+    let mut all: Vec<&str> = interfaces
+        .flat_map(|interface| interface.private_ip_addresses().iter())
+        .filter_map(|address| address.association()?.public_ip())
+        .chain(machine.public_ip_address())
+        .collect();
+    all.sort_unstable();
+    all.dedup();
+    all
 }
 
 /// Removes the machines that `list` finds, until it finds none. EC2 may list a machine that it is

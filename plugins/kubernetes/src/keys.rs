@@ -20,7 +20,7 @@ pub const SERVER: &str = "kube_server";
 pub const REQUESTED: &str = "requested";
 
 /// The keys that end with a pod.
-pub const OF_POD: [&str; 7] = [
+pub const OF_POD: [&str; 8] = [
     POD,
     CONTAINER,
     NODE,
@@ -28,6 +28,7 @@ pub const OF_POD: [&str; 7] = [
     "hostname",
     "host_name",
     "address",
+    banquet_sdk_tools::addresses::STATE_KEY,
 ];
 /// The keys that end with the instance.
 pub const OF_INSTANCE: [&str; 5] = [CLAIM, NAMESPACE, KUBECONFIG, CONTEXT, SERVER];

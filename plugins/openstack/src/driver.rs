@@ -1,5 +1,7 @@
 //! The calls of the contract.
 
+use std::net::IpAddr;
+
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, LocalPath, Orphan, Peers, PluginInfo, Power,
     Result, State, Status, WeakSetting, async_trait,
@@ -142,6 +144,21 @@ impl Driver for OpenStack {
             server::switch(&self.open(cx, state).await?, power),
         )
         .await
+    }
+
+    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
+        let api = self.open(cx, &mut state.clone()).await?;
+        let found = cx.bounded(ANSWER, server::find(&api)).await?;
+        let mut addresses = found.as_ref().map(server::addresses).unwrap_or_default();
+        // Nova lists a new floating address only after a while.
+        addresses.extend(
+            state
+                .str("hostname")
+                .and_then(|it| it.parse::<IpAddr>().ok()),
+        );
+        // Loopback would tell the kitchen that the server need not be asked.
+        addresses.retain(|address| !address.is_loopback());
+        Ok(addresses)
     }
 
     async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {

@@ -1,5 +1,6 @@
 //! A server that exists: its status, its power, its console and its image.
 
+use std::net::IpAddr;
 use std::time::Duration;
 
 use banquet_sdk::{Error, Power, Result, Status};
@@ -26,6 +27,15 @@ async fn existing(api: &Api<'_>) -> Result<Value> {
 fn gone() -> Error {
     Error::machine("the server does not exist: somebody else may have deleted it")
         .hint("Run `kitchen destroy`, then `kitchen create`.")
+}
+
+/// The fixed and floating addresses of a server in all its networks.
+pub fn addresses(server: &Value) -> Vec<IpAddr> {
+    let networks = server["addresses"].as_object().into_iter().flatten();
+    let entries = networks.filter_map(|(_, list)| list.as_array()).flatten();
+    entries
+        .filter_map(|entry| text(&entry["addr"]).parse().ok())
+        .collect()
 }
 
 /// Fails for a server in the status ERROR.
@@ -139,5 +149,20 @@ pub async fn package(api: &Api<'_>) -> Result<String> {
 pub async fn show_console(api: &Api<'_>, id: &str) {
     if let Ok(answer) = act(api, id, json!({"os-getConsoleOutput": {"length": 50}})).await {
         cloud::show_console(api.cx, id, text(&answer["output"])).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_include_all_networks_families_and_floating_ones() {
+        let server = json!({"addresses": {
+            "back": [{"addr": "10.1.0.5"}, {"addr": "fd00::5"}],
+            "front": [{"addr": "203.0.113.5", "OS-EXT-IPS:type": "floating"}],
+        }});
+        let found: Vec<_> = addresses(&server).iter().map(IpAddr::to_string).collect();
+        assert_eq!(found, ["10.1.0.5", "fd00::5", "203.0.113.5"]);
     }
 }

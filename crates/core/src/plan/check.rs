@@ -63,6 +63,11 @@ impl Planner<'_> {
                 Item::LateGossip | Item::Heal | Item::Snapshot(_) | Item::Restore(_) => {}
             }
         }
+        if command != Command::Destroy {
+            for warning in self.network_warnings(task) {
+                maker.warn(warning);
+            }
+        }
         self.recovery(task, &mut found);
         self.snapshots(task, &mut found);
         self.expressions(task, command, &mut found);

@@ -16,6 +16,7 @@ mod living;
 mod lookup;
 mod maker;
 mod mutation;
+mod networks;
 mod obstacle;
 mod planner;
 mod render;

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use banquet_sdk::{Driver, Target};
 
+use super::address_book::AddressBook;
 use super::baselines::Baselines;
 use super::clock::Clock;
 use super::expression::{Expressions, Own};
@@ -40,6 +41,7 @@ pub(super) struct Job<'a> {
     /// Those whose machines were not made as the configuration has them now, as they were made.
     pub made_otherwise: Vec<Arc<Instance>>,
     pub ledger: Ledger,
+    pub addresses: AddressBook,
     pub journal: Journal,
     pub clock: Clock,
     pub recorder: Recorder,
@@ -131,6 +133,7 @@ impl<'a> Job<'a> {
             members: Members::new(members, cluster.is_some()),
             made_otherwise: otherwise,
             ledger: Ledger::open(&project.kitchen(), cluster, &run.id, destroys, clock)?,
+            addresses: AddressBook::default(),
             clock,
             recorder: Recorder::new(clock),
             log_marks: LogMarks::default(),

@@ -4,6 +4,7 @@
 //! works with is a `job`: the `members`, the `ledger` of their faults and the `connection` to each.
 
 mod action;
+mod address_book;
 mod attempts;
 mod baselines;
 mod batch;

@@ -105,7 +105,10 @@ pub(super) fn target_member(
     observer: Option<&Member>,
 ) -> Option<String> {
     let member = match host {
-        Some(host) if !http::is_loopback(host) => job.members.by_host(host),
+        Some(host) if !http::is_loopback(host) => {
+            let by_other_address = || job.members.named(&job.addresses.owner_of(host)?);
+            job.members.by_host(host).or_else(by_other_address)
+        }
         _ => observer,
     };
     member.map(|member| member.instance.name.clone())

@@ -5,7 +5,9 @@ use futures::FutureExt;
 use super::action::action;
 use super::collect::fetch;
 use super::command::{exec, run_step};
-use super::fault::{chaos, fault_step, heal_step, lost, none_outlives, relink_all};
+use super::fault::{
+    chaos, cover_new_addresses, fault_step, heal_step, lost, none_outlives, relink_all,
+};
 use super::gossip::{gossip, late_gossip};
 use super::heartbeat::heartbeat;
 use super::job::Job;
@@ -47,7 +49,12 @@ pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
     if is_change && !scope.cancel.is_cancelled() {
         job.recorder.record_change(&step.text);
     }
-    result.map_err(|failure| blame_timeout(failure, &step.action, job.of_step(step).ok()))
+    result.map_err(|failure| blame_timeout(failure, &step.action, job.of_step(step).ok()))?;
+    if matches!(step.action, Action::Converge | Action::Exec { .. }) {
+        let covered = cover_new_addresses(job, job.of_step(step)?, scope);
+        covered.boxed().await.map_err(|it| it.of_driver(step))?;
+    }
+    Ok(())
 }
 
 async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {

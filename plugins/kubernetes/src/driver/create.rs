@@ -72,6 +72,12 @@ pub async fn start(member: &Member<'_>, pod: &Pod, found: Value, state: &mut Sta
     ] {
         state.set(key, text(&found, pointer));
     }
+    // A pod of a dual-stack cluster has an address in each family.
+    let pod_ips = found["status"]["podIPs"].as_array().into_iter().flatten();
+    let addresses: Vec<&str> = pod_ips.filter_map(|it| it["ip"].as_str()).collect();
+    if addresses.len() > 1 {
+        state.set(banquet_sdk_tools::addresses::STATE_KEY, addresses);
+    }
     state.remove(REQUESTED);
     state.checkpoint()?;
     if !member.settings.boots() {

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use banquet_sdk::Links;
-
 use super::links::{is_cut_off, put_those, set_links};
 use super::power::undo_power;
+use super::rules::Rules;
 use crate::event::Failure;
 use crate::matrix::TimeLimit;
 use crate::run::connect::network_of;
@@ -35,7 +34,7 @@ pub(in crate::run) async fn unlink(job: &Job<'_>, member: &Member, scope: &Scope
             undo_power(job, &frozen, &scope).await?;
         }
         let _turn = member.links.lock().await;
-        set_links(job, member, &Links::default(), &scope).await
+        set_links(job, member, &Rules::default(), &scope).await
     };
     if let Err(failure) = scope.limit("healing its links", unlinked).await {
         let name = &member.instance.name;

@@ -1,6 +1,7 @@
 //! Faults: what steps break on purpose. A fault is noted in the [ledger](super::ledger) before it is
 //! set, and undone at the end of the run or by the next command.
 
+mod addresses;
 mod chaos;
 mod choice;
 mod command;
@@ -8,6 +9,7 @@ mod destroyed;
 mod links;
 mod power;
 mod report;
+mod rules;
 mod set;
 mod undo;
 
@@ -15,7 +17,7 @@ pub(super) use chaos::chaos;
 pub(super) use choice::groups as choose_groups;
 pub(super) use command::{abandon, none_outlives};
 pub(super) use destroyed::{lost, unlink};
-pub(super) use links::relink_all;
+pub(super) use links::{cover_new_addresses, relink_all};
 pub(super) use power::{powered, status};
 pub(super) use set::fault_step;
 pub(super) use undo::{heal_step, nothing_to_heal, undo_all, undo_earlier, undo_faults_of};

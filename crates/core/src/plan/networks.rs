@@ -1,0 +1,151 @@
+//! Warns about members of a cluster that cannot reach each other's address. A driver sees the
+//! settings of one member at a time, so it cannot tell.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use banquet_sdk::Error;
+use serde_json::{Map, Value};
+
+use super::obstacle::Obstacle;
+use super::planner::Planner;
+use super::task::Task;
+use crate::matrix::{Instance, Kind};
+
+/// The drivers whose keys `network` and `networks` name networks of a container engine.
+const CONTAINER_DRIVERS: [&str; 3] = ["docker", "docker_cli", "dokken"];
+
+/// Stands for the network that the driver creates for the cluster.
+const CLUSTER_NETWORK: &str = "";
+
+impl Planner<'_> {
+    pub(super) fn network_warnings(&self, task: &Task) -> Vec<Obstacle> {
+        let members = task.cluster.iter().flat_map(|it| &it.members);
+        let members: Vec<&Instance> = members.map(AsRef::as_ref).collect();
+        let mut warnings = separate_networks(&members);
+        warnings.extend(self.workstation_among_machines(&members));
+        warnings
+    }
+
+    fn workstation_among_machines(&self, members: &[&Instance]) -> Option<Obstacle> {
+        let has_workstation_driver = |member: &Instance| {
+            let driver = self.registry.driver(&member.driver.name).ok()?;
+            Some(driver.capabilities().workstation)
+        };
+        let mut members = members.iter();
+        let local = members
+            .clone()
+            .find(|it| has_workstation_driver(it) == Some(true))?;
+        let machine = members.find(|it| {
+            let driver = self.registry.driver(&it.driver.name);
+            it.driver.name != "dummy" && driver.is_ok_and(|driver| !it.is_workstation(&*driver))
+        })?;
+        let (suite, peer) = (&local.suite, &machine.suite);
+        let message = format!(
+            "{suite} is the workstation: {peer} cannot reach it at its address \
+             127.0.0.1, and it does not resolve the names of members"
+        );
+        let hint = format!("Use `{{{{peers.{peer}.address}}}}` on {suite}, or give it a machine.");
+        let warning = Error::config("/name", message).hint(hint);
+        Some(Obstacle::of(Kind::Driver, &local.driver, warning))
+    }
+}
+
+/// One warning for each network that has the address of a member, and that another member is not on.
+fn separate_networks(members: &[&Instance]) -> Vec<Obstacle> {
+    let mut by_networks: BTreeMap<Vec<&str>, &Instance> = BTreeMap::new();
+    for member in members {
+        if CONTAINER_DRIVERS.contains(&member.driver.name.as_str())
+            && let Some(networks) = container_networks(&member.driver.section.values)
+        {
+            by_networks.entry(networks).or_insert(member);
+        }
+    }
+    let mut seen = BTreeSet::new();
+    let mut warnings = Vec::new();
+    for (networks, member) in &by_networks {
+        let first = networks[0];
+        let outside = by_networks.iter().find(|it| !it.0.contains(&first));
+        let Some((_, peer)) = outside.filter(|_| seen.insert(first)) else {
+            continue;
+        };
+        let (network, blamed) = match first {
+            CLUSTER_NETWORK => ("the network of the cluster".into(), peer),
+            name => (format!("the network {name}"), member),
+        };
+        let message = format!(
+            "the name and the address of {} lead to {network}, which {} is not on",
+            member.suite, peer.suite
+        );
+        let hint = "Give the members the same `network`, and name further ones in `networks`.";
+        let warning = Error::config("/network", message).hint(hint);
+        warnings.push(Obstacle::of(Kind::Driver, &blamed.driver, warning));
+    }
+    warnings
+}
+
+/// The networks of a container, beginning with the one that has its address. None if only the
+/// driver can tell, or if the container has no network of its own, which the driver reports.
+fn container_networks(settings: &Map<String, Value>) -> Option<Vec<&str>> {
+    let options = settings.get("run_options").map(Value::to_string);
+    if options.is_some_and(|it| it.contains("net")) {
+        return None;
+    }
+    let text = |key: &str| settings.get(key).and_then(Value::as_str);
+    let first = text("network").or(text("network_mode").filter(|it| *it != "dokken"));
+    let mut networks = vec![first.unwrap_or(CLUSTER_NETWORK)];
+    match settings.get("networks") {
+        Some(Value::Array(list)) => networks.extend(list.iter().filter_map(Value::as_str)),
+        other => networks.extend(other.and_then(Value::as_str)),
+    }
+    let names: Vec<&str> = networks.into_iter().map(network_name).collect();
+    let is_unknown = |name: &&str| ["host", "none"].contains(name) || name.contains([':', '$']);
+    (!names.iter().any(is_unknown)).then_some(names)
+}
+
+/// The name in `NAME` or `name=NAME,ip=…`.
+fn network_name(attachment: &str) -> &str {
+    let mut fields = attachment.split(',');
+    let name = fields.find_map(|field| match field.split_once('=') {
+        Some((key, value)) => (key == "name").then_some(value),
+        None => Some(field),
+    });
+    match name.unwrap_or(attachment) {
+        "default" => "bridge",
+        name => name,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::matrix::{Matrix, NoPlugins};
+
+    fn warnings(a: &str, b: &str) -> Vec<String> {
+        let text = format!(
+            "driver: {{name: docker}}\nplatforms: [{{name: host}}]\n\
+             suites: [{{name: a, driver: {{{a}}}}}, {{name: b, driver: {{{b}}}}}]\n"
+        );
+        let config = crate::matrix::tests::load(&text).unwrap();
+        let matrix = Matrix::build(&config, &NoPlugins).unwrap();
+        let members: Vec<&Instance> = matrix.instances.iter().map(AsRef::as_ref).collect();
+        let warnings = separate_networks(&members).into_iter();
+        warnings.map(|it| it.message).collect()
+    }
+
+    #[test]
+    fn only_an_address_that_a_member_cannot_reach_is_reported() {
+        for (a, b, count) in [
+            ("", "networks: [back]", 0),
+            ("network: lan", "network: 'name=lan,ip=10.0.0.2'", 0),
+            ("network: lan", "run_options: --net lan", 0),
+            ("network: host", "", 0),
+            ("network: lan", "", 2),
+            ("network: front, networks: back", "network: back", 1),
+        ] {
+            assert_eq!(warnings(a, b).len(), count, "{a} | {b}");
+        }
+        let found = warnings("network: front, networks: back", "network: back");
+        let expected = "of a lead to the network front, which b is not on";
+        assert!(found[0].ends_with(expected), "{found:?}");
+    }
+}
