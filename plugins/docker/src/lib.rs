@@ -5,6 +5,7 @@
 //! made, `reach`, `helper` and `namespace` lead into a container's network, `exec` and `files` are the transport; `errors` alone knows what engines answer.
 //! `spec` turns a section of any `flavor` into settings, and `prepare` adds the user and sshd.
 
+mod addresses;
 mod attach;
 mod attachment;
 mod boot;
@@ -47,6 +48,7 @@ mod proxy_bypass;
 mod reach;
 mod remove;
 mod settings;
+mod shared_network;
 mod snapshot;
 mod spec;
 mod start;
