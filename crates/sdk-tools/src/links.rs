@@ -262,7 +262,7 @@ fn nft(rules: &[Rule], filters: &[(&str, String)]) -> String {
         let mut text = format!("chain {hook} {{\ntype filter hook {hook} priority -300\n");
         // Like ARP, neighbour discovery passes. Otherwise a fault of one direction would hit
         // both, and a link would stay down for a moment after it is healed.
-        text += "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept\n";
+        text += "icmpv6 type nd-neighbor-solicit accept\nicmpv6 type nd-neighbor-advert accept\n";
         let filters = filters.iter().filter(|it| it.0 == hook).map(|it| &it.1);
         let (by_address, by_port): (Vec<_>, Vec<_>) = filters.partition(|it| it.starts_with("ip"));
         for rule in by_port {

@@ -7,23 +7,29 @@ use banquet_sdk::Result;
 use banquet_sdk_tools::addresses::{KERNEL_FILES, parse, parse_address};
 use bollard::models::ContainerInspectResponse;
 
-use crate::engine::Engine;
 use crate::errors::gone;
-use crate::{find, shared_network};
+use crate::reach::Destination;
+use crate::{find, namespace, shared_network};
 
-/// The addresses that the engine gave to the container `id`, and those that its kernel lists if the
-/// workstation can read them. Only the kernel's lists have loopback, which tells the kitchen that
-/// it need not ask the container.
-pub async fn list(engine: &Engine, id: &str) -> Result<Vec<IpAddr>> {
-    let mut container = find::inspect(engine, id).await?.ok_or_else(gone)?;
+/// The addresses that the engine gave to the container, and those that its kernel lists if the
+/// workstation or a helper can read them. Only the kernel's lists have loopback, which tells the
+/// kitchen that it need not ask the container.
+pub async fn list(member: Destination<'_>) -> Result<Vec<IpAddr>> {
+    let mut container = member.container.clone();
     if let Some(owner) = network_mode(&container).strip_prefix("container:") {
-        container = find::inspect(engine, owner).await?.ok_or_else(gone)?;
+        container = find::inspect(member.engine, owner)
+            .await?
+            .ok_or_else(gone)?;
     }
     if is_on_host_network(&container) {
         return Err(shared_network::fault_error("the engine's host"));
     }
     let mut addresses = assigned(&container);
-    addresses.extend(kernel_lists(&container).unwrap_or_else(|| link_local(&container)));
+    addresses.extend(
+        kernel_lists(&member)
+            .await
+            .unwrap_or_else(|| link_local(&container)),
+    );
     Ok(addresses)
 }
 
@@ -78,14 +84,15 @@ fn link_local(container: &ContainerInspectResponse) -> Vec<IpAddr> {
 }
 
 /// Any user can read these lists, if the container runs on the workstation's kernel.
-fn kernel_lists(container: &ContainerInspectResponse) -> Option<Vec<IpAddr>> {
-    let pid = container.state.as_ref()?.pid.filter(|pid| *pid > 0)?;
-    let read = |file: &str| fs::read_to_string(format!("/proc/{pid}/{file}")).ok();
-    // The process ids of an engine on another machine mean other processes here.
-    if !read("cgroup")?.contains(container.id.as_deref()?) {
-        return None;
-    }
-    let [ipv4, ipv6] = KERNEL_FILES.map(read);
+async fn kernel_lists(member: &Destination<'_>) -> Option<Vec<IpAddr>> {
+    let [ipv4, ipv6] = if let Some(pid) = namespace::local_process(&member.container) {
+        KERNEL_FILES.map(|file| fs::read_to_string(format!("/proc/{pid}/{file}")).ok())
+    } else {
+        let helper = member.helper_inside().await.ok()?;
+        let [ipv4, ipv6] = KERNEL_FILES.map(|file| format!("/proc/{file}"));
+        let (ipv4, ipv6) = tokio::join!(helper.read_file(&ipv4), helper.read_file(&ipv6));
+        [ipv4.ok(), ipv6.ok()]
+    };
     Some(parse(&(ipv4? + &ipv6.unwrap_or_default())))
 }
 

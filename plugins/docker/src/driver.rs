@@ -206,7 +206,7 @@ impl Driver for Docker {
     async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
-        addresses::list(&engine, state.str(ID).ok_or_else(not_created)?).await
+        addresses::list(self.look_up(&engine, cx, state).await?).await
     }
 
     fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
@@ -227,7 +227,13 @@ impl Driver for Docker {
     async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
-        links::set(&self.look_up(&engine, cx, state).await?, &settings, wanted).await
+        links::set(
+            cx,
+            &self.look_up(&engine, cx, state).await?,
+            &settings,
+            wanted,
+        )
+        .await
     }
 
     async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {

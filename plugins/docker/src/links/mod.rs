@@ -8,7 +8,7 @@ mod netlink;
 mod queues;
 mod rules;
 
-use banquet_sdk::{Error, LinkFault, Links, Result};
+use banquet_sdk::{Context, Error, LinkFault, Links, Result};
 use banquet_sdk_tools::links;
 
 use crate::endpoint::{Endpoint, Surroundings};
@@ -27,12 +27,17 @@ pub fn lacks(settings: &Settings, fault: LinkFault) -> Option<Error> {
 }
 
 /// Replaces the faults of the container. Returns false if the kitchen's script is to do it.
-pub async fn set(member: &Destination<'_>, settings: &Settings, wanted: &Links) -> Result<bool> {
+pub async fn set(
+    cx: &Context,
+    member: &Destination<'_>,
+    settings: &Settings,
+    wanted: &Links,
+) -> Result<bool> {
     let can_enter = namespace::prefix(&member.engine.endpoint, &member.container).is_some();
     if can_enter && namespace::has_fault_tools() {
         return Ok(false);
     }
-    let through_helper = async { apply(&*member.helper_inside().await?, wanted).await };
+    let through_helper = async { apply(cx, &*member.helper_inside().await?, wanted).await };
     match through_helper.await {
         Ok(()) => Ok(true),
         // The script also knows iptables, for kernels without nftables.
@@ -46,9 +51,12 @@ pub async fn set(member: &Destination<'_>, settings: &Settings, wanted: &Links) 
     }
 }
 
-async fn apply(helper: &Session, wanted: &Links) -> Result<()> {
+async fn apply(cx: &Context, helper: &Session, wanted: &Links) -> Result<()> {
     let replies = helper
-        .netlink(netlink::NETFILTER, &rules::batch(wanted))
+        .netlink(
+            netlink::NETFILTER,
+            &rules::batch(wanted, &links::shared_limits(cx, wanted)),
+        )
         .await;
     netlink::check(&replies?).map_err(|error| {
         Error::unsupported(format!("the kernel of the engine refused the nftables rules: {error}"))

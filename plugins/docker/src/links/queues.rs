@@ -168,7 +168,6 @@ mod tests {
             handle: 0,
         };
         let sent = hex(&add(&[root], &links));
-        std::fs::write("/tmp/l/queues.hex", &sent).unwrap();
         for expected in [
             "0400000000000000000000000000000000000000",
             "84d71700e80300000000000001000000cdcccc0c2d3101000c00030000000040000000000c00040014ae470100000000",

@@ -1,9 +1,10 @@
 //! The nftables table that loses and rejects packets. The numbers are those of
 //! `linux/netfilter/nf_tables.h`.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
 
 use banquet_sdk::{Filter, Links};
+use banquet_sdk_tools::links::SharedLimit;
 
 use super::netlink::{APPEND, CREATE, attribute, message, nested, text};
 
@@ -24,9 +25,16 @@ const META_PROTOCOL: u32 = 16;
 const NETWORK_HEADER: u32 = 1;
 const TRANSPORT_HEADER: u32 = 2;
 const EQUAL: u32 = 0;
+const UNEQUAL: u32 = 1;
 const LESS: u32 = 2;
 const TCP: u8 = 6;
 const UDP: u8 = 17;
+const ICMPV6: u8 = 58;
+const IPV4: u8 = 2;
+const IPV6: u8 = 10;
+const DROP: i32 = 0;
+const ACCEPT: i32 = 1;
+const JUMP: i32 = -3;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Hook {
@@ -36,11 +44,24 @@ enum Hook {
 
 const HOOKS: [Hook; 2] = [Hook::Input, Hook::Output];
 
+impl Hook {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Input => "input",
+            Self::Output => "output",
+        }
+    }
+
+    fn limit_chain(self, index: usize) -> String {
+        format!("limit_{}_{index}", self.name())
+    }
+}
+
 /// The encoded expressions of a rule, or some of them.
 type Expressions = Vec<u8>;
 
 /// One transaction that replaces the table.
-pub fn batch(links: &Links) -> Vec<u8> {
+pub fn batch(links: &Links, limits: &[SharedLimit]) -> Vec<u8> {
     let edge = |kind| message(kind, 0, &[&[0, 0, 0, SUBSYSTEM]]);
     let table = |kind, flags| request(kind, flags, &[]);
     // Only a table that exists can be deleted.
@@ -49,21 +70,29 @@ pub fn batch(links: &Links) -> Vec<u8> {
         table(NEW_TABLE, CREATE),
         table(DELETE_TABLE, 0),
     ];
-    let rules = rules(links);
-    if !rules.is_empty() {
+    if links.filters.contains(&Filter::Dns) || !peer_rules(Hook::Input, links, limits).is_empty() {
         messages.push(table(NEW_TABLE, CREATE));
-        for (hook, name) in HOOKS.into_iter().zip(["input", "output"]) {
-            let place = [number(1, hook as u32), number(2, PRIORITY.cast_unsigned())];
-            let chain = [text(3, name), nested(4, &place), text(7, "filter")];
-            messages.push(request(NEW_CHAIN, CREATE, &chain));
-            for (_, rule) in rules.iter().filter(|rule| rule.0 == hook) {
-                let rule = [text(2, name), nested(4, std::slice::from_ref(rule))];
-                messages.push(request(NEW_RULE, CREATE | APPEND, &rule));
-            }
+        for (index, (_, rate)) in limits.iter().enumerate() {
+            let rule = [[exceeds(*rate), verdict(DROP, None)].concat()];
+            messages.extend(HOOKS.map(|hook| chain(&hook.limit_chain(index), &[], &rule)));
+        }
+        for hook in HOOKS {
+            let place = nested(4, &numbers(&[hook as u32, PRIORITY.cast_unsigned()]));
+            let rules = [general_rules(hook, links), peer_rules(hook, links, limits)].concat();
+            messages.push(chain(hook.name(), &[place, text(7, "filter")], &rules));
         }
     }
     messages.push(edge(BATCH_END));
     messages.concat()
+}
+
+fn chain(name: &str, attributes: &[Vec<u8>], rules: &[Expressions]) -> Vec<u8> {
+    let mut messages = request(NEW_CHAIN, CREATE, &[text(3, name), attributes.concat()]);
+    for rule in rules {
+        let rule = [text(2, name), nested(4, std::slice::from_ref(rule))];
+        messages.extend(request(NEW_RULE, CREATE | APPEND, &rule));
+    }
+    messages
 }
 
 /// A message about our table in the family `inet`.
@@ -76,54 +105,81 @@ fn request(kind: u8, flags: u16, attributes: &[Vec<u8>]) -> Vec<u8> {
     )
 }
 
-fn rules(links: &Links) -> Vec<(Hook, Expressions)> {
+/// Neighbour discovery passes, as ARP does. So do packets to the machine itself, which can have taken
+/// over an address of a peer.
+fn general_rules(hook: Hook, links: &Links) -> Vec<Expressions> {
     let mut rules = Vec::new();
-    let mut add = |hooks: &[Hook], peer: IpAddr, rest: &[Expressions]| {
-        let rule = |hook: &Hook| (*hook, [is_peer(*hook, peer), rest.concat()].concat());
-        rules.extend(hooks.iter().map(rule));
-    };
-    for peer in &links.cut {
-        add(&HOOKS, *peer, &[discard()]);
-    }
-    if let Some(percent) = links.drop {
-        for peer in &links.peers {
-            add(&HOOKS, *peer, &[chance(percent), discard()]);
-        }
-    }
-    for filter in &links.filters {
-        match *filter {
-            Filter::Lose(peer, percent) => add(&[Hook::Input], peer, &[chance(percent), discard()]),
-            Filter::Reset(peer) => add(&HOOKS, peer, &[reset()]),
-            Filter::Limit(peer, rate) => add(&HOOKS, peer, &[exceeds(rate), discard()]),
-            Filter::Dns | Filter::Duplicate(_) | Filter::Reorder(_) | Filter::Corrupt(_) => {}
-        }
+    for solicit_or_advert in [135, 136] {
+        let kind = [
+            load(TRANSPORT_HEADER, 0, 1),
+            compare(EQUAL, &[solicit_or_advert]),
+        ]
+        .concat();
+        let icmp = [meta(META_FAMILY, &[IPV6]), meta(META_PROTOCOL, &[ICMPV6])].concat();
+        rules.push([icmp, kind, verdict(ACCEPT, None)].concat());
     }
     if links.filters.contains(&Filter::Dns) {
-        let (source_port, destination_port) = (0, 2);
-        for (hook, protocol, offset) in [
-            (Hook::Input, UDP, source_port),
-            (Hook::Output, UDP, destination_port),
-            (Hook::Output, TCP, destination_port),
-        ] {
-            let port = [load(TRANSPORT_HEADER, offset, 2), compare(EQUAL, &[0, 53])];
-            rules.push((
-                hook,
-                [meta(META_PROTOCOL, protocol), port.concat(), discard()].concat(),
-            ));
+        let (offset, protocols): (_, &[u8]) = match hook {
+            Hook::Input => (0, &[UDP]),
+            Hook::Output => (2, &[UDP, TCP]),
+        };
+        for protocol in protocols {
+            let port = [load(TRANSPORT_HEADER, offset, 2), compare(EQUAL, &[0, 53])].concat();
+            rules.push([meta(META_PROTOCOL, &[*protocol]), port, verdict(DROP, None)].concat());
         }
+    }
+    let (interface, loopback) = (if hook == Hook::Input { 4 } else { 5 }, 1_u32.to_le_bytes());
+    for (family, prefix) in [(IPV4, &[127][..]), (IPV6, &Ipv6Addr::LOCALHOST.octets())] {
+        let address = far_address(hook, family, UNEQUAL, prefix);
+        rules.push([meta(interface, &loopback), address, verdict(ACCEPT, None)].concat());
     }
     rules
 }
 
-fn is_peer(hook: Hook, peer: IpAddr) -> Expressions {
-    let (family, source_offset, bytes) = match peer {
-        IpAddr::V4(address) => (2, 12, address.octets().to_vec()),
-        IpAddr::V6(address) => (10, 8, address.octets().to_vec()),
+fn peer_rules(hook: Hook, links: &Links, limits: &[SharedLimit]) -> Vec<Expressions> {
+    let rule = |peer: &IpAddr, action: Expressions| {
+        let address = match peer {
+            IpAddr::V4(address) => far_address(hook, IPV4, EQUAL, &address.octets()),
+            IpAddr::V6(address) => far_address(hook, IPV6, EQUAL, &address.octets()),
+        };
+        [address, action].concat()
     };
-    let length = bytes.len() as u32;
-    let offset = source_offset + if hook == Hook::Output { length } else { 0 };
-    let address = load(NETWORK_HEADER, offset, length);
-    [meta(META_FAMILY, family), address, compare(EQUAL, &bytes)].concat()
+    let lose = |peer, percent| rule(peer, [chance(percent), verdict(DROP, None)].concat());
+    let mut rules: Vec<_> = links.cut.iter().map(|peer| lose(peer, 100.0)).collect();
+    rules.extend(
+        links
+            .peers
+            .iter()
+            .filter_map(|peer| Some(lose(peer, links.drop?))),
+    );
+    rules.extend(links.filters.iter().filter_map(|filter| match filter {
+        Filter::Lose(peer, percent) if hook == Hook::Input => Some(lose(peer, *percent)),
+        Filter::Reset(peer) => Some(rule(peer, reset())),
+        _ => None,
+    }));
+    for (index, (addresses, _)) in limits.iter().enumerate() {
+        let jump = verdict(JUMP, Some(&hook.limit_chain(index)));
+        rules.extend(addresses.iter().map(|peer| rule(peer, jump.clone())));
+    }
+    rules
+}
+
+/// Compares the first bytes of the source address of an incoming packet, or of the destination of an
+/// outgoing one.
+fn far_address(hook: Hook, family: u8, operator: u32, bytes: &[u8]) -> Expressions {
+    let (source, destination) = if family == IPV4 { (12, 16) } else { (8, 24) };
+    let offset = if hook == Hook::Input {
+        source
+    } else {
+        destination
+    };
+    let address = load(NETWORK_HEADER, offset, bytes.len() as u32);
+    [
+        meta(META_FAMILY, &[family]),
+        address,
+        compare(operator, bytes),
+    ]
+    .concat()
 }
 
 /// Holds for this percentage of the packets.
@@ -149,7 +205,7 @@ fn reset() -> Expressions {
     let mut mask = numbers(&[REGISTER, REGISTER, 1]);
     mask.extend([value(4, &[reset_flag]), value(5, &[0])]);
     [
-        meta(META_PROTOCOL, TCP),
+        meta(META_PROTOCOL, &[TCP]),
         load(TRANSPORT_HEADER, flags_offset, 1),
         expression("bitwise", &mask),
         compare(EQUAL, &[0]),
@@ -171,16 +227,17 @@ fn exceeds(rate: u64) -> Expressions {
     expression("limit", &attributes)
 }
 
-fn discard() -> Expressions {
-    let (verdict_register, drop_code) = (0, 0);
-    let verdict = nested(2, &[nested(2, &[number(1, drop_code)])]);
+fn verdict(code: i32, chain: Option<&str>) -> Expressions {
+    let verdict_register = 0;
+    let chain = chain.map(|name| text(2, name)).unwrap_or_default();
+    let verdict = nested(2, &[nested(2, &[number(1, code.cast_unsigned()), chain])]);
     expression("immediate", &[number(1, verdict_register), verdict])
 }
 
-fn meta(key: u32, wanted: u8) -> Expressions {
+fn meta(key: u32, wanted: &[u8]) -> Expressions {
     [
         expression("meta", &numbers(&[REGISTER, key])),
-        compare(EQUAL, &[wanted]),
+        compare(EQUAL, wanted),
     ]
     .concat()
 }
