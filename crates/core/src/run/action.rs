@@ -8,6 +8,7 @@ use super::converge::converge;
 use super::create::create;
 use super::destroy::destroy;
 use super::hooks;
+use super::infrastructure::blame_infrastructure;
 use super::job::{BESIDE, Job};
 use super::member::Member;
 use super::observe::blame_timeout;
@@ -97,12 +98,15 @@ async fn hooked(
             perform(job, member, work, &mut state, scope).await
         })
         .await;
-    let ended = ended.map_err(|mut failure| {
+    let mut ended = ended.map_err(|mut failure| {
         if job.ended_with_others(&failure) {
             failure.message = BESIDE.into();
         }
         blame_timeout(failure, &work.action, Some(member))
     });
+    if work.action != Action::Destroy {
+        ended = blame_infrastructure(job, Some(member), ended).await;
+    }
     let ended = match ended {
         Ok(()) if work.action == Action::Destroy => member.forget(),
         ended => note(

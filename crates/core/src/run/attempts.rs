@@ -12,6 +12,7 @@ use super::block::run_block;
 use super::expected_failure::Captured;
 use super::fault::undo_faults_of;
 use super::group::run_group;
+use super::infrastructure::blame_infrastructure;
 use super::job::Job;
 use super::mistake::Mistake;
 use super::node::RunNode;
@@ -421,7 +422,10 @@ impl<'a> Tries<'a> {
 
     async fn once(&self, scope: &Scope) -> Result<(), Failure> {
         match self.node {
-            StepNode::Step(step) => perform(self.job, step, scope).await,
+            StepNode::Step(step) => {
+                let result = perform(self.job, step, scope).await;
+                blame_infrastructure(self.job, self.job.member_of(self.node), result).await
+            }
             StepNode::Block(block) => match &block.options.group {
                 Some(group) => run_group(self.job, block, group, scope).boxed().await,
                 None => run_block(self.job, block, scope).await,

@@ -12,6 +12,7 @@ use super::destroy::dissolve;
 use super::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier};
 use super::freshness;
 use super::gossip::{gossip, late_gossip};
+use super::infrastructure::{blame_infrastructure, check_infrastructure};
 use super::job::Job;
 use super::node::RunNode;
 use super::reuse::{Reuse, replay};
@@ -62,6 +63,12 @@ impl<'a> Executor<'a> {
             Ok(_) if self.needs_test() && !task.checks() => Err(self.no_test()),
             Ok(undone) => self.items(&Scope::new(&run.stop.soon), undone).await,
             Err(failure) => Err(failure),
+        };
+        // Steps can pass because a machine is gone, so a pass needs intact infrastructure too.
+        ended = match ended {
+            _ if run.command == Command::Destroy => ended,
+            Ok(()) => check_infrastructure(&self.job, None).boxed().await,
+            failed => blame_infrastructure(&self.job, None, failed).await,
         };
         if ended.is_ok() && self.lacks_verdict() {
             ended = self.without_test().await;

@@ -32,6 +32,7 @@ mod group;
 mod heartbeat;
 mod hooks;
 mod http;
+mod infrastructure;
 mod job;
 mod journal;
 mod kitchen;

@@ -8,6 +8,7 @@ use super::command::{exec, run_step};
 use super::fault::{chaos, fault_step, heal_step, lost, none_outlives, relink_all};
 use super::gossip::{gossip, late_gossip};
 use super::heartbeat::heartbeat;
+use super::infrastructure::until_interruption;
 use super::job::Job;
 use super::log_marking::mark_before_restart;
 use super::member::Member;
@@ -52,6 +53,7 @@ pub(super) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
 
 async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
     let limited = |work| scope.limit(&step.text, work);
+    let watched = |work| until_interruption(job, job.of_step(step).ok(), work).boxed();
     let of_driver = |failure: Failure| failure.of_driver(step);
     match &step.action {
         Action::Sleep(duration) => limited(sleep(*duration).boxed()).await,
@@ -75,7 +77,7 @@ async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(),
         Action::Wait {
             condition,
             interval,
-        } => wait(job, step, condition, *interval, scope).boxed().await,
+        } => watched(wait(job, step, condition, *interval, scope).boxed()).await,
         Action::Create => create(job, step, scope).boxed().await,
         Action::Destroy => destroy(job, step, scope).boxed().await,
         Action::Fault { fault, lasts } => {
@@ -86,7 +88,7 @@ async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(),
         Action::Restore(name) => snapshot::restore_step(job, name, scope).boxed().await,
         Action::Heal => heal_step(job, step, scope).boxed().await.map_err(of_driver),
         Action::Chaos(plan) => chaos(job, step, plan, scope).boxed().await,
-        Action::Heartbeat(beat) => heartbeat(job, step, beat, scope).boxed().await,
+        Action::Heartbeat(beat) => watched(heartbeat(job, step, beat, scope).boxed()).await,
         Action::Workload(client) => limited(workload(job, step, client, scope).boxed()).await,
         Action::Fetch(paths) => {
             let member = job.living(step)?;

@@ -27,6 +27,7 @@ pub(super) use record::{OFTEN, Record};
 use super::connect::{local_prefix, network_of};
 use super::expression::living;
 use super::http::{self, Question, Target};
+use super::infrastructure::check_infrastructure;
 use super::job::Job;
 use super::member::Member;
 use super::scope::Scope;
@@ -65,10 +66,15 @@ pub(super) async fn heartbeat(
     );
     let (began, outer) = (job.clock.now(), scope.enough.clone().unwrap_or_default());
     let asking = ask_until_end(job, step, beat, from, &mut record, scope);
-    let asked = scope.limit(&step.text, asking).await;
+    let mut asked = scope.limit(&step.text, asking).await;
+    if record.statistics.lost() > 0 {
+        asked = check_infrastructure(job, from).await.and(asked);
+    }
     record.report().await;
     let summary = record.statistics.summary(&job.ledger.begun());
-    if summary.sent > 0 {
+    // Requests that the infrastructure lost are not an outage of the service.
+    let is_broken = matches!(&asked, Err(it) if it.cause == Cause::Infrastructure);
+    if summary.sent > 0 && !is_broken {
         let place = record.place.clone();
         job.send(EventKind::HeartbeatFinished { place, summary })
             .await;

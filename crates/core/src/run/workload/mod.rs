@@ -11,6 +11,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::context::on_workstation;
+use super::infrastructure::blame_infrastructure;
 use super::job::Job;
 use super::observe::observe;
 use super::runner::Runner;
@@ -78,6 +79,7 @@ pub(super) async fn workload(
                 .await
         }
     };
+    let result = blame_infrastructure(job, from, result).await;
     if let Err(failure) = &result {
         scope.capture(None, &failure.message);
     }
