@@ -102,6 +102,7 @@ pub fn connection(cx: &Context, suite: &str) -> Map<String, Value> {
                 "ansible_connection": "community.docker.docker",
                 "ansible_host": container.id,
                 "ansible_docker_docker_host": container.engine,
+                "ansible_docker_extra_args": docker_arguments(container),
             });
             if let Some(user) = &container.user {
                 variables["ansible_user"] = json!(user);
@@ -115,6 +116,18 @@ pub fn connection(cx: &Context, suite: &str) -> Map<String, Value> {
         Value::Object(variables) => variables,
         _ => Map::new(),
     }
+}
+
+/// The connection `docker` runs the `docker` command, and only these arguments lead it to the engine.
+fn docker_arguments(container: &banquet_sdk::ContainerTarget) -> String {
+    let mut words = vec![format!("--host={}", container.engine)];
+    if let Some(directory) = &container.certificates {
+        words.push("--tlsverify".into());
+        for (option, file) in [("cacert", "ca"), ("cert", "cert"), ("key", "key")] {
+            words.push(format!("--tls{option}={}/{file}.pem", directory.display()));
+        }
+    }
+    shell_words::join(words)
 }
 
 fn over_winrm(winrm: &WinrmTarget) -> Value {
