@@ -54,6 +54,7 @@ mod pool;
 mod provisioner_checks;
 mod reboot;
 mod refused;
+mod remote_engines;
 mod report;
 mod resilience;
 mod reuse;

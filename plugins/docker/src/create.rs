@@ -14,7 +14,7 @@ use crate::image::Images;
 use crate::prepare::login::Login;
 use crate::snapshot::{RESTORED, Saved};
 use crate::spec::Spec;
-use crate::{attach, build, container, labels, network, project_network, values};
+use crate::{attach, binds, build, container, labels, network, project_network, systemd, values};
 
 /// What the members that one process creates have in common.
 #[derive(Debug, Default)]
@@ -192,6 +192,10 @@ impl Wanted<'_> {
             body.networking_config = Some(NetworkingConfig {
                 endpoints_config: Some([(network.to_owned(), endpoint)].into()),
             });
+        }
+        binds::require_sources(body.host_config.get_or_insert_default());
+        if settings.keys.systemd {
+            systemd::configure(engine, settings, &mut body).await?;
         }
         let (exposed, _) = values::ports(&settings.keys.expose.0).unwrap_or_default();
         body.exposed_ports.get_or_insert_default().extend(exposed);

@@ -122,7 +122,8 @@ impl Driver for Docker {
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
-        let gone = remove::instance(&engine, cx, &settings, state);
+        let removal = || remove::instance(&engine, cx, &settings, state);
+        let gone = engine.monitor.despite_interruption(cx, removal);
         cx.bounded("removing the container", gone).await?;
         for key in [
             ID,
@@ -152,7 +153,12 @@ impl Driver for Docker {
         };
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, &State::in_memory()).await?;
-        network::remove(&engine, cx, cluster).await
+        let removal = || network::remove(&engine, cx, cluster);
+        engine.monitor.despite_interruption(cx, removal).await
+    }
+
+    async fn check_infrastructure(&self, cx: &Context, _state: &State) -> Result<()> {
+        self.shared.engines.check(cx).await
     }
 
     async fn status(&self, cx: &Context, state: &State) -> Result<Status> {

@@ -5,10 +5,13 @@ use std::path::{Path, PathBuf};
 use banquet_sdk::{Error, Result};
 use serde::Deserialize;
 
+use crate::ssh;
+
 /// The address of an engine.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Endpoint {
-    /// `unix:///path`, `npipe:////./pipe/name`, `tcp://host:port` or `http(s)://host:port`.
+    /// `unix:///path`, `npipe:////./pipe/name`, `tcp://host:port`, `http(s)://host:port` or
+    /// `ssh://[user@]host[:port][/socket]`.
     pub host: String,
     /// Directory with `ca.pem`, `cert.pem` and `key.pem`, where the connection is encrypted.
     pub certificates: Option<PathBuf>,
@@ -49,7 +52,8 @@ impl Surroundings<'_> {
     /// Directory with the certificates for encrypted connections.
     pub fn certificates(&self) -> Option<PathBuf> {
         let directory = (self.variable)("DOCKER_CERT_PATH").map(PathBuf::from);
-        directory.or_else(|| self.docker_config())
+        // The state keeps it for commands that run in another directory.
+        std::path::absolute(directory.or_else(|| self.docker_config())?).ok()
     }
 
     /// Sockets on which engines usually listen, Docker's before Podman's.
@@ -92,31 +96,34 @@ impl Endpoint {
     }
 
     fn plain(host: &str, origin: &str, around: &Surroundings) -> Result<Self> {
+        let is_set = |name: &str| (around.variable)(name).is_some();
         let encrypted = host.starts_with("https://")
-            || (host.starts_with("tcp://") && (around.variable)("DOCKER_TLS_VERIFY").is_some());
+            || (host.starts_with("tcp://")
+                && (is_set("DOCKER_TLS_VERIFY") || is_set("DOCKER_TLS")));
         let certificates = encrypted.then(|| around.certificates()).flatten();
         Self::checked(host, certificates, origin)
     }
 
     fn checked(host: &str, certificates: Option<PathBuf>, origin: &str) -> Result<Self> {
-        let schemes = ["unix://", "npipe://", "tcp://", "http://", "https://"];
+        let schemes = [
+            "unix://", "npipe://", "tcp://", "http://", "https://", "ssh://",
+        ];
         let host = if host.starts_with('/') {
             format!("unix://{host}")
         } else {
             host.to_owned()
         };
-        if host.starts_with("ssh://") {
-            return Err(Error::unsupported(format!(
-                "reach the engine at {host} ({origin}): ssh is not spoken here"
-            ))
-            .hint("Forward its socket: ssh -NL /tmp/engine.sock:/var/run/docker.sock HOST, then DOCKER_HOST=unix:///tmp/engine.sock."));
+        if let Some(Err(problem)) = host.strip_prefix("ssh://").map(ssh::Address::parse) {
+            let message = format!("the ssh address of the engine ({origin}) is wrong: {problem}");
+            return Err(Error::config("/socket", message)
+                .hint("Write ssh://[USER@]HOST[:PORT][/SOCKET], and log in with a key."));
         }
         if !schemes.iter().any(|scheme| host.starts_with(scheme)) {
             return Err(Error::config(
                 "/socket",
                 format!("'{host}' ({origin}) is no address of an engine"),
             )
-            .hint("Write unix:///PATH or tcp://HOST:PORT."));
+            .hint("Write unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST."));
         }
         Ok(Self {
             host,
@@ -154,7 +161,7 @@ impl Endpoint {
     /// The same, encrypted with these certificates unless it has others or is no engine of the network.
     #[must_use]
     pub fn encrypted(mut self, certificates: Option<PathBuf>) -> Self {
-        if self.certificates.is_none() && self.remote_host().is_some() {
+        if self.certificates.is_none() && self.remote_host().is_some() && self.ssh().is_none() {
             self.certificates = certificates;
         }
         self
@@ -170,15 +177,47 @@ impl Endpoint {
 
     /// The host name or address of an engine that is reached over the network.
     pub fn remote_host(&self) -> Option<&str> {
+        self.host_and_port().map(|(host, _)| host)
+    }
+
+    fn host_and_port(&self) -> Option<(&str, Option<&str>)> {
         let (scheme, rest) = self.host.split_once("://")?;
-        if !["tcp", "http", "https"].contains(&scheme) {
+        if !["tcp", "http", "https", "ssh"].contains(&scheme) {
             return None;
         }
-        let authority = rest.split('/').next()?;
-        let host = authority
-            .rsplit_once(':')
-            .map_or(authority, |(host, _)| host);
-        Some(host.trim_matches(['[', ']']))
+        let server = rest.split('/').next()?.rsplit('@').next()?;
+        let (host, port) = match server.rsplit_once(':') {
+            Some((host, port)) if !server.ends_with(']') => (host, Some(port)),
+            _ => (server, None),
+        };
+        Some((host.trim_matches(['[', ']']), port))
+    }
+
+    pub fn ssh(&self) -> Option<ssh::Address> {
+        ssh::Address::parse(self.host.strip_prefix("ssh://")?).ok()
+    }
+
+    /// The address in the form that the `docker` command accepts. HTTP is `tcp://` with a port.
+    pub fn docker_host(&self) -> String {
+        let Some(((scheme, rest), (_, port))) =
+            self.host.split_once("://").zip(self.host_and_port())
+        else {
+            return self.host.clone();
+        };
+        let default = match scheme {
+            "ssh" => return self.host.clone(),
+            "http" => 80,
+            "https" => 443,
+            _ if self.certificates.is_some() => 2376,
+            _ => 2375,
+        };
+        match port {
+            Some(_) => format!("tcp://{rest}"),
+            None => {
+                let (server, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+                format!("tcp://{server}:{default}{path}")
+            }
+        }
     }
 }
 
@@ -315,13 +354,29 @@ mod tests {
         };
         assert_eq!(encrypted("tcp://10.0.0.1:2376"), Some("/certs".into()));
         assert_eq!(encrypted("unix:///a.sock"), None);
+        assert_eq!(encrypted("ssh://lab"), None);
     }
 
     #[test]
     fn wrong_addresses_are_named() {
         assert!(find(Some("ftp://x"), &[], &[]).unwrap_err().key.is_some());
-        let error = find(Some("ssh://me@host"), &[], &[]).unwrap_err();
-        assert!(error.hints[0].contains("ssh -NL"));
+        let error = find(Some("ssh://me:secret@host"), &[], &[]).unwrap_err();
+        assert!(error.message.contains("password") && !error.message.contains("secret"));
+    }
+
+    #[test]
+    fn network_addresses_get_the_default_port_of_their_protocol() {
+        let tls = [("DOCKER_TLS_VERIFY", "1"), ("DOCKER_CERT_PATH", "/certs")];
+        for (socket, variables, expected, host) in [
+            ("tcp://lab", &[][..], "tcp://lab:2375", "lab"),
+            ("tcp://[::1]", &tls, "tcp://[::1]:2376", "::1"),
+            ("https://lab:9", &tls, "tcp://lab:9", "lab"),
+            ("ssh://me@lab/run/e", &tls, "ssh://me@lab/run/e", "lab"),
+        ] {
+            let endpoint = find(Some(socket), variables, &[]).unwrap();
+            assert_eq!(endpoint.docker_host(), expected);
+            assert_eq!(endpoint.remote_host(), Some(host));
+        }
     }
 
     fn with_context() -> tempfile::TempDir {

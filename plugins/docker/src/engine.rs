@@ -2,15 +2,18 @@
 
 use std::collections::{HashMap, HashSet};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Error, Result, State, wording};
 use bollard::{API_DEFAULT_VERSION, Docker};
 use tokio::sync::OnceCell;
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::endpoint::{Endpoint, Surroundings};
-use crate::errors;
+use crate::monitor::Monitor;
+use crate::ssh::Tunnel;
+use crate::{errors, tls_client};
 
 /// Longest time an engine may take to begin an answer, in seconds, where the section says nothing:
 /// building and stopping may take long, and the step's own limit comes first.
@@ -54,6 +57,7 @@ pub struct Engine {
     pub asked: Docker,
     /// Where the engine is.
     pub endpoint: Endpoint,
+    pub monitor: Arc<Monitor>,
 }
 
 /// How long an engine is waited for, in seconds.
@@ -76,12 +80,61 @@ impl Patience {
     }
 }
 
-/// By address and certificates: the engine that a state names is the one that the settings named.
-type Slots = HashMap<(String, Option<PathBuf>, Patience), Arc<OnceCell<Docker>>>;
+/// The tunnel and the client of one engine.
+#[derive(Debug)]
+struct Link {
+    tunnel: Option<Arc<Tunnel>>,
+    connected: OnceCell<Connected>,
+}
+
+#[derive(Debug)]
+struct Connected {
+    client: Docker,
+    monitor: Arc<Monitor>,
+    watching: AbortOnDropHandle<()>,
+}
+
+impl Link {
+    /// Whether the runtime of its tasks has shut down.
+    fn is_closed(&self) -> bool {
+        self.tunnel.as_ref().is_some_and(|it| it.is_closed())
+            || self
+                .connected
+                .get()
+                .is_some_and(|it| it.watching.is_finished())
+    }
+
+    async fn connect(&self, endpoint: &Endpoint, timeout: u64) -> Result<Connected> {
+        let explain = |error| errors::explain(endpoint, "reach the engine", error);
+        let client = match &self.tunnel {
+            Some(tunnel) => Docker::connect_with_local(tunnel.url(), timeout, API_DEFAULT_VERSION),
+            None => client(endpoint, timeout),
+        };
+        // Another version than the engine's own would be refused or misread.
+        let negotiation = client.map_err(explain)?.negotiate_version();
+        let client = negotiation.await.map_err(explain)?;
+        let monitor = Monitor::new(client.clone(), endpoint.clone(), self.tunnel.clone());
+        let monitor = Arc::new(monitor);
+        Ok(Connected {
+            client,
+            watching: AbortOnDropHandle::new(tokio::spawn(monitor.clone().watch())),
+            monitor,
+        })
+    }
+}
+
+/// The monitor of an engine, and the number of interruptions before it was first used.
+type Use = (Arc<Monitor>, u64);
+/// The address and the certificates: the engine that a state names is the one that the settings named.
+type LinkKey = (String, Option<PathBuf>);
 
 /// The engines that have been used so far.
 #[derive(Debug, Default)]
-pub struct Engines(Mutex<Slots>);
+pub struct Engines {
+    links: Mutex<HashMap<LinkKey, Arc<Link>>>,
+    /// By [`subject`].
+    uses: Mutex<HashMap<(String, String), Vec<Use>>>,
+}
 
 impl Engines {
     /// A connection to the engine at `endpoint`.
@@ -91,30 +144,74 @@ impl Engines {
         endpoint: Endpoint,
         patience: Patience,
     ) -> Result<Engine> {
-        let slot = {
-            let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-            let key = (
-                endpoint.host.clone(),
-                endpoint.certificates.clone(),
-                patience,
-            );
-            slots.entry(key).or_default().clone()
-        };
-        let asked = cx
-            .bounded(
-                &format!("waiting for the engine at {}", endpoint.host),
-                slot.get_or_try_init(|| connect(&endpoint, patience.answer)),
-            )
-            .await?
-            .clone();
+        let link = self.link(cx, &endpoint)?;
+        let what = format!("waiting for the engine at {}", endpoint.host);
+        let connect = || link.connect(&endpoint, patience.answer);
+        let connecting = link.connected.get_or_try_init(connect);
+        let Connected {
+            client, monitor, ..
+        } = cx.bounded(&what, connecting).await?;
+        self.record_use(cx, monitor);
+        let within = |seconds| client.clone().with_timeout(Duration::from_secs(seconds));
         Ok(Engine {
-            docker: asked
-                .clone()
-                .with_timeout(Duration::from_secs(patience.read)),
-            asked,
+            docker: within(patience.read),
+            asked: within(patience.answer),
             endpoint,
+            monitor: monitor.clone(),
         })
     }
+
+    /// The value of `DOCKER_HOST` for tools of this run. They share the kitchen's ssh login, which
+    /// also serves those that do not know `ssh://`.
+    pub fn host_for_tools(&self, cx: &Context, endpoint: &Endpoint) -> String {
+        let link = endpoint.ssh().and_then(|_| self.link(cx, endpoint).ok());
+        let tunnel = link.and_then(|link| link.tunnel.clone());
+        tunnel.map_or_else(|| endpoint.docker_host(), |tunnel| tunnel.url().to_owned())
+    }
+
+    /// Fails if an engine was interrupted since this run first used it for this cluster or instance.
+    pub async fn check(&self, cx: &Context) -> Result<()> {
+        let uses = lock(&self.uses).get(&subject(cx)).cloned();
+        for (monitor, known) in uses.unwrap_or_default() {
+            cx.bounded("checking the engine", monitor.check(known))
+                .await?;
+        }
+        Ok(())
+    }
+
+    fn link(&self, cx: &Context, endpoint: &Endpoint) -> Result<Arc<Link>> {
+        let key = (endpoint.host.clone(), endpoint.certificates.clone());
+        let mut links = lock(&self.links);
+        if let Some(link) = links.get(&key).filter(|link| !link.is_closed()) {
+            return Ok(link.clone());
+        }
+        let tunnel = endpoint.ssh().map(|it| Tunnel::open(it, &cx.kitchen_dir));
+        let link = Arc::new(Link {
+            tunnel: tunnel.transpose()?.map(Arc::new),
+            connected: OnceCell::new(),
+        });
+        links.insert(key, link.clone());
+        Ok(link)
+    }
+
+    fn record_use(&self, cx: &Context, monitor: &Arc<Monitor>) {
+        let mut uses = lock(&self.uses);
+        let uses = uses.entry(subject(cx)).or_default();
+        if !uses.iter().any(|(used, _)| Arc::ptr_eq(used, monitor)) {
+            uses.push((monitor.clone(), monitor.interruptions()));
+        }
+    }
+}
+
+/// The run, and the cluster or else the instance.
+fn subject(cx: &Context) -> (String, String) {
+    let identity = &cx.identity;
+    let name = identity.cluster.as_ref().unwrap_or(&identity.instance);
+    (identity.run.clone(), name.clone())
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Engine {
@@ -215,32 +312,12 @@ where
     }
 }
 
-async fn connect(endpoint: &Endpoint, timeout: u64) -> Result<Docker> {
-    let docker = client(endpoint, timeout)
-        .map_err(|error| errors::explain(endpoint, "reach the engine", error))?;
-    // Another version than the engine's own would be refused or misread.
-    docker
-        .negotiate_version()
-        .await
-        .map_err(|error| errors::explain(endpoint, "reach the engine", error))
-}
-
 fn client(endpoint: &Endpoint, timeout: u64) -> Result<Docker, bollard::errors::Error> {
-    let host = endpoint.host.as_str();
+    let host = &endpoint.docker_host();
     if let Some(path) = &endpoint.certificates {
-        // Set already is as good: then the program chose it.
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let pem = |name: &str| path.join(name);
-        return Docker::connect_with_ssl(
-            host,
-            &pem("key.pem"),
-            &pem("cert.pem"),
-            &pem("ca.pem"),
-            timeout,
-            API_DEFAULT_VERSION,
-        );
+        return tls_client::connect(host, path, timeout);
     }
-    if host.starts_with("tcp://") || host.starts_with("http://") {
+    if host.starts_with("tcp://") {
         return Docker::connect_with_http(host, timeout, API_DEFAULT_VERSION);
     }
     Docker::connect_with_local(host, timeout, API_DEFAULT_VERSION)

@@ -5,6 +5,7 @@ use banquet_sdk::{Error, ErrorKind};
 use bollard::errors::Error as Bollard;
 
 use crate::endpoint::Endpoint;
+use crate::ssh::BAD_GATEWAY;
 
 /// What an engine's error is about, as far as callers must know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +58,10 @@ fn is_no_image(message: &str) -> bool {
 )]
 pub fn explain(endpoint: &Endpoint, doing: &str, error: Bollard) -> Error {
     let message = match &error {
+        Bollard::DockerResponseServerError {
+            status_code: BAD_GATEWAY,
+            message,
+        } if endpoint.ssh().is_some() => return ssh_failed(endpoint, doing, message),
         Bollard::DockerResponseServerError { message, .. } => message.trim().to_owned(),
         Bollard::DockerStreamError { error } => error.trim().to_owned(),
         Bollard::RequestTimeoutError => {
@@ -77,12 +82,24 @@ pub fn explain(endpoint: &Endpoint, doing: &str, error: Bollard) -> Error {
         other => innermost(other),
     };
     let low = message.to_lowercase();
+    if endpoint.remote_host().is_some() && is_tls_failure(&error, &low) {
+        return tls_failed(endpoint, doing, &message);
+    }
     if is_connection(&error) {
         return if low.contains("permission denied") {
             forbidden(endpoint, doing)
         } else {
             unreachable_engine(endpoint, doing, &message)
         };
+    }
+    if matches!(
+        error,
+        Bollard::HyperLegacyError { .. } | Bollard::HyperResponseError { .. }
+    ) {
+        return connection_lost(endpoint, doing, &error);
+    }
+    if is_missing_mount_source(&low) {
+        return missing_mount_source(format!("{doing}: {message}"));
     }
     let mut mapped = Error::machine(format!("{doing}: {message}"));
     if let Some(rule) = RULES
@@ -273,6 +290,86 @@ fn is_connection(error: &Bollard) -> bool {
         Bollard::IOError { .. } => true,
         _ => false,
     }
+}
+
+/// Whether the request did not get to the engine, or its response did not get back.
+pub fn is_unanswered(error: &Bollard) -> bool {
+    matches!(
+        error,
+        Bollard::HyperLegacyError { .. }
+            | Bollard::HyperResponseError { .. }
+            | Bollard::IOError { .. }
+            | Bollard::RequestTimeoutError
+            | Bollard::DockerResponseServerError {
+                status_code: BAD_GATEWAY..=504,
+                ..
+            }
+    )
+}
+
+/// The cause of an error, without advice.
+pub fn reason(error: &Bollard) -> String {
+    match error {
+        Bollard::DockerResponseServerError { message, .. } => message.trim().to_owned(),
+        Bollard::RequestTimeoutError => "it did not answer in time".into(),
+        other => innermost(other),
+    }
+}
+
+fn connection_lost(endpoint: &Endpoint, doing: &str, error: &Bollard) -> Error {
+    let (host, reason) = (&endpoint.host, reason(error));
+    Error::machine(format!(
+        "{doing}: the connection to the engine at {host} was lost: {reason}"
+    ))
+    .hint("Look at the engine's log, and check the network to it.")
+}
+
+fn ssh_failed(endpoint: &Endpoint, doing: &str, reason: &str) -> Error {
+    let Endpoint { host, origin, .. } = endpoint;
+    Error::machine(format!(
+        "{doing}: no engine answers at {host} (from {origin}): {reason}"
+    ))
+    .hint(format!("Try `docker --host {host} version`."))
+    .hint("ssh cannot ask questions here: log in once to accept the host key, and add your key to the agent.")
+}
+
+fn is_tls_failure(error: &Bollard, message: &str) -> bool {
+    const SIGNS: [&str; 3] = ["peer certificate", "fatal alert", "corrupt message"];
+    match error {
+        Bollard::CertPathError { .. } | Bollard::CertParseError { .. } => true,
+        Bollard::DockerResponseServerError { .. } => message.contains("request to an https server"),
+        _ => is_unanswered(error) && SIGNS.iter().any(|sign| message.contains(sign)),
+    }
+}
+
+fn tls_failed(endpoint: &Endpoint, doing: &str, reason: &str) -> Error {
+    let Endpoint { host, origin, .. } = endpoint;
+    let hint = match &endpoint.certificates {
+        Some(directory) => format!(
+            "In {}, ca.pem must have signed the engine's certificate for this host name, and the engine must accept cert.pem with key.pem.",
+            directory.display()
+        ),
+        None => "Set DOCKER_TLS_VERIFY=1 and DOCKER_CERT_PATH, or the key `tls`.".into(),
+    };
+    Error::machine(format!(
+        "{doing}: TLS with the engine at {host} (from {origin}) failed: {reason}"
+    ))
+    .hint(hint)
+}
+
+/// The messages of Docker, of Docker Desktop, and of Podman.
+fn is_missing_mount_source(message: &str) -> bool {
+    message.contains("bind source path does not exist")
+        || message.contains("error while creating mount source path")
+        || message.contains("mounts denied")
+        || (message.contains("statfs ") && message.contains("no such file"))
+}
+
+/// Another attempt cannot help, so this is an error of the configuration.
+pub fn missing_mount_source(message: String) -> Error {
+    Error::new(ErrorKind::Config, message)
+        .hint("The source of a mount is a path on the engine's host. A remote engine, or the engine of a job in a container, does not see the kitchen's files.")
+        .hint("Copy the files with the provisioner or a Dockerfile, or share the directory with the engine under the same path.")
 }
 
 fn forbidden(endpoint: &Endpoint, doing: &str) -> Error {

@@ -131,7 +131,7 @@ impl Process<'_> {
 
     /// The exit code of a command that has ended.
     async fn ended(&self) -> Result<Option<ExitStatus>> {
-        let found = match self.engine.docker.inspect_exec(&self.id).await {
+        let found = match self.engine.asked.inspect_exec(&self.id).await {
             Ok(found) => found,
             Err(error) if matches!(cause(&error), Cause::Absent | Cause::Conflict) => {
                 return Err(Error::machine(

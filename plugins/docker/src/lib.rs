@@ -7,6 +7,7 @@
 
 mod attach;
 mod attachment;
+mod binds;
 mod boot;
 mod build;
 mod built;
@@ -32,6 +33,7 @@ mod flavor;
 mod image;
 mod inside;
 mod labels;
+mod monitor;
 mod namespace;
 mod network;
 mod options;
@@ -43,9 +45,12 @@ mod remove;
 mod settings;
 mod snapshot;
 mod spec;
+mod ssh;
 mod start;
 mod subnet;
+mod systemd;
 mod tls;
+mod tls_client;
 mod transport;
 mod turn;
 mod values;

@@ -165,8 +165,8 @@ pub struct Settings {
     /// Use the workstation's cgroup namespace.
     pub cgroupns_host: bool,
 
-    /// Address of the engine, `unix:///…` or `tcp://HOST:PORT`; default: `DOCKER_HOST`, the current
-    /// context, then the usual sockets of Docker and Podman.
+    /// Address of the engine, `unix:///…`, `tcp://HOST:PORT` or `ssh://USER@HOST`; default:
+    /// `DOCKER_HOST`, the current context, then the usual sockets of Docker and Podman.
     #[serde(alias = "docker_host_url")]
     pub socket: Option<String>,
     /// Encrypt the connection to an engine at `tcp://`. Its certificate is always verified.

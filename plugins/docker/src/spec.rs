@@ -37,6 +37,8 @@ pub struct MoreKeys {
     pub disable_upstart: Option<bool>,
     /// With `prepare`: reach sshd at the address of the container, and not by a published port.
     pub use_internal_docker_network: bool,
+    /// Boot systemd as the first process, with the least privilege that the engine allows.
+    pub systemd: bool,
     /// More networks to join, each `NAME` or `name=NAME,ip=ADDRESS,ip6=ADDRESS,alias=NAME`.
     pub networks: Texts,
     /// Fixed IPv4 address in `network`, or in the network of the cluster.
@@ -118,6 +120,14 @@ impl Spec {
                 // A default was not written anywhere.
                 is_optional: !section.origins.contains_key("/prepare"),
             });
+        }
+        if self.keys.systemd {
+            if self.init == Some(true) {
+                let message = "systemd must be the first process, so `init` cannot be true";
+                return Err(Error::config("/init", message));
+            }
+            // Without a terminal, systemd prints nothing.
+            self.settings.tty |= !section.values.contains_key("tty");
         }
         self.read_networks(cx)?;
         crate::values::ports(&self.keys.expose.0).map_err(|it| Error::config("/expose", it))?;

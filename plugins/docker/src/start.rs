@@ -1,8 +1,6 @@
 //! Brings the container of an instance up: creates it if necessary, starts it, and waits until it
 //! can be used.
 
-use std::time::Duration;
-
 use banquet_sdk::{Context, Residue, Result, State, Status};
 use bollard::models::ContainerInspectResponse;
 
@@ -15,7 +13,7 @@ use crate::prepare::login::{Login, Started};
 use crate::snapshot::Saved;
 use crate::spec::Spec;
 use crate::transport::DockerTransport;
-use crate::{attach, boot, chef_container, container, remove};
+use crate::{attach, binds, boot, chef_container, container, remove};
 
 pub struct Starter<'a> {
     pub engine: &'a Engine,
@@ -70,6 +68,7 @@ impl Starter<'_> {
         let (engine, cx) = (self.engine, self.cx);
         if is_new {
             attach::connect_more(engine, cx, spec, id).await?;
+            binds::check_project_files(engine, cx, spec, id).await?;
         }
         let starting = engine.docker.start_container(id, None);
         let started = engine.patiently(cx, "start the container", starting).await;
@@ -81,18 +80,14 @@ impl Starter<'_> {
     pub async fn started(&self, spec: &Spec, id: &str, state: &mut State) -> Result<()> {
         let found = find::inspect(self.engine, id).await?.ok_or_else(gone)?;
         note_addresses(self.engine, found.clone(), state)?;
-        let (boots, has_login) = (boot::has_init(&found), Login::of(state).is_some());
-        if !boots && !has_login {
+        if spec.keys.systemd || boot::has_init(&found) {
+            let connecting = self.transport.connect_plainly(self.cx, state);
+            boot::wait(self.engine, self.cx, spec, id, connecting).await?;
+        }
+        if Login::of(state).is_none() {
             return Ok(());
         }
         let connection = self.transport.connect_plainly(self.cx, state).await?;
-        if boots {
-            let limit = spec.boot_timeout.map(Duration::from_secs);
-            boot::wait(self.cx, &*connection, limit.unwrap_or(boot::LIMIT)).await?;
-        }
-        if !has_login {
-            return Ok(());
-        }
         let started = Started {
             cx: self.cx,
             spec,

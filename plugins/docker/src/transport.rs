@@ -10,8 +10,6 @@ use banquet_sdk::{
     Status, Target, Transport, async_trait,
 };
 use banquet_sdk_tools::container::LOGIN;
-use bollard::query_parameters::LogsOptionsBuilder;
-use futures::StreamExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
@@ -25,7 +23,7 @@ use crate::find::{self, ID};
 use crate::flavor::Flavor;
 use crate::prepare::login::{self, Login};
 use crate::values::Variables;
-use crate::{container, expand, warnings};
+use crate::{boot, container, expand, warnings};
 
 /// Longest wait for a container to run, in seconds, where the section says nothing.
 const CONNECTION_TIMEOUT: u64 = 60;
@@ -139,7 +137,9 @@ impl Transport for DockerTransport {
                         "run commands in the container: it is paused",
                     )),
                     Status::Stopped if container::has_ended(&found) => {
-                        let error = ended(&engine, &container, &found).await;
+                        let exit = boot::describe_exit(&engine, &container, &found).await;
+                        let error =
+                            Error::machine(format!("run commands in the container: it {exit}"));
                         let name = &cx.identity.instance;
                         Err(error.hint(format!(
                             "`kitchen create {name}` starts it again. If it ends at once, see what \
@@ -168,7 +168,11 @@ impl Transport for DockerTransport {
     async fn login(&self, cx: &Context, state: &State) -> Result<LoginCommand> {
         let settings = self.settings(cx, state)?;
         let container = noted(state)?;
-        let engine = self.engine(cx, &settings, state).await?;
+        let endpoint = engine::endpoint(state, settings.socket())?;
+        // The command logs in by itself.
+        if endpoint.ssh().is_none() {
+            self.engine(cx, &settings, state).await?;
+        }
         let program = match &settings.login_command {
             Some(program) => program.clone(),
             None => ["docker", "podman"]
@@ -181,7 +185,7 @@ impl Transport for DockerTransport {
                 })?,
         };
         let mut command = Command::new(&program);
-        command.args(engine_arguments(&program, &engine.endpoint));
+        command.args(engine_arguments(&program, &endpoint));
         command.args(["exec", "-it"]);
         if let Some(user) = &settings.username {
             command.args(["-u", user]);
@@ -198,7 +202,7 @@ impl Transport for DockerTransport {
         let endpoint = engine::endpoint(state, settings.socket())?;
         Ok(Target::Container(ContainerTarget {
             id: noted(state)?,
-            engine: endpoint.host,
+            engine: self.engines.host_for_tools(cx, &endpoint),
             certificates: endpoint.certificates,
             user: settings.username,
         }))
@@ -272,7 +276,7 @@ fn engine_arguments(program: &str, endpoint: &Endpoint) -> Vec<String> {
     } else {
         "--host"
     };
-    let mut arguments = vec![option.to_owned(), endpoint.host.clone()];
+    let mut arguments = vec![option.to_owned(), endpoint.docker_host()];
     if let Some(path) = &endpoint.certificates {
         arguments.push("--tlsverify".into());
         for (option, file) in [
@@ -290,41 +294,6 @@ fn on_path(program: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let mut names = std::env::split_paths(&path).map(|dir: PathBuf| dir.join(program));
     names.any(|file| file.is_file() || file.with_extension("exe").is_file())
-}
-
-/// Most pieces of the last words of a container that are shown; the engine sends 16 KiB at once.
-const WORDS: usize = 20;
-
-/// The error for a container that has ended, with its last words.
-async fn ended(
-    engine: &Engine,
-    id: &str,
-    found: &bollard::models::ContainerInspectResponse,
-) -> Error {
-    let options = LogsOptionsBuilder::default()
-        .stdout(true)
-        .stderr(true)
-        .tail("10")
-        .build();
-    let logs = engine.docker.logs(id, Some(options));
-    let words: Vec<String> = logs
-        .filter_map(|line| async { line.ok().map(|line| line.to_string()) })
-        // Its lines may have no end.
-        .take(WORDS)
-        .collect()
-        .await;
-    let code = found
-        .state
-        .as_ref()
-        .and_then(|state| state.exit_code)
-        .unwrap_or_default();
-    let said = match words.concat().trim() {
-        "" => "it said nothing".to_owned(),
-        words => format!("its last words:\n{words}"),
-    };
-    Error::machine(format!(
-        "run commands in the container: it has ended with exit code {code}; {said}"
-    ))
 }
 
 #[cfg(test)]

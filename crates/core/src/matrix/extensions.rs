@@ -70,6 +70,7 @@ const DOCKER: &[&str] = &[
     "pull",
     "shm_size",
     "stop_signal",
+    "systemd",
     "ulimits",
     "userns_mode",
 ];

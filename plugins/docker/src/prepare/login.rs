@@ -136,7 +136,10 @@ impl Started<'_> {
         self.run_as_root(authorize, "install the public key")
             .await?;
         // A command of the project starts its own sshd, which must find the port free.
-        if self.spec.run_command.is_none() && !boot::has_init(self.container) {
+        if self.spec.run_command.is_none()
+            && !self.spec.keys.systemd
+            && !boot::has_init(self.container)
+        {
             self.run_as_root(Exec::new(START_SSHD), "start sshd")
                 .await?;
         }
