@@ -5,7 +5,9 @@ use banquet_sdk::{Error, ErrorKind};
 use bollard::errors::Error as Bollard;
 
 use crate::endpoint::Endpoint;
-use crate::ssh::BAD_GATEWAY;
+
+/// The HTTP status with which a proxy, or our tunnel through ssh, reports that it has no engine.
+const BAD_GATEWAY: u16 = 502;
 
 /// What an engine's error is about, as far as callers must know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,9 +11,6 @@ pub use address::Address;
 #[cfg(unix)]
 pub use tunnel::Tunnel;
 
-/// The HTTP status with which a tunnel reports that ssh failed.
-pub const BAD_GATEWAY: u16 = 502;
-
 /// Sharing a login needs Unix sockets.
 #[cfg(not(unix))]
 #[derive(Debug)]

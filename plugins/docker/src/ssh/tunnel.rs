@@ -15,7 +15,6 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::BAD_GATEWAY;
 use super::address::Address;
 use super::session::{Channel, Loss, Method, Session};
 
@@ -116,7 +115,7 @@ async fn relay(mut client: UnixStream, mut channel: Channel) {
 async fn refuse(mut client: UnixStream, reason: &str) -> io::Result<()> {
     let body = serde_json::json!({ "message": reason }).to_string();
     let response = format!(
-        "HTTP/1.1 {BAD_GATEWAY} Bad Gateway\r\nContent-Type: application/json\r\n\
+        "HTTP/1.1 502 Bad Gateway\r\nContent-Type: application/json\r\n\
          Content-Length: {}\r\nConnection: close\r\n\r\n{body}",
         body.len()
     );
