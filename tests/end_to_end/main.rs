@@ -59,6 +59,7 @@ mod ports;
 mod provisioner_checks;
 mod reboot;
 mod refused;
+mod remote_engines;
 mod report;
 mod resilience;
 mod reuse;

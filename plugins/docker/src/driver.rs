@@ -134,10 +134,11 @@ impl Driver for Docker {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
         self.shared.reach.helpers.release(&cx.identity);
-        let gone = async {
+        let removal = || async {
             helper::remove_for_instance(&engine, cx).await?;
             remove::instance(&engine, cx, &settings, state).await
         };
+        let gone = engine.monitor.despite_interruption(cx, removal);
         cx.bounded("removing the container", gone).await?;
         for key in [
             ID,
@@ -167,8 +168,16 @@ impl Driver for Docker {
         };
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, &State::in_memory()).await?;
-        helper::remove_for_owner(&engine, cx).await?;
-        network::remove(&engine, cx, cluster).await
+        let removal = || async {
+            helper::remove_for_owner(&engine, cx).await?;
+            network::remove(&engine, cx, cluster).await
+        };
+        engine.monitor.despite_interruption(cx, removal).await
+    }
+
+    async fn check_infrastructure(&self, cx: &Context, _state: &State) -> Result<()> {
+        self.shared.engines.check(cx).await?;
+        self.shared.reach.helpers.check(&cx.identity)
     }
 
     async fn status(&self, cx: &Context, state: &State) -> Result<Status> {

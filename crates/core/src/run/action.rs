@@ -10,6 +10,7 @@ use super::converge::converge;
 use super::create::create;
 use super::destroy::destroy;
 use super::hooks;
+use super::infrastructure::blame_infrastructure;
 use super::job::{BESIDE, Job};
 use super::member::Member;
 use super::observe::blame_timeout;
@@ -115,12 +116,15 @@ async fn hooked(
     if let Some(access) = access {
         ended = access.close(job, ended).boxed().await;
     }
-    let ended = ended.map_err(|mut failure| {
+    let mut ended = ended.map_err(|mut failure| {
         if job.ended_with_others(&failure) {
             failure.message = BESIDE.into();
         }
         blame_timeout(failure, &work.action, Some(member))
     });
+    if work.action != Action::Destroy {
+        ended = blame_infrastructure(job, Some(member), ended).await;
+    }
     let ended = match ended {
         Ok(()) if work.action == Action::Destroy => member.forget(),
         ended => note(

@@ -13,6 +13,7 @@ use super::expected_failure::Captured;
 use super::fault::undo_faults_of;
 use super::group::run_group;
 use super::heartbeat::prepare_relays;
+use super::infrastructure::blame_infrastructure;
 use super::job::Job;
 use super::mistake::Mistake;
 use super::node::RunNode;
@@ -422,7 +423,10 @@ impl<'a> Tries<'a> {
 
     async fn once(&self, scope: &Scope) -> Result<(), Failure> {
         match self.node {
-            StepNode::Step(step) => perform(self.job, step, scope).await,
+            StepNode::Step(step) => {
+                let result = perform(self.job, step, scope).await;
+                blame_infrastructure(self.job, self.job.member_of(self.node), result).await
+            }
             StepNode::Block(block) => match &block.options.group {
                 Some(group) => run_group(self.job, block, group, scope).boxed().await,
                 None => {
