@@ -217,10 +217,10 @@ fn a_heartbeat_through_the_helper_measures_an_outage_and_the_recovery() {
     let steps = "
   - {step: wait web, port: 8080}
   - during:
-      heartbeat: {http: {url: 'http://web:8080/hostname', body: ^web}, every: 20ms, max_outage: LIMIT}
-    steps: [{step: kill web, for: 300ms}]
+      heartbeat: {http: {url: 'http://web:8080/hostname', body: ^web}, every: 50ms, timeout: 500ms, max_outage: LIMIT}
+    steps: [{step: kill web, for: 1s}]
   - partition web | app
-  - {step: wait web, http: 'http://app:8080/hostname', timeout: 2s, expect_failure: true}";
+  - {heartbeat: {http: 'http://app:8080/hostname', from: web, count: 1, timeout: 300ms}, expect_failure: true}";
     for (limit, code) in [("2m", 0), ("100ms", 10)] {
         let project = without_route(pair(driver, &steps.replace("LIMIT", limit)), "");
         project.kitchen("test --destroy=always").exits(code);
@@ -350,7 +350,7 @@ fn an_image_without_a_shell_gets_its_peers_and_faults() {
   - {step: wait web, http: {url: ':8080/hosts', body: app-linux}}
   - {step: wait app, http: {url: 'http://web:8080/kitchen/peers.json', body: app-linux}}
   - partition web | app
-  - {step: wait app, http: 'http://web:8080/hosts', timeout: 1s, expect_failure: true}";
+  - {heartbeat: {tcp: 'web:8080', from: app, count: 1, timeout: 300ms}, expect_failure: true}";
     let project = without_route(pair(driver, steps).file("Dockerfile", dockerfile), "");
     project.kitchen("test --destroy=always").succeeds();
     assert_nothing_is_left(&project);

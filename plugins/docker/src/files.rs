@@ -126,15 +126,17 @@ async fn send(
     Ok((status, said))
 }
 
-/// A tar archive with one file of root, at the absolute path `path`.
-pub fn archive_of_one(path: &str, mode: u32, content: &[u8]) -> Result<Vec<u8>> {
-    let mut header = tar::Header::new_gnu();
-    header.set_mode(mode);
-    header.set_uid(0);
-    header.set_gid(0);
-    header.set_size(content.len() as u64);
+/// A tar archive of `files`, each a path and its content. They belong to root.
+pub fn archive(files: &[(&str, &[u8])], mode: u32) -> Result<Vec<u8>> {
     let mut archive = tar::Builder::new(Vec::new());
-    archive.append_data(&mut header, path.trim_start_matches('/'), content)?;
+    for (path, content) in files {
+        let mut header = tar::Header::new_gnu();
+        header.set_mode(mode);
+        header.set_uid(0);
+        header.set_gid(0);
+        header.set_size(content.len() as u64);
+        archive.append_data(&mut header, path.trim_start_matches('/'), *content)?;
+    }
     Ok(archive.into_inner()?)
 }
 

@@ -109,12 +109,7 @@ pub fn of_stage(origin: &Origin) -> String {
 /// A last line of a Dockerfile with all labels of the image. It is one step of the build, whereas
 /// the builder makes a step of each label in the request.
 pub fn of_last_step(origin: &Origin) -> String {
-    as_instruction(of_image(origin))
-}
-
-/// A line of a Dockerfile that sets `labels`.
-pub fn as_instruction(labels: HashMap<String, String>) -> String {
-    let labels: BTreeMap<_, _> = labels.into_iter().collect();
+    let labels: BTreeMap<_, _> = of_image(origin).into_iter().collect();
     let labels = labels.iter().map(|(label, value)| {
         let quoted = serde_json::json!(value).to_string().replace('$', "\\$");
         format!("{label}={quoted}")

@@ -35,7 +35,7 @@ pub async fn write(
         helper.write_file(HOSTS, &text).await?;
     }
     let file = Shell::Posix.peers_file();
-    let archive = files::archive_of_one(file, 0o644, format!("{list}\n").as_bytes())?;
+    let archive = files::archive(&[(file, format!("{list}\n").as_bytes())], 0o644)?;
     let options = UploadToContainerOptionsBuilder::default().path("/").build();
     let body = bollard::body_full(archive.into());
     match engine

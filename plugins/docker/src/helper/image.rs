@@ -5,13 +5,15 @@ use std::collections::HashMap;
 
 use banquet_sdk::{Identity, Orphan, Result};
 use bollard::models::ImageSummary;
-use bollard::query_parameters::{CreateImageOptions, ListImagesOptionsBuilder, RemoveImageOptions};
+use bollard::query_parameters::{ImportImageOptions, ListImagesOptionsBuilder, RemoveImageOptions};
 use futures::TryStreamExt;
+use serde_json::json;
+use sha2::{Digest, Sha256};
 
 use super::program;
 use crate::engine::Engine;
 use crate::errors::{Cause, cause};
-use crate::{labels, snapshot};
+use crate::{files, labels, snapshot};
 
 /// The first word of the name that `gc` shows.
 pub const KIND: &str = "helper-image";
@@ -54,7 +56,8 @@ pub async fn exists(engine: &Engine, identity: &Identity) -> Result<bool> {
 pub async fn ensure(engine: &Engine, identity: &Identity) -> Result<String> {
     let version = engine.asked.version().await;
     let version = version.map_err(engine.doing("ask for the engine's processor"))?;
-    let program = program::load(&version.arch.unwrap_or_default())?;
+    let architecture = version.arch.unwrap_or_default();
+    let program = program::load(&architecture)?;
     let hash = blake3::hash(&program).to_hex()[..16].to_owned();
     let name = name(identity);
     let found = snapshot::inspect(engine, &name).await?;
@@ -63,18 +66,42 @@ pub async fn ensure(engine: &Engine, identity: &Identity) -> Result<String> {
     }
     let mut all = labels::of_instance(&owner(identity));
     all.extend([(LABEL.into(), tag(identity)), (PROGRAM_HASH.into(), hash)]);
-    let options = CreateImageOptions {
-        from_src: Some("-".into()),
-        repo: Some(name.clone()),
-        changes: vec![labels::as_instruction(all).trim_end().to_owned()],
-        ..CreateImageOptions::default()
-    };
-    let archive = crate::files::archive_of_one(PROGRAM, 0o755, &program)?;
-    let body = Some(bollard::body_full(archive.into()));
-    let import = engine.asked.create_image(Some(options), body, None);
+    let body = bollard::body_full(archive(&name, &architecture, &all, &program)?.into());
+    let import = engine
+        .asked
+        .import_image(ImportImageOptions::default(), body, None);
     let imported = import.try_collect::<Vec<_>>().await;
     imported.map_err(engine.doing("import the image of the helper"))?;
     Ok(name)
+}
+
+/// The image as `docker save` writes it. Podman cannot set several labels on a plain root archive.
+fn archive(
+    name: &str,
+    architecture: &str,
+    labels: &HashMap<String, String>,
+    program: &[u8],
+) -> Result<Vec<u8>> {
+    let layer = files::archive(&[(PROGRAM, program)], 0o755)?;
+    let digest: String = Sha256::digest(&layer)
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
+    let config = json!({
+        "architecture": architecture,
+        "os": "linux",
+        "created": jiff::Timestamp::now(),
+        "config": {"Labels": labels},
+        "rootfs": {"type": "layers", "diff_ids": [format!("sha256:{digest}")]},
+    });
+    let manifest = json!([{"Config": "config.json", "RepoTags": [name], "Layers": ["layer.tar"]}]);
+    let (config, manifest) = (config.to_string(), manifest.to_string());
+    let parts = [
+        ("layer.tar", &layer[..]),
+        ("config.json", config.as_bytes()),
+        ("manifest.json", manifest.as_bytes()),
+    ];
+    files::archive(&parts, 0o644)
 }
 
 /// A filter for the images and containers of the helpers with this tag.
