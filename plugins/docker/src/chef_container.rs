@@ -1,7 +1,7 @@
 //! For the driver `dokken`: Chef from an image of its own, whose volume the instance mounts.
 
 use banquet_sdk::{Context, Error, Result, State};
-use bollard::models::ContainerCreateBody;
+use bollard::models::{ContainerCreateBody, HostConfig};
 use bollard::query_parameters::CreateContainerOptions;
 
 use crate::dokken::Keys;
@@ -14,7 +14,7 @@ use crate::{find, labels};
 /// State key: the container with Chef.
 pub const CHEF: &str = "dokken_chef_container";
 
-/// Makes the container with Chef, which is never started, and mounts its volumes; a second call
+/// Makes the container with Chef, which never runs for long, and mounts its volumes; a second call
 /// finds what the first one made. It bears the instance's labels and goes with it.
 pub async fn bring_chef(
     engine: &Engine,
@@ -33,16 +33,46 @@ pub async fn bring_chef(
     settings.volumes_from.0.push(name.clone());
     state.set(CHEF, name.clone());
     state.checkpoint()?;
-    if find::adopt(engine, cx, &name).await?.is_some() {
-        return Ok(());
+    if find::adopt(engine, cx, &name).await?.is_none() {
+        create(engine, images, cx, settings, &name, &image).await?;
     }
+    if images.pulls.traits(engine).await?.is_podman {
+        fill_volumes(engine, &name).await?;
+    }
+    Ok(())
+}
+
+/// Podman copies an image's files into its volumes when the container first starts. It does so
+/// before it looks for the command, which the image need not have.
+async fn fill_volumes(engine: &Engine, name: &str) -> Result<()> {
+    match engine.docker.start_container(name, None).await {
+        Err(error) if !error.to_string().contains("executable file") => {
+            Err(engine.error("start the container with Chef", error))
+        }
+        _ => Ok(()),
+    }
+}
+
+async fn create(
+    engine: &Engine,
+    images: &Images,
+    cx: &Context,
+    settings: &Settings,
+    name: &str,
+    image: &str,
+) -> Result<()> {
+    let keys: Keys = cx.config()?;
     if keys.pull_chef_image != Some(false) && settings.pull() != Pull::Never {
-        images.pull(engine, cx, settings, &image).await?;
+        images.pull(engine, cx, settings, image).await?;
     }
-    let made = match ask(engine, cx, settings, &name, &image).await {
+    let hold = images.hold(engine, cx, settings, image).await?;
+    let made = ask(engine, cx, settings, name, image).await;
+    drop(hold);
+    let made = match made {
         Err(error) if cause(&error) == Cause::NoImage => {
-            images.pull(engine, cx, settings, &image).await?;
-            ask(engine, cx, settings, &name, &image).await
+            images.pull(engine, cx, settings, image).await?;
+            let _hold = images.hold(engine, cx, settings, image).await?;
+            ask(engine, cx, settings, name, image).await
         }
         made => made,
     };
@@ -65,7 +95,11 @@ async fn ask(
     };
     let body = ContainerCreateBody {
         image: Some(image.to_owned()),
-        cmd: Some(vec!["true".into()]),
+        entrypoint: Some(vec!["true".into()]),
+        host_config: Some(HostConfig {
+            network_mode: Some("none".into()),
+            ..HostConfig::default()
+        }),
         labels: Some(labels::of_container(&cx.identity, name)),
         ..ContainerCreateBody::default()
     };

@@ -14,7 +14,7 @@ use crate::image::Images;
 use crate::prepare::login::Login;
 use crate::snapshot::{RESTORED, Saved};
 use crate::spec::Spec;
-use crate::{attach, build, container, labels, network, project_network, values};
+use crate::{attach, build, container, labels, network, project_network, proxies, values};
 
 /// What the members that one process creates have in common.
 #[derive(Debug, Default)]
@@ -69,14 +69,21 @@ impl Shared {
             name: &name,
             network: network.as_deref(),
         };
+        let mut hold = None;
+        if saved.is_none() && !settings.is_built() {
+            let held = self.images.hold(engine, cx, settings, &image).await;
+            hold = Some(held.inspect_err(|_| drop(state.remove(NAME)))?);
+        }
         let mut made = wanted.ask(engine, cx, settings, &image).await;
+        drop(hold);
         if made
             .as_ref()
             .is_err_and(|error| cause(error) == Cause::NoImage && saved.is_none())
         {
             let images = &self.images;
             let brought = images.bring(engine, cx, settings, image).await;
-            image = brought.inspect_err(|_| {
+            let _hold;
+            (image, _hold) = brought.inspect_err(|_| {
                 // Nothing can have been made, so destroy need not look for it.
                 state.remove(NAME);
             })?;
@@ -185,7 +192,9 @@ impl Wanted<'_> {
             name: Some(self.name.to_owned()),
             platform: settings.platform().unwrap_or_default().to_owned(),
         };
-        let adjusted = settings.container_settings(cx, &engine.endpoint);
+        let mut adjusted = settings.container_settings(cx, &engine.endpoint);
+        let proxies = proxies::defaults(settings, &engine.endpoint, &settings.environment());
+        adjusted.env.0.extend(proxies);
         let mut body = container::body(&adjusted, &cx.identity, image, self.network);
         if let Some(network) = self.network.filter(|it| container::is_user_defined(it)) {
             let endpoint = attach::endpoint(&settings.first_network, cx, settings);

@@ -1,86 +1,148 @@
-//! Credentials of registries, from the user's Docker configuration: `auths`, `credHelpers`,
-//! `credsStore`.
+//! Credentials of registries, from `DOCKER_AUTH_CONFIG` and the user's Docker configuration:
+//! `credHelpers`, `credsStore`, `auths`.
 
-use std::collections::HashMap;
-use std::path::Path;
+use std::collections::{BTreeSet, HashMap};
 
-use banquet_sdk::{Error, Result};
+use banquet_sdk::{Context, Error, Result, Stdin};
 use banquet_sdk_tools::process;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
+use bollard::Docker;
 use bollard::auth::DockerCredentials;
-use serde::Deserialize;
+use serde_json::Value;
 use tokio::process::Command;
+
+use crate::client_config::{ClientConfig, field, text};
+use crate::endpoint::Surroundings;
 
 /// The name under which Docker keeps the credentials of its own registry.
 const DOCKER_HUB: &str = "https://index.docker.io/v1/";
 
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
-struct Config {
-    auths: HashMap<String, Auth>,
-    cred_helpers: HashMap<String, String>,
-    creds_store: Option<String>,
-}
-
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
-struct Auth {
-    auth: Option<String>,
-    username: Option<String>,
-    password: Option<String>,
-    identitytoken: Option<String>,
-}
-
 /// Where a registry's credentials are.
 #[derive(Debug, PartialEq, Eq)]
-enum Source {
+enum Source<'a> {
     /// A helper program, `docker-credential-NAME`.
-    Helper(String),
-    /// In the file itself, under this name.
-    File(String),
+    Helper(&'a str),
+    /// An entry of `auths`.
+    Entry(&'a Value),
     None,
 }
 
-/// The credentials for the registry that `image` comes from; none where the user has none.
-pub async fn for_image(
-    docker_config: Option<&Path>,
-    image: &str,
-) -> Result<Option<DockerCredentials>> {
-    let Some(config) = load(docker_config)? else {
-        return Ok(None);
-    };
-    credentials(&config, registry(image)).await
+struct Store {
+    file: Value,
+    /// The content of `DOCKER_AUTH_CONFIG`, which wins over the file.
+    variable: Value,
 }
 
-/// The credentials of every registry that the user's configuration names, for builds, whose
-/// Dockerfile may draw from any of them. A helper that fails is left out: it may not be needed.
-pub async fn all(docker_config: Option<&Path>) -> Result<HashMap<String, DockerCredentials>> {
-    let mut all = HashMap::new();
-    let Some(config) = load(docker_config)? else {
-        return Ok(all);
-    };
-    for registry in config.auths.keys().chain(config.cred_helpers.keys()) {
-        if let Ok(Some(found)) = credentials(&config, registry).await {
-            all.insert(registry.clone(), found);
+/// The credentials for the registry of `image`. A helper that fails only causes a warning, because
+/// the image may be public.
+pub async fn for_image(cx: &Context, image: &str) -> Option<DockerCredentials> {
+    match Store::load(cx).await.credentials(registry(image)).await {
+        Ok(found) => found,
+        Err(error) => {
+            let warning = format!("warning: pulling without credentials: {}", error.message);
+            cx.note(warning).await;
+            None
         }
     }
-    Ok(all)
 }
 
-fn load(docker_config: Option<&Path>) -> Result<Option<Config>> {
-    let Some(path) = docker_config.map(|dir| dir.join("config.json")) else {
-        return Ok(None);
-    };
-    let text = match std::fs::read(&path) {
-        Ok(text) => text,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => {
-            return Err(Error::from(error).while_doing(format!("read {}", path.display())));
+/// The credentials of every known registry, for builds, whose Dockerfile may draw from any of them.
+/// A helper that fails is left out: it may not be needed.
+pub async fn all(cx: &Context) -> HashMap<String, DockerCredentials> {
+    let store = Store::load(cx).await;
+    let mut all = HashMap::new();
+    for registry in store.registries().await {
+        if let Ok(Some(found)) = store.credentials(&registry).await {
+            all.insert(registry, found);
         }
-    };
-    serde_json::from_slice(&text).map(Some).map_err(|error| {
-        Error::machine(format!("read {}: {error}", path.display()))
-            .hint("Mend the file, or point DOCKER_CONFIG to another directory.")
+    }
+    all
+}
+
+/// A client for requests with credentials. bollard encodes them with the standard Base64 alphabet,
+/// but engines decode the URL-safe one, and Docker drops without an error what it cannot decode.
+pub fn client(docker: &Docker) -> Docker {
+    docker.clone().with_request_modifier(|mut request| {
+        for name in ["X-Registry-Auth", "X-Registry-Config"] {
+            if let Some(value) = request.headers_mut().get_mut(name)
+                && let Ok(standard) = value.to_str()
+                && let Ok(url_safe) = standard.replace('+', "-").replace('/', "_").parse()
+            {
+                *value = url_safe;
+                value.set_sensitive(true);
+            }
+        }
+        request
     })
+}
+
+impl Store {
+    async fn load(cx: &Context) -> Self {
+        let directory = Surroundings::real().docker_config();
+        let config = ClientConfig::load(directory.as_deref());
+        if let Some(problem) = config.problem {
+            cx.note(format!("warning: {problem}")).await;
+        }
+        let variable = (Surroundings::real().variable)("DOCKER_AUTH_CONFIG");
+        let variable = variable.map_or(Ok(Value::Null), |it| serde_json::from_str(&it));
+        if let Err(error) = &variable {
+            cx.note(format!("warning: DOCKER_AUTH_CONFIG is ignored: {error}"))
+                .await;
+        }
+        Self {
+            file: config.root,
+            variable: variable.unwrap_or_default(),
+        }
+    }
+
+    async fn registries(&self) -> BTreeSet<String> {
+        let mut stored = Value::Null;
+        if let Some(helper) = text(&self.file, "credsStore")
+            && let Ok(Some(listed)) = run_helper(helper, "list", "").await
+        {
+            stored = listed;
+        }
+        let maps = [
+            field(&self.variable, "auths"),
+            field(&self.file, "auths"),
+            field(&self.file, "credHelpers"),
+            &stored,
+        ];
+        let maps = maps.into_iter().filter_map(Value::as_object);
+        maps.flat_map(|map| map.keys().cloned()).collect()
+    }
+
+    fn source(&self, registry: &str) -> Source<'_> {
+        if let Some(found) = find_entry(&self.variable, registry) {
+            return Source::Entry(found);
+        }
+        // An empty helper exempts its registry from `credsStore`.
+        let helper = match field(&self.file, "credHelpers").get(registry) {
+            Some(helper) => helper.as_str().filter(|it| !it.is_empty()),
+            None => text(&self.file, "credsStore"),
+        };
+        match helper {
+            Some(helper) => Source::Helper(helper),
+            None => find_entry(&self.file, registry).map_or(Source::None, Source::Entry),
+        }
+    }
+
+    async fn credentials(&self, registry: &str) -> Result<Option<DockerCredentials>> {
+        let found = match self.source(registry) {
+            Source::None => None,
+            Source::Entry(entry) => Some(from_entry(entry)),
+            Source::Helper(helper) => {
+                let answer = run_helper(helper, "get", registry).await?;
+                answer.as_ref().map(from_answer)
+            }
+        };
+        let found = found.filter(|it| *it != DockerCredentials::default());
+        Ok(found.map(|found| DockerCredentials {
+            serveraddress: Some(registry.to_owned()),
+            ..found
+        }))
+    }
 }
 
 /// The registry of an image, as Docker's configuration names it.
@@ -94,128 +156,75 @@ fn registry(image: &str) -> &str {
     }
 }
 
-fn source(config: &Config, registry: &str) -> Source {
-    if let Some(helper) = config.cred_helpers.get(registry) {
-        return Source::Helper(helper.clone());
+/// The entry of `auths` with this key, or else with a URL of the same host.
+fn find_entry<'a>(config: &'a Value, registry: &str) -> Option<&'a Value> {
+    fn host(name: &str) -> Option<&str> {
+        let name = name.split_once("://").map_or(name, |(_, rest)| rest);
+        name.split('/').next()
     }
-    let bare = |name: &str| {
-        let name = name
-            .trim_start_matches("https://")
-            .trim_start_matches("http://");
-        name.split('/').next().unwrap_or(name).to_owned()
-    };
-    let known = config.auths.keys().find(|name| *name == registry);
-    let known = known.or_else(|| {
-        config
-            .auths
-            .keys()
-            .find(|name| bare(name) == bare(registry))
-    });
-    match (&config.creds_store, known) {
-        (Some(store), _) => Source::Helper(store.clone()),
-        (None, Some(name)) => Source::File(name.clone()),
-        (None, None) => Source::None,
-    }
-}
-
-async fn credentials(config: &Config, registry: &str) -> Result<Option<DockerCredentials>> {
-    match source(config, registry) {
-        Source::None => Ok(None),
-        Source::Helper(helper) => ask(&helper, registry).await,
-        Source::File(name) => Ok(config
-            .auths
-            .get(&name)
-            .and_then(|auth| from_file(auth, registry))),
-    }
-}
-
-fn from_file(auth: &Auth, registry: &str) -> Option<DockerCredentials> {
-    let empty = |text: &Option<String>| text.as_deref().is_none_or(str::is_empty);
-    if empty(&auth.auth) && empty(&auth.username) && empty(&auth.identitytoken) {
-        return None;
-    }
-    let (mut username, mut password) = (auth.username.clone(), auth.password.clone());
-    if let Some(pair) = auth.auth.as_deref().and_then(decode)
-        && let Some((user, word)) = pair.split_once(':')
-    {
-        username = Some(user.to_owned());
-        password = Some(word.trim_end_matches('\0').to_owned());
-    }
-    Some(DockerCredentials {
-        username,
-        password,
-        identitytoken: auth.identitytoken.clone(),
-        serveraddress: Some(registry.to_owned()),
-        ..DockerCredentials::default()
+    let auths = field(config, "auths").as_object()?;
+    auths.get(registry).or_else(|| {
+        let found = auths.iter().find(|(name, _)| host(name) == host(registry));
+        found.map(|(_, entry)| entry)
     })
 }
 
-/// Asks `docker-credential-HELPER get`. A helper that knows nothing is no error.
-async fn ask(helper: &str, registry: &str) -> Result<Option<DockerCredentials>> {
-    #[derive(Deserialize)]
-    #[serde(rename_all = "PascalCase")]
-    struct Answer {
-        username: String,
-        secret: String,
-    }
-    let program = format!("docker-credential-{helper}");
-    let mut command = Command::new(&program);
-    command.arg("get");
-    let collected = process::Collect::default();
-    let input = banquet_sdk::Stdin::bytes(registry);
-    let status = process::run(command, &input, &collected).await.map_err(|error| {
-        error.hint(format!(
-            "Your Docker configuration names {program} for {registry}: install it, or take it out of config.json."
-        ))
-    })?;
-    let (out, err) = collected.into_parts();
-    if !status.success() {
-        let said = format!("{out}{err}");
-        if said.to_lowercase().contains("credentials not found") {
-            return Ok(None);
-        }
-        return Err(Error::machine(format!(
-            "{program} get {registry}: {}",
-            said.trim()
-        )));
-    }
-    let answer: Answer = serde_json::from_str(&out)
-        .map_err(|error| Error::machine(format!("{program} get {registry}: {error}")))?;
-    let mut credentials = DockerCredentials {
-        serveraddress: Some(registry.to_owned()),
+fn from_entry(entry: &Value) -> DockerCredentials {
+    let get = |key| text(entry, key).map(String::from);
+    let (username, password) = text(entry, "auth").and_then(decode_auth).unzip();
+    DockerCredentials {
+        username: username.or_else(|| get("username")),
+        password: password.or_else(|| get("password")),
+        identitytoken: get("identitytoken"),
+        registrytoken: get("registrytoken"),
         ..DockerCredentials::default()
-    };
-    // Helpers mark an identity token by this user name.
-    if answer.username == "<token>" {
-        credentials.identitytoken = Some(answer.secret);
-    } else {
-        credentials.username = Some(answer.username);
-        credentials.password = Some(answer.secret);
     }
-    Ok(Some(credentials))
 }
 
-/// Standard base64, with or without padding.
-fn decode(text: &str) -> Option<String> {
-    let mut bytes = Vec::with_capacity(text.len() * 3 / 4);
-    let (mut buffer, mut bits) = (0_u32, 0);
-    for c in text.trim().trim_end_matches('=').bytes() {
-        let value = match c {
-            b'A'..=b'Z' => c - b'A',
-            b'a'..=b'z' => c - b'a' + 26,
-            b'0'..=b'9' => c - b'0' + 52,
-            b'+' | b'-' => 62,
-            b'/' | b'_' => 63,
-            _ => return None,
-        };
-        buffer = (buffer << 6) | u32::from(value);
-        bits += 6;
-        if bits >= 8 {
-            bits -= 8;
-            bytes.push(u8::try_from((buffer >> bits) & 0xff).ok()?);
-        }
+/// User and password. The `base64` command wraps long values, so line breaks are skipped.
+fn decode_auth(auth: &str) -> Option<(String, String)> {
+    let auth = auth.replace(['\r', '\n', ' ', '='], "");
+    let auth = auth.replace('-', "+").replace('_', "/");
+    let pair = String::from_utf8(STANDARD_NO_PAD.decode(auth).ok()?).ok()?;
+    let (user, password) = pair.split_once(':')?;
+    Some((user.into(), password.trim_matches('\0').into()))
+}
+
+fn from_answer(answer: &Value) -> DockerCredentials {
+    let secret = text(answer, "Secret").map(String::from);
+    match text(answer, "Username") {
+        // Helpers mark an identity token by this user name.
+        Some("<token>") => DockerCredentials {
+            identitytoken: secret,
+            ..DockerCredentials::default()
+        },
+        username => DockerCredentials {
+            username: username.map(String::from),
+            password: secret,
+            ..DockerCredentials::default()
+        },
     }
-    String::from_utf8(bytes).ok()
+}
+
+/// The answer of `docker-credential-HELPER ACTION`; none if it does not know the registry.
+async fn run_helper(helper: &str, action: &str, registry: &str) -> Result<Option<Value>> {
+    let program = format!("docker-credential-{helper}");
+    let failure = |reason: &str| Error::machine(format!("{program} {action} {registry}: {reason}"));
+    let mut command = Command::new(&program);
+    command.arg(action);
+    let collected = process::Collect::default();
+    let status = process::run(command, &Stdin::bytes(registry), &collected).await;
+    let status = status.map_err(|error| failure(&error.message))?;
+    let (out, err) = collected.into_parts();
+    if status.success() {
+        let answer = serde_json::from_str(&out);
+        return answer.map_err(|error| failure(&error.to_string()));
+    }
+    let output = format!("{out}{err}");
+    if output.to_lowercase().contains("credentials not found") {
+        return Ok(None);
+    }
+    Err(failure(output.trim()))
 }
 
 #[cfg(test)]
@@ -223,8 +232,11 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn config(value: serde_json::Value) -> Config {
-        serde_json::from_value(value).unwrap()
+    fn store(file: Value) -> Store {
+        Store {
+            file,
+            variable: Value::Null,
+        }
     }
 
     #[test]
@@ -242,57 +254,45 @@ mod tests {
     }
 
     #[test]
-    fn a_helper_of_the_registry_comes_before_the_store_and_the_store_before_the_file() {
-        let all = config(json!({
-            "auths": {"r.test": {"auth": "dTpw"}},
-            "credHelpers": {"h.test": "special"},
+    fn sources_are_tried_in_the_order_of_the_docker_command() {
+        let entry = json!({"auth": "dTpw"});
+        let mut all = store(json!({
+            "auths": {"https://r.test/v2/": entry},
+            "credHelpers": {"h.test": "special", "r.test": ""},
+            "credsStore": "desktop",
         }));
-        assert_eq!(source(&all, "h.test"), Source::Helper("special".into()));
-        assert_eq!(source(&all, "r.test"), Source::File("r.test".into()));
-        assert_eq!(source(&all, "x.test"), Source::None);
-        let store = config(json!({"credsStore": "desktop"}));
-        assert_eq!(source(&store, "r.test"), Source::Helper("desktop".into()));
-        let url = config(json!({"auths": {"https://r.test/v2/": {"auth": "dTpw"}}}));
-        assert_eq!(
-            source(&url, "r.test"),
-            Source::File("https://r.test/v2/".into())
-        );
+        assert_eq!(all.source("h.test"), Source::Helper("special"));
+        assert_eq!(all.source("x.test"), Source::Helper("desktop"));
+        assert_eq!(all.source("r.test"), Source::Entry(&entry));
+        all.variable = json!({"auths": {"h.test": entry}});
+        assert_eq!(all.source("h.test"), Source::Entry(&entry));
+    }
+
+    #[tokio::test]
+    async fn empty_values_give_no_credentials() {
+        for file in [
+            json!({"credsStore": ""}),
+            json!({"auths": null, "credHelpers": null}),
+            json!({"auths": {"r.test": null}, "credHelpers": {"r.test": null}}),
+            json!({"auths": {"r.test": {"auth": ""}}}),
+        ] {
+            assert_eq!(store(file).credentials("r.test").await.unwrap(), None);
+        }
     }
 
     #[tokio::test]
     async fn user_and_password_from_the_file() {
-        let config = config(json!({"auths": {"r.test": {"auth": "dXNlcjpwYTpzcw=="}}}));
-        let found = credentials(&config, "r.test").await.unwrap().unwrap();
+        let store = store(json!({"auths": {"r.test": {"Auth": "dXNlcjpw\nYTpzcw=="}}}));
+        let found = store.credentials("r.test").await.unwrap().unwrap();
         assert_eq!(found.username.as_deref(), Some("user"));
         assert_eq!(found.password.as_deref(), Some("pa:ss"));
         assert_eq!(found.serveraddress.as_deref(), Some("r.test"));
     }
 
     #[tokio::test]
-    async fn no_configuration_is_no_credentials_and_a_broken_one_is_named() {
-        let dir = tempfile::tempdir().unwrap();
-        assert!(
-            for_image(Some(dir.path()), "debian")
-                .await
-                .unwrap()
-                .is_none()
-        );
-        std::fs::write(dir.path().join("config.json"), "{").unwrap();
-        let error = for_image(Some(dir.path()), "debian").await.unwrap_err();
-        assert!(error.message.contains("config.json"), "{error}");
-    }
-
-    #[tokio::test]
     async fn a_helper_that_is_not_installed_is_named() {
-        let config = config(json!({"credHelpers": {"h.test": "banquet-missing"}}));
-        let error = credentials(&config, "h.test").await.unwrap_err();
-        assert!(error.hints[0].contains("docker-credential-banquet-missing"));
-    }
-
-    #[test]
-    fn base64() {
-        assert_eq!(decode("dTpw").as_deref(), Some("u:p"));
-        assert_eq!(decode("dXNlcjo=").as_deref(), Some("user:"));
-        assert_eq!(decode("!"), None);
+        let store = store(json!({"credHelpers": {"h.test": "banquet-missing"}}));
+        let error = store.credentials("h.test").await.unwrap_err();
+        assert!(error.message.contains("docker-credential-banquet-missing"));
     }
 }

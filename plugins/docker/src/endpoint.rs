@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use banquet_sdk::{Error, Result};
 use serde::Deserialize;
 
+use crate::client_config::{self, ClientConfig};
+
 /// The address of an engine.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Endpoint {
@@ -183,14 +185,7 @@ impl Endpoint {
 }
 
 fn current_context(config: Option<&Path>) -> Option<String> {
-    #[derive(Deserialize)]
-    #[serde(rename_all = "camelCase")]
-    struct File {
-        current_context: Option<String>,
-    }
-    let text = std::fs::read(config?.join("config.json")).ok()?;
-    let file: File = serde_json::from_slice(&text).ok()?;
-    file.current_context.filter(|name| !name.is_empty())
+    client_config::text(&ClientConfig::load(config).root, "currentContext").map(String::from)
 }
 
 /// The engine of a context, which Docker keeps in `contexts/meta/<hash of the name>/meta.json` and

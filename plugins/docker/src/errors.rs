@@ -99,7 +99,7 @@ pub fn explain(endpoint: &Endpoint, doing: &str, error: Bollard) -> Error {
 
 /// Whether the engine's message about a build blames an instruction of the Dockerfile.
 pub fn is_wrong_dockerfile(message: &str) -> bool {
-    const SIGNS: [&str; 8] = [
+    const SIGNS: [&str; 16] = [
         "returned a non-zero code",
         "did not complete successfully",
         "parse error",
@@ -108,6 +108,14 @@ pub fn is_wrong_dockerfile(message: &str) -> bool {
         "file not found in build context",
         "no source files were specified",
         "building at step",
+        "executor failed running",
+        "failed to compute cache key",
+        "failed to calculate checksum",
+        "target stage",
+        "failed to process \"",
+        "circular dependency",
+        "unsupported mount type",
+        "invalid chmod",
     ];
     let message = message.to_lowercase();
     SIGNS.iter().any(|sign| message.contains(sign)) && !is_network_error(&message)

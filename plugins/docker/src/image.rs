@@ -5,20 +5,18 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::{Context, Error, Identity, Result};
-use bollard::models::CreateImageInfo;
-use bollard::query_parameters::CreateImageOptionsBuilder;
-use futures::StreamExt;
 use tokio::sync::OnceCell;
 
-use crate::endpoint::Surroundings;
 use crate::engine::Engine;
+use crate::pull::{Hold, Pulls, Reference};
 use crate::settings::{Pull, Settings};
 use crate::spec::Spec;
-use crate::{build, credentials, prepare, snapshot};
+use crate::{build, prepare, snapshot};
 
 /// What this process has pulled or built already. Each image is worked on by one call at a time.
 #[derive(Debug, Default)]
 pub struct Images {
+    pub pulls: Pulls,
     /// By engine and name: the name under which it is there.
     turns: Mutex<HashMap<(String, String), Turn>>,
     /// What is to be built, read once a run: by run, project and recipe.
@@ -41,11 +39,7 @@ impl Images {
             {
                 return Ok(tag.clone());
             }
-            if settings.dockerfile.is_none() && engine.asked.inspect_image(&plan.tag).await.is_err()
-            {
-                self.ensure_base(engine, cx, settings).await?;
-            }
-            let tag = build::run(engine, cx, settings, &plan).await?;
+            let tag = self.build(engine, cx, settings, &plan).await?;
             *done = Some(tag.clone());
             return Ok(tag);
         }
@@ -87,13 +81,47 @@ impl Images {
         self.ensure(engine, cx, spec).await
     }
 
-    /// Pulls a missing base image. The builder would do so even with `pull: never`.
-    async fn ensure_base(&self, engine: &Engine, cx: &Context, settings: &Settings) -> Result<()> {
-        let base = settings.image(&cx.identity.platform);
-        if base != "scratch" && snapshot::inspect(engine, &base).await?.is_none() {
-            self.pull(engine, cx, settings, &base).await?;
+    /// Builds the image of `plan` unless the engine has it, from bases of the right platform.
+    async fn build(
+        &self,
+        engine: &Engine,
+        cx: &Context,
+        settings: &Spec,
+        plan: &build::Plan,
+    ) -> Result<String> {
+        if build::is_up_to_date(engine, cx, settings, &plan.tag).await {
+            return Ok(plan.tag.clone());
         }
-        Ok(())
+        let (traits, policy) = (self.pulls.traits(engine).await?, settings.pull());
+        let uses_buildkit = plan.uses_buildkit(&traits, settings)?;
+        let bases = plan.bases(&traits, settings);
+        // The other builders pull by themselves, but even with `pull: never`.
+        if uses_buildkit || settings.dockerfile.is_none() {
+            for base in &bases {
+                if (uses_buildkit && policy == Pull::Always)
+                    || snapshot::inspect(engine, &base.name).await?.is_none()
+                {
+                    self.pulls.pull(engine, cx, policy, base).await?;
+                }
+            }
+        }
+        let mut holds = Vec::new();
+        for base in &bases {
+            holds.push(self.pulls.hold(engine, cx, policy, base).await?);
+        }
+        build::run(engine, cx, settings, plan, &traits).await
+    }
+
+    /// Makes the name `image` mean the platform of `settings`, until the result is dropped.
+    pub async fn hold(
+        &self,
+        engine: &Engine,
+        cx: &Context,
+        settings: &Settings,
+        image: &str,
+    ) -> Result<Hold> {
+        let image = Reference::new(image, settings);
+        self.pulls.hold(engine, cx, settings.pull(), &image).await
     }
 
     /// The name of an image that the engine turned out not to have, now that it is there: `image`
@@ -104,12 +132,13 @@ impl Images {
         cx: &Context,
         settings: &Spec,
         image: String,
-    ) -> Result<String> {
+    ) -> Result<(String, Option<Hold>)> {
         if settings.is_built() {
-            return self.ensure(engine, cx, settings).await;
+            return Ok((self.ensure(engine, cx, settings).await?, None));
         }
         self.pull(engine, cx, settings, &image).await?;
-        Ok(image)
+        let hold = self.hold(engine, cx, settings, &image).await?;
+        Ok((image, Some(hold)))
     }
 
     /// What instances of `platform` with these settings are made from. The context is read once a
@@ -139,7 +168,7 @@ impl Images {
         planned.get_or_try_init(reading).await.cloned()
     }
 
-    /// Pulls `image`, once a process.
+    /// Pulls `image`, once a process and platform.
     pub async fn pull(
         &self,
         engine: &Engine,
@@ -147,114 +176,13 @@ impl Images {
         settings: &Settings,
         image: &str,
     ) -> Result<()> {
-        if settings.pull() == Pull::Never {
-            return Err(Error::config(
-                "/image",
-                format!("the engine has no image {image} and pull is never"),
-            )
-            .hint(format!(
-                "Build it (docker build -t {image} .), load it (docker load), or set pull: missing."
-            )));
-        }
-        let turn = self.turn(engine, image);
-        let mut done = turn.lock().await;
-        if done.is_none() {
-            pull(engine, cx, settings, image).await?;
-            *done = Some(image.to_owned());
-        }
-        Ok(())
+        let image = Reference::new(image, settings);
+        self.pulls.pull(engine, cx, settings.pull(), &image).await
     }
 
     fn turn(&self, engine: &Engine, name: &str) -> Turn {
         let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
         let key = (engine.endpoint.host.clone(), name.to_owned());
         turns.entry(key).or_default().clone()
-    }
-}
-
-async fn pull(engine: &Engine, cx: &Context, settings: &Settings, image: &str) -> Result<()> {
-    let doing = format!("pull the image {image}");
-    let config = Surroundings::real().docker_config();
-    let credentials = credentials::for_image(config.as_deref(), image)
-        .await
-        .map_err(|error| error.while_doing(&doing))?;
-    cx.note(format!("pulling the image {image}")).await;
-    let tagged = with_tag(image);
-    let mut options = CreateImageOptionsBuilder::default().from_image(&tagged);
-    if let Some(platform) = settings.platform() {
-        options = options.platform(platform);
-    }
-    let stream = engine
-        .docker
-        .create_image(Some(options.build()), None, credentials);
-    futures::pin_mut!(stream);
-    let mut progress = Progress::default();
-    while let Some(info) = stream.next().await {
-        let info = info.map_err(engine.doing(&doing))?;
-        if let Some(line) = progress.line(&info) {
-            cx.note(line).await;
-        }
-    }
-    Ok(())
-}
-
-/// Without a tag or digest the API would pull every tag that there is.
-fn with_tag(image: &str) -> String {
-    let name = image.rsplit('/').next().unwrap_or(image);
-    if name.contains([':', '@']) {
-        image.to_owned()
-    } else {
-        format!("{image}:latest")
-    }
-}
-
-/// Keeps the lines of a pull worth showing: each layer's state once, no progress bars.
-#[derive(Default)]
-struct Progress(HashMap<String, String>);
-
-impl Progress {
-    fn line(&mut self, info: &CreateImageInfo) -> Option<String> {
-        let status = info.status.clone()?;
-        let Some(layer) = info.id.clone() else {
-            return Some(status);
-        };
-        let shown = ["Pull complete", "Already exists", "Pulling from"];
-        if !shown.iter().any(|word| status.starts_with(word)) {
-            return None;
-        }
-        let before = self.0.insert(layer.clone(), status.clone());
-        (before.as_ref() != Some(&status)).then(|| format!("{layer}: {status}"))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn one_tag_is_pulled() {
-        for (image, wanted) in [
-            ("debian", "debian:latest"),
-            ("debian:12", "debian:12"),
-            ("host:5000/app", "host:5000/app:latest"),
-            ("app@sha256:ab", "app@sha256:ab"),
-        ] {
-            assert_eq!(with_tag(image), wanted);
-        }
-    }
-
-    #[test]
-    fn a_pull_is_reported_without_its_bars() {
-        let mut progress = Progress::default();
-        let info = |id: Option<&str>, status: &str| CreateImageInfo {
-            id: id.map(Into::into),
-            status: Some(status.into()),
-            ..CreateImageInfo::default()
-        };
-        assert_eq!(progress.line(&info(Some("a"), "Downloading")), None);
-        let done = info(Some("a"), "Pull complete");
-        assert_eq!(progress.line(&done).as_deref(), Some("a: Pull complete"));
-        assert_eq!(progress.line(&done), None);
-        assert!(progress.line(&info(None, "Status: Downloaded")).is_some());
     }
 }

@@ -106,8 +106,9 @@ pub fn of_stage(origin: &Origin) -> String {
     format!("LABEL {IMAGE_PROJECT}=\"{project}\" {IMAGE_SOURCE}=\"{source}\"")
 }
 
-/// A last line of a Dockerfile with all labels of the image. It is one step of the build, whereas
-/// the builder makes a step of each label in the request.
+/// A last line of a Dockerfile with all labels of the image. Labels in the request would not do: the
+/// classic builder makes a step of each, Podman puts them on unfinished images too, and BuildKit
+/// leaves them out of the history.
 pub fn of_last_step(origin: &Origin) -> String {
     let labels: BTreeMap<_, _> = of_image(origin).into_iter().collect();
     let labels = labels.iter().map(|(label, value)| {
@@ -117,8 +118,7 @@ pub fn of_last_step(origin: &Origin) -> String {
     format!("LABEL {}\n", labels.collect::<Vec<_>>().join(" "))
 }
 
-/// Whether the `instruction` of a layer sets a label of our images. A build ends with one such layer
-/// for each label, in the order of their names.
+/// Whether the `instruction` of a layer sets a label of our images. A build ends with such a layer.
 pub fn is_of_our_build(instruction: &str) -> bool {
     ALL_OF_IMAGES
         .iter()

@@ -256,7 +256,11 @@ pub async fn orphans(engine: &Engine, cx: &Context) -> Result<Vec<Orphan>> {
         .await
         .map_err(engine.doing("list images"))?;
     let is_lost = |name: &String| {
-        name.strip_prefix(&prefix)
+        // Podman adds a registry to short names.
+        let short = name.trim_start_matches("docker.io/library/");
+        let short = short.trim_start_matches("localhost/");
+        short
+            .strip_prefix(&prefix)
             .and_then(|tag| tag.get(..16))
             .is_some_and(|id| !Disk::is_known(&cx.kitchen_dir, id))
     };

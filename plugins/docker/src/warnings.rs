@@ -59,7 +59,6 @@ pub fn of_driver(cx: &Context, spec: &Spec) -> Vec<Error> {
         warn("ipv6", "the network of a cluster has IPv4 only", hint);
     }
     warnings.extend(ssh_without_network(cx, spec));
-    warnings.extend(dockerfile_for_buildkit(cx, spec));
     warnings
 }
 
@@ -67,24 +66,6 @@ fn ssh_without_network(cx: &Context, spec: &Spec) -> Option<Error> {
     let is_affected = cx.plugins.transport == "ssh" && spec.has_login() && !spec.has_own_network();
     let message = "sshd is not started in a container without a `network` of its own";
     is_affected.then(|| Error::config("/network", message).hint("Use the transport `docker`."))
-}
-
-/// kitchen-docker builds with the `docker` command, which uses BuildKit today.
-fn dockerfile_for_buildkit(cx: &Context, spec: &Spec) -> Option<Error> {
-    let text = std::fs::read_to_string(cx.root.join(spec.dockerfile.as_ref()?)).ok()?;
-    let feature = buildkit_feature(&text)?;
-    let message =
-        format!("the `dockerfile` uses `{feature}`, which Docker's classic builder lacks");
-    Some(
-        Error::config("/dockerfile", message)
-            .hint("Run `docker build` yourself, and name its result in `image`."),
-    )
-}
-
-fn buildkit_feature(dockerfile: &str) -> Option<&str> {
-    let pattern = r"(?mi)^\s*((?:RUN|COPY|ADD)(?: +--\S+)*? +(?:--(?:mount|chmod|link|network|checksum)\b|<<))";
-    let found = regex::Regex::new(pattern).ok()?.captures(dockerfile)?;
-    Some(found.get(1)?.as_str())
 }
 
 /// For the transport `docker_cli`.
@@ -112,24 +93,6 @@ mod tests {
 
     use super::*;
     use crate::spec::tests::context;
-
-    #[test]
-    fn features_of_buildkit_are_recognized() {
-        for (text, expected) in [
-            (
-                "FROM a\nRUN --mount=type=cache,target=/c make",
-                Some("RUN --mount"),
-            ),
-            (
-                "COPY --chown=a --chmod=755 a /a",
-                Some("COPY --chown=a --chmod"),
-            ),
-            ("RUN <<END\nid\nEND", Some("RUN <<")),
-            ("COPY --from=b a /a\nRUN docker run --mount x", None),
-        ] {
-            assert_eq!(buildkit_feature(text), expected, "{text}");
-        }
-    }
 
     #[test]
     fn only_settings_without_effect_are_reported() {

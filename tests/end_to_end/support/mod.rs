@@ -5,6 +5,8 @@
 
 mod project;
 mod ran;
+#[cfg(target_os = "linux")]
+pub mod registry;
 mod remains;
 mod running;
 
@@ -51,6 +53,8 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "bash" => succeeds("bash", &["--version"]),
         "curl" => succeeds("curl", &["--version"]),
         "make" => succeeds("make", &["--version"]),
+        "podman" => succeeds("podman", &["--version"]),
+        "registry" => succeeds("docker-registry", &["--version"]),
         "docker" => images(&["busybox", "debian-redis"]),
         "ansible" => succeeds("ansible-playbook", &["--version"]),
         "vagrant" => succeeds("vagrant", &["--version"]).and_then(|()| images(&["debian-vagrant"])),

@@ -1,12 +1,11 @@
 //! The text of a Dockerfile: what the section adds to it, and the labels of every stage.
 
-use std::collections::VecDeque;
-
 use banquet_erb::Environment;
 use banquet_sdk::{Context, Error, Result};
-use regex::Regex;
 use serde_json::{Map, Value, json};
 
+use super::instructions::{self, mount_option};
+use super::stages::Stages;
 use crate::flavor::Flavor;
 use crate::prepare::key::KeyFiles;
 use crate::spec::Spec;
@@ -132,86 +131,59 @@ fn ruby(value: &Value) -> String {
 /// `text` with `line` after each `FROM`: what a build leaves behind when it is killed bears the
 /// labels of the stage that it was in.
 pub fn with_each_stage(text: &str, line: &str) -> String {
-    let escape = escape(text);
-    let mut reader = Reader::default();
-    let mut out = String::with_capacity(text.len() + line.len() + 1);
-    for raw in text.split_inclusive('\n') {
-        out.push_str(raw);
-        if reader.ends_instruction(raw, escape) == Some("FROM".into()) {
-            out.push_str(&format!("{line}\n"));
-        }
+    let mut out = text.to_owned();
+    let all = instructions::parse(text);
+    for from in all.iter().rev().filter(|it| it.keyword == "FROM") {
+        out.insert_str(from.span.end, &format!("{line}\n"));
     }
     out
 }
 
-/// The character that continues a line: that of the directive `# escape=`, which stands above all
-/// else, or the backslash.
-fn escape(text: &str) -> char {
-    let directives = text.lines().map_while(|line| {
-        let (name, value) = line.trim().strip_prefix('#')?.split_once('=')?;
-        Some((name.trim().to_lowercase(), value.trim()))
-    });
-    let mut escapes = directives.filter(|(name, _)| name == "escape");
-    let value = escapes.next().and_then(|(_, value)| value.chars().next());
-    value.unwrap_or('\\')
-}
-
-/// Puts continued lines together and knows here-documents from instructions.
-#[derive(Default)]
-struct Reader {
-    instruction: String,
-    /// The words that end the here-documents, and whether tabs may stand before them.
-    heredocs: VecDeque<(String, bool)>,
-}
-
-impl Reader {
-    /// The instruction that `raw` ends, in capitals.
-    fn ends_instruction(&mut self, raw: &str, escape: char) -> Option<String> {
-        let line = raw.trim_end_matches(['\n', '\r']);
-        if let Some((end, tabs)) = self.heredocs.front() {
-            let line = if *tabs {
-                line.trim_start_matches('\t')
-            } else {
-                line
-            };
-            if line == end {
-                self.heredocs.pop_front();
-            }
-            return None;
-        }
-        let trimmed = line.trim();
-        if trimmed.is_empty() || trimmed.starts_with('#') {
-            return None;
-        }
-        let continued = trimmed
-            .strip_suffix(escape)
-            .filter(|it| !it.ends_with(escape));
-        self.instruction.push_str(continued.unwrap_or(trimmed));
-        if continued.is_some() {
-            return None;
-        }
-        let instruction = std::mem::take(&mut self.instruction);
-        let word = instruction.split_whitespace().next()?.to_ascii_uppercase();
-        if ["RUN", "COPY", "ADD"].contains(&word.as_str()) {
-            self.heredocs = heredocs(&instruction);
-        }
-        Some(word)
+/// `text` with `line` as the last step of the stage that is built.
+pub fn with_last_step(text: &str, target: Option<&str>, line: &str) -> String {
+    let mut out = text.to_owned();
+    if let Some(end) = Stages::new(&instructions::parse(text), target).end_of_target() {
+        out.insert_str(end, line);
     }
+    out
 }
 
-fn heredocs(instruction: &str) -> VecDeque<(String, bool)> {
-    let Ok(pattern) = Regex::new(r#"(?:^|[^<])<<(-?)["']?([A-Za-z_][A-Za-z0-9_]*)["']?"#) else {
-        return VecDeque::new();
-    };
-    let found = pattern.captures_iter(instruction);
-    found
-        .map(|found| (found[2].to_owned(), &found[1] == "-"))
-        .collect()
+/// `text` without the mounts of secrets and ssh agents that are not `required`. `docker build` skips
+/// them if it is given none, but BuildKit fails if it has no client to ask.
+pub fn without_optional_secrets(text: &str) -> String {
+    let mut out = text.to_owned();
+    for instruction in instructions::parse(text).iter().rev() {
+        let mut lines = text[instruction.span.clone()].to_owned();
+        for mount in instruction.flag_values("mount") {
+            if matches!(mount_option(mount, "type"), Some("secret" | "ssh"))
+                && matches!(mount_option(mount, "required"), None | Some("false"))
+            {
+                let flag = format!("--mount={mount}");
+                let mut places = lines
+                    .match_indices(&flag)
+                    .map(|(at, _)| at..at + flag.len());
+                let ends_word = |c: char| c.is_whitespace() || c == '\\';
+                if let Some(place) = places.find(|it| lines[it.end..].starts_with(ends_word)) {
+                    lines.replace_range(place, "");
+                }
+            }
+        }
+        out.replace_range(instruction.span.clone(), &lines);
+    }
+    out
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_optional_secrets_are_removed() {
+        let kept = "RUN --mount=type=ssh,required --mount=target=/a";
+        let text = format!("{kept} --mount=type=ssh \\\n --mount=id=a,type=secret make\n");
+        let expected = format!("{kept}  \\\n  make\n");
+        assert_eq!(without_optional_secrets(&text), expected);
+    }
 
     #[test]
     fn every_stage_is_labelled_and_nothing_else() {

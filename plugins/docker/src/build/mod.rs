@@ -1,10 +1,16 @@
-//! Images that are built from a Dockerfile: the context as a tar archive, the classic builder.
+//! Images that are built from a Dockerfile: the context as a tar archive, sent to the classic
+//! builder, to BuildKit or to Podman.
 //!
 //! The image's tag is a hash of all that goes into it, so that an image is built once however many
 //! members, runs and commands want it, and anew as soon as something changes.
 
+mod buildkit;
 mod dockerfile;
+mod features;
 mod ignore;
+mod instructions;
+mod progress;
+mod stages;
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -17,21 +23,24 @@ use banquet_sdk_tools::container::archive::{self, Keep};
 use banquet_sdk_tools::process;
 use bollard::models::ImageInspect;
 use bollard::query_parameters::{BuildImageOptions, BuildImageOptionsBuilder};
-use futures::StreamExt;
+use futures::{Stream as AsyncStream, StreamExt, TryStreamExt};
 use serde_json::json;
 use tokio_util::io::ReaderStream;
 
 use crate::credentials;
-use crate::endpoint::Surroundings;
 use crate::engine::Engine;
 use crate::labels::{self, Origin};
+use crate::platform::{EngineTraits, Platform};
+use crate::pull::Reference;
 use crate::settings::{BuildContext, Pull};
 use crate::spec::Spec;
-use crate::{built, prepare, turn};
+use crate::{built, prepare, proxies, turn};
 
 use crate::errors::{is_network_error, is_wrong_dockerfile};
 use crate::labels::repository;
+use features::Features;
 use ignore::Ignored;
+use stages::Stages;
 
 /// The Dockerfile's name in the archive: its own may be ignored, outside of the context, or made up.
 const DOCKERFILE: &str = ".banquet.Dockerfile";
@@ -42,6 +51,7 @@ pub struct Plan {
     /// Name of the image.
     pub tag: String,
     origin: Origin,
+    features: Features,
     inputs: Arc<Inputs>,
 }
 
@@ -106,9 +116,10 @@ impl Plan {
     pub fn of(cx: &Context, settings: &Spec, platform: &str) -> Result<Self> {
         let origin = origin(cx, settings, platform);
         let mut text = dockerfile::text(cx, settings, &settings.image(platform))?;
-        if settings.image_preparation().is_some() {
-            text.push_str(&labels::of_last_step(&origin));
-        }
+        let target = settings.build_target.as_deref();
+        let features = Features::of(&text, target, &settings.build_args.0);
+        text = dockerfile::with_last_step(&text, target, &labels::of_last_step(&origin));
+        text = dockerfile::without_optional_secrets(&text);
         let directory = match (&settings.dockerfile, &settings.build_context) {
             (_, Some(BuildContext::Directory(path))) => Some(cx.root.join(path)),
             (_, Some(BuildContext::Whether(false))) | (None, _) => None,
@@ -130,8 +141,30 @@ impl Plan {
         Ok(Self {
             tag: inputs.packed(std::io::sink())?,
             origin,
+            features,
             inputs: Arc::new(inputs),
         })
+    }
+
+    /// Whether this engine builds it with BuildKit. Fails if the engine cannot build it correctly.
+    pub fn uses_buildkit(&self, engine: &EngineTraits, settings: &Spec) -> Result<bool> {
+        let network = settings.build_network.as_deref();
+        self.features.choose_buildkit(engine, network)
+    }
+
+    /// The images that the Dockerfile uses, each name once, in the order of their keys.
+    pub fn bases(&self, engine: &EngineTraits, settings: &Spec) -> Vec<Reference> {
+        let all = instructions::parse(&self.inputs.text);
+        let stages = Stages::new(&all, settings.build_target.as_deref());
+        let arguments = &settings.build_args.0;
+        let mut images = stages.images(arguments, &engine.platform, settings.platform());
+        images.extend(self.features.frontend.clone().map(|name| Reference {
+            name,
+            platform: None,
+        }));
+        images.sort_by_key(Reference::key);
+        images.dedup_by_key(|it| it.key());
+        images
     }
 
     /// The archive that the engine is sent, and the name of what is built from it: another than
@@ -186,19 +219,36 @@ impl Inputs {
 
 /// Builds the image of `plan` unless the engine has it; gives its name. Whoever else wants one from
 /// the same Dockerfile waits, also another kitchen.
-pub async fn run(engine: &Engine, cx: &Context, settings: &Spec, plan: &Plan) -> Result<String> {
-    let may_be_there = settings.use_cache != Some(false) && settings.pull() != Pull::Always;
-    if may_be_there && is_up_to_date(engine, cx, settings, &plan.tag).await {
-        return Ok(plan.tag.clone());
-    }
+pub async fn run(
+    engine: &Engine,
+    cx: &Context,
+    settings: &Spec,
+    plan: &Plan,
+    traits: &EngineTraits,
+) -> Result<String> {
     let _turn = turn::take(cx, &plan.origin.source).await?;
     let (archive, tag) = plan.archive().await?;
     let before = engine.asked.inspect_image(&tag).await.ok();
-    if may_be_there && before.is_some() && is_up_to_date(engine, cx, settings, &tag).await {
+    if before.is_some() && is_up_to_date(engine, cx, settings, &tag).await {
         return Ok(tag);
     }
     cx.note(format!("building the image {tag}")).await;
-    if let Err(error) = send(engine, cx, options(settings, &plan.origin, &tag), archive).await {
+    let mut options = options(engine, traits, settings, plan, &tag);
+    let built = if plan.uses_buildkit(traits, settings)? {
+        // A frontend with a language of its own has no step for the labels.
+        options.labels = Some(labels::of_image(&plan.origin));
+        // The bases are pulled already, and BuildKit has no credentials.
+        options.pull = None;
+        follow(
+            engine,
+            cx,
+            buildkit::build(&engine.docker, options, archive),
+        )
+        .await
+    } else {
+        send(engine, cx, options, archive).await
+    };
+    if let Err(error) = built {
         if prepare::is_failure(&error) {
             built::remove_unfinished(engine, &plan.origin).await?;
         }
@@ -208,8 +258,12 @@ pub async fn run(engine: &Engine, cx: &Context, settings: &Spec, plan: &Plan) ->
     Ok(tag)
 }
 
-/// Whether the engine has the image `tag`, and its base was not replaced after the build.
-async fn is_up_to_date(engine: &Engine, cx: &Context, settings: &Spec, tag: &str) -> bool {
+/// Whether the engine has the image `tag`, the settings allow its use, and its base was not replaced
+/// after the build.
+pub async fn is_up_to_date(engine: &Engine, cx: &Context, settings: &Spec, tag: &str) -> bool {
+    if settings.use_cache == Some(false) || settings.pull() == Pull::Always {
+        return false;
+    }
     let Ok(image) = engine.asked.inspect_image(tag).await else {
         return false;
     };
@@ -223,32 +277,45 @@ async fn is_up_to_date(engine: &Engine, cx: &Context, settings: &Spec, tag: &str
     else {
         return true;
     };
+    // The name of the base means another platform at the moment.
+    if !Platform::of_image(&base).matches(&Platform::of_image(&image)) {
+        return true;
+    }
     let created = |it: &ImageInspect| it.created.as_ref()?.parse::<jiff::Timestamp>().ok();
     let layers = |it: ImageInspect| it.root_fs.and_then(|it| it.layers).unwrap_or_default();
     created(&base) <= created(&image) && layers(image).starts_with(&layers(base))
 }
 
-/// Sends the archive to the engine, and shows the output of the build.
+/// Builds with the classic builder, or with Podman.
 async fn send(
     engine: &Engine,
     cx: &Context,
     options: BuildImageOptions,
     archive: File,
 ) -> Result<()> {
-    let config = Surroundings::real().docker_config();
-    let credentials = credentials::all(config.as_deref()).await?;
     let body = ReaderStream::with_capacity(tokio::fs::File::from_std(archive), 64 * 1024);
-    let stream = engine.docker.build_image(
+    let client = credentials::client(&engine.docker);
+    let stream = client.build_image(
         options,
-        Some(credentials),
+        Some(credentials::all(cx).await),
         Some(bollard::body_try_stream(body)),
     );
-    futures::pin_mut!(stream);
+    let output = stream.map_ok(|info| info.stream.unwrap_or_default());
+    follow(engine, cx, output).await
+}
+
+/// Shows the output of a build until it ends.
+async fn follow(
+    engine: &Engine,
+    cx: &Context,
+    output: impl AsyncStream<Item = Result<String, bollard::errors::Error>>,
+) -> Result<()> {
+    futures::pin_mut!(output);
     let mut lines = process::LineSplitter::default();
     let mut saw_network_error = false;
-    while let Some(info) = stream.next().await {
-        let info = info.map_err(|error| build_error(engine, error, saw_network_error))?;
-        for text in lines.push(info.stream.unwrap_or_default().as_bytes()) {
+    while let Some(piece) = output.next().await {
+        let piece = piece.map_err(|error| build_error(engine, error, saw_network_error))?;
+        for text in lines.push(piece.as_bytes()) {
             saw_network_error |= is_network_error(&text);
             show(cx, text).await;
         }
@@ -265,13 +332,37 @@ fn build_error(engine: &Engine, error: bollard::errors::Error, saw_network_error
     if !saw_network_error && is_wrong_dockerfile(&error.message) {
         error.kind = banquet_sdk::ErrorKind::Config;
     }
+    if error.message.contains("no active session") {
+        error.kind = banquet_sdk::ErrorKind::Config;
+        return error.hint(
+            "The kitchen gives BuildKit no secrets, ssh agent or credentials. If an image is \
+             missing, pull it first. Otherwise run `docker build` yourself, and name its result in `image`.",
+        );
+    }
     error
 }
 
-fn options(settings: &Spec, origin: &Origin, tag: &str) -> BuildImageOptions {
+fn options(
+    engine: &Engine,
+    traits: &EngineTraits,
+    settings: &Spec,
+    plan: &Plan,
+    tag: &str,
+) -> BuildImageOptions {
     let cached = settings.use_cache.unwrap_or(true);
     let mut arguments: HashMap<String, String> = settings.proxies().into_iter().collect();
-    arguments.extend(settings.build_args.0.clone());
+    let own = &settings.build_args.0;
+    arguments.extend(proxies::defaults(settings, &engine.endpoint, own));
+    if traits.is_podman {
+        // Podman 4 leaves them empty in a build through the API, and warns of unused arguments.
+        let automatic = stages::platform_arguments(&traits.platform, settings.platform());
+        arguments.extend(
+            automatic
+                .into_iter()
+                .filter(|(name, _)| plan.inputs.text.contains(name)),
+        );
+    }
+    arguments.extend(own.clone());
     let mut options = BuildImageOptionsBuilder::default()
         .dockerfile(DOCKERFILE)
         .t(tag)
@@ -279,9 +370,6 @@ fn options(settings: &Spec, origin: &Origin, tag: &str) -> BuildImageOptions {
         .forcerm(true)
         .nocache(!cached)
         .buildargs(&arguments);
-    if settings.image_preparation().is_none() {
-        options = options.labels(&labels::of_image(origin));
-    }
     if settings.pull() == Pull::Always {
         options = options.pull("true");
     }
@@ -424,7 +512,7 @@ mod tests {
         let lines: Vec<&str> = plan.inputs.text.lines().collect();
         assert_eq!(lines[0], "FROM debian:12");
         assert!(lines[1].starts_with("LABEL org.banquet.image.project=\"P-1\""));
-        assert_eq!(lines[2..], ["ENV A=1", "RUN true", "RUN id"]);
+        assert_eq!(lines[2..5], ["ENV A=1", "RUN true", "RUN id"]);
     }
 
     #[test]
@@ -443,7 +531,10 @@ mod tests {
         let made = plan(root.path(), section).unwrap();
         let lines: Vec<&str> = made.inputs.text.lines().collect();
         assert_eq!(lines[0], "FROM debian:12");
-        assert_eq!(lines[2..], ["RUN useradd kitchen", "RUN echo '' it's 50%>"]);
+        assert_eq!(
+            lines[2..4],
+            ["RUN useradd kitchen", "RUN echo '' it's 50%>"]
+        );
         let error = plan(root.path(), json!({"dockerfile": "wrong"})).unwrap_err();
         assert!(error.message.starts_with("wrong:2: "), "{error}");
     }
