@@ -15,7 +15,9 @@ use crate::prepare::login::Login;
 use crate::reach::Reach;
 use crate::snapshot::{RESTORED, Saved};
 use crate::spec::Spec;
-use crate::{attach, binds, build, container, labels, network, project_network, systemd, values};
+use crate::{
+    attach, binds, build, container, labels, network, project_network, proxies, systemd, values,
+};
 
 /// What the members that one process creates have in common.
 #[derive(Debug, Default)]
@@ -71,14 +73,21 @@ impl Shared {
             name: &name,
             network: network.as_deref(),
         };
+        let mut hold = None;
+        if saved.is_none() && !settings.is_built() {
+            let held = self.images.hold(engine, cx, settings, &image).await;
+            hold = Some(held.inspect_err(|_| drop(state.remove(NAME)))?);
+        }
         let mut made = wanted.ask(engine, cx, settings, &image).await;
+        drop(hold);
         if made
             .as_ref()
             .is_err_and(|error| cause(error) == Cause::NoImage && saved.is_none())
         {
             let images = &self.images;
             let brought = images.bring(engine, cx, settings, image).await;
-            image = brought.inspect_err(|_| {
+            let _hold;
+            (image, _hold) = brought.inspect_err(|_| {
                 // Nothing can have been made, so destroy need not look for it.
                 state.remove(NAME);
             })?;
@@ -187,7 +196,9 @@ impl Wanted<'_> {
             name: Some(self.name.to_owned()),
             platform: settings.platform().unwrap_or_default().to_owned(),
         };
-        let adjusted = settings.container_settings(&engine.endpoint);
+        let mut adjusted = settings.container_settings(&engine.endpoint);
+        let proxies = proxies::defaults(settings, &engine.endpoint, &settings.environment());
+        adjusted.env.0.extend(proxies);
         let mut body = container::body(&adjusted, &cx.identity, image, self.network);
         if let Some(network) = self.network.filter(|it| container::is_user_defined(it)) {
             let endpoint = attach::endpoint(&settings.first_network, cx, settings);
