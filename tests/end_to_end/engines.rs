@@ -4,7 +4,7 @@
 use std::os::unix::fs::MetadataExt;
 use std::process::Command;
 
-use crate::support::{Project, RemoteEngine, ask_docker, labelled, needs, project_id};
+use crate::support::{Podman, Project, RemoteEngine, ask_docker, labelled, needs, project_id};
 
 const FIXTURE: &str = "fixtures/any-engine";
 const DIRECT: &str = "are reached directly";
@@ -39,7 +39,7 @@ fn assert_nothing_is_left(project: &Project) {
 /// The fixture passes. With a service that dies in the partition, the heartbeat fails it.
 fn assert_right_verdicts(project: &Project, path: &str) {
     project.kitchen("doctor").succeeds().prints(path);
-    project.kitchen("test --destroy=always").succeeds();
+    project.kitchen("test --gate --destroy=always").succeeds();
     let broken = project.read("kitchen.yml").replace(
         "    - heal\n",
         "    - {step: exec web, command: killall httpd && sleep 0.2}\n",
@@ -114,6 +114,20 @@ fn remote_engine_by_ssh() {
         let project = Project::copy_of(FIXTURE).with_engine(&engine);
         assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
     }
+}
+
+#[test]
+fn podman_with_and_without_a_route() {
+    if !has_docker() || !needs("podman") {
+        return;
+    }
+    let podman = Podman::start();
+    let list = "export DOCKER_HOST=$PODMAN; docker ps -aq; docker images -aq; docker network ls -q";
+    let before = podman.shell(list);
+    let project = || Project::copy_of(FIXTURE).env("DOCKER_HOST", &podman.host());
+    assert_right_verdicts(&project().behind(podman.prefix()), DIRECT);
+    assert_right_verdicts(&without_route(project(), ""), THROUGH_HELPER);
+    assert_eq!(podman.shell(list), before);
 }
 
 #[test]

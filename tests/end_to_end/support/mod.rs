@@ -3,6 +3,7 @@
 //! Every project is a directory of its own; what a failed test leaves running is destroyed with it.
 #![allow(clippy::wrong_self_convention, reason = "sentences are chains")]
 
+mod podman;
 mod project;
 mod ran;
 #[cfg(target_os = "linux")]
@@ -15,6 +16,7 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+pub use podman::Podman;
 pub use project::Project;
 pub use ran::Ran;
 pub use remains::{ask_docker, labelled, processes};
