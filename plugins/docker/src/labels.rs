@@ -111,10 +111,9 @@ pub fn of_stage(origin: &Origin) -> String {
 /// leaves them out of the history.
 pub fn of_last_step(origin: &Origin) -> String {
     let labels: BTreeMap<_, _> = of_image(origin).into_iter().collect();
-    let labels = labels.iter().map(|(label, value)| {
-        let quoted = serde_json::json!(value).to_string().replace('$', "\\$");
-        format!("{label}={quoted}")
-    });
+    let labels = labels
+        .iter()
+        .map(|(label, value)| format!("{label}={}", quote(value)));
     format!("LABEL {}\n", labels.collect::<Vec<_>>().join(" "))
 }
 
@@ -128,8 +127,17 @@ pub fn is_of_our_build(instruction: &str) -> bool {
 /// Lines of a Dockerfile that empty every label: what is made from a saved container is not ours.
 pub fn emptied() -> String {
     let all = ALL.into_iter().chain(ALL_OF_IMAGES);
-    let empty: Vec<String> = all.map(|label| format!("{label}=\"\"")).collect();
-    format!("LABEL {}", empty.join(" "))
+    as_changes(all.map(|label| (label, "")))
+}
+
+/// Labels for the `changes` of a commit, one on each line: Podman 4 takes the rest of a line as the value.
+pub fn as_changes<'a>(labels: impl Iterator<Item = (&'a str, &'a str)>) -> String {
+    let lines = labels.map(|(label, value)| format!("LABEL {label}={}", quote(value)));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+fn quote(value: &str) -> String {
+    serde_json::json!(value).to_string().replace('$', "\\$")
 }
 
 /// A filter for lists of the engine: the containers of this project and instance, of any run.

@@ -97,22 +97,18 @@ impl<'a> Image<'a> {
                 container::address(&found, network).unwrap_or_default(),
             ),
         ];
-        let config = ContainerConfig {
-            labels: Some(
-                own.map(|(key, value)| (format!("{LABEL}.{key}"), value))
-                    .into(),
-            ),
-            ..ContainerConfig::default()
-        };
+        // Podman 4 ignores labels in the body of the request.
+        let own = own.map(|(key, value)| (format!("{LABEL}.{key}"), value));
+        let own = labels::as_changes(own.iter().map(|(key, value)| (&**key, &**value)));
         let options = CommitContainerOptionsBuilder::default()
             .container(&found.id.ok_or_else(gone)?)
             .repo(&self.repository)
             .tag(&self.tag)
             .pause(false)
-            .changes(&labels::emptied());
+            .changes(&format!("{}\n{own}", labels::emptied()));
         engine
             .docker
-            .commit_container(options.build(), config)
+            .commit_container(options.build(), ContainerConfig::default())
             .await
             .map(drop)
             .map_err(engine.doing("save the container"))
