@@ -55,7 +55,7 @@ fn as_mount(bind: &str) -> Option<Mount> {
             "cached" | "delegated" | "consistent" => mount.consistency = Some(option.into()),
             // Some options, such as the labels of SELinux, exist only for binds.
             _ => {
-                mount.bind_options.get_or_insert_default().propagation = Some(option.parse().ok()?)
+                mount.bind_options.get_or_insert_default().propagation = Some(option.parse().ok()?);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Writes the list of peers and the hosts file through the engine, whatever user the image has.
 
-use banquet_sdk::{Context, Discard, Exec, Result, Shell};
+use banquet_sdk::{Context, Discard, Exec, ExitStatus, Result, Shell};
 use banquet_sdk_tools::peer_files;
 use banquet_sdk_tools::shell::Commands;
 use bollard::query_parameters::UploadToContainerOptionsBuilder;
@@ -24,7 +24,7 @@ pub async fn write(
     let mut script = Exec::new("exec sh -s").stdin(peer_files::script(list, hosts));
     script.user = Some("0:0".into());
     let status = exec::run(engine, id, Place::default(), &script, &Discard).await;
-    if status.is_ok_and(|status| status.success()) {
+    if status.is_ok_and(ExitStatus::success) {
         return Ok(());
     }
     if let Some(entries) = hosts {

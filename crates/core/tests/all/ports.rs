@@ -118,7 +118,7 @@ async fn broken_engine_is_not_an_outage_of_the_service() {
     }
     let step = "{step: run, command: 'bash connect {{peers.web.ports.80}}', expect_failure: true}";
     let script = |root: &Path| {
-        std::fs::write(root.join("connect"), "read line < /dev/tcp/${1/://}").unwrap()
+        std::fs::write(root.join("connect"), "read line < /dev/tcp/${1/://}").unwrap();
     };
     assert_eq!(test(step, script).await.1, None);
     let broken = |root: &Path| {

@@ -103,7 +103,7 @@ async fn relay(mut client: UnixStream, mut channel: Channel) {
         // After an error, the engine's response may still be on its way.
         let _ = tokio::io::copy(&mut from_client, &mut writer).await;
         drop(writer);
-        std::future::pending().await
+        std::future::pending::<()>().await;
     };
     tokio::select! {
         _ = tokio::io::copy(&mut channel.reader, &mut to_client) => {}
