@@ -242,6 +242,83 @@ fn a_heartbeat_through_the_helper_measures_an_outage_and_the_recovery() {
 }
 
 #[test]
+fn a_heartbeat_from_a_member_goes_on_after_its_reboot() {
+    if !has_docker() {
+        return;
+    }
+    let steps = "
+  - converge web
+  - during:
+      heartbeat: {tcp: 'web:8080', from: app, every: 50ms, timeout: 1s, max_outage: 1m}
+    steps: [sleep 200ms, reboot app]";
+    for project in [pair("", steps), without_route(pair("", steps), "")] {
+        project.kitchen("test --destroy=always").succeeds();
+    }
+}
+
+#[test]
+fn a_client_of_a_forwarded_port_waits_for_a_paused_member() {
+    if !has_docker() || !needs("curl") {
+        return;
+    }
+    let steps = "
+  - converge web app
+  - {step: exec web, command: echo up >/tmp/index.html}
+  - pause web
+  - {step: run, command: 'curl -m 0.5 {{peers.web.ports.8080}}', expect_failure: {exit_code: 28}}
+  - concurrent:
+    - {step: run, command: 'curl -fm 100 {{peers.web.ports.8080}} | grep up'}
+    - steps: [sleep 500ms, resume web]";
+    without_route(pair("", steps), "")
+        .kitchen("test --destroy=always")
+        .succeeds();
+}
+
+#[test]
+fn a_published_port_on_another_machine_is_not_an_outage() {
+    if !has_docker() {
+        return;
+    }
+    let steps = "\n  - converge web app\n  - heartbeat: {tcp: 'localhost:PORT', count: 2}";
+    let project = without_route(
+        pair("ports: ['127.0.0.1::8080']", &steps.replace("PORT", "1")),
+        "",
+    );
+    project.kitchen("converge").succeeds();
+    let state = project.read(".kitchen/web-linux.yml");
+    let published = ask_docker(&["port", container_id(&state), "8080"]);
+    let port = published.rsplit(':').next().unwrap();
+    let text = project
+        .read("kitchen.yml")
+        .replace("localhost:1", &format!("localhost:{port}"));
+    project.write("kitchen.yml", &text);
+    let transcript = project.kitchen("verify").exits(3).transcript();
+    assert!(
+        transcript.contains("on the machine of its engine"),
+        "{transcript}"
+    );
+}
+
+#[test]
+fn an_instance_without_a_cluster_has_its_ports() {
+    if !has_docker() || !needs("curl") {
+        return;
+    }
+    for (target, code) in [("{{instance.ports.8080}}", 0), ("$KITCHEN_ADDRESS:8080", 3)] {
+        let text = format!(
+            "driver: {{name: docker, image: 'banquet/busybox:1'}}
+provisioner: {{name: shell, command: httpd -p 8080 -h /etc}}
+verifier: {{name: shell, command: 'curl -f {target}/hostname'}}
+platforms: [{{name: linux}}]
+suites: [{{name: web}}]"
+        );
+        let project = without_route(Project::new().file("kitchen.yml", &text), "");
+        project.kitchen("test --destroy=always").exits(code);
+        assert_nothing_is_left(&project);
+    }
+}
+
+#[test]
 fn large_transfers_pass_through_the_helper_in_both_directions() {
     if !has_docker() || !needs("python3") {
         return;
@@ -306,17 +383,17 @@ fn the_helper_sets_the_same_rules_as_nft() {
     assert_eq!(rules(without_route(pair("", steps), "")), expected);
 }
 
-/// The kitchen's table in the member `web`, without the addresses that differ between runs.
-fn rules_of_web(project: &Project) -> String {
-    let state = project.read(".kitchen/web-linux.yml");
+fn container_id(state: &str) -> &str {
     let id = state
         .lines()
         .find_map(|line| line.strip_prefix("container_id: "));
-    let pid = ask_docker(&[
-        "inspect",
-        "-f{{.State.Pid}}",
-        id.unwrap().trim_matches(['"', '\'']),
-    ]);
+    id.unwrap().trim_matches(['"', '\''])
+}
+
+/// The kitchen's table in the member `web`, without the addresses that differ between runs.
+fn rules_of_web(project: &Project) -> String {
+    let state = project.read(".kitchen/web-linux.yml");
+    let pid = ask_docker(&["inspect", "-f{{.State.Pid}}", container_id(&state)]);
     let list = [
         "-n",
         "-t",

@@ -45,6 +45,25 @@ impl NamedPorts {
         Self(ports)
     }
 
+    /// The ports in `{{instance.ports.N}}` of an instance outside of clusters.
+    pub fn of_instance(instance: &Instance) -> Self {
+        let names = Names::of(None, Some(instance), false);
+        let sections: [&Section; 2] = [&instance.provisioner.section, &instance.verifier.section];
+        let mut ports = BTreeSet::new();
+        for text in sections.into_iter().flat_map(section_texts) {
+            // Rendering the text reports the errors.
+            let Some(Ok(Some(template))) = mentions_port(text).then(|| read(text, &names)) else {
+                continue;
+            };
+            for used in template.endpoints() {
+                if let Endpoint::Port(port) = used.endpoint {
+                    ports.insert((instance.suite.clone(), port));
+                }
+            }
+        }
+        Self(ports)
+    }
+
     /// The variables with the addresses and ports at which members reach `peers`.
     pub fn variables(&self, peers: &Peers) -> BTreeMap<String, String> {
         let mut variables = BTreeMap::new();

@@ -120,7 +120,9 @@ fn keep_apart(
 fn section(job: &Job<'_>, work: &Work, kind: Kind, scope: &Scope) -> Result<Arc<Section>, Failure> {
     let section: &Arc<Section> = &work.instance.plugin(kind).section;
     let user_code = matches!(kind, Kind::Provisioner | Kind::Verifier);
-    if !job.run.kitchen.expressions || !user_code || !has_expressions(section) {
+    // A project without clusters has no expressions, unless an instance names one of its ports.
+    let is_enabled = job.run.kitchen.expressions || !job.members.named_ports.0.is_empty();
+    if !is_enabled || !user_code || !has_expressions(section) {
         return Ok(section.clone());
     }
     job.expressions(Some(&work.instance), work.rolling)

@@ -129,6 +129,8 @@ impl<'a> Job<'a> {
         let mut members = Members::new(members, cluster.is_some());
         if let Some(cluster) = &task.cluster {
             members.named_ports = NamedPorts::find(cluster);
+        } else if let [instance] = task.subject.members() {
+            members.named_ports = NamedPorts::of_instance(instance);
         }
         let clock = Clock::start();
         let job = Self {

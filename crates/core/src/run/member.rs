@@ -26,6 +26,8 @@ pub(super) struct Member {
     pub missed_links: AtomicBool,
     /// Whether its driver is removing it. Its state still says that it lives.
     pub is_being_destroyed: AtomicBool,
+    /// Notified when it is back after a start or a reboot.
+    pub restarted: tokio::sync::Notify,
     pub connection: SharedConnection,
 }
 
@@ -127,6 +129,7 @@ impl Member {
             links: tokio::sync::Mutex::default(),
             missed_links: AtomicBool::new(false),
             is_being_destroyed: AtomicBool::new(false),
+            restarted: tokio::sync::Notify::new(),
             connection: SharedConnection::default(),
         }
     }

@@ -15,6 +15,7 @@ use super::http::{self, Question, Target};
 use super::job::Job;
 use super::listeners::is_loopback_only;
 use super::member::Member;
+use super::ports::published::check_published;
 use super::probe::{Seen, check_answer, last_line};
 use super::scope::Scope;
 use super::work::Work;
@@ -176,13 +177,11 @@ async fn choose_route(
     let state = member.state();
     let cx = context(job, work, Kind::Driver, &state, scope).await?;
     let published = job.driver_of(member)?.published_ports(&cx, &state).await?;
-    Ok(
-        if published.contains(&target.port) || job.is_workstation(&member.instance) {
-            Route::Workstation
-        } else {
-            Route::Own
-        },
-    )
+    if !published.contains(&target.port) && !job.is_workstation(&member.instance) {
+        return Ok(Route::Own);
+    }
+    check_published(job, target, scope).await?;
+    Ok(Route::Workstation)
 }
 
 enum Look {

@@ -182,11 +182,14 @@ async fn on(job: &Job<'_>, member: &Member, power: Power, scope: &Scope) -> Resu
     connect(job, member, &work, &member.state(), scope).await?;
     if member.peer().address == before {
         remind(job, member, scope).await?;
-        return relink(job, member, scope).await;
+        relink(job, member, scope).await?;
+    } else {
+        job.ledger.set_all_heard(false)?;
+        job.look_around();
+        relink_all(job, scope).await?;
     }
-    job.ledger.set_all_heard(false)?;
-    job.look_around();
-    relink_all(job, scope).await
+    member.restarted.notify_waiters();
+    Ok(())
 }
 
 pub(in crate::run) async fn powered(

@@ -7,6 +7,7 @@ mod pace;
 mod prepare;
 mod record;
 mod relay;
+mod restart;
 
 use std::ffi::OsString;
 use std::net::{IpAddr, SocketAddr};
@@ -26,6 +27,7 @@ use asker::{ASKER, Task};
 use command::ask_by_command;
 pub(super) use prepare::prepare_relays;
 use relay::RelayedRequest;
+use restart::Period;
 
 pub(super) use record::{OFTEN, Record};
 
@@ -38,6 +40,7 @@ use super::member::Member;
 use super::scope::Scope;
 
 use super::observe::{observe, target_member};
+use super::ports::published::check_published;
 use super::probe::Seen;
 use super::runner::Runner;
 use super::scope::Enough;
@@ -243,6 +246,26 @@ async fn asked(
     record: &mut Record<'_>,
     scope: &Scope,
 ) -> Result<(), Failure> {
+    let mut next = Some(Period::new(beat.clone(), record, scope));
+    while let Some(period) = next {
+        tokio::select! {
+            biased;
+            () = period.watch(from) => {}
+            asked = ask_for_period(job, step, &period.beat, from, record, &period.scope) => asked?,
+        }
+        next = period.next(record, scope);
+    }
+    Ok(())
+}
+
+async fn ask_for_period(
+    job: &Job<'_>,
+    step: &Step,
+    beat: &Heartbeat,
+    from: Option<&Member>,
+    record: &mut Record<'_>,
+    scope: &Scope,
+) -> Result<(), Failure> {
     let known = job.members.known();
     let instance = from.map(|member| &*member.instance);
     let expressions = job.expressions(instance, step.rolling).with_ports(scope);
@@ -285,6 +308,9 @@ async fn asked(
             (target, Some(http))
         }
     };
+    if from.is_none() {
+        check_published(job, &target, scope).await?;
+    }
     let prefix = match from {
         None => Some(local_prefix(job, scope).await?),
         Some(member) => network_of(job, member, scope).await?,

@@ -17,6 +17,8 @@ use crate::run::scope::Scope;
 const LARGEST_SCRIPT: u64 = 256 << 10;
 /// The number of words of a command that are tried as names of files.
 const MOST_WORDS: usize = 16;
+/// The verifier `shell` sets it to the address of its instance.
+const OWN_VARIABLE: &str = "KITCHEN_ADDRESS";
 
 /// The first use of a member's address in a command.
 struct AddressUse {
@@ -39,13 +41,24 @@ pub(super) async fn find_unreachable(
     directory: &Path,
     scope: &Scope,
 ) -> Option<Unreachable> {
-    let cluster = job.task.cluster.as_deref()?;
     let mut uses = BTreeMap::new();
     for text in texts {
-        add_expressions(&mut uses, cluster, text, own);
-        add_variables(&mut uses, cluster, text);
-        for script in read_scripts(text, directory) {
-            add_variables(&mut uses, cluster, &script);
+        let scripts = read_scripts(text, directory);
+        if let Some(cluster) = job.task.cluster.as_deref() {
+            add_expressions(&mut uses, cluster, text, own);
+        }
+        for text in scripts.iter().map(String::as_str).chain([*text]) {
+            if let Some(cluster) = job.task.cluster.as_deref() {
+                add_variables(&mut uses, cluster, text);
+            }
+            if let Some(own) = own.filter(|_| text.contains(OWN_VARIABLE)) {
+                uses.entry(own.suite.as_str())
+                    .or_insert_with(|| AddressUse {
+                        written: OWN_VARIABLE.into(),
+                        port: port_after(text, OWN_VARIABLE),
+                        is_variable: false,
+                    });
+            }
         }
     }
     for (suite, used) in uses {
@@ -118,10 +131,12 @@ fn port_after(text: &str, written: &str) -> Option<u16> {
 
 fn describe(suite: &str, used: &AddressUse) -> Unreachable {
     let port = used.port.map_or("PORT".into(), |port| port.to_string());
-    let name = if suite.contains('.') {
-        format!("[{suite}]")
+    let name = if used.written == OWN_VARIABLE {
+        "instance".into()
+    } else if suite.contains('.') {
+        format!("peers.[{suite}]")
     } else {
-        suite.into()
+        format!("peers.{suite}")
     };
     let variable = match used.port {
         Some(port) => port_variable(suite, port),
@@ -138,7 +153,7 @@ fn describe(suite: &str, used: &AddressUse) -> Unreachable {
             used.written
         ),
         advice: format!(
-            "Write `{{{{peers.{name}.ports.{port}}}}}`{or_variable}: it is a HOST:PORT that works from the workstation."
+            "Write `{{{{{name}.ports.{port}}}}}`{or_variable}: it is a HOST:PORT that works from the workstation."
         ),
     }
 }

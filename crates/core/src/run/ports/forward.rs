@@ -41,8 +41,12 @@ pub(super) enum DialError {
 #[async_trait]
 pub(super) trait Dialer: Sync {
     async fn dial(&self) -> Result<Box<dyn PortStream>, DialError>;
-    /// Whether the member is destroyed, off or paused.
+    /// Whether the member is destroyed or off.
     fn is_down(&self) -> bool;
+    /// Like a dial that is closed at once. A paused member counts as open: its clients wait.
+    async fn probe(&self) -> Result<(), DialError> {
+        self.dial().await.map(drop)
+    }
     /// Whether the kitchen has a connection to the member.
     fn is_connected(&self) -> bool;
     /// The least pause between probes, which limits the load of many forwards.
@@ -127,7 +131,7 @@ impl Forward {
                 self.wait_until_probe_is_due(dialer, is_open, took).await;
                 let waiters = std::mem::take(&mut *locked(&self.probe_waiters));
                 let started = Instant::now();
-                let result = dialer.dial().await.map(drop);
+                let result = dialer.probe().await;
                 let state = (result.is_ok(), started.elapsed());
                 Some(((result, waiters), state))
             });

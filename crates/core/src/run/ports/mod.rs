@@ -10,6 +10,7 @@ pub(super) mod access;
 mod address;
 pub(super) mod forward;
 pub(super) mod plugins;
+pub(super) mod published;
 mod route;
 pub(super) mod serve;
 pub(super) mod table;

@@ -12,9 +12,8 @@ use crate::run::job::Job;
 use crate::run::scope::Scope;
 use crate::run::work::Work;
 
-/// The provisioner or verifier of `work`, if it runs on the workstation in a cluster.
+/// The provisioner or verifier of `work`, if it runs on the workstation.
 pub(in crate::run) fn local_tool<'a>(job: &Job<'_>, work: &'a Work) -> Option<LocalCommand<'a>> {
-    job.task.cluster.as_ref()?;
     let kind = work.action.kind().user_code()?;
     let plugin = work.instance.plugin(kind);
     let remote_exec = plugin.section.values.get("remote_exec");

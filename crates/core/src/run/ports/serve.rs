@@ -18,6 +18,7 @@ use crate::run::job::Job;
 use crate::run::member::Member;
 use crate::run::scope::Scope;
 use crate::run::work::Work;
+use crate::state::Damage;
 
 /// The limit for the connection to a member, for one dial, and for the driver's check.
 const LIMIT: Duration = Duration::from_secs(30);
@@ -55,7 +56,7 @@ pub(super) async fn check_transport(job: &Job<'_>, port: &MemberPort) -> Result<
     let (Some(member), port) = (job.members.of_suite(&port.0), port.1) else {
         return Ok(());
     };
-    match (MemberDialer { job, member, port }).dial().await {
+    match (MemberDialer { job, member, port }).probe().await {
         Err(DialError::Broken(failure)) => Err(failure),
         _ => Ok(()),
     }
@@ -68,6 +69,15 @@ struct MemberDialer<'a> {
 }
 
 impl MemberDialer<'_> {
+    fn has(&self, damage: &Damage) -> bool {
+        let silences = self.job.ledger.silences(&self.member.instance.name);
+        silences.iter().any(|it| it.what == *damage)
+    }
+
+    fn is_paused(&self) -> bool {
+        self.has(&Damage::Frozen)
+    }
+
     /// Uses the member's shared connection, which the kitchen replaces after a restart.
     async fn dial_member(&self) -> Result<Box<dyn PortStream>, DialError> {
         let Self { job, member, port } = *self;
@@ -106,29 +116,34 @@ impl MemberDialer<'_> {
 
 #[async_trait]
 impl Dialer for MemberDialer<'_> {
-    /// A member that a step takes down has closed ports, whatever its transport says then.
+    /// Waits while the member is paused. A member that a step takes down has closed ports, whatever
+    /// its transport says then.
     async fn dial(&self) -> Result<Box<dyn PortStream>, DialError> {
-        let gone_down = async {
-            while !self.is_down() {
-                tokio::time::sleep(TICK).await;
-            }
-        };
-        tokio::select! {
-            biased;
-            () = gone_down => Err(DialError::Closed),
-            dialed = self.dial_member() => {
-                dialed.map_err(|error| if self.is_down() { DialError::Closed } else { error })
+        loop {
+            until(|| self.is_down() || !self.is_paused()).await;
+            let dialed = tokio::select! {
+                biased;
+                () = until(|| self.is_down() || self.is_paused()) => Err(DialError::Closed),
+                dialed = self.dial_member() => dialed,
+            };
+            match dialed {
+                Err(_) if self.is_down() => return Err(DialError::Closed),
+                Err(_) if self.is_paused() => {}
+                dialed => return dialed,
             }
         }
     }
 
+    async fn probe(&self) -> Result<(), DialError> {
+        tokio::select! {
+            biased;
+            () = until(|| self.is_paused() && !self.is_down()) => Ok(()),
+            dialed = self.dial() => dialed.map(drop),
+        }
+    }
+
     fn is_down(&self) -> bool {
-        let is_silenced = self
-            .job
-            .ledger
-            .silenced(&self.member.instance.name)
-            .is_some();
-        is_silenced
+        self.has(&Damage::Off)
             || !self.member.lives()
             || self.member.is_being_destroyed.load(Ordering::Relaxed)
     }
@@ -140,6 +155,12 @@ impl Dialer for MemberDialer<'_> {
     fn least_pause(&self) -> Duration {
         let count = self.job.ports.forward_count();
         PROBE_INTERVAL * u32::try_from(count).unwrap_or(u32::MAX)
+    }
+}
+
+async fn until(condition: impl Fn() -> bool) {
+    while !condition() {
+        tokio::time::sleep(TICK).await;
     }
 }
 
