@@ -292,7 +292,7 @@ fn a_published_port_on_another_machine_is_not_an_outage() {
         .read("kitchen.yml")
         .replace("localhost:1", &format!("localhost:{port}"));
     project.write("kitchen.yml", &text);
-    let transcript = project.kitchen("verify").exits(3).transcript();
+    let transcript = project.kitchen("test --from 2").exits(3).transcript();
     assert!(
         transcript.contains("on the machine of its engine"),
         "{transcript}"

@@ -113,10 +113,20 @@ fn sudo_gets_its_password_for_peers_scripts_and_commands() {
     ];
     let script = "id -un > /root/who\n";
     let with = project(driver, "", suite, &steps).file("s.sh", script);
-    with.kitchen("test --destroy=always").succeeds();
+    with.kitchen("test --destroy=never").succeeds();
 
-    let without = project(driver, "sudo_password: wrong", suite, &steps).file("s.sh", script);
-    without
+    // Docker writes the peers through its engine, so the same machine is used as a plain host.
+    let state = with.read(".kitchen/web-debian.yml");
+    let address = state.lines().find_map(|it| it.strip_prefix("address: "));
+    let as_host = |transport: &str| {
+        let project = project("", transport, suite, &steps).file("s.sh", script);
+        let docker = "name: docker\n  image: banquet/debian-ssh:1\n  pull: never";
+        let proxy = format!("name: proxy\n  host: {}", address.unwrap());
+        let text = project.read("kitchen.yml").replace(docker, &proxy);
+        project.file("kitchen.yml", &text)
+    };
+    as_host("").kitchen("test --destroy=always").succeeds();
+    as_host("sudo_password: wrong")
         .kitchen("create")
         .exits(20)
         .complains("write the list of peers on the member")

@@ -160,8 +160,7 @@ impl Names {
             )),
             Shape::Member => match word {
                 "roles" => Ok(Shape::Texts),
-                "ports" if self.in_cluster => Ok(Shape::Ports),
-                "ports" => Err(outside_of_cluster()),
+                "ports" => Ok(Shape::Ports),
                 _ if FACTS.contains(&word) => Ok(Shape::Text),
                 _ => Err(unknown_fact(
                     "a member",

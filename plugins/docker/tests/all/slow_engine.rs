@@ -89,6 +89,9 @@ impl Engine {
             self.greetings += 1;
             return (200, json!({"ApiVersion": "1.44", "MinAPIVersion": "1.24"}));
         }
+        if path.contains("/images/") && !path.ends_with("/images/json") {
+            return (404, json!({"message": "no such image"}));
+        }
         if !path.contains(self.what) {
             return (200, json!([]));
         }
