@@ -16,7 +16,7 @@ pub const CHUNK: usize = 32 << 10;
 /// The number of [`Kind::Data`] frames of a stream that may be without their [`Kind::Ack`].
 pub const WINDOW: usize = 16;
 
-/// What a frame means. A call is answered by one `Done` or `Failed`.
+/// The type of a frame. A call is answered by one `Done` or `Failed`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// The helper's first frame. The id is its [`VERSION`].
@@ -66,14 +66,14 @@ const KINDS: [Kind; 13] = [
     Kind::Close,
 ];
 
-/// One message.
+/// A message between the kitchen and the helper.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frame {
-    /// What it means.
+    /// Determines the format of the payload.
     pub kind: Kind,
     /// The call or stream that it belongs to.
     pub id: u32,
-    /// Its content.
+    /// At most [`MAX_PAYLOAD`] bytes.
     pub payload: Vec<u8>,
 }
 

@@ -25,7 +25,7 @@ pub enum Endpoint {
 pub struct EndpointUse {
     pub owner: Owner,
     pub endpoint: Endpoint,
-    /// As written, with its braces.
+    /// The source text of the expression, including its braces.
     pub expression: String,
 }
 

@@ -157,7 +157,7 @@ async fn run(
     access.close(job, result).await
 }
 
-/// As [`run`], for a line without placeholders.
+/// Runs a command whose port placeholders have been replaced.
 async fn run_filled(
     job: &Job<'_>,
     member: &Member,

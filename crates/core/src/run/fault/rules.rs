@@ -52,7 +52,7 @@ pub(super) struct Rules {
     pub gaps: Vec<Error>,
 }
 
-/// What happens to the packets between a member and one peer.
+/// The faults that apply to packets between a member and one peer.
 #[derive(Debug, Default, PartialEq)]
 struct Treatment {
     is_cut: bool,

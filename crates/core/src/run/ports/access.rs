@@ -1,4 +1,4 @@
-//! What happens before and after a command of the workstation that may use members.
+//! Forwards ports before a local command runs, and checks the forwards afterwards.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
