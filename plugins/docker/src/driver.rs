@@ -24,11 +24,10 @@ use crate::settings::{Pull, Settings, Unneeded};
 use crate::spec::{MoreKeys, Spec};
 use crate::start::Starter;
 use crate::transport::DockerTransport;
-use crate::{addresses, shared_network};
 use crate::{
-    chef_container, cli, container, diff, doctor, dokken, helper, inside, labels, links, namespace,
-    network, orphans, peer_files, prepare, project_network, remove, snapshot, subnet, tls,
-    warnings,
+    addresses, chef_container, cli, container, diff, doctor, dokken, helper, inside, labels, links,
+    namespace, network, orphans, peer_files, prepare, project_network, remove, shared_network,
+    snapshot, subnet, tls, warnings,
 };
 
 /// Makes containers with Docker or Podman. What it keeps are connections and the knowledge of what

@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use banquet_sdk::{Error, Identity, PortStream, Result, Status, wording};
@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 use tokio::sync::OnceCell;
 use tokio::time::timeout;
 
-use crate::engine::Engine;
+use crate::engine::{Engine, lock};
 use crate::errors::gone;
 use crate::helper::{Helpers, Session, Site};
 use crate::{container, find, namespace};
@@ -86,11 +86,10 @@ impl Destination<'_> {
     /// The path to the container's network. It is measured once, with a container that is on.
     pub async fn path(&self) -> Result<Path> {
         let key = container::network_id(&self.container).or_else(|| self.container.id.clone());
-        let cell = {
-            let paths = self.reach.paths.lock();
-            let mut paths = paths.unwrap_or_else(PoisonError::into_inner);
-            paths.entry(key.unwrap_or_default()).or_default().clone()
-        };
+        let cell = lock(&self.reach.paths)
+            .entry(key.unwrap_or_default())
+            .or_default()
+            .clone();
         cell.get_or_try_init(|| self.measure()).await.cloned()
     }
 

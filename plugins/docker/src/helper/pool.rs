@@ -1,14 +1,14 @@
 //! The helpers that this process has started.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 
 use banquet_sdk::{Identity, Result};
 
 use super::image;
 use super::launch::{Site, launch};
 use super::session::{Interruption, Session};
-use crate::engine::Engine;
+use crate::engine::{Engine, lock};
 
 #[derive(Debug, Default)]
 pub struct Helpers {
@@ -38,10 +38,6 @@ struct Slot {
     session: Weak<Session>,
     /// Keeps the helper running between its uses.
     kept: Option<Arc<Session>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Helpers {

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use banquet_helper::frame::{
@@ -21,6 +21,7 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio_util::io::StreamReader;
 use tokio_util::task::AbortOnDropHandle;
 
+use crate::engine::lock;
 use crate::exec::Frames;
 
 /// How long a helper may take for an answer, beyond the time limit of the call itself.
@@ -36,10 +37,6 @@ impl Interruption {
     pub fn take(&self) -> Option<Error> {
         lock(&self.0).take()
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Dropping it ends the helper.

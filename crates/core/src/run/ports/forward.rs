@@ -7,7 +7,7 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::pin::pin;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use banquet_sdk::{PortStream, async_trait};
@@ -19,6 +19,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use crate::event::Failure;
+use crate::run::ledger::locked;
 
 /// The pause between probes of a closed port while a command runs.
 pub(super) const TICK: Duration = Duration::from_millis(100);
@@ -226,10 +227,6 @@ impl Forward {
         let mut failures = locked(&self.failures);
         *failures = (failures.0 + 1, Some(failure));
     }
-}
-
-pub(super) fn locked<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn bound_socket(address: SocketAddr) -> io::Result<TcpSocket> {

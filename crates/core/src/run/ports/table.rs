@@ -9,8 +9,9 @@ use banquet_sdk::Environment;
 use regex::{Captures, Regex};
 use tokio::sync::{Notify, OnceCell};
 
-use super::forward::{Forward, locked};
+use super::forward::Forward;
 use crate::plan::{MemberPort, port_variable};
+use crate::run::ledger::locked;
 
 /// How the workstation gets to the address of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +23,7 @@ pub(super) enum Route {
     Unknown,
 }
 
-/// What is known about the way to one member. Each answer is found once in a job.
+/// The route to one member and its reachability, each determined once per job.
 #[derive(Default)]
 pub(super) struct Way {
     pub route: OnceCell<Route>,
