@@ -31,6 +31,7 @@ mod secrets;
 pub mod settings;
 pub mod shell;
 pub mod systemd;
+pub mod text;
 pub mod tool;
 pub mod weaker;
 
