@@ -9,6 +9,7 @@ mod chromium;
 mod docker;
 mod dummy;
 mod faults;
+mod growth;
 #[path = "../../tests/end_to_end/large/mod.rs"]
 mod large;
 mod list;
@@ -41,6 +42,9 @@ fn main() {
     let wanted = |group: &str| named.is_empty() || named.contains(&group.into());
     if wanted("list") {
         list::measure(&mut table, runs);
+    }
+    if wanted("growth") {
+        growth::chaos_schedule(&mut table, runs, size(1_000_000));
     }
     if wanted("record") {
         report::record(&mut table, runs);

@@ -10,7 +10,7 @@ use super::kind::{Kind, platform_type};
 use super::levels::{Item, Levels, items};
 use super::names::{filter, joined, name_span};
 use super::plugins::Plugins;
-use super::{clusters, limits, steps};
+use super::{clusters, limits, size, steps};
 use crate::config::{self, Config, Error, Node, Problem, Problems, Sources};
 
 impl Matrix {
@@ -30,6 +30,10 @@ impl Matrix {
         let mut problems = Problems::default();
         let suites = items(&config.tree, "suites");
         let platforms = items(&config.tree, "platforms");
+        if let Err(problem) = size::check(config, &suites, &platforms) {
+            problems.push(problem);
+            return (Self::default(), problems);
+        }
         kitchens_own(config, &mut problems);
         let mut matrix = Self {
             instances: instances(config, plugins, &suites, &platforms, &mut problems),
@@ -112,23 +116,13 @@ fn instances(
         for platform in passing {
             match instance(&mut levels, suite, platform, service.clone()) {
                 Ok(instance) => instances.push(Arc::new(instance)),
-                Err(problem) => push_once(problems, problem),
+                // The same two places conflict in many instances, and one message is enough.
+                Err(problem) => problems.push_once(problem),
             }
         }
     }
     problems.list.extend(levels.into_warnings());
     instances
-}
-
-/// The same two places are at odds for every instance that they meet in: one message is enough.
-fn push_once(problems: &mut Problems, problem: Problem) {
-    let known = problems.list.iter().any(|other| {
-        other.message == problem.message
-            && other.place().map(|place| place.span) == problem.place().map(|place| place.span)
-    });
-    if !known {
-        problems.push(problem);
-    }
 }
 
 fn instance(

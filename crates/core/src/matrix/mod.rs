@@ -26,6 +26,7 @@ mod plugins;
 mod salvage;
 mod select;
 mod settings;
+mod size;
 mod step;
 mod steps;
 #[cfg(test)]

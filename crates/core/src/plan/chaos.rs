@@ -1,6 +1,7 @@
 //! The schedule of `chaos`: a pure function of its settings and the members, printed by `kitchen
 //! plan` and followed by the run.
 
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use banquet_sdk::Power;
@@ -20,11 +21,6 @@ pub struct Strike {
 }
 
 impl Strike {
-    /// Whether its victim has no fault at `time`.
-    fn is_over(&self, time: Duration) -> bool {
-        self.at + self.lasts <= time
-    }
-
     /// As a step would be written.
     pub fn text(&self, members: &[String]) -> String {
         let others: Vec<&str> = members
@@ -42,31 +38,46 @@ impl Strike {
 /// What happens when, and to whom: one fault every `every`, until `lasts`. At every moment
 /// `min_in_service` of `members` have no fault; where that leaves nobody, nothing happens.
 pub fn schedule(chaos: &Chaos, members: &[String]) -> Vec<Strike> {
+    strikes(chaos, members).collect()
+}
+
+/// The faults of [`schedule`], computed one at a time.
+pub(crate) fn strikes<'a>(
+    chaos: &'a Chaos,
+    members: &'a [String],
+) -> impl Iterator<Item = Strike> + 'a {
     let mut chance = Chance(chaos.seed);
-    let mut strikes: Vec<Strike> = Vec::new();
-    let mut at = chaos.every;
-    while at < chaos.lasts {
-        let struck = |suite: &String| {
-            let mut all = strikes.iter();
-            all.any(|strike| strike.victim == *suite && !strike.is_over(at))
-        };
-        let whole: Vec<&String> = members.iter().filter(|suite| !struck(suite)).collect();
-        // Each moment draws as often, so that a fault more changes nothing else.
-        let (which, whom, how_long) = (chance.next(), chance.next(), chance.next());
-        if whole.len() > chaos.min_in_service
-            && let (Some(fault), Some(victim)) = (pick(&chaos.faults, which), pick(&whole, whom))
-        {
-            strikes.push(Strike {
+    let mut faulty_until: HashMap<&str, Duration> = HashMap::new();
+    let selected: Option<HashSet<&Duration>> = chaos.only.as_ref().map(HashSet::from_iter);
+    std::iter::successors(Some(chaos.every), |at| at.checked_add(chaos.every))
+        .take_while(|at| *at < chaos.lasts)
+        .filter_map(move |at| {
+            // Each moment draws as often, so that a fault more changes nothing else.
+            let (which, whom, how_long) = (chance.next(), chance.next(), chance.next());
+            faulty_until.retain(|_, end| *end > at);
+            let in_service = members.len() - faulty_until.len();
+            if in_service <= chaos.min_in_service {
+                return None;
+            }
+            let fault = &chaos.faults[pick(chaos.faults.len(), which)?];
+            let victim = members
+                .iter()
+                .filter(|suite| !faulty_until.contains_key(suite.as_str()))
+                .nth(pick(in_service, whom)?)?;
+            let lasts = length(chaos, fault, how_long).min(chaos.lasts - at);
+            faulty_until.insert(victim, at + lasts);
+            Some(Strike {
                 at,
                 fault: fault.clone(),
-                victim: (*victim).clone(),
-                lasts: length(chaos, fault, how_long).min(chaos.lasts - at),
-            });
-        }
-        at += chaos.every;
-    }
-    strikes.retain(|it| chaos.only.as_ref().is_none_or(|only| only.contains(&it.at)));
-    strikes
+                victim: victim.clone(),
+                lasts,
+            })
+        })
+        .filter(move |strike| {
+            selected
+                .as_ref()
+                .is_none_or(|only| only.contains(&strike.at))
+        })
 }
 
 /// How long a fault lasts: as set, else from half of `every` to one and a half. A reboot ends by
@@ -77,14 +88,14 @@ fn length(chaos: &Chaos, fault: &Fault, chance: u64) -> Duration {
         (_, Some(lasts)) => lasts,
         (_, None) => {
             let share = (chance % 1001) as u32;
-            chaos.every / 2 + chaos.every * share / 1000
+            chaos.every / 2 + chaos.every.saturating_mul(share) / 1000
         }
     }
 }
 
-fn pick<T>(from: &[T], chance: u64) -> Option<&T> {
-    let count = u64::try_from(from.len()).ok().filter(|count| *count > 0)?;
-    from.get(usize::try_from(chance % count).ok()?)
+/// An index below `count`, unless that is zero.
+fn pick(count: usize, chance: u64) -> Option<usize> {
+    usize::try_from(chance.checked_rem(u64::try_from(count).ok()?)?).ok()
 }
 
 /// Numbers by chance (splitmix64): the same in every version of every library.
@@ -161,9 +172,9 @@ mod tests {
             let schedule = schedule(&chaos, &members(count));
             for strike in &schedule {
                 prop_assert!(strike.at + strike.lasts <= chaos.lasts);
-                let down: std::collections::HashSet<&str> = schedule
+                let down: HashSet<&str> = schedule
                     .iter()
-                    .filter(|other| other.at <= strike.at && !other.is_over(strike.at))
+                    .filter(|other| other.at <= strike.at && other.at + other.lasts > strike.at)
                     .map(|other| other.victim.as_str())
                     .chain([strike.victim.as_str()])
                     .collect();

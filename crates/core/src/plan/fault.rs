@@ -7,7 +7,7 @@ use banquet_sdk::{Driver, Error, InsideFault, LinkFault, Power, Shell};
 
 use super::planner::Planner;
 use super::task::Task;
-use super::{Obstacle, Strike, context, schedule};
+use super::{Obstacle, Strike, context, strikes};
 use crate::matrix::{
     Action, Checker, Cluster, Fault, Heartbeat, Inside, Instance, Kind, Packets, Probe, Step,
 };
@@ -379,7 +379,9 @@ pub(super) fn described(step: &Step, cluster: Option<&Cluster>, path: &[usize]) 
         Action::Heal => vec![format!("links of {whom}")],
         Action::Chaos(chaos) => {
             let suites: Vec<String> = step.groups.concat();
-            let strikes = schedule(chaos, &suites);
+            let mut strikes = strikes(chaos, &suites);
+            let shown: Vec<Strike> = strikes.by_ref().take(SHOWN).collect();
+            let hidden = strikes.count();
             let line = |strike: &Strike| {
                 let text = strike.text(&suites) + &keys(&strike.fault);
                 let (at, lasts) = (time(strike.at), time(strike.lasts));
@@ -387,15 +389,15 @@ pub(super) fn described(step: &Step, cluster: Option<&Cluster>, path: &[usize]) 
             };
             let mut lines = vec![format!(
                 "{} faults in {}, seed {}; {} of {} members always in service",
-                strikes.len(),
+                shown.len() + hidden,
                 time(chaos.lasts),
                 chaos.seed,
                 chaos.min_in_service,
                 suites.len()
             )];
-            lines.extend(strikes.iter().take(SHOWN).map(line));
-            if strikes.len() > SHOWN {
-                lines.push(format!("and {} more", strikes.len() - SHOWN));
+            lines.extend(shown.iter().map(line));
+            if hidden > 0 {
+                lines.push(format!("and {hidden} more"));
             }
             lines
         }

@@ -32,6 +32,7 @@ mod title;
 mod verify;
 mod workstation;
 
+pub(crate) use chaos::strikes;
 pub use chaos::{Strike, schedule};
 pub use cluster::number;
 pub use context::{context, context_of};

@@ -9,6 +9,9 @@ use super::super::fault::{Chaos, Fault, Inside, Packets};
 use super::super::fields::Fields;
 use super::options::{Incomplete, incomplete};
 
+/// Longest schedule of `chaos`. A week with one fault a second fits.
+const MAX_CHAOS_FAULTS: u128 = 1_000_000;
+
 pub(super) fn delay(fields: &mut Fields<'_, '_>) -> Result<Fault, Incomplete> {
     let by = fields.duration("by").unwrap_or_default();
     let jitter = fields.duration("jitter").unwrap_or_default();
@@ -231,6 +234,13 @@ pub(super) fn chaos(fields: &mut Fields<'_, '_>, read: ReadFault<'_>) -> Result<
         return Err(incomplete(
             "`chaos` ends before its first fault",
             "make `for` longer than `every` [default: 10s]",
+        ));
+    }
+    let faults_due = (lasts.as_nanos() - 1) / every.as_nanos();
+    if faults_due > MAX_CHAOS_FAULTS {
+        return Err(incomplete(
+            format!("`chaos` would set {faults_due} faults, and the limit is {MAX_CHAOS_FAULTS}"),
+            "make `every` longer, or `for` shorter",
         ));
     }
     Ok(Chaos {

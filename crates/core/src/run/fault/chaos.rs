@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use super::set::for_a_time;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Chaos, Fault, Step};
-use crate::plan::{Strike, schedule};
+use crate::plan::{Strike, strikes};
 use crate::run::job::Job;
 use crate::run::member::Member;
 use crate::run::scope::{Scope, sleep};
@@ -28,7 +28,7 @@ pub(in crate::run) async fn chaos(
     let mut down: Vec<String> = Vec::new();
     let mut running = FuturesUnordered::new();
     let mut ended = Ok(());
-    for strike in schedule(chaos, &suites) {
+    for strike in strikes(chaos, &suites) {
         let due = started + strike.at;
         // What ends meanwhile ends.
         while ended.is_ok() {
