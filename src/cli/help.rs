@@ -86,7 +86,7 @@ fn plugin(topic: &str, command: &clap::Command) -> Result<Exit, CliError> {
 
 /// Prints the version, in Test Kitchen's form.
 pub fn version() -> Result<Exit, CliError> {
-    let own = env!("CARGO_PKG_VERSION");
+    let own = concat!(env!("CARGO_PKG_VERSION"), "+", env!("BANQUET_BUILD"));
     writeln!(
         streams::stdout(),
         "Test Kitchen version {TEST_KITCHEN} (Banquet {own})"
