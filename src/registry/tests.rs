@@ -7,7 +7,7 @@ use banquet_core::plan::{Command, Facts, Options, Planner, Subject};
 use banquet_core::registry::Unknown;
 use banquet_core::state::Project;
 
-use super::*;
+use super::builtin;
 
 #[test]
 fn a_plugin_that_takes_any_key_has_no_list_of_them() {

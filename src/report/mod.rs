@@ -34,7 +34,8 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use banquet_core::record::{self, Keep, Runs, Writer};
+pub use banquet_core::record;
+use banquet_core::record::{Keep, Runs, Writer};
 use banquet_core::run::{Cause, Event, EventKind, Place};
 pub use banquet_core::verdict;
 use blocks::Blocks;
@@ -52,6 +53,10 @@ pub use replay::Replay;
 pub use text::{capital, minutes, safe};
 use verdict::Verdict;
 use verdict::progress::Progress;
+
+/// The former name of [`Replay`].
+#[deprecated(since = "0.2.0", note = "use `Replay`")]
+pub type Told = Replay;
 
 /// How a run is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -127,3 +127,11 @@ fn left_behind(directory: &Path) -> Vec<String> {
         .filter(|line| line.contains("__sandbox") && line.contains(&ours))
         .collect()
 }
+
+#[test]
+fn version_names_the_build() {
+    let output = Project::new().command("version").output().unwrap();
+    let line = String::from_utf8(output.stdout).unwrap();
+    let form = r"^Test Kitchen version [\d.]+ \(Banquet [\d.]+\+(source\.|\w+\.modified\.)?[0-9a-f]{8,}\)\n$";
+    assert!(regex::Regex::new(form).unwrap().is_match(&line), "{line}");
+}

@@ -1,0 +1,2 @@
+pub mod plugin;
+mod program;
