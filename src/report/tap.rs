@@ -1,4 +1,5 @@
-//! The Test Anything Protocol, version 14: a line a case, in the order of the run.
+//! The Test Anything Protocol, version 13: a line a case, in the order of the run. The `prove` of
+//! Debian rejects version 14.
 
 use std::fmt::Write;
 
@@ -13,7 +14,7 @@ pub fn tap(verdict: &Verdict) -> String {
     for subject in &verdict.subjects {
         points.extend(subject.cases.iter().map(|case| of_case(subject, case)));
     }
-    let mut text = format!("TAP version 14\n1..{}\n", points.len());
+    let mut text = format!("TAP version 13\n1..{}\n", points.len());
     for (number, point) in (1..).zip(&points) {
         point.write(number, &mut text);
     }
@@ -127,12 +128,24 @@ impl Point {
         }
         if reported {
             let _ = writeln!(text, "  result: {}", self.result.word());
-            text.push_str("  message: |-\n");
-            for line in self.message.as_deref().unwrap_or("none").lines() {
-                let _ = writeln!(text, "    {}", safe(line, false));
-            }
+            write_message(self.message.as_deref().unwrap_or_default(), text);
         }
         text.push_str("  ...\n");
+    }
+}
+
+/// Writes a block that Perl's YAMLish can read. It knows `|` only without indicators, and takes the
+/// indentation from the first line, which must therefore start with text.
+fn write_message(message: &str, text: &mut String) {
+    let lines: Vec<_> = message.lines().map(|line| safe(line, false)).collect();
+    let message = lines.join("\n");
+    let message = Some(message.trim()).filter(|it| !it.is_empty());
+    text.push_str("  message: |\n");
+    for line in message
+        .unwrap_or("none")
+        .split(['\n', '\u{2028}', '\u{2029}'])
+    {
+        let _ = writeln!(text, "    {line}");
     }
 }
 
@@ -140,4 +153,55 @@ impl Point {
 fn one_line(text: &str) -> String {
     let line = text.lines().next().unwrap_or_default();
     safe(line, false).replace('\\', "\\\\").replace('#', "\\#")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn prove_parses_any_name_and_message() {
+        let found = Command::new("prove").arg("--version").output().map(drop);
+        if !banquet_sdk_testing::requires("prove", found) {
+            return;
+        }
+        let long = "\"\\#".repeat(30_000);
+        let texts = [
+            "",
+            " \n\t\n",
+            "a # SKIP b",
+            "a \\# TODO b\\",
+            "Bail out! no\nBail out! never",
+            "   indented\nless\n\n...\n---\nnot ok 1\n1..1",
+            "\u{1b}[31m \u{a0}key: 'value\r\n\"quote\u{2028}- é\u{85}\0",
+            &long,
+        ];
+        let results = [Ended::Passed, Ended::Skipped, Ended::Allowed, Ended::Failed];
+        let mut text = format!("TAP version 13\n1..{}\n", texts.len() * results.len());
+        let cases = results
+            .iter()
+            .flat_map(|result| texts.map(|it| (*result, it)));
+        for (number, (result, words)) in (1..).zip(cases) {
+            let what = words.chars().take(3000).collect();
+            let mut point = Point::new(result, what, Some(words));
+            point.attempts = 2;
+            point.write(number, &mut text);
+        }
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, text).unwrap();
+        let mut prove = Command::new("prove");
+        let output = prove
+            .args(["--norc", "--exec", "cat"])
+            .arg(file.path())
+            .output()
+            .unwrap();
+        let summary = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+        assert!(summary.contains("Tests: 32 Failed: 8)"), "{summary}");
+        assert!(summary.contains("Failed tests:  25-32"), "{summary}");
+        assert!(summary.contains("less 8 skipped"), "{summary}");
+        assert!(!summary.contains("Parse errors"), "{summary}");
+    }
 }
