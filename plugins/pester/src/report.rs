@@ -6,8 +6,7 @@ use roxmltree::{Document, Node};
 
 pub fn cases(text: &str) -> Result<Vec<TestCase>> {
     let failed = |why: String| Error::action(format!("read the report of Pester: {why}"));
-    let document = Document::parse(text.trim_start_matches('\u{feff}'))
-        .map_err(|error| failed(error.to_string()))?;
+    let document = Document::parse(text).map_err(|error| failed(error.to_string()))?;
     if !document.root_element().has_tag_name("test-results") {
         return Err(failed("it is not NUnit's XML".into()));
     }

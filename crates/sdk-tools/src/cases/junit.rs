@@ -9,7 +9,7 @@ use super::{distinct, seconds};
 /// is no XML or has neither `testsuites` nor `testsuite` at its top.
 pub fn junit(text: &str) -> Result<Vec<TestCase>> {
     let failed = |why: String| Error::action(format!("read the JUnit report: {why}"));
-    let document = Document::parse(text.trim_start_matches('\u{feff}'))
+    let document = Document::parse(text.trim_start_matches(['\u{feff}', ' ', '\n']))
         .map_err(|error| failed(error.to_string()))?;
     let top = document.root_element();
     if !["testsuites", "testsuite"].contains(&top.tag_name().name()) {

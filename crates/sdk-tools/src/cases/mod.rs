@@ -13,6 +13,8 @@ pub use tap::tap;
 
 use banquet_sdk::{CaseStatus, Error, ExitStatus, Result, TestCase};
 
+use crate::text::{self, Encoding};
+
 /// A larger report is not read, in bytes.
 const LARGEST: u64 = 64 << 20;
 
@@ -73,14 +75,48 @@ pub fn forget(path: &Path) -> Result<()> {
     }
 }
 
-/// The text of a report file. Bytes that are not UTF-8 are replaced. Fails where it is missing,
-/// unreadable or larger than 64 MiB.
+/// The text of a report file. Invalid bytes are replaced, unless an XML declaration names Latin-1.
+/// Fails if it is missing, unreadable or larger than 64 MiB.
 pub fn read(path: &Path) -> Result<String> {
     let failed = |error: &dyn std::fmt::Display| {
         Error::action(format!("read the report {}: {error}", path.display()))
     };
     let bytes = crate::outside::file::read(path, LARGEST).map_err(|error| failed(&error))?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    Ok(match text::decode(&bytes) {
+        Ok(text) => text,
+        Err(invalid) if invalid.encoding == Encoding::Utf8 && declares_latin1(&invalid.lossy) => {
+            let (_, mark) = Encoding::detect(&bytes);
+            bytes[mark..]
+                .iter()
+                .copied()
+                .map(from_windows_1252)
+                .collect()
+        }
+        Err(invalid) => invalid.lossy,
+    })
+}
+
+fn declares_latin1(xml: &str) -> bool {
+    let declaration = xml.trim_start().strip_prefix("<?xml");
+    let declaration = declaration.and_then(|rest| rest.split_once("?>"));
+    declaration.is_some_and(|(declaration, _)| {
+        let declaration = declaration.to_ascii_lowercase().replace(['-', '_'], "");
+        let names = ["iso88591", "latin1", "windows1252", "cp1252"];
+        declaration
+            .split(['"', '\''])
+            .any(|value| names.contains(&value))
+    })
+}
+
+/// Windows-1252 is Latin-1 with letters in place of the controls from 0x80 to 0x9F.
+fn from_windows_1252(byte: u8) -> char {
+    const LETTERS: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ";
+    let index = (0x80..0xA0)
+        .contains(&byte)
+        .then(|| usize::from(byte - 0x80));
+    index
+        .and_then(|index| LETTERS.chars().nth(index))
+        .unwrap_or(char::from(byte))
 }
 
 /// A time in seconds as reports have it; none where it is no time.
@@ -114,6 +150,37 @@ mod tests {
         );
         let failed = vec![TestCase::failed("a", "x")];
         assert_eq!(with_exit(failed.clone(), "bats", ExitStatus(1)), failed);
+    }
+
+    #[test]
+    fn junit_is_read_in_every_encoding() {
+        let xml = |encoding: &str| {
+            format!(
+                "<?xml version='1.0' encoding='{encoding}'?>\r\n<testsuite>\
+                 <testcase name='café €'><failure>a\r\nb</failure></testcase></testsuite>\r\n"
+            )
+        };
+        let utf16 = |text: String, to_bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {
+            text.encode_utf16().flat_map(to_bytes).collect()
+        };
+        let latin1 = |text: String| -> Vec<u8> {
+            let to_byte = |it: char| u8::try_from(it).unwrap_or(0x80);
+            text.chars().map(to_byte).collect()
+        };
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for bytes in [
+            format!("\u{FEFF}{}", xml("UTF-8")).into_bytes(),
+            format!("\n{}", xml("utf-16")).into_bytes(),
+            utf16(format!("\u{FEFF}{}", xml("utf-16")), u16::to_le_bytes),
+            utf16(format!("\u{FEFF}{}", xml("utf-8")), u16::to_le_bytes),
+            utf16(xml("UTF-16BE"), u16::to_be_bytes),
+            latin1(xml("ISO-8859-1")),
+            latin1(xml("Windows-1252")),
+        ] {
+            std::fs::write(&file, &bytes).unwrap();
+            let cases = junit(&read(file.path()).unwrap()).unwrap();
+            assert_eq!(cases, [TestCase::failed("café €", "a\nb")], "{bytes:?}");
+        }
     }
 
     #[test]

@@ -12,7 +12,12 @@ use super::distinct;
 /// `Bail out!`, are failed cases of their own. Fails where nothing is TAP.
 pub fn tap(text: &str) -> Result<Vec<TestCase>> {
     let mut reader = Reader::default();
-    text.lines().for_each(|line| reader.line(line));
+    for line in text.lines() {
+        // In a command's output, UTF-16 without a mark arrives with NUL between its letters.
+        let line = line.replace('\0', "");
+        // A command may print several files, each with its mark.
+        reader.line(line.trim_start_matches('\u{FEFF}').trim_end_matches('\r'));
+    }
     reader.finish()
 }
 
@@ -142,7 +147,7 @@ impl<'a> Point<'a> {
             Some(rest) => (false, rest),
             None => (true, line.strip_prefix("ok")?),
         };
-        if !(rest.is_empty() || rest.starts_with(' ')) {
+        if !(rest.is_empty() || rest.starts_with([' ', '\t'])) {
             return None;
         }
         let rest = rest.trim_start();
@@ -191,7 +196,76 @@ fn plan(line: &str) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
     use super::*;
+    use crate::process::LineSplitter;
+
+    /// The cases of a command that prints `bytes`.
+    fn from_output(bytes: &[u8], chunk_size: usize) -> Option<Vec<TestCase>> {
+        let mut splitter = LineSplitter::default();
+        let chunks = bytes.chunks(chunk_size);
+        let mut lines: Vec<String> = chunks.flat_map(|chunk| splitter.push(chunk)).collect();
+        lines.extend(splitter.finish());
+        tap(&lines.join("\n")).ok()
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig {
+            rng_seed: RngSeed::Fixed(1),
+            failure_persistence: None,
+            ..ProptestConfig::default()
+        })]
+
+        #[test]
+        fn no_input_panics_or_repeats_a_name(
+            text in r"(ok|not ok|1\.\.|[0-9]{1,25}|#|SKIP|todo|  ---|  \.\.\.|duration_ms:|1e999|Bail out!|[- \\\n\r\x00é]|\PC){0,60}"
+        ) {
+            let cases = tap(&text).unwrap_or_default();
+            let names: std::collections::HashSet<_> = cases.iter().map(|it| &it.name).collect();
+            prop_assert_eq!(names.len(), cases.len());
+        }
+
+        #[test]
+        fn saved_forms_agree_with_the_clean_report(
+            points in prop::collection::vec(
+                (any::<bool>(), "[a-zé日🎉][a-z é日🎉]{0,8}", "(\n# why|\n  ---\n  message: why\n  \\.\\.\\.)?"),
+                1..6,
+            ),
+            is_plan_first in any::<bool>(),
+            line_end in "\r?\n",
+            chunk_size in 1..40usize,
+        ) {
+            let mut lines = Vec::new();
+            for (number, (is_ok, name, detail)) in (1..).zip(&points) {
+                let not = if *is_ok { "" } else { "not " };
+                lines.push(format!("{not}ok {number} - {name}{detail}\n"));
+            }
+            let plan = format!("1..{}\n", points.len());
+            lines.insert(if is_plan_first { 0 } else { lines.len() }, plan);
+            let clean = tap(&lines.concat()).unwrap();
+            let passed = |cases: &[TestCase]| -> Vec<bool> {
+                cases.iter().map(|case| case.status == CaseStatus::Passed).collect()
+            };
+            prop_assert!(passed(&clean).into_iter().eq(points.iter().map(|it| it.0)));
+
+            let text = lines.concat().replace('\n', &line_end);
+            let marked = format!("\u{FEFF}{text}");
+            for bytes in [
+                marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+                marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+                marked.into_bytes(),
+                text.clone().into_bytes(),
+            ] {
+                prop_assert_eq!(&from_output(&bytes, chunk_size).unwrap(), &clean);
+                prop_assert_eq!(&tap(&crate::text::decode_lossy(&bytes)).unwrap(), &clean);
+            }
+            let ascii = text.replace(|it: char| !it.is_ascii(), "x");
+            let unmarked: Vec<u8> = ascii.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            prop_assert_eq!(from_output(&unmarked, chunk_size), tap(&ascii).ok());
+        }
+    }
 
     /// `+ name`, `- name: message` or `s name: message`, one a line.
     fn reported(text: &str) -> String {

@@ -4,6 +4,7 @@ mod ends;
 #[cfg(unix)]
 mod guard;
 mod start;
+mod utf16;
 
 use std::path::Path;
 use std::pin::pin;
@@ -20,6 +21,7 @@ pub use start::{Bond, Started, spawn, start};
 use banquet_sdk::{Context, Error, ExitStatus, Line, Output, Result, Stdin, Stream};
 
 pub use start::path;
+use utf16::Utf16Output;
 
 /// Longest piece of a line that is handed on at once, in bytes; a longer line comes in pieces.
 pub const MAX_LINE: usize = 64 * 1024;
@@ -244,22 +246,31 @@ async fn pump(
     Ok(())
 }
 
-/// Cuts chunks of bytes into lines of at most [`MAX_LINE`] bytes.
+/// Cuts chunks of bytes into lines of at most [`MAX_LINE`] bytes. It decodes UTF-16 that follows a
+/// byte order mark.
 #[derive(Debug, Default)]
-pub struct LineSplitter(Vec<u8>);
+pub struct LineSplitter {
+    line: Vec<u8>,
+    utf16: Option<Utf16Output>,
+}
 
 impl LineSplitter {
     /// Takes a chunk; gives the lines that are whole with it.
     pub fn push(&mut self, chunk: &[u8]) -> Vec<String> {
         let mut lines = Vec::new();
         for piece in chunk.split_inclusive(|byte| *byte == b'\n') {
-            self.0.extend_from_slice(piece);
-            let whole = self.0.last() == Some(&b'\n');
-            while self.0.len() > MAX_LINE {
-                lines.push(self.cut(character_start(&self.0, MAX_LINE)));
+            if self.utf16.is_some() {
+                self.push_utf16(piece, &mut lines);
+                continue;
             }
-            if whole {
-                lines.push(self.cut(self.0.len()));
+            self.line.extend_from_slice(piece);
+            if let Some((utf16, text)) = Utf16Output::detect(&self.line) {
+                let text = text.to_vec();
+                self.line.clear();
+                self.utf16 = Some(utf16);
+                self.push_utf16(&text, &mut lines);
+            } else {
+                self.take_lines(&mut lines);
             }
         }
         lines
@@ -267,17 +278,42 @@ impl LineSplitter {
 
     /// What came after the last line end.
     pub fn finish(&mut self) -> Option<String> {
-        (!self.0.is_empty()).then(|| self.cut(self.0.len()))
+        if let Some(utf16) = self.utf16.take() {
+            self.line.extend(utf16.into_pending());
+        }
+        (!self.line.is_empty()).then(|| self.cut(self.line.len()))
+    }
+
+    fn push_utf16(&mut self, bytes: &[u8], lines: &mut Vec<String>) {
+        let Some(mut utf16) = self.utf16.take() else {
+            return;
+        };
+        let (converted, has_ended) = utf16.convert(bytes);
+        self.utf16 = (!has_ended).then_some(utf16);
+        for piece in converted.split_inclusive(|byte| *byte == b'\n') {
+            self.line.extend_from_slice(piece);
+            self.take_lines(lines);
+        }
+    }
+
+    fn take_lines(&mut self, lines: &mut Vec<String>) {
+        let whole = self.line.last() == Some(&b'\n');
+        while self.line.len() > MAX_LINE {
+            lines.push(self.cut(character_start(&self.line, MAX_LINE)));
+        }
+        if whole {
+            lines.push(self.cut(self.line.len()));
+        }
     }
 
     fn cut(&mut self, length: usize) -> String {
-        let line = &self.0[..length];
+        let line = &self.line[..length];
         let text = match line.strip_suffix(b"\n") {
             Some(text) => text.strip_suffix(b"\r").unwrap_or(text),
             None => line,
         };
         let text = String::from_utf8_lossy(text).into_owned();
-        self.0.drain(..length);
+        self.line.drain(..length);
         text
     }
 }
@@ -360,6 +396,23 @@ mod tests {
         assert_eq!(splitter.push(b"o\n\nx\xff"), ["two", ""]);
         assert_eq!(splitter.finish().as_deref(), Some("x\u{fffd}"));
         assert_eq!(splitter.finish(), None);
+    }
+
+    #[test]
+    fn utf16_is_decoded_between_other_lines_whatever_the_chunks() {
+        for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+            let units = "\u{FEFF}1..1\r\n\r\nok café 🎉 \u{10A}\r\n".encode_utf16();
+            let wide: Vec<u8> = units.flat_map(to_bytes).collect();
+            let bytes = [b"before\n", &wide[..], b"after\n"].concat();
+            for size in 1..=bytes.len() {
+                let mut splitter = LineSplitter::default();
+                let lines: Vec<_> = bytes
+                    .chunks(size)
+                    .flat_map(|it| splitter.push(it))
+                    .collect();
+                assert_eq!(lines, ["before", "1..1", "", "ok café 🎉 \u{10A}", "after"]);
+            }
+        }
     }
 
     #[test]

@@ -10,15 +10,18 @@ use crate::flavor::Flavor;
 use crate::prepare::key::KeyFiles;
 use crate::spec::Spec;
 
+const MAX_DOCKERFILE_BYTES: u64 = 16 << 20;
+
 /// The Dockerfile's text with the lines that the section adds. `base` is the image where the
 /// section names no Dockerfile.
 pub fn text(cx: &Context, settings: &Spec, base: &str) -> Result<String> {
     let mut text = match &settings.dockerfile {
         Some(path) => {
-            let text = std::fs::read_to_string(cx.root.join(path)).map_err(|error| {
-                Error::config("/dockerfile", format!("read {path}: {error}"))
-                    .hint("The path is relative to the directory of the configuration.")
-            })?;
+            let text = banquet_sdk_tools::text::read(&cx.root.join(path), MAX_DOCKERFILE_BYTES)
+                .map_err(|error| {
+                    Error::config("/dockerfile", format!("read {path}: {error}"))
+                        .hint("The path is relative to the directory of the configuration.")
+                })?;
             rendered(cx, settings, path, &text, base)?
         }
         None => format!("FROM {base}\n"),

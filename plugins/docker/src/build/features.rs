@@ -181,7 +181,7 @@ mod tests {
             let found = features(&format!("FROM a\n{lines}\n"));
             assert!(found.required.is_some(), "{lines}");
         }
-        assert!(features("\u{feff}# syntax = docker/dockerfile:1\nFROM a\n").suggest_buildkit());
+        assert!(features("# syntax = docker/dockerfile:1\nFROM a\n").suggest_buildkit());
         assert!(features("FROM a AS unused\nFROM b\n").suggest_buildkit());
     }
 

@@ -4,6 +4,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::text::decode_lossy;
 use regex::Regex;
 
 /// The kitchen's own directory changes all the time and belongs into no image.
@@ -21,8 +22,8 @@ impl Ignored {
             PathBuf::from(name)
         });
         for path in own.into_iter().chain([context.join(".dockerignore")]) {
-            match std::fs::read_to_string(&path) {
-                Ok(text) => return Self::parse(&text),
+            match std::fs::read(&path) {
+                Ok(bytes) => return Self::parse(&decode_lossy(&bytes)),
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 Err(error) => return Err(error),
             }
@@ -32,7 +33,7 @@ impl Ignored {
 
     fn parse(text: &str) -> io::Result<Self> {
         let mut patterns = vec![(compiled(KITCHEN_DIR)?, true)];
-        for line in text.trim_start_matches('\u{feff}').lines() {
+        for line in text.lines() {
             // A comment begins its line: after a space `#` belongs to a name.
             if line.starts_with('#') || line.trim().is_empty() {
                 continue;

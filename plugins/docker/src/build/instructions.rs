@@ -36,7 +36,7 @@ pub fn mount_option<'a>(mount: &'a str, name: &str) -> Option<&'a str> {
 
 /// The value of a parser directive such as `# syntax=…`. Directives stand above all else.
 pub fn directive<'a>(text: &'a str, name: &str) -> Option<&'a str> {
-    let lines = text.trim_start_matches('\u{feff}').lines();
+    let lines = text.lines();
     let lines = lines.skip_while(|line| line.starts_with("#!"));
     let mut directives = lines.map_while(|line| line.trim().strip_prefix('#')?.split_once('='));
     let found = directives.find(|(key, _)| key.trim().eq_ignore_ascii_case(name));
@@ -53,7 +53,7 @@ pub fn parse(text: &str) -> Vec<Instruction> {
             start = end;
         }
         end += raw.len();
-        let line = raw.trim_start_matches('\u{feff}').trim_end();
+        let line = raw.trim_end();
         if line.is_empty() || line.trim_start().starts_with('#') {
             continue;
         }
