@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_core::matrix::{Instance, Kind};
 use banquet_sdk::{Error, ExitStatus, Line, Output, Peers, Stream, async_trait};
+use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::{Seams, first_line, no_proxy};
 use clap::Args;
 use tokio_util::sync::CancellationToken;
@@ -121,7 +122,9 @@ impl Group<'_> {
         let connection = machine.connect().await?;
         let context = machine.context(Kind::Transport);
         let mut output = Printed::new(machine.instance, self.cluster);
-        let mut exec = banquet_sdk::Exec::new(command).env(&context.environment);
+        let line = Host::instance(&context).prepare(command);
+        let line = line.map_err(|error| machine.failed(&error))?;
+        let mut exec = banquet_sdk::Exec::new(line).env(&context.environment);
         exec.environment.share(self.peers.clone());
         let mut signals = Signals::take()?;
         // Dropping the work ends the command on the machine.

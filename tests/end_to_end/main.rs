@@ -67,6 +67,7 @@ mod report;
 mod resilience;
 mod reuse;
 mod rfc;
+mod saved_on_windows;
 mod security;
 mod several_members;
 mod shells;

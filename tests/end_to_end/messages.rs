@@ -261,30 +261,22 @@ multisuites:
     project
         .file("kitchen.yml", &file)
         .script("good.sh", "#!/bin/sh\ntrue\n")
-        .script("crlf.sh", "#!/bin/sh\r\ntrue\r\n")
         .script("gone.sh", "#!/opt/nonesuch/bin/ruby\n")
 }
 
 #[test]
 fn a_script_that_cannot_start_is_known_by_its_first_line() {
-    let crlf = "ends with a carriage return";
     let gone = "`/opt/nonesuch/bin/ruby`";
     for (step, word) in [
-        ("  - {step: run, command: ./crlf.sh}\n", crlf),
         ("  - {step: run, command: ./gone.sh}\n", gone),
-        (
-            "  - converge web\n  - {step: exec web, command: PROJECT/crlf.sh}\n",
-            crlf,
-        ),
         (
             "  - converge web\n  - {step: exec web, command: PROJECT/gone.sh}\n",
             gone,
         ),
-        ("  - {step: converge web, script: crlf.sh}\n", crlf),
         ("  - {step: converge web, script: gone.sh}\n", gone),
         (
-            "  - converge web\n  - {step: verify web, command: ./crlf.sh}\n",
-            crlf,
+            "  - converge web\n  - {step: verify web, command: ./gone.sh}\n",
+            gone,
         ),
         (
             "  - converge web\n  - {step: verify web, command: PROJECT/gone.sh, remote_exec: true}\n",
@@ -305,10 +297,10 @@ fn a_script_that_cannot_start_is_known_by_its_first_line() {
         drop(project);
     }
     let project = steps("  - converge web\n");
-    let hook = project.read("kitchen.yml") + "lifecycle: {pre_converge: ./crlf.sh}\n";
+    let hook = project.read("kitchen.yml") + "lifecycle: {pre_converge: ./gone.sh}\n";
     project.write("kitchen.yml", &hook);
     let ran = project.kitchen("converge");
-    assert!(ran.err.contains(crlf), "{}", ran.err);
+    assert!(ran.err.contains(gone), "{}", ran.err);
     project.kitchen("destroy").exits(0);
 }
 

@@ -27,6 +27,7 @@ pub mod private;
 pub mod process;
 pub mod removal;
 pub mod scratch;
+pub mod script;
 mod secrets;
 pub mod settings;
 pub mod shell;

@@ -8,6 +8,7 @@ use banquet_sdk::{Connection, Context, Error, ErrorKind, ExitStatus, Finding, Re
 use shell_words::quote;
 
 use crate::cases;
+use crate::script::{CleanFiles, Host};
 use crate::tool::{Base, Guest, Watch};
 
 /// Directory of the machine for tests and reports (`root_path`).
@@ -61,11 +62,14 @@ impl<'a> Bench<'a> {
         let clean = format!("as_root rm -rf {0} && mkdir -p {0}", quote(&suites));
         self.0.must(&format!("prepare {suites}"), &clean).await?;
         let helpers = self.0.cx.test_dir.join("helpers").join(tool);
-        if helpers.is_dir() {
-            self.0.connection.upload(&[&helpers], &suites).await?;
+        let helpers = Vec::from_iter(helpers.is_dir().then_some(helpers));
+        let files = CleanFiles::new(self.0.cx, &[&helpers[..], paths].concat(), None)?;
+        let files = files.paths();
+        let (helpers, tests) = files.split_at(helpers.len());
+        if !helpers.is_empty() {
+            self.0.connection.upload(helpers, &suites).await?;
         }
-        let paths: Vec<&Path> = paths.iter().map(PathBuf::as_path).collect();
-        self.0.connection.upload(&paths, &suites).await?;
+        self.0.connection.upload(tests, &suites).await?;
         self.0.uploads().await
     }
 
@@ -89,7 +93,8 @@ impl<'a> Bench<'a> {
     pub async fn install(&self, command: &str) -> Result<()> {
         let first = command.trim().lines().next().unwrap_or_default();
         let what = format!("install the test tool: {first}");
-        let code = format!("as_root sh -c {}", quote(command));
+        let command = Host::instance(self.0.cx).prepare(command)?;
+        let code = format!("as_root sh -c {}", quote(&command));
         self.0.must(&what, &code).await
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use banquet_sdk::{Changes, Context, Error, ExitStatus, Result};
+use banquet_sdk_tools::script::CLEAN_DOWNLOAD;
 use banquet_sdk_tools::tool::{self, Guest, Stage, Watch};
 use serde_json::{Map, json};
 use shell_words::quote;
@@ -49,7 +50,7 @@ pub async fn converge(cx: &Context, config: &Config, mut guest: Guest<'_>) -> Re
     guest.environment.extend(own);
     guest.environment.insert("PYTHONUNBUFFERED", "1");
     if let Some(code) = install::code(config) {
-        let code = format!("{}\n{code}", tool::PACKAGES);
+        let code = format!("{}{CLEAN_DOWNLOAD}\n{code}", tool::PACKAGES);
         guest.must("install Ansible", &code).await?;
     }
     if config.ansible_playbook_command.is_none() {

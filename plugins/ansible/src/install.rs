@@ -8,7 +8,8 @@ use crate::settings::Config;
 const HOME: &str = "/opt/kitchen-ansible";
 
 /// Shell code that installs Ansible as the `require_*` keys say, in kitchen-ansible's order; none
-/// where they say that nothing is to be installed. It needs `tool::PACKAGES`.
+/// where they say that nothing is to be installed. It needs `tool::PACKAGES` and
+/// `script::CLEAN_DOWNLOAD`.
 pub fn code(config: &Config) -> Option<String> {
     let version = config.ansible_version.as_ref().map(|it| it.0.as_str());
     let version = version.filter(|version| *version != "latest" && !version.is_empty());
@@ -50,7 +51,8 @@ fn update(config: &Config) -> &'static str {
 fn omnibus(config: &Config, version: Option<&str>) -> String {
     let version = version.map(|it| format!(" -v {}", quote(it)));
     format!(
-        "[ -d {} ] || {{ fetch {} /tmp/ansible_install.sh && as_root sh /tmp/ansible_install.sh{}; }}",
+        "[ -d {0} ] || {{ fetch {1} /tmp/ansible_install.sh && clean_download /tmp/ansible_install.sh {1} && \
+         as_root sh /tmp/ansible_install.sh{2}; }}",
         quote(&config.ansible_omnibus_remote_path),
         quote(&config.ansible_omnibus_url),
         version.unwrap_or_default()

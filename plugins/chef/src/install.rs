@@ -2,6 +2,7 @@
 
 use banquet_sdk::Shell;
 use banquet_sdk_tools::powershell;
+use banquet_sdk_tools::script::CLEAN_DOWNLOAD;
 use serde_json::json;
 use shell_words::quote;
 
@@ -82,7 +83,7 @@ pub fn script(settings: &Settings, flavour: &Flavour, root: &str) -> Option<Stri
         .iter()
         .map(|(name, value)| format!("{name}={}\n", quote(value)))
         .collect();
-    Some(head + WORK)
+    Some(head + CLEAN_DOWNLOAD + WORK)
 }
 
 /// The command that installs on Windows; none where nothing is to be installed.

@@ -161,6 +161,7 @@ if [ -n "$package_url" ]; then
 else
     echo "installing $product${version:+ $version} by ${script_url%%\?*}"
     fetch "$script_url" "$scratch/install.sh"
+    clean_download "$scratch/install.sh" "$script_url" || exit
     # The options are words.
     TMPDIR=$scratch sh "$scratch/install.sh" $options
 fi

@@ -7,6 +7,7 @@ use aws_sdk_ec2::types::{
     ResourceType, ShutdownBehavior, SpotInstanceType, SpotMarketOptions,
 };
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::script::clean_user_data;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD as BASE64;
 
@@ -132,9 +133,10 @@ pub async fn user_data(cx: &Context, settings: &Settings) -> Result<Option<Strin
     };
     let file = cx.root.join(text);
     let bytes = if !text.contains(['\n', '\0']) && file.is_file() {
-        tokio::fs::read(&file).await.map_err(|error| {
+        let bytes = tokio::fs::read(&file).await.map_err(|error| {
             Error::config("/user_data", format!("read {}: {error}", file.display()))
-        })?
+        })?;
+        clean_user_data(&file, bytes)?
     } else {
         text.clone().into_bytes()
     };

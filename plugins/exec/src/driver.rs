@@ -3,7 +3,7 @@
 use banquet_sdk::{
     Capabilities, Context, Driver, PluginInfo, Result, State, Status, Stdin, async_trait,
 };
-use banquet_sdk_tools::process;
+use banquet_sdk_tools::{process, script};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -71,7 +71,7 @@ async fn run(cx: &Context, key: &str, command: Option<String>) -> Result<()> {
     };
     cx.note(format!("{key}: {command}")).await;
     process::run(
-        process::local_command(cx, &command),
+        script::local_command(cx, &command)?,
         &Stdin::Empty,
         &*cx.output,
     )

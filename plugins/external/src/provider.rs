@@ -6,11 +6,10 @@ use std::sync::{Mutex, PoisonError};
 use banquet_sdk::{
     Context, Error, ExitStatus, Line, Output, Result, State, Stdin, Stream, async_trait,
 };
-use banquet_sdk_tools::Secrets;
 use banquet_sdk_tools::process::{self, Collect, MAX_LINE};
+use banquet_sdk_tools::{Secrets, script};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tokio::process::Command;
 
 use crate::answer::{Capabilities, Ended, Event, Level, Message, Status, Validation, What};
 use crate::config::Config;
@@ -174,11 +173,9 @@ impl<'a> Provider<'a> {
         stdin: &Stdin,
         output: &dyn Output,
     ) -> Result<ExitStatus> {
-        let mut command = Command::new(&self.words[0]);
+        let mut command = script::local_program(&self.cx.kitchen_dir, &self.cx.root, &self.words)?;
         command
-            .args(&self.words[1..])
             .arg(operation)
-            .current_dir(&self.cx.root)
             .env_clear()
             .envs(self.environment.variables());
         process::run(command, stdin, output).await

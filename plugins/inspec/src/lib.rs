@@ -16,7 +16,7 @@ use banquet_sdk::{
 };
 use banquet_sdk_tools::on_machine::base;
 use banquet_sdk_tools::tool::{self, Base, Stage};
-use banquet_sdk_tools::{cases, process};
+use banquet_sdk_tools::{cases, process, script};
 use serde_json::{Map, Value, json};
 
 pub use config::Config;
@@ -148,7 +148,7 @@ impl Verifier for Inspec {
         let mut words = vec![program.to_owned(), "exec".into()];
         words.extend(arguments(&config, &profiles, &reporters, &stage)?);
         words.extend(options.arguments());
-        let mut command = process::local_command(cx, &shell_words::join(&words));
+        let mut command = script::local_command(cx, &shell_words::join(&words))?;
         command.envs(state.environment()).envs(variables);
         command.envs(licence::variables(cx, &config)?);
         let stdin = Stdin::bytes(options.into_json().to_string());

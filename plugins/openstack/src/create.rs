@@ -5,6 +5,7 @@ use std::time::Duration;
 use banquet_sdk::{Error, Power, Result, State, Status};
 use banquet_sdk_tools::cloud::key::{self, KeyPair, KeyType};
 use banquet_sdk_tools::cloud::{labels, password};
+use banquet_sdk_tools::script::clean_user_data;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value, json};
 
@@ -150,8 +151,11 @@ fn name(api: &Api<'_>) -> String {
 
 pub fn user_data(api: &Api<'_>) -> Result<Option<String>> {
     let bytes = match (&api.settings.user_data, &api.settings.cloud_config) {
-        (Some(file), _) => std::fs::read(api.cx.root.join(file))
-            .map_err(|error| Error::missing("/user_data", format!("{file}: {error}")))?,
+        (Some(file), _) => {
+            let bytes = std::fs::read(api.cx.root.join(file))
+                .map_err(|error| Error::missing("/user_data", format!("{file}: {error}")))?;
+            clean_user_data(file.as_ref(), bytes)?
+        }
         (_, Some(config)) => format!("#cloud-config\n{:#}\n", json!(config)).into(),
         _ => return Ok(None),
     };

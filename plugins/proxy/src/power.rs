@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Power, Result, State, Stdin};
 use banquet_sdk_tools::process::{self, Collect};
+use banquet_sdk_tools::script;
 use banquet_sdk_tools::shell::Commands as _;
 
 use crate::settings::{Commands, Settings};
@@ -88,7 +89,7 @@ pub(crate) async fn restore(cx: &Context, settings: &Settings, state: &mut State
 
 /// Runs a command of the workstation that is informed which host it is about.
 async fn run(cx: &Context, state: &State, power: Power, line: &str) -> Result<()> {
-    let mut command = process::local_command(cx, line);
+    let mut command = script::local_command(cx, line)?;
     command.env(
         "KITCHEN_INSTANCE_HOSTNAME",
         state.str("hostname").unwrap_or_default(),

@@ -1,6 +1,7 @@
 //! Applies the manifests.
 
 use banquet_sdk::{Changes, Context, Error, ExitStatus, Result};
+use banquet_sdk_tools::script::CLEAN_DOWNLOAD;
 use banquet_sdk_tools::tool::{self, Guest, Watch};
 use shell_words::quote;
 
@@ -36,7 +37,7 @@ pub async fn converge(cx: &Context, config: &Config, mut guest: Guest<'_>) -> Re
         guest.environment.extend(facts);
     }
     if let Some(code) = install::code(config) {
-        let code = format!("{}\n{code}", tool::PACKAGES);
+        let code = format!("{}{CLEAN_DOWNLOAD}\n{code}", tool::PACKAGES);
         guest.must("install Puppet", &code).await?;
     }
     if config.puppet_apply_command.is_none() {

@@ -5,7 +5,8 @@ use shell_words::quote;
 use crate::settings::Config;
 
 /// Shell code that installs Puppet as the `require_*` keys say, in kitchen-puppet's order; none
-/// where they say that nothing is to be installed. It needs `tool::PACKAGES`.
+/// where they say that nothing is to be installed. It needs `tool::PACKAGES` and
+/// `script::CLEAN_DOWNLOAD`.
 pub fn code(config: &Config) -> Option<String> {
     let install = if config.require_puppet_omnibus {
         omnibus(config)
@@ -34,7 +35,8 @@ fn omnibus(config: &Config) -> String {
         None => config.program(),
     };
     format!(
-        "have {} || {{ fetch {} /tmp/install_puppet.sh && as_root sh /tmp/install_puppet.sh{}; }}",
+        "have {0} || {{ fetch {1} /tmp/install_puppet.sh && clean_download /tmp/install_puppet.sh {1} && \
+         as_root sh /tmp/install_puppet.sh{2}; }}",
         quote(&program),
         quote(&config.puppet_omnibus_url),
         version.unwrap_or_default()

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Stdin};
-use banquet_sdk_tools::process;
 use banquet_sdk_tools::tool::{self, Stage};
+use banquet_sdk_tools::{process, script};
 use serde_json::{Map, Value, json};
 use shell_words::quote;
 
@@ -69,7 +69,9 @@ pub async fn files(cx: &Context, config: &Config) -> Result<Files> {
     }
     if let Some(enc) = &config.puppet_enc {
         let enc = tool::required(cx, "puppet_enc", enc)?;
-        stage.copy(&enc, format!("enc/{}", file_name(&enc)), &|_| true)?;
+        let name = format!("enc/{}", file_name(&enc));
+        stage.copy(&enc, &name, &|_| true)?;
+        script::clean_copy(&enc, &stage.path().join(name))?;
     }
     let facts = facts(cx, config, &stage)?;
     let specs = specs(cx, config, &stage)?;

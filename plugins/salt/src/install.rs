@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::script::clean_copy;
 use banquet_sdk_tools::tool::Stage;
 use shell_words::quote;
 
@@ -14,6 +15,7 @@ const WAYS: &str = "bootstrap, pip, apt, yum, ppa, distrib and none";
 pub fn stage(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     if let Some(script) = local(cx, &config.salt_bootstrap_url) {
         stage.copy(&script, "bootstrap.sh", &|_| true)?;
+        clean_copy(&script, &stage.path().join("bootstrap.sh"))?;
     }
     if let Some(package) = local(cx, &config.pip_pkg) {
         let name = package.file_name().unwrap_or_default().to_os_string();
@@ -32,7 +34,7 @@ pub fn salt_call(config: &Config) -> &str {
 }
 
 /// Shell code that installs Salt where it is missing, as `salt_install` says. It needs
-/// `tool::PACKAGES`. `root` is `root_path`.
+/// `tool::PACKAGES` and `script::CLEAN_DOWNLOAD`. `root` is `root_path`.
 pub fn code(cx: &Context, config: &Config, root: &str) -> Result<Option<String>> {
     let version = &config.salt_version.0;
     let install = match config.salt_install.0.as_str() {
@@ -85,7 +87,7 @@ fn bootstrap(config: &Config, root: &str) -> String {
     };
     let script = quote(&format!("{root}/bootstrap.sh")).into_owned();
     format!(
-        "[ -f {script} ] || fetch {} {script} && as_root sh {script} {options}",
+        "[ -f {script} ] || fetch {0} {script} && clean_download {script} {0} && as_root sh {script} {options}",
         quote(&config.salt_bootstrap_url)
     )
 }

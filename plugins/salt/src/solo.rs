@@ -1,9 +1,9 @@
 //! Applies the states.
 
 use banquet_sdk::{Changes, Context, Discard, Error, ExitStatus, Result, Stdin};
-use banquet_sdk_tools::process;
 use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::tool::{self, Guest, Stage, Tail, Watch};
+use banquet_sdk_tools::{process, script};
 use shell_words::quote;
 
 use crate::highstate::Highstate;
@@ -48,7 +48,7 @@ pub async fn converge(cx: &Context, config: &Config, guest: &Guest<'_>) -> Resul
         guest.must("prepare_salt_environment", code).await?;
     }
     if let Some(code) = install {
-        let code = format!("{}\n{code}", tool::PACKAGES);
+        let code = format!("{}{}\n{code}", tool::PACKAGES, script::CLEAN_DOWNLOAD);
         guest.must("install Salt", &code).await?;
     }
     let fetch = dependencies::code(config, &root);
@@ -83,7 +83,7 @@ pub async fn converge(cx: &Context, config: &Config, guest: &Guest<'_>) -> Resul
 async fn run_cache_commands(cx: &Context, commands: &[String], stage: &Stage) -> Result<()> {
     let directory = stage.path().to_string_lossy();
     for command in commands {
-        let local = process::local_command(cx, &command.replace(SANDBOX, &quote(&directory)));
+        let local = script::local_command(cx, &command.replace(SANDBOX, &quote(&directory)))?;
         let status = process::run(local, &Stdin::Empty, &*cx.output).await?;
         status.into_result(&format!("cache_commands: {command}"))?;
     }

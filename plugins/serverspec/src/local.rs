@@ -4,7 +4,7 @@ use std::path::Path;
 
 use banquet_sdk::{Context, Result, State, Stdin, Target, TestCase};
 use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::{cases, process, tool};
+use banquet_sdk_tools::{cases, process, script, tool};
 use shell_words::quote;
 
 use crate::config::{Config, INSTALL, own, spec_opts};
@@ -24,7 +24,7 @@ pub(crate) async fn install(cx: &Context, config: &Config) -> Result<()> {
 
 async fn shell(cx: &Context, command: &str) -> Result<()> {
     let status = process::run(
-        process::local_command(cx, command),
+        script::local_command(cx, command)?,
         &Stdin::Empty,
         &*cx.output,
     )
@@ -71,7 +71,7 @@ pub(crate) async fn run(
             }
         }
     };
-    let mut command = process::local_command(cx, &line);
+    let mut command = script::local_command(cx, &line)?;
     command.envs(variables(cx, state)).envs(config.variables());
     if config.custom().is_some() {
         command.env("SPEC_OPTS", spec_opts(&config.format, &shown));

@@ -1,7 +1,7 @@
 //! Converges an instance by a script or a command of the user's.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{
@@ -9,6 +9,7 @@ use banquet_sdk::{
     PluginInfo, Provisioner, Result, State, async_trait,
 };
 use banquet_sdk_tools::first_line;
+use banquet_sdk_tools::script::{CleanFiles, Host};
 use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
 use banquet_sdk_tools::tool::{self, Stage, Sudo};
 use schemars::JsonSchema;
@@ -234,21 +235,25 @@ impl Run<'_> {
         let script = paths::script(self.cx, self.config.script.as_deref())?;
         let data = self.data().await?;
         let clean = data.is_none();
-        if let Some(data) = data {
+        let followed = self.followed(data.as_deref().unwrap_or_default())?;
+        let mut paths = match &followed {
+            Some(stage) => stage.entries()?,
+            None => data.unwrap_or_default(),
+        };
+        let data_count = paths.len();
+        paths.extend(script.clone());
+        let files = CleanFiles::new(self.cx, &paths, script.as_deref())?;
+        let files = files.paths();
+        let (data, program) = files.split_at(data_count);
+        if !clean {
             self.clean().await?;
-            let followed = self.followed(&data)?;
-            let data = match &followed {
-                Some(stage) => stage.entries()?,
-                None => data,
-            };
-            self.upload(&data, &format!("{}/data", self.code.root))
-                .await?;
+            let remote = format!("{}/data", self.code.root);
+            self.connection.upload(data, &remote).await?;
         }
         let Some(script) = script else {
             return Ok(None);
         };
-        self.upload(std::slice::from_ref(&script), &self.code.root)
-            .await?;
+        self.connection.upload(program, &self.code.root).await?;
         let name = script.file_name().unwrap_or_default().to_string_lossy();
         Ok(Some(Work::Script {
             name: name.into(),
@@ -297,11 +302,6 @@ impl Run<'_> {
         Ok(Some(stage))
     }
 
-    async fn upload(&self, files: &[PathBuf], remote: &str) -> Result<()> {
-        let files: Vec<&Path> = files.iter().map(PathBuf::as_path).collect();
-        self.connection.upload(&files, remote).await
-    }
-
     /// Runs the code.
     async fn run(&self, work: &Work<'_>) -> Result<Converged> {
         // No script prints this by chance.
@@ -311,7 +311,9 @@ impl Run<'_> {
         );
         let code = match work {
             Work::Command(command) => {
-                let command = stop_on_error_in_gate(command, self.code.shell, &self.cx.environment);
+                let command = Host::instance(self.cx).prepare(command)?;
+                let command =
+                    stop_on_error_in_gate(&command, self.code.shell, &self.cx.environment);
                 self.code.run(&Work::Command(&command), &mark)
             }
             script => self.code.run(script, &mark),
@@ -345,26 +347,18 @@ impl Run<'_> {
         if self.code.shell == banquet_sdk::Shell::PowerShell {
             return failed(self.name());
         }
-        let (command, copy) = match &self.config.command {
-            Some(command) => (command.clone(), None),
+        let command = match &self.config.command {
+            Some(command) => command.clone(),
             None => {
                 let script = paths::script(self.cx, self.config.script.as_deref());
                 let Some(script) = script.ok().flatten() else {
                     return self.failed(status, self.name());
                 };
                 let name = script.file_name().unwrap_or_default().to_string_lossy();
-                (format!("{}/{name}", self.code.root), Some(script))
+                format!("{}/{name}", self.code.root)
             }
         };
-        let why = match copy {
-            Some(script) => first_line::of_copy(&script, &script.display().to_string()),
-            None => Vec::new(),
-        };
-        let why = if why.is_empty() {
-            first_line::on_machine(self.cx.shell(), &command, self.connection, status).await
-        } else {
-            why
-        };
+        let why = first_line::on_machine(self.cx.shell(), &command, self.connection, status).await;
         if why.is_empty() {
             self.failed(status, self.name())
         } else {

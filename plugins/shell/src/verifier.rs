@@ -9,6 +9,7 @@ use banquet_sdk::{
     CaseStatus, Connection, Context, Environment, Error, Exec, ExitStatus, LocalPath, Output,
     PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
 };
+use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use banquet_sdk_tools::tool::Watch;
 use banquet_sdk_tools::{cases, first_line, process};
@@ -111,7 +112,8 @@ impl Verifier for Shell {
         let watch: Watch<'_, String> = Watch::new(&*cx.output, cases::keep);
         let output: &dyn Output = if config.tap { &watch } else { &*cx.output };
         let status = if config.remote_exec {
-            let command = stop_on_error_in_gate(&config.command, cx.shell(), &cx.environment);
+            let command = Host::instance(cx).prepare(&config.command)?;
+            let command = stop_on_error_in_gate(&command, cx.shell(), &cx.environment);
             let exec = Exec::new(command).env(&variables);
             connection.exec(&exec, output).await?
         } else {
@@ -225,10 +227,12 @@ async fn local(
     output: &dyn Output,
 ) -> Result<ExitStatus> {
     let options = &config.shellout_opts;
-    let line = stop_on_error_in_gate(&config.command, banquet_sdk::Shell::Posix, &cx.environment);
+    let directory = directory(cx, config);
+    let line = Host::workstation(&cx.kitchen_dir, &directory).prepare(&config.command)?;
+    let line = stop_on_error_in_gate(&line, banquet_sdk::Shell::Posix, &cx.environment);
     let mut command = process::local_command(cx, &line);
     command.envs(variables);
-    command.current_dir(directory(cx, config));
+    command.current_dir(directory);
     let stdin = match &options.input {
         Some(input) => Stdin::bytes(input.clone()),
         None => Stdin::Empty,

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Finding, Result, State, Stdin, Target, TestCase};
 use banquet_sdk_tools::tool::{self, Base, Stage};
-use banquet_sdk_tools::{cases, process};
+use banquet_sdk_tools::{cases, process, script};
 use serde_json::json;
 use shell_words::quote;
 
@@ -19,7 +19,7 @@ const REPORT: &str = "report.xml";
 /// Runs the command that installs.
 pub(crate) async fn install(cx: &Context, command: &str) -> Result<()> {
     let status = process::run(
-        process::local_command(cx, command),
+        script::local_command(cx, command)?,
         &Stdin::Empty,
         &*cx.output,
     )
@@ -66,7 +66,7 @@ pub(crate) async fn run(
         config.extra_flags.as_deref().unwrap_or_default(),
         shell_words::join(&paths)
     );
-    let mut command = process::local_command(cx, &line);
+    let mut command = script::local_command(cx, &line)?;
     command.envs(state.environment()).envs(hosts.write(&stage)?);
     let suites: Vec<&String> = cx
         .targets

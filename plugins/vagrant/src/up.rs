@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Peers, Residue, Result, State};
-use banquet_sdk_tools::process;
+use banquet_sdk_tools::script;
 use serde_json::Value;
 
 use crate::command::Vagrant;
@@ -263,7 +263,7 @@ impl<'a> Making<'a> {
     async fn before(&self, command: &Before) -> Result<()> {
         match command {
             Before::Shell(line) => {
-                let command = process::local_command(self.cx, line);
+                let command = script::local_command(self.cx, line)?;
                 let status = banquet_sdk_tools::process::run(
                     command,
                     &banquet_sdk::Stdin::Empty,

@@ -7,6 +7,7 @@ use banquet_sdk::Shell;
 use banquet_sdk::{Exec, ExitStatus, Line, Output, Stdin, async_trait};
 use banquet_sdk_tools::first_line;
 use banquet_sdk_tools::process::{self, Collect};
+use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 
 use super::connect::{connect, local_prefix};
@@ -72,10 +73,11 @@ pub(super) async fn exec(
         .start
         .iter()
         .any(|it| std::ptr::eq(it, step));
+    let line = Host::instance(&cx).prepare(&command)?;
     let line = if is_start {
-        command.clone()
+        line
     } else {
-        stop_on_error_in_gate(&command, cx.shell(), &cx.environment)
+        stop_on_error_in_gate(&line, cx.shell(), &cx.environment)
     };
     let exec = Exec::new(line).env(&cx.environment);
     let status = connection
@@ -108,10 +110,11 @@ pub(super) async fn run_step(
     let command = expressions.command(command, step.origin.as_ref())?;
     let mut variables = on_workstation(job);
     scope.set_port_variables(&mut variables);
-    let line = stop_on_error_in_gate(&command, Shell::Posix, &variables);
+    let project = &job.run.kitchen.project;
+    let directory = cwd.map_or_else(|| project.root.clone(), |cwd| project.root.join(cwd));
+    let line = Host::workstation(&project.kitchen(), &directory).prepare(&command)?;
+    let line = stop_on_error_in_gate(&line, Shell::Posix, &variables);
     let mut process = process::shell(&local_prefix(job, scope).await?, &line);
-    let root = &job.run.kitchen.project.root;
-    let directory = cwd.map_or_else(|| root.clone(), |cwd| root.join(cwd));
     process.current_dir(&directory);
     process.envs(&variables);
     for (name, value) in environment {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Exec, State, Stdin, wording};
+use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::{first_line, process};
 use serde::Deserialize;
 use serde_json::Value;
@@ -219,11 +220,19 @@ async fn run_local(
     if cx.environment.get(HOST_NAME).is_none() {
         cx.environment.insert(HOST_NAME, "");
     }
-    let mut process = process::local_command(&cx, &hook.line(command));
     let directory = match &hook.cwd {
         Some(cwd) => cx.root.join(cwd),
         None => cx.root.clone(),
     };
+    let line = Host::workstation(&cx.kitchen_dir, &directory).prepare(command)?;
+    if hook.user.is_some() && line != command {
+        let message = format!(
+            "hook `{command}`: its script was saved for Windows, and `user` cannot read a clean copy"
+        );
+        return Err(Failure::new(Cause::Config, message)
+            .hint("Save the script as UTF-8 without a byte order mark, with LF line ends."));
+    }
+    let mut process = process::local_command(&cx, &hook.line(&line));
     if hook.cwd.is_some() {
         process.current_dir(&directory);
     }
@@ -261,7 +270,7 @@ async fn remote(
     name_peers_file(job, &work.instance, &mut cx);
     let connection = connect(job, member, work, &state, scope).await?;
     let command = &expand(job, work, command, scope)?;
-    let exec = Exec::new(command).env(&cx.environment);
+    let exec = Exec::new(Host::instance(&cx).prepare(command)?).env(&cx.environment);
     let status = connection
         .exec(&exec, &*cx.output)
         .await

@@ -7,6 +7,7 @@ use std::time::Duration;
 use banquet_sdk::Shell;
 use banquet_sdk::{Connection, Environment, Error, Exec, ExitStatus, Output, wording};
 use banquet_sdk_tools::process::{self, Collect};
+use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 
 use super::connect::{connect, local_prefix};
@@ -22,6 +23,7 @@ use crate::matrix::Action;
 #[derive(Clone)]
 pub(super) struct Runner {
     place: Place,
+    host: Host,
     environment: Environment,
 }
 
@@ -48,8 +50,10 @@ impl Runner {
             Work::of(Action::Create, &member.instance, job.task),
             member.state(),
         );
+        let cx = on_member(job, &work, &state, scope).await?;
         Ok(Self {
-            environment: on_member(job, &work, &state, scope).await?.environment,
+            host: Host::instance(&cx),
+            environment: cx.environment,
             place: Place::Member(connect(job, member, &work, &state, scope).await?),
         })
     }
@@ -58,13 +62,20 @@ impl Runner {
     pub fn local(job: &Job<'_>, prefix: Vec<String>, scope: &Scope) -> Self {
         let mut environment = on_workstation(job);
         scope.set_port_variables(&mut environment);
+        let project = &job.run.kitchen.project;
         Self {
+            host: Host::workstation(&project.kitchen(), &project.root),
             place: Place::Workstation {
                 prefix,
-                directory: job.run.kitchen.project.root.clone(),
+                directory: project.root.clone(),
             },
             environment,
         }
+    }
+
+    /// The line to run in place of a user's, whose scripts may have been saved on Windows.
+    pub fn prepare(&self, line: &str) -> Result<String, Error> {
+        self.host.prepare(line)
     }
 
     pub async fn exec(&self, exec: Exec, output: &dyn Output) -> Result<ExitStatus, Error> {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Connection, Exec, ExitStatus, PortStream};
 use banquet_sdk_tools::process::Collect;
+use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
 use tokio::time::Instant;
 
@@ -144,6 +145,7 @@ impl Wanted {
             Condition::Command(command) => {
                 let line = expressions.command(command, step.origin.as_ref())?;
                 let cx = on_member(job, work, &member.state(), scope).await?;
+                let line = Host::instance(&cx).prepare(&line)?;
                 Self::Command(
                     Exec::new(stop_on_error_in_gate(&line, cx.shell(), &cx.environment))
                         .env(&cx.environment),

@@ -2,6 +2,7 @@
 
 use banquet_sdk::{Connection, Context, Error, Result};
 
+use crate::script::CleanFiles;
 use crate::shell::Commands;
 
 /// Copies `local` to `remote`: into that directory if it is one, else under that name, as `cp -R`
@@ -18,7 +19,8 @@ pub async fn upload(
         let message = format!("{}: no such file or directory", local.display());
         return Err(Error::config("/uploads", message));
     }
-    connection.upload(&[&local], way).await?;
+    let files = CleanFiles::new(cx, std::slice::from_ref(&local), None)?;
+    connection.upload(&files.paths(), way).await?;
     let copied = connection
         .exec(&cx.shell().deliver(way, &name, remote), &*cx.output)
         .await?;

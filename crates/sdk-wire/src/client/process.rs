@@ -13,11 +13,11 @@ use banquet_sdk::{
     Context, Discard, Error, ErrorKind, Line, Mask, Output, Result, Stream, async_trait,
 };
 use banquet_sdk_tools::process::{Bond, Ends, Started, exit_status, kill, kill_group};
-use banquet_sdk_tools::{Gather, Owner, Secrets};
+use banquet_sdk_tools::{Gather, Owner, Secrets, script};
 use process_wrap::tokio::ChildWrapper;
 use serde_json::Value;
 use tokio::io::{AsyncRead, BufReader};
-use tokio::process::{ChildStderr, ChildStdout, Command};
+use tokio::process::{ChildStderr, ChildStdout};
 use tokio_util::sync::CancellationToken;
 
 use crate::endpoint::{Endpoint, Event, locked, pipes, typed};
@@ -87,8 +87,8 @@ impl Process {
 
     fn spawn(plugin: &Program) -> Result<Arc<Self>> {
         let title = plugin.title();
-        let mut command = Command::new(&plugin.path);
-        command.current_dir(&plugin.root);
+        let kitchen_dir = plugin.root.join(".kitchen");
+        let mut command = script::local_program(&kitchen_dir, &plugin.root, &[&plugin.path])?;
         command.stdin(Stdio::piped());
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
         let _entered = pipes()?.enter();
@@ -99,7 +99,7 @@ impl Process {
         };
         // Outside of a run it belongs to the project alone.
         let owner = Owner::current();
-        let owner = owner.unwrap_or_else(|| Owner::new(&plugin.root.join(".kitchen"), None));
+        let owner = owner.unwrap_or_else(|| Owner::new(&kitchen_dir, None));
         let started = owner.own_now(|| banquet_sdk_tools::process::start(command, ends));
         let Started { mut child, bond } = started.map_err(|error| cannot_start(plugin, &error))?;
         let (Some(input), Some(out), Some(err)) = (

@@ -189,10 +189,8 @@ impl<'a> Chooser<'a> {
             .job
             .expressions(Some(&member.instance), false)
             .command(command, self.step.origin.as_ref())?;
-        let answer = Runner::new(self.job, Some(member), self.scope)
-            .await?
-            .ask(Exec::new(line), ANSWER)
-            .await;
+        let runner = Runner::new(self.job, Some(member), self.scope).await?;
+        let answer = runner.ask(Exec::new(runner.prepare(&line)?), ANSWER).await;
         let suite = |out: String| {
             self.job
                 .members

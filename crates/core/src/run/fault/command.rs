@@ -167,7 +167,8 @@ async fn run_filled(
 ) -> Result<String, Failure> {
     let name = &member.instance.name;
     let failed = |why: String| Failure::new(Cause::Infrastructure, format!("{name}: {why}"));
-    let mut exec = if matches!(site, Site::Member | Site::Workstation) {
+    let is_users = matches!(site, Site::Member | Site::Workstation);
+    let mut exec = if is_users {
         Exec::new(line)
     } else {
         as_root(line)
@@ -184,6 +185,9 @@ async fn run_filled(
     } else {
         Runner::new(job, Some(member), scope).await?
     };
+    if is_users {
+        exec.command = runner.prepare(line)?;
+    }
     // An exit code is the answer of the command, for example that the process to kill has crashed
     // already. Another run of the same test does not help against that.
     runner

@@ -32,6 +32,7 @@ pub(super) async fn ask_by_command(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let runner = &Runner::new(job, from, scope).await?;
+    let line = &runner.prepare(line)?;
     let shell = from.map(|it| it.instance.shell()).unwrap_or_default();
     let exec = &if matches!(beat.probe, Probe::Exec(_)) {
         runner.check_command(line, shell)

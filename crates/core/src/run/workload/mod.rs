@@ -42,6 +42,7 @@ pub(super) async fn workload(
         line(&workload.command, scope)?,
         Runner::new(job, from, scope).await?,
     );
+    let command = runner.prepare(&command)?;
     let mut reader = Reader::new(
         job,
         instance.map_or_else(|| job.place_of_subject(scope), |it| job.place(it, scope)),
@@ -179,10 +180,11 @@ async fn by_command(
             "the history has a secret, so your check would not see its true values",
         ));
     }
+    let runner = Runner::new(job, None, scope).await?;
     let mut exec = Exec::new(format!(
         "cut -d ' ' -f 2- \"$KITCHEN_HISTORY\" | sh -c {}",
         shell_words::quote(&stop_on_error_in_gate(
-            command,
+            &runner.prepare(command)?,
             Shell::Posix,
             &on_workstation(job)
         ))
@@ -190,10 +192,7 @@ async fn by_command(
     exec.environment
         .insert("KITCHEN_HISTORY", reader.path.display().to_string());
     let output = Printed::new(&job.run.sink, job.place_of_subject(scope), scope);
-    let status = Runner::new(job, None, scope)
-        .await?
-        .exec(exec, &output)
-        .await;
+    let status = runner.exec(exec, &output).await;
     match status
         .map_err(|error| Failure::of(Cause::Infrastructure, error))?
         .0
