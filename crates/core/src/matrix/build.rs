@@ -204,6 +204,7 @@ fn conflicts(
 fn collisions(matrix: &Matrix, suites: &[Item<'_>], sources: &Sources) -> Vec<Problem> {
     let mut known: HashMap<&str, &Instance> = HashMap::new();
     let mut found = Vec::new();
+    let by_name: HashMap<&str, &Item<'_>> = suites.iter().map(|it| (it.name, it)).collect();
     for instance in &matrix.instances {
         let Some(first) = known.insert(&instance.name, instance) else {
             continue;
@@ -215,7 +216,7 @@ fn collisions(matrix: &Matrix, suites: &[Item<'_>], sources: &Sources) -> Vec<Pr
             )
         };
         let span = |instance: &Instance| {
-            let suite = suites.iter().find(|suite| suite.name == instance.suite);
+            let suite = by_name.get(instance.suite.as_str());
             suite.map(|suite| name_span(suite.node)).unwrap_or_default()
         };
         let message = format!(

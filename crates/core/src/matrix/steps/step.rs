@@ -17,6 +17,10 @@ use super::wait::CONDITIONS;
 use super::{Reader, fault, heartbeat, workload};
 use crate::config::{Map, Node, Span, Value, nearest, section};
 
+/// Later errors suggest no suite, because each search takes time in proportion to the suites.
+const MAX_SUGGESTIONS: usize = 20;
+const MAX_LISTED_SUITES: usize = 50;
+
 impl Reader<'_> {
     /// A step written as `text`, with the options in `map`, of which `node` is the whole. Keys in
     /// `further` may stand beside the step's own, and are read elsewhere.
@@ -294,7 +298,9 @@ impl Reader<'_> {
         } else {
             format!("the step `{action} {name}` names no known suite")
         };
-        let help = match nearest(name, self.suites.names.iter().copied()) {
+        let may_suggest = self.problems.list.len() < MAX_SUGGESTIONS;
+        let candidates = self.suites.names.iter().take_while(|_| may_suggest);
+        let help = match nearest(name, candidates.copied()) {
             Some(near) if !name.is_empty() => format!("did you mean `{near}`?"),
             _ => self.known_suites(),
         };
@@ -305,6 +311,11 @@ impl Reader<'_> {
     pub(super) fn known_suites(&self) -> String {
         match self.suites.names.as_slice() {
             [] => "there are no suites: add `suites:`".into(),
+            suites if suites.len() > MAX_LISTED_SUITES => format!(
+                "the suites are: {}, and {} more",
+                suites[..MAX_LISTED_SUITES].join(", "),
+                suites.len() - MAX_LISTED_SUITES
+            ),
             suites => format!("the suites are: {}", suites.join(", ")),
         }
     }
