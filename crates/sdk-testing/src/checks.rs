@@ -14,6 +14,9 @@ pub(super) type Outcome<T = ()> = std::result::Result<T, String>;
 /// No single check may take longer.
 const LIMIT: Duration = Duration::from_secs(300);
 
+/// Checks with their earlier names, under which existing plugins exempt them.
+const RENAMED: [(&str, &str); 1] = [("gossip makes no machine", "gossip makes nothing")];
+
 /// A check that was done.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Check {
@@ -54,7 +57,8 @@ impl<'a> Checks<'a> {
 
     /// Runs one check unless it is exempt.
     pub async fn check(&mut self, name: &'static str, work: impl Future<Output = Outcome>) {
-        let verdict = match self.exempt.iter().find(|(exempt, _)| *exempt == name) {
+        let is_this_check = |exempt: &str| exempt == name || RENAMED.contains(&(name, exempt));
+        let verdict = match self.exempt.iter().find(|(exempt, _)| is_this_check(exempt)) {
             Some((_, reason)) => Verdict::Exempt(reason.clone().into_owned()),
             None => match tokio::time::timeout(LIMIT, work).await {
                 Ok(Ok(())) => Verdict::Held,

@@ -13,7 +13,7 @@ PROPERTIES = {
 }
 
 HANDSHAKE = {
-    "protocol": "1.0", "name": "@NAME@", "version": "0.1.0", "summary": "machines that are files, for a start",
+    "protocol": "1.1", "name": "@NAME@", "version": "0.1.0", "summary": "machines that are files, for a start",
     "schema": {"type": "object", "properties": PROPERTIES},
     # Once your machines have a network of their own, take `workstation` out and name their transport.
     "capabilities": {"methods": ["driver/orphans", "driver/reclaim"], "workstation": True, "transport": "exec"},

@@ -2,7 +2,7 @@
 # The driver. A machine of this skeleton is a file with labels; put your platform's calls into make,
 # remove and machines.
 
-handshake='{"protocol":"1.0","name":"@NAME@","version":"0.1.0","summary":"machines that are files, for a start",
+handshake='{"protocol":"1.1","name":"@NAME@","version":"0.1.0","summary":"machines that are files, for a start",
 "schema":{"type":"object","properties":{
 "image":{"type":"string","default":"default","description":"What the machine is made from."}}},
 "capabilities":{"methods":["driver/orphans","driver/reclaim"],"workstation":true,"transport":"exec"}}'

@@ -1,7 +1,7 @@
 
 # The provisioner. This skeleton runs a command on the instance.
 
-handshake='{"protocol":"1.0","name":"@NAME@","version":"0.1.0","summary":"a command on the instance, for a start",
+handshake='{"protocol":"1.1","name":"@NAME@","version":"0.1.0","summary":"a command on the instance, for a start",
 "schema":{"type":"object","properties":{
 "command":{"type":"string","default":"true","description":"What is run on the instance."}}},
 "examples":{"good":{"command":"echo done"},"failing":{"command":"exit 3"},

@@ -20,7 +20,7 @@ PROPERTIES = {
 }
 
 HANDSHAKE = {
-    "protocol": "1.0", "name": "@NAME@", "version": "0.1.0", "summary": "the workstation, for a start",
+    "protocol": "1.1", "name": "@NAME@", "version": "0.1.0", "summary": "the workstation, for a start",
     "schema": {"type": "object", "properties": PROPERTIES},
     "capabilities": {"concurrent": True},
     # For `kitchen plugin check @NAME@`.

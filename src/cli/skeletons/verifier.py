@@ -15,7 +15,7 @@ PROPERTIES = {
 }
 
 HANDSHAKE = {
-    "protocol": "1.0", "name": "@NAME@", "version": "0.1.0", "summary": "commands that must succeed, for a start",
+    "protocol": "1.1", "name": "@NAME@", "version": "0.1.0", "summary": "commands that must succeed, for a start",
     "schema": {"type": "object", "properties": PROPERTIES},
     "capabilities": {},
     # For `kitchen plugin check @NAME@`.

@@ -1,7 +1,7 @@
 
 # The verifier. This skeleton runs a command on the instance that must succeed.
 
-handshake='{"protocol":"1.0","name":"@NAME@","version":"0.1.0","summary":"a command that must succeed, for a start",
+handshake='{"protocol":"1.1","name":"@NAME@","version":"0.1.0","summary":"a command that must succeed, for a start",
 "schema":{"type":"object","properties":{
 "command":{"type":"string","default":"true","description":"What must succeed on the instance."}}},
 "examples":{"good":{"command":"test -d /"},"failing":{"command":"echo no such luck; false"},

@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use super::params::GIVEN;
 use super::plugin::{Dropped, Plugin, failed};
 use super::process::Process;
+use super::v1_0;
 use crate::endpoint::{Event, Events, Heir, json, locked, parsed};
 use crate::limit::{GRACE, limit};
 use crate::message::{ConnectionId, ErrorObject, Nothing, PluginRequest, Request, StateParams};
@@ -39,22 +40,33 @@ impl Plugin {
         self: &Arc<Self>,
         cx: &Context,
         request: Request,
-        uses: Uses<'_>,
+        mut uses: Uses<'_>,
     ) -> Result<T> {
         let method = request.method();
         let what = format!("{method} of {}", self.program.title());
         tracing::debug!(method, plugin = self.program.name, "request");
         cx.output.debug(|| format!("call {what}")).await;
-        let answer = cx.bounded(&what, self.converse(cx, request, uses)).await;
-        parsed(answer.map_err(|error| failed(error, &method))?)
-            .map_err(|error| error.while_doing(what))
+        let mut message = v1_0::encode_request(self.hello.get(), &request)?;
+        let exchange = async {
+            loop {
+                let error = match self.converse(cx, &method, &message, &mut uses).await {
+                    Ok(result) => return Ok(result),
+                    Err(error) => error,
+                };
+                message = v1_0::retry_request(&message, &error).ok_or(error)?;
+            }
+        };
+        let answer = cx.bounded(&what, exchange).await;
+        let result = answer.map_err(|error| failed(error, &method))?;
+        parsed(v1_0::upgrade_result(&method, result)).map_err(|error| error.while_doing(what))
     }
 
     async fn converse(
         self: &Arc<Self>,
         cx: &Context,
-        request: Request,
-        mut uses: Uses<'_>,
+        method: &str,
+        message: &Value,
+        uses: &mut Uses<'_>,
     ) -> Result<Value> {
         let instance = key(&cx.identity);
         self.dropped.none(&instance).await;
@@ -66,10 +78,10 @@ impl Plugin {
             process: process.clone(),
             instance,
             dropped: self.dropped.clone(),
-            method: request.method(),
+            method: method.to_owned(),
             alone: lease.owner.is_some(),
         });
-        let call = process.endpoint.call(&request).await?;
+        let call = process.endpoint.call(message).await?;
         let mut call = call.with_heir(heir);
         let desk = Desk::new(cx, &process, uses.connection);
         let mut serving = FuturesUnordered::new();

@@ -9,6 +9,7 @@ mod process;
 mod provisioner;
 mod transport;
 mod typed;
+mod v1_0;
 mod verifier;
 
 use std::sync::Arc;

@@ -7,10 +7,11 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use banquet_sdk::{Context, Discard, Error, ErrorKind, Result};
 use banquet_sdk_tools::Owner;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 use tokio::sync::Notify;
 
 use super::process::{Process, Processes, Program, blocking};
-use super::{params, typed};
+use super::{params, typed, v1_0};
 use crate::endpoint::{locked, pipes};
 use crate::limit::{TIMEOUT, limit};
 use crate::message::{Initialized, InputsResult, Method, Nothing, Plain, PluginKind, Request};
@@ -79,9 +80,8 @@ impl Plugin {
 
     /// Whether it answers an optional method.
     pub(super) fn has(self: &Arc<Self>, method: Method) -> bool {
-        let method = method.name();
-        let hello = self.hello().ok();
-        hello.is_some_and(|it| it.capabilities.methods.iter().any(|known| known == method))
+        self.hello()
+            .is_ok_and(|hello| v1_0::announced_name(hello, method.name()).is_some())
     }
 
     pub(super) fn info(self: &Arc<Self>) -> banquet_sdk::PluginInfo {
@@ -108,8 +108,12 @@ impl Plugin {
             let Nothing {} = self.question(cx, request(params::plain(cx)))?;
             return Ok(());
         }
-        let schema = self.hello().ok().and_then(|hello| hello.schema.as_ref());
-        schema.map_or(Ok(()), |schema| typed::check(schema, &cx.section))
+        let Ok(hello) = self.hello() else {
+            return Ok(());
+        };
+        hello.schema.as_ref().map_or(Ok(()), |schema| {
+            typed::check(schema, &v1_0::settings_to_check(hello, &cx.section))
+        })
     }
 
     /// A process that takes a request. Where one must be started, that goes on by itself when this
@@ -176,14 +180,27 @@ impl Plugin {
     }
 
     /// Asks a question and blocks the thread until it is answered.
+    #[expect(clippy::needless_pass_by_value, reason = "it is called like `call`")]
     pub(super) fn question<T>(self: &Arc<Self>, cx: &Context, request: Request) -> Result<T>
+    where
+        T: DeserializeOwned + Send + 'static,
+    {
+        let method = request.method();
+        let message = v1_0::encode_request(self.hello.get(), &request)?;
+        let answer = self.ask(cx, &method, message.clone());
+        answer.or_else(|error| match v1_0::retry_request(&message, &error) {
+            Some(retry) => self.ask(cx, &method, retry),
+            None => Err(error),
+        })
+    }
+
+    fn ask<T>(self: &Arc<Self>, cx: &Context, asked: &str, message: Value) -> Result<T>
     where
         T: DeserializeOwned + Send + 'static,
     {
         let plugin = self.clone();
         let cx = cx.clone();
-        let method = request.method();
-        let asked = method.clone();
+        let method = asked.to_owned();
         blocking(async move {
             let limit = limit(TIMEOUT);
             let answered = async {
@@ -191,7 +208,7 @@ impl Plugin {
                 lease.process.heed(&cx);
                 let _hurry = lease.process.endpoint.unread.hurry();
                 lease.begin();
-                let call = lease.process.endpoint.call(&request).await?;
+                let call = lease.process.endpoint.call(&message).await?;
                 let answer = call.answer(&Discard).await;
                 lease.finish();
                 answer
@@ -203,7 +220,7 @@ impl Plugin {
                     .hint(format!("{} gives it more seconds.", TIMEOUT.0)))
             })
         })
-        .map_err(|error| failed(error, &asked))
+        .map_err(|error| failed(error, asked))
     }
 }
 
