@@ -13,6 +13,7 @@ mod wrong;
 pub use names::{Names, parse_port};
 pub use place::exact;
 pub use reach::{Endpoint, EndpointUse, Owner, host_and_port};
+pub(crate) use read::read_step;
 pub use read::{Template, read};
 pub use split::peers;
 pub use wrong::Wrong;

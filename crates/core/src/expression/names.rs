@@ -14,6 +14,14 @@ pub const CLUSTER: [&str; 3] = ["name", "platform", "multisuite"];
 /// What is known of a suite and of a platform.
 const NAME: [&str; 1] = ["name"];
 
+/// Words that can stand without a fact in a step, each with the fact that it then means.
+pub const SHORT_FORMS: [(&str, &str); 4] = [
+    ("cluster", "name"),
+    ("instance", "instance"),
+    ("suite", "name"),
+    ("platform", "name"),
+];
+
 /// What kind of thing a path leads to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shape {
@@ -127,6 +135,17 @@ impl Names {
             }
         };
         nearest(fact_of(rest), facts.iter().copied()).is_some()
+    }
+
+    /// Whether `inner`, the text after two braces, is a short form without blanks, such as
+    /// `suite}}`, that has a value here.
+    pub(super) fn has_short_form(&self, inner: &str) -> bool {
+        SHORT_FORMS.iter().any(|(word, _)| {
+            let is_written = inner
+                .strip_prefix(word)
+                .is_some_and(|it| it.starts_with("}}"));
+            is_written && self.in_cluster && (self.of_member || *word == "cluster")
+        })
     }
 
     /// Whether `path` begins with a word of ours and goes on.

@@ -2,17 +2,13 @@
 
 use std::fmt::Write;
 
-use super::names::{Names, Shape, Unknown};
+use super::names::{Names, SHORT_FORMS, Shape, Unknown};
 use super::reach::{EndpointUse, Reached};
-use super::split::{BLOCKS, Piece, split};
+use super::split::{BLOCKS, HELPERS, Piece, split, split_step};
 use super::tag::{Kind, Tag, Word};
 use super::wrong::{ESCAPE, Wrong};
 use crate::config::nearest;
 
-/// Helpers of Handlebars that make a value of values.
-const HELPERS: [&str; 11] = [
-    "and", "eq", "gt", "gte", "len", "lookup", "lt", "lte", "ne", "not", "or",
-];
 /// So many loops may be in each other: more would run for hours in a large cluster.
 const LOOPS: usize = 3;
 
@@ -59,11 +55,16 @@ impl Template {
 
 /// `text`, of which all expressions name what there is. None where nothing in it is ours.
 pub fn read(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
-    if !text.contains("{{") {
-        return Ok(None);
-    }
-    let pieces = split(text, names)?;
-    if matches!(pieces.as_slice(), [Piece::Text(same)] if same.len() == text.len()) {
+    template(text, &split(text, names)?, names)
+}
+
+/// As [`read`], for the text of a step, which can also have short forms such as `{{suite}}`.
+pub fn read_step(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
+    template(text, &split_step(text, names)?, names)
+}
+
+fn template(text: &str, pieces: &[Piece<'_>], names: &Names) -> Result<Option<Template>, Wrong> {
+    if text.is_empty() || matches!(pieces, [Piece::Text(same)] if same.len() == text.len()) {
         return Ok(None);
     }
     let mut reader = Reader {
@@ -76,7 +77,7 @@ pub fn read(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
             endpoints: Vec::new(),
         },
     };
-    for piece in &pieces {
+    for piece in pieces {
         match piece {
             Piece::Text(text) => reader.text(text),
             Piece::Tag(tag) => reader.tag(tag)?,
@@ -148,9 +149,9 @@ impl<'a> Reader<'a> {
     }
 
     fn show(&mut self, tag: &Tag<'a>) -> Result<(), Wrong> {
-        let [Word::Path(path, _)] = tag.words.as_slice() else {
+        let [Word::Path(path, at)] = tag.words.as_slice() else {
             let helper = tag.first().unwrap_or_default();
-            if self.blocks.is_empty() {
+            if self.blocks.is_empty() && !HELPERS.contains(&helper) {
                 return Err(Wrong::new(
                     tag.source,
                     "nothing can stand behind the fact",
@@ -163,6 +164,11 @@ impl<'a> Reader<'a> {
             return Ok(());
         };
         let followed = self.follow(tag, path)?;
+        if let Some(fact) = implied_fact(path, followed.end.shape) {
+            let (before, after) = tag.source.split_at(at + path.len());
+            let _ = write!(self.template.source, "{before}.{fact}{after}");
+            return Ok(());
+        }
         match followed.end.shape {
             Shape::Text => {
                 let source = self.rewritten(tag, &tag.words)?;
@@ -418,6 +424,13 @@ impl<'a> Reader<'a> {
         }
         Ok(end)
     }
+}
+
+/// The fact that `path` leaves out, if it is a short form such as `suite` or `../suite`.
+fn implied_fact(path: &str, shape: Shape) -> Option<&'static str> {
+    let word = path.trim_start_matches("@root.").trim_start_matches("../");
+    let (_, fact) = SHORT_FORMS.iter().find(|(short, _)| *short == word)?;
+    matches!(shape, Shape::Cluster | Shape::Named | Shape::Member).then_some(*fact)
 }
 
 /// The words behind the first of `tag` must begin with a value.

@@ -6,6 +6,10 @@ use super::wrong::{ESCAPE, Wrong};
 
 /// Blocks of ours.
 pub const BLOCKS: [&str; 4] = ["each", "if", "unless", "with"];
+/// Helpers of Handlebars that make a value of values.
+pub const HELPERS: [&str; 11] = [
+    "and", "eq", "gt", "gte", "len", "lookup", "lt", "lte", "ne", "not", "or",
+];
 /// So deep may blocks be.
 const DEEPEST: usize = 8;
 
@@ -19,13 +23,23 @@ pub enum Piece<'a> {
 
 /// The pieces of `text`, in order. Blocks of ours are closed in them and not too deep.
 pub fn split<'a>(text: &'a str, names: &Names) -> Result<Vec<Piece<'a>>, Wrong> {
+    split_text(text, names, false)
+}
+
+/// As [`split`], for the text of a step, in which short forms such as `{{suite}}` are ours too.
+pub fn split_step<'a>(text: &'a str, names: &Names) -> Result<Vec<Piece<'a>>, Wrong> {
+    split_text(text, names, true)
+}
+
+fn split_text<'a>(text: &'a str, names: &Names, in_step: bool) -> Result<Vec<Piece<'a>>, Wrong> {
     let mut pieces = Vec::new();
     let mut open: Vec<Tag<'a>> = Vec::new();
     let (mut start, mut at) = (0, 0);
     while let Some(found) = text[at..].find("{{") {
         let braces = at + found;
-        let inside = !open.is_empty();
-        let Some(begin) = begin(text, braces, inside, names) else {
+        let inner = text[braces..].trim_start_matches('{');
+        let is_ours = !open.is_empty() || (in_step && names.has_short_form(inner));
+        let Some(begin) = begin(text, braces, is_ours, names) else {
             at = braces + run(&text[braces..]);
             continue;
         };
@@ -99,7 +113,7 @@ pub fn peers(text: &str, names: &Names) -> Vec<(String, String)> {
 
 /// Where the expression of ours begins that has its braces at `braces`; none where they are not
 /// ours. Of more braces than two, those before the last two are text.
-fn begin(text: &str, braces: usize, inside: bool, names: &Names) -> Option<usize> {
+fn begin(text: &str, braces: usize, is_ours: bool, names: &Names) -> Option<usize> {
     let rest = &text[braces..];
     let many = run(rest);
     let triple = many >= 3 && {
@@ -109,7 +123,7 @@ fn begin(text: &str, braces: usize, inside: bool, names: &Names) -> Option<usize
     };
     let begin = braces + many - if triple { 3 } else { 2 };
     let inner = text[braces + many..].trim_start_matches('~').trim_start();
-    let ours = inside || names.owns(subject(inner));
+    let ours = is_ours || names.owns(subject(inner));
     ours.then_some(begin)
 }
 
@@ -118,10 +132,14 @@ fn run(text: &str) -> usize {
     text.len() - text.trim_start_matches('{').len()
 }
 
-/// The path that an expression is about: the first word, or what a block is over.
+/// The path that an expression is about: the first word, what a block is over, or the members that a
+/// helper gets, as in `len peers.role.web`.
 fn subject(inner: &str) -> &str {
     let Some(block) = inner.strip_prefix('#') else {
-        return word(inner);
+        let first = word(inner);
+        let argument = word(inner[first.len()..].trim_start());
+        let is_call = HELPERS.contains(&first) && argument.starts_with("peers.");
+        return if is_call { argument } else { first };
     };
     let name = word(block);
     if !BLOCKS.contains(&name) {

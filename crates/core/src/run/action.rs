@@ -37,6 +37,7 @@ pub(super) async fn action(
         let setup = Work {
             action: Action::Setup,
             instance: work.instance.clone(),
+            overrides: work.overrides.clone(),
             tests: work.tests.clone(),
             idempotent: false,
             files_except: None,

@@ -127,7 +127,7 @@ fn section(job: &Job<'_>, work: &Work, kind: Kind, scope: &Scope) -> Result<Arc<
     }
     job.expressions(Some(&work.instance), work.rolling)
         .with_ports(scope)
-        .section(section)
+        .section(section, &work.overrides)
 }
 
 /// What a command on the member of `work` is given: `exec`, `wait` and heartbeats give it the

@@ -13,7 +13,7 @@ use super::ports::table::{Forwarded, placeholder};
 use super::scope::Scope;
 use crate::config::escaped;
 use crate::event::{Cause, Failure};
-use crate::expression::{Endpoint, Names, Template, Wrong, exact, host_and_port, read};
+use crate::expression::{Endpoint, Names, Template, Wrong, exact, host_and_port, read, read_step};
 use crate::matrix::{Cluster, Instance};
 
 /// What expressions may name at a moment of the run. Facts of all members are gathered when a text asks
@@ -167,10 +167,23 @@ impl Expressions {
         Made::new(&self.names, cluster, &self.peers, own, &with_ports)
     }
 
-    /// `text` with its expressions replaced. `at` is where it is written.
+    /// The text of a step with its expressions replaced. `at` is where it is written.
     pub fn text(&self, text: &str, at: Option<&Origin>) -> Result<String, Failure> {
-        let template = read(text, &self.names).map_err(|wrong| failure(wrong, at))?;
-        let Some(template) = template else {
+        self.render(text, read_step(text, &self.names), at)
+    }
+
+    /// As [`Self::text`], outside of steps. There, `{{platform}}` belongs to other tools.
+    pub fn setting(&self, text: &str, at: Option<&Origin>) -> Result<String, Failure> {
+        self.render(text, read(text, &self.names), at)
+    }
+
+    fn render(
+        &self,
+        text: &str,
+        template: Result<Option<Template>, Wrong>,
+        at: Option<&Origin>,
+    ) -> Result<String, Failure> {
+        let Some(template) = template.map_err(|wrong| failure(wrong, at))? else {
             return Ok(text.into());
         };
         let ports = template
@@ -201,26 +214,49 @@ impl Expressions {
         Ok(command)
     }
 
-    /// `section` with the expressions of all its strings replaced.
-    pub fn section(&self, section: &Arc<Section>) -> Result<Arc<Section>, Failure> {
+    /// `section` with the expressions of all its strings replaced. `of_step` has the settings that
+    /// a step has put over the suite's.
+    pub fn section(
+        &self,
+        section: &Arc<Section>,
+        of_step: &Section,
+    ) -> Result<Arc<Section>, Failure> {
         let mut rendered = Section::clone(section);
         for (key, value) in &mut rendered.values {
-            self.value(value, &format!("/{}", escaped(key)), section)?;
+            self.value(value, &format!("/{}", escaped(key)), section, of_step)?;
         }
         Ok(Arc::new(rendered))
     }
 
-    fn value(&self, value: &mut Value, pointer: &str, section: &Section) -> Result<(), Failure> {
+    fn value(
+        &self,
+        value: &mut Value,
+        pointer: &str,
+        section: &Section,
+        of_step: &Section,
+    ) -> Result<(), Failure> {
         match value {
-            Value::String(text) => *text = self.text(text, section.origin(pointer))?,
+            Value::String(text) if text.contains("{{") => {
+                let at = section.origin(pointer);
+                *text = if of_step.origins.values().any(|it| Some(it) == at) {
+                    self.text(text, at)?
+                } else {
+                    self.setting(text, at)?
+                };
+            }
             Value::Array(list) => {
                 for (index, item) in list.iter_mut().enumerate() {
-                    self.value(item, &format!("{pointer}/{index}"), section)?;
+                    self.value(item, &format!("{pointer}/{index}"), section, of_step)?;
                 }
             }
             Value::Object(map) => {
                 for (key, item) in map {
-                    self.value(item, &format!("{pointer}/{}", escaped(key)), section)?;
+                    self.value(
+                        item,
+                        &format!("{pointer}/{}", escaped(key)),
+                        section,
+                        of_step,
+                    )?;
                 }
             }
             _ => {}

@@ -53,6 +53,43 @@ fn fails(text: &str) -> (String, String) {
 }
 
 #[test]
+fn short_forms_have_values_in_steps() {
+    is(
+        "{{cluster}} {{instance}} {{suite}} {{{platform}}}",
+        "app-host web-1-host web-1 host",
+    );
+    is("{{#if peers.db}}{{suite}}{{/if}}", "web-1");
+    is(
+        "{{#each peers.role.store}}{{suite}}/{{../suite}}/{{@root.cluster}} {{/each}}",
+        "db/web-1/app-host web-1/web-1/app-host ",
+    );
+    is("\\{{suite}}", "{{suite}}");
+    let foreign = "{{ suite }} {{suite }} {{suite|upper}} {{suites}} {{member}}";
+    is(foreign, foreign);
+}
+
+#[test]
+fn short_forms_without_a_value_or_outside_of_steps_are_passed_on() {
+    let text = "{{cluster}} {{instance}} {{suite}} {{platform}}";
+    assert_eq!(expressions().setting(text, None).as_deref(), Ok(text));
+    let mut workstation = expressions();
+    workstation.names.of_member = false;
+    assert_eq!(
+        workstation.text(text, None).as_deref(),
+        Ok("app-host {{instance}} {{suite}} {{platform}}")
+    );
+}
+
+#[test]
+fn helpers_over_peers_need_no_block() {
+    is("{{len peers.role.store}}", "2");
+    is(
+        "{{len .Mounts}} {{len peers}}",
+        "{{len .Mounts}} {{len peers}}",
+    );
+}
+
+#[test]
 fn facts_of_members_cluster_and_instance_have_their_values() {
     is(
         "{{peers.db.address}} {{ peers.web-1.hostname }}",
@@ -151,7 +188,7 @@ fn every_string_of_a_section_is_rendered() {
     let value = json!({"b": ["{{peers.db.address}}", 1, "{{ item }}"]});
     section.values.insert("a".into(), value);
     let rendered = expressions()
-        .section(&Arc::new(section))
+        .section(&Arc::new(section), &Section::default())
         .expect("all names are known");
     let expected = json!({"b": ["10.0.0.2", 1, "{{ item }}"]});
     assert_eq!(rendered.values["a"], expected);

@@ -182,7 +182,7 @@ fn expand(job: &Job<'_>, work: &Work, text: &str, scope: &Scope) -> Result<Strin
     if is_creating_cluster(job, work, scope) {
         expressions = expressions.with_peers(job.members.peers());
     }
-    expressions.with_ports(scope).text(text, None)
+    expressions.with_ports(scope).setting(text, None)
 }
 
 async fn local(

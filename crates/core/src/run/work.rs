@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use banquet_sdk::Section;
+
 use crate::matrix::{Action, Instance, Step};
 use crate::plan::{Sought, Task};
 
@@ -9,6 +11,8 @@ use crate::plan::{Sought, Task};
 pub(super) struct Work {
     pub action: Action,
     pub instance: Arc<Instance>,
+    /// The settings that the step itself has. `instance` includes them.
+    pub overrides: Arc<Section>,
     /// Where tests are looked for.
     pub tests: Sought,
     pub idempotent: bool,
@@ -24,6 +28,7 @@ impl Work {
         Self {
             action,
             instance: instance.clone(),
+            overrides: Arc::default(),
             tests: Sought::of(task, instance, None),
             idempotent: false,
             files_except: None,
@@ -36,6 +41,7 @@ impl Work {
         let mut work = Self::of(step.action.clone(), instance, task);
         if !step.overrides.values.is_empty() {
             work.instance = Arc::new(instance.for_step(step));
+            work.overrides = step.overrides.clone();
         }
         work.tests = Sought::of(task, instance, Some(step));
         work.idempotent = step.options.idempotent;
