@@ -354,6 +354,9 @@ fn as_json(row: &Row, secrets: &Secrets) -> Value {
         "age": orphan.age,
         "class": row.class.as_ref().map(Class::word),
         "outcome": outcome,
+        // The earlier names of `class` and `outcome`, which scripts still read.
+        "standing": row.class.as_ref().map(Class::word),
+        "fate": outcome,
         "message": message,
     })
 }

@@ -253,6 +253,10 @@ fn a_container_that_was_replaced_goes_alone() {
         (&outcomes[1]["outcome"], &outcomes[1]["class"]),
         (&"left".into(), &"replaced".into())
     );
+    for thing in outcomes {
+        assert_eq!(thing["fate"], thing["outcome"]);
+        assert_eq!(thing["standing"], thing["class"]);
+    }
     project
         .kitchen("gc --yes")
         .succeeds()
