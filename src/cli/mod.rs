@@ -33,6 +33,7 @@ mod partition;
 mod places;
 mod plan;
 mod plugin;
+mod prefixes;
 mod reference;
 mod report;
 mod rows;

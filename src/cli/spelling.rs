@@ -2,6 +2,8 @@
 
 use std::ffi::OsString;
 
+use super::prefixes::{command_position, expand_commands};
+
 /// Switches that are off unless given.
 const OFF: &[&str] = &[
     "all",
@@ -27,14 +29,16 @@ const OPEN: &[&str] = &["color", "instances", "log-overwrite"];
 const CONCURRENCY: &[&str] = &["-c", "--concurrency"];
 
 /// The arguments (the program's name first) as clap takes them:
+/// - `se` is `setup`, whichever commands were added after its release;
 /// - `--log_level` is `--log-level`;
 /// - `--no-color` is `--color=false`, `--log-overwrite false` is `--log-overwrite=false`,
 ///   `--no-bare` is nothing;
 /// - `--driver=a b` is `--driver a b`, `--no-driver` is the driver `dummy`;
 /// - `-c web` is `-c` without a number, then `web`; `-c4` is `-c 4`.
 pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
-    let arguments: Vec<OsString> = arguments.into_iter().collect();
-    let runs_commands = command(&arguments).is_some_and(|word| "exec".starts_with(word));
+    let mut arguments: Vec<OsString> = arguments.into_iter().collect();
+    expand_commands(&mut arguments);
+    let runs_commands = command_position(&arguments, 1).is_some_and(|at| arguments[at] == "exec");
     let mut rewritten = Vec::with_capacity(arguments.len());
     let mut rest = arguments.into_iter().peekable();
     while let Some(argument) = rest.next() {
@@ -80,19 +84,6 @@ pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     }
     rewritten.extend(rest);
     rewritten
-}
-
-/// The word of the command: the first that is neither an option nor the value of `-C`.
-fn command(arguments: &[OsString]) -> Option<&str> {
-    let mut rest = arguments.iter().skip(1).filter_map(|word| word.to_str());
-    while let Some(word) = rest.next() {
-        if word == "-C" || word == "--directory" {
-            rest.next();
-        } else if !word.starts_with('-') {
-            return Some(word);
-        }
-    }
-    None
 }
 
 /// A long option's name with dashes for underscores.
