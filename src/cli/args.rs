@@ -324,4 +324,6 @@ fn lenient_bool(text: &str) -> Result<bool, std::convert::Infallible> {
 #[cfg(test)]
 mod documented;
 #[cfg(test)]
+mod released;
+#[cfg(test)]
 mod tests;

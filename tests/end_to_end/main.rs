@@ -62,6 +62,7 @@ mod provisioner_checks;
 mod reboot;
 mod refused;
 mod registries;
+mod releases;
 mod remote_engines;
 mod report;
 mod resilience;
