@@ -4,11 +4,11 @@ use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
 use banquet_core::leftovers::{Class, How, Outcome, Row, Silent, remove, survey};
-use banquet_core::matrix::duration;
 use banquet_core::plan::Strays;
 use banquet_core::snapshots::Store;
 use banquet_core::state::{ClusterRecord, Found, Lock, tidy};
 use banquet_sdk::Error;
+use banquet_sdk::values::parse_duration;
 use banquet_sdk_tools::Secrets;
 use clap::Args;
 use serde_json::{Value, json};
@@ -45,7 +45,10 @@ pub struct Gc {
 
 /// A length of time on the command line.
 pub fn parse(text: &str) -> Result<Duration, String> {
-    duration::parse(text).ok_or_else(|| "write a number with a unit: 90m, 6h, 2d".into())
+    parse_duration(text).map_err(|error| {
+        let usual = "write a number with a unit: 90m, 6h, 2d";
+        error.reason().unwrap_or(usual).to_owned()
+    })
 }
 
 /// Lists what was left behind, or removes it.

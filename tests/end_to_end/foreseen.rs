@@ -210,12 +210,12 @@ fn settings_of_wrong_types_are_refused_before_a_machine_is_made() {
         (
             "transport: {name: ssh, port: many}",
             "converge a",
-            "`many` is no port",
+            "`many` is not a port",
         ),
         (
             "transport: {name: dummy, sleep: soon}",
             "exec",
-            "no number of seconds",
+            "is not a length of time",
         ),
         (
             "provisioner: {name: shell, command: x, sudo: 5}",
@@ -254,7 +254,7 @@ fn settings_of_wrong_types_are_refused_before_a_machine_is_made() {
     // All of them at once, and also of an instance of no cluster.
     let both = "verifier: {name: shell, sleep: [1], tap: 3}";
     let project = cluster(both, "  - verify a\n");
-    refused(&project, "`tap`: expected").prints("no number of seconds");
+    refused(&project, "`tap`: expected").prints("is not a length of time");
     let text = project.read("kitchen.yml");
     let (plain, _) = text.split_once("multisuites:").expect("a cluster");
     project.write("kitchen.yml", plain);

@@ -78,6 +78,7 @@ mod support;
 mod terminal;
 mod tools;
 mod vagrant;
+mod values;
 mod verdict;
 mod verifiers;
 mod watch;

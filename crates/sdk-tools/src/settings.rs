@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Context, Error, LocalPath, PathKind, PluginInfo, Result, Section};
+use banquet_sdk::{Context, Error, LocalPath, PathKind, PluginInfo, Result, Section, lenient};
 use serde_json::Value;
 
 use crate::weaker::{escaped, values};
@@ -20,7 +20,7 @@ fn missing_at(setting: &LocalPath, section: &Section, root: &Path) -> Vec<Error>
     let at = |pointer: &str| values(section, pointer).into_iter().next().map(|it| it.1);
     if let Some(when) = &setting.when
         && at(&when.at)
-            .and_then(Value::as_bool)
+            .and_then(lenient::as_bool)
             .unwrap_or(when.default)
             != when.is
     {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Finding, Section, WeakSetting};
+use banquet_sdk::{Finding, Section, WeakSetting, lenient};
 use serde_json::Value;
 
 /// A finding for each setting of `section` that is weaker, with its place. What is not written is
@@ -50,29 +50,13 @@ pub fn open_keys(section: &Section, root: &Path, pointers: &[&str]) -> Vec<Findi
 
 /// `false`, or a word for it.
 pub fn is_off(value: &Value) -> bool {
-    match value {
-        Value::Bool(value) => !value,
-        Value::String(text) => {
-            let text = text.to_ascii_lowercase();
-            matches!(
-                text.as_str(),
-                "false" | "no" | "off" | "never" | "none" | "any"
-            )
-        }
-        _ => false,
-    }
+    let is_word = |text: &str| ["never", "none", "any"].contains(&&*text.to_ascii_lowercase());
+    lenient::as_bool(value) == Some(false) || value.as_str().is_some_and(is_word)
 }
 
 /// `true`, or a word for it.
 pub fn is_on(value: &Value) -> bool {
-    match value {
-        Value::Bool(value) => *value,
-        Value::String(text) => {
-            let text = text.to_ascii_lowercase();
-            matches!(text.as_str(), "true" | "yes" | "on")
-        }
-        _ => false,
-    }
+    lenient::as_bool(value) == Some(true)
 }
 
 /// Every address of IPv4 or of IPv6, or a list that has one of them.

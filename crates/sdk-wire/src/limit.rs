@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use banquet_sdk::values::parse_duration;
+
 /// Seconds for the handshake and for questions.
 pub const TIMEOUT: (&str, u64) = ("KITCHEN_PLUGIN_TIMEOUT", 10);
 /// Seconds for the end of a cancelled call, and for the end of the process.
 pub const GRACE: (&str, u64) = ("KITCHEN_PLUGIN_GRACE", 5);
 
-/// How long something may take: seconds in the environment, else the default.
+/// How long something may take: the length of time in the environment, else the default.
 pub fn limit((variable, default): (&str, u64)) -> Duration {
-    let seconds = std::env::var(variable).ok();
-    let seconds = seconds.and_then(|text| text.trim().parse::<f64>().ok());
-    seconds
-        .and_then(|seconds| Duration::try_from_secs_f64(seconds).ok())
+    let text = std::env::var(variable).ok();
+    text.and_then(|text| parse_duration(&text).ok())
         .unwrap_or(Duration::from_secs(default))
 }
 

@@ -8,23 +8,108 @@ use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-/// A time in seconds, from a number (`1.5`) or its text (`"1.5"`). An empty value is zero.
+use crate::coercion::Coercing;
+use crate::values::{SizeBase, parse_boolean, parse_duration, parse_port, parse_size};
+
+/// The keyword by which the schema of a setting says what its numbers measure: `duration`, `size`,
+/// `port` or `number`. On a list or map it applies to all values inside. The kitchen warns if YAML
+/// reads such a number in a surprising way, as it does for settings of the type `integer` or `number`.
+pub const QUANTITY: &str = "x-quantity";
+
+/// As `serde_json::from_value`, but numbers and booleans may be in quotes, as in
+/// [`Section::parse`](crate::Section::parse).
+pub fn from_value<T: DeserializeOwned>(value: Value) -> Result<T, serde_json::Error> {
+    T::deserialize(Coercing(value))
+}
+
+/// The boolean that a setting is, with or without quotes.
+pub fn as_bool(value: &Value) -> Option<bool> {
+    match value {
+        Value::String(text) => parse_boolean(text).ok(),
+        other => other.as_bool(),
+    }
+}
+
+/// The text for a parser of values, which names a list or map in its error.
+fn as_text(value: &Value) -> Cow<'_, str> {
+    match value {
+        Value::String(text) => text.into(),
+        other => other.to_string().into(),
+    }
+}
+
+/// Reads a field as the number that `parse` makes of its text. An empty value stays empty.
+fn convert<'de, D: Deserializer<'de>, T: DeserializeOwned>(
+    deserializer: D,
+    parse: fn(&str) -> Result<u64, String>,
+) -> Result<T, D::Error> {
+    let value = match Value::deserialize(deserializer)? {
+        Value::Null => Value::Null,
+        value => parse(&as_text(&value)).map_err(D::Error::custom)?.into(),
+    };
+    from_value(value).map_err(D::Error::custom)
+}
+
+/// For `#[serde(deserialize_with)]`: a length of time as whole seconds, rounded up. Its schema is
+/// that of [`Seconds`].
+pub fn whole_seconds<'de, D: Deserializer<'de>, T: DeserializeOwned>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    convert(deserializer, |text| {
+        let length = parse_duration(text).map_err(|error| error.to_string())?;
+        Ok(length.as_secs() + u64::from(length.subsec_nanos() > 0))
+    })
+}
+
+/// For `#[serde(deserialize_with)]`: a port. Its schema is [`port_schema`].
+pub fn port<'de, D: Deserializer<'de>, T: DeserializeOwned>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    convert(deserializer, |text| {
+        let port = parse_port(text).map_err(|error| error.to_string())?;
+        Ok(port.into())
+    })
+}
+
+/// For `#[schemars(schema_with)]`: an optional port.
+pub fn port_schema(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({"type": ["integer", "null"], "minimum": 0, "maximum": 65535, QUANTITY: "port"})
+}
+
+/// For `#[serde(deserialize_with)]`: the size of a cloud's disk in GiB, from `20`, `20GiB` or `20 GB`.
+/// Its schema is [`gibibytes_schema`].
+pub fn gibibytes<'de, D: Deserializer<'de>, T: DeserializeOwned>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    convert(deserializer, |text| {
+        let size = parse_size(text, SizeBase::Binary).map_err(|error| error.to_string())?;
+        if !text.contains(char::is_alphabetic) {
+            Ok(size)
+        } else if size.trailing_zeros() >= 30 {
+            Ok(size >> 30)
+        } else {
+            Err(format!("`{text}` is not a whole number of GiB"))
+        }
+    })
+}
+
+/// For `#[schemars(schema_with)]`: an optional size in GiB.
+pub fn gibibytes_schema(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({"type": ["integer", "string", "null"], "title": "size", QUANTITY: "number"})
+}
+
+/// A length of time: seconds (`1.5`), or a number with a unit (`2min`). An empty value is zero.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Seconds(pub Duration);
 
 impl<'de> Deserialize<'de> for Seconds {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let value = Value::deserialize(deserializer)?;
-        let seconds = match &value {
-            Value::Null => Some(0.0),
-            Value::Number(number) => number.as_f64(),
-            Value::String(text) => text.trim().parse().ok(),
-            _ => None,
-        };
-        seconds
-            .and_then(|seconds| Duration::try_from_secs_f64(seconds).ok())
-            .map(Self)
-            .ok_or_else(|| D::Error::custom(format!("{value} is no number of seconds")))
+        match Value::deserialize(deserializer)? {
+            Value::Null => Ok(Self::default()),
+            value => parse_duration(&as_text(&value))
+                .map(Self)
+                .map_err(D::Error::custom),
+        }
     }
 }
 
@@ -48,7 +133,8 @@ impl JsonSchema for Seconds {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({"type": ["number", "string", "null"], "title": "seconds", "minimum": 0})
+        json_schema!({"type": ["number", "string", "null"], "title": "seconds", "minimum": 0,
+            QUANTITY: "duration"})
     }
 }
 
@@ -109,7 +195,7 @@ impl<'de, T: DeserializeOwned> Deserialize<'de> for List<T> {
             Value::Array(values) => values,
             value => vec![value],
         };
-        let items: Result<Vec<T>, _> = values.into_iter().map(serde_json::from_value).collect();
+        let items: Result<Vec<T>, _> = values.into_iter().map(from_value).collect();
         items.map(Self).map_err(D::Error::custom)
     }
 }
@@ -136,12 +222,12 @@ mod tests {
     use super::*;
 
     fn read<T: DeserializeOwned>(value: Value) -> Result<T, String> {
-        serde_json::from_value(value).map_err(|error| error.to_string())
+        from_value(value).map_err(|error| error.to_string())
     }
 
     #[test]
     fn seconds_are_numbers_or_their_text() {
-        for value in [json!(1.5), json!("1.5"), json!(" 1.5 ")] {
+        for value in [json!(1.5), json!("1.5"), json!("1500 ms")] {
             assert_eq!(read(value), Ok(Seconds(Duration::from_millis(1500))));
         }
         assert_eq!(read(json!(null)), Ok(Seconds::default()));
@@ -150,7 +236,67 @@ mod tests {
             assert_eq!(serde_json::to_value(seconds).unwrap(), value);
         }
         for value in [json!(-1), json!("soon"), json!([1]), json!("NaN")] {
-            assert!(read::<Seconds>(value).unwrap_err().contains("seconds"));
+            assert!(
+                read::<Seconds>(value)
+                    .unwrap_err()
+                    .contains("length of time")
+            );
+        }
+    }
+
+    #[derive(Debug, Default, Deserialize, PartialEq)]
+    #[serde(default)]
+    struct Settings {
+        sudo: bool,
+        retries: Option<u8>,
+        cpus: f64,
+        codes: List<i32>,
+        name: String,
+        data: Value,
+        children: Vec<Self>,
+        #[serde(deserialize_with = "whole_seconds")]
+        timeout: Option<u64>,
+        #[serde(deserialize_with = "port")]
+        port: Option<Text>,
+        #[serde(deserialize_with = "gibibytes")]
+        disk: Option<i32>,
+    }
+
+    #[test]
+    fn quoted_values_equal_plain_ones_and_text_stays_text() {
+        let plain = json!({
+            "sudo": true, "retries": 3, "cpus": 1.5, "codes": [-1, 2], "name": "007",
+            "data": {"on": "true"}, "children": [{"retries": 1, "timeout": null, "disk": 20}],
+            "timeout": 2, "port": 22, "disk": 1024,
+        });
+        let varied = json!({
+            "sudo": "Yes", "retries": "3", "cpus": "1.5", "codes": ["-1", 2], "name": "007",
+            "data": {"on": "true"}, "children": [{"retries": 1.0, "disk": "20"}],
+            "timeout": "1500ms", "port": " 22", "disk": "1 TB",
+        });
+        let settings: Settings = read(varied).unwrap();
+        assert_eq!(settings, serde_json::from_value(plain).unwrap());
+        assert_eq!((&*settings.name, settings.disk), ("007", Some(1024)));
+        assert_eq!(settings.data, json!({"on": "true"}));
+    }
+
+    #[test]
+    fn errors_name_the_key_and_the_cause() {
+        for (key, value, cause) in [
+            ("sudo", json!("maybe"), "expected true or false"),
+            ("retries", json!("many"), "expected a whole number"),
+            ("retries", json!(300), "too large"),
+            ("cpus", json!("1,5"), "`1.5`"),
+            ("name", json!(5), "expected a text"),
+            ("timeout", json!("0:30"), "colon"),
+            ("port", json!(80520), "not a port"),
+            ("disk", json!("1.5GB"), "whole number of GiB"),
+        ] {
+            let mut section = crate::Section::default();
+            section.values.insert(key.into(), value);
+            let error = section.parse::<Settings>().unwrap_err();
+            assert_eq!(error.key, Some(format!("/{key}")));
+            assert!(error.to_string().contains(cause), "{error}");
         }
     }
 

@@ -8,6 +8,7 @@
 #![warn(missing_docs)]
 
 mod batch;
+mod coercion;
 mod context;
 mod driver;
 mod environment;
@@ -26,6 +27,7 @@ mod snapshot;
 mod state;
 mod target;
 mod transport;
+pub mod values;
 mod verifier;
 pub mod wording;
 

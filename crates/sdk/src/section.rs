@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::coercion::Coercing;
 use crate::{Error, LocalPath, Result, wording};
 
 /// Where a value was written. Lines and columns count from 1.
@@ -38,9 +39,11 @@ pub struct Section {
 }
 
 impl Section {
-    /// The settings as the plugin's own type. An error names the key at fault.
+    /// The settings as the plugin's own type. Numbers and booleans may be in quotes. An error names
+    /// the key at fault.
     pub fn parse<T: DeserializeOwned>(&self) -> Result<T> {
-        serde_path_to_error::deserialize(Value::Object(self.values.clone())).map_err(|error| {
+        let values = Coercing(Value::Object(self.values.clone()));
+        serde_path_to_error::deserialize(values).map_err(|error| {
             let pointer = pointer_of(error.path());
             let inner = error.into_inner();
             Error::config(pointer, wording::serde_error(&inner.to_string()))

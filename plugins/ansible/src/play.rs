@@ -188,6 +188,8 @@ fn verbosity(config: &Config) -> Result<Option<String>> {
             "warn" | "2" => 2,
             "debug" | "3" => 3,
             "trace" | "4" => 4,
+            "5" => 5,
+            "6" => 6,
             _ => 0,
         },
     };

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Context, Error, Result};
+use banquet_sdk::{Context, Error, Result, lenient};
 use banquet_sdk_tools::tool;
 use serde_json::Value;
 
@@ -48,7 +48,11 @@ pub fn check(cx: &Context, config: &Config, place: Place) -> Result<()> {
 
 /// Settings and files that have an effect in the Ruby plugins, and none here.
 pub fn warnings(cx: &Context, config: &Config, ignored: &WithoutEffect) -> Vec<Error> {
-    let is_set = |value: &Option<Value>| !matches!(value, None | Some(Value::Bool(false)));
+    let is_set = |value: &Option<Value>| {
+        value
+            .as_ref()
+            .is_some_and(|it| lenient::as_bool(it) != Some(false))
+    };
     let has_file = |name| tool::lookup(cx, Some(TOOL), name, Path::is_file).is_some();
     let no_questions = "a converge cannot ask questions";
     let missing_cfg = config.ansible_cfg_path.as_ref();

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use banquet_sdk::lenient::{List, Text};
+use banquet_sdk::lenient::{self, List, Text};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
@@ -272,6 +272,8 @@ pub struct Config {
     /// From the workstation: port of the instance.
     pub ansible_port: Option<u16>,
     /// From the workstation: time limit for a connection, in seconds.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "Option<lenient::Seconds>")]
     pub timeout: Option<Text>,
     /// From the workstation: whether handlers run after a failure.
     pub force_handlers: Option<bool>,
@@ -374,7 +376,7 @@ fn or_false<'de, D: Deserializer<'de>, T: serde::de::DeserializeOwned>(
 ) -> Result<Option<T>, D::Error> {
     match Value::deserialize(deserializer)? {
         Value::Null | Value::Bool(false) => Ok(None),
-        value => serde_json::from_value(value)
+        value => lenient::from_value(value)
             .map(Some)
             .map_err(serde::de::Error::custom),
     }

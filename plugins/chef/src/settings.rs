@@ -129,6 +129,7 @@ pub struct Settings {
     /// Host of the local server.
     pub chef_zero_host: Option<Text>,
     /// Port or ports of the local server.
+    #[schemars(extend("x-quantity" = "port"))]
     pub chef_zero_port: Option<Text>,
     /// Level of the log; default: `auto`, and `debug` with `--debug`.
     pub log_level: Option<Text>,

@@ -30,6 +30,7 @@ pub struct Keys {
     /// Give the container the name of the instance.
     instance_container_name: bool,
     /// The same as `ports`.
+    #[schemars(extend("x-quantity" = "port"))]
     publish: Texts,
     /// The same as `links`.
     link: Texts,

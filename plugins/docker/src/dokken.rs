@@ -1,6 +1,6 @@
 //! Driver `dokken`: the driver `docker` with the options of kitchen-dokken.
 
-use banquet_sdk::{Context, Section};
+use banquet_sdk::{Context, Section, lenient};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -86,7 +86,7 @@ pub fn add_defaults(cx: &Context, section: &mut Section) {
     if cx.identity.cluster.is_none() {
         default("hostname", json!("dokken"));
     }
-    if values.get("privileged").and_then(Value::as_bool) == Some(true) {
+    if values.get("privileged").and_then(lenient::as_bool) == Some(true) {
         values.insert("userns_host".into(), json!(true));
     }
 }

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
+use banquet_sdk::lenient;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::{DeserializeOwned, DeserializeSeed, Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
@@ -52,6 +53,8 @@ impl<'de, T: DeserializeOwned> DeserializeSeed<'de> for ValueOf<T> {
 
     fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<(), D::Error> {
         let section = json!({self.0: Value::deserialize(from)?});
-        T::deserialize(section).map(drop).map_err(D::Error::custom)
+        lenient::from_value::<T>(section)
+            .map(drop)
+            .map_err(D::Error::custom)
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use banquet_sdk::lenient::{Text, Texts};
+use banquet_sdk::lenient::{self, Text, Texts};
 use banquet_sdk::{Context, Error, Result, Section};
 use banquet_sdk_tools::container::default_image;
 use schemars::JsonSchema;
@@ -69,8 +69,10 @@ pub struct Settings {
     #[serde(alias = "network_mode")]
     pub network: Option<String>,
     /// Ports to publish on the workstation, `[[ADDRESS:]HOST:]CONTAINER[/PROTOCOL]`.
+    #[schemars(extend("x-quantity" = "port"))]
     pub ports: Texts,
     /// kitchen-docker's name for `ports`.
+    #[schemars(extend("x-quantity" = "port"))]
     pub forward: Texts,
     /// Publish all ports that the image exposes.
     pub publish_all: bool,
@@ -107,8 +109,12 @@ pub struct Settings {
     /// Run a small init as first process, which forwards signals and reaps children.
     pub init: Option<bool>,
     /// Longest time to wait for systemd to boot, if it is the first process, in seconds; default: 60.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "Option<lenient::Seconds>")]
     pub boot_timeout: Option<u64>,
     /// Signal that stops the container (`SIGRTMIN+3` for systemd).
+    #[serde(deserialize_with = "crate::values::signal")]
+    #[schemars(with = "Option<Text>")]
     pub stop_signal: Option<String>,
     /// Allocate a terminal.
     pub tty: bool,
@@ -181,9 +187,13 @@ pub struct Settings {
     /// The private key of `tls_cert`; default: `key.pem` there.
     pub tls_key: Option<String>,
     /// Longest time the engine may take to begin an answer, in seconds; default: 3600.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "Option<lenient::Seconds>")]
     pub read_timeout: Option<u64>,
     /// Time limit in seconds for simple requests to the engine: its version, a container, a list;
     /// default: 60.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "Option<lenient::Seconds>")]
     pub answer_timeout: Option<u64>,
     /// What `run_options` has that is no key here.
     #[serde(skip)]
@@ -224,15 +234,17 @@ pub enum Pull {
 impl<'de> Deserialize<'de> for Pull {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(from)?;
-        match &value {
-            Value::Bool(true) => Ok(Self::Always),
-            Value::Bool(false) => Ok(Self::Missing),
-            Value::String(word) => match word.to_ascii_lowercase().replace('-', "_").as_str() {
-                "missing" | "if_not_present" | "ifnotpresent" => Ok(Self::Missing),
-                "always" => Ok(Self::Always),
-                "never" => Ok(Self::Never),
-                _ => Err(()),
-            },
+        match (lenient::as_bool(&value), &value) {
+            (Some(true), _) => Ok(Self::Always),
+            (Some(false), _) => Ok(Self::Missing),
+            (None, Value::String(word)) => {
+                match word.to_ascii_lowercase().replace('-', "_").as_str() {
+                    "missing" | "if_not_present" | "ifnotpresent" => Ok(Self::Missing),
+                    "always" => Ok(Self::Always),
+                    "never" => Ok(Self::Never),
+                    _ => Err(()),
+                }
+            }
             _ => Err(()),
         }
         .map_err(|()| {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use banquet_sdk::{
     Connection, ContainerTarget, Context, Error, LoginCommand, PluginInfo, Result, Section, State,
-    Status, Target, Transport, async_trait,
+    Status, Target, Transport, async_trait, lenient,
 };
 use banquet_sdk_tools::container::LOGIN;
 use schemars::JsonSchema;
@@ -40,6 +40,8 @@ pub struct TransportSettings {
     /// Variables of every command.
     pub env_variables: Variables,
     /// Longest wait for the container to run, in seconds; default: 60.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "Option<lenient::Seconds>")]
     pub connection_timeout: Option<u64>,
     /// Program for `kitchen login`; default: `docker`, else `podman`.
     pub login_command: Option<String>,
@@ -48,8 +50,12 @@ pub struct TransportSettings {
     /// kitchen-dokken's name for `socket`.
     pub docker_host_url: Option<String>,
     /// Longest time the engine may take to begin an answer, in seconds; default: 3600.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "Option<lenient::Seconds>")]
     pub read_timeout: Option<u64>,
     /// Time limit in seconds for simple requests to the engine; default: 60.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "Option<lenient::Seconds>")]
     pub answer_timeout: Option<u64>,
 }
 

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use banquet_sdk::lenient::Texts;
+use banquet_sdk::lenient::{QUANTITY, Text, Texts};
+use banquet_sdk::values::{SizeBase, parse_port, parse_signal, parse_size};
 use bollard::models::{PortBinding, PortMap};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::Error as _;
@@ -44,7 +45,7 @@ macro_rules! schema {
 schema!(Command, {"type": ["string", "array", "null"], "items": {"type": "string"}});
 schema!(Variables, {"type": ["object", "array", "string", "null"]});
 schema!(Pairs, {"type": ["object", "array", "string", "null"]});
-schema!(Size, {"type": ["integer", "string", "null"]});
+schema!(Size, {"type": ["integer", "string", "null"], "title": "size", QUANTITY: "size"});
 
 /// A single value as text; none where it is a list, a map or nothing.
 fn scalar(value: &Value) -> Option<String> {
@@ -113,33 +114,23 @@ impl<'de> Deserialize<'de> for Pairs {
 impl<'de> Deserialize<'de> for Size {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(from)?;
-        let text = scalar(&value).unwrap_or_default();
-        size(&text).map(Self).ok_or_else(|| {
-            D::Error::custom(format!(
-                "{value} is not a size: give bytes, or a number with k, m or g, e.g. 512m"
-            ))
-        })
+        let text = scalar(&value).unwrap_or_else(|| value.to_string());
+        let bytes = parse_size(&text, SizeBase::Binary).map_err(D::Error::custom)?;
+        i64::try_from(bytes)
+            .map(Self)
+            .map_err(|_| D::Error::custom(format!("the size `{text}` is too large")))
     }
 }
 
-fn size(text: &str) -> Option<i64> {
-    let text = text.trim().to_ascii_lowercase();
-    let text = text
-        .strip_suffix("ib")
-        .or(text.strip_suffix('b'))
-        .unwrap_or(&text);
-    let (number, shift) = match text.char_indices().last()? {
-        (at, 'k') => (&text[..at], 10),
-        (at, 'm') => (&text[..at], 20),
-        (at, 'g') => (&text[..at], 30),
-        (at, 't') => (&text[..at], 40),
-        _ => (text, 0),
+/// A signal in a spelling that the engine knows. An empty text selects the engine's default.
+pub fn signal<'de, D: Deserializer<'de>>(from: D) -> Result<Option<String>, D::Error> {
+    let Some(Text(text)) = Option::deserialize(from)? else {
+        return Ok(None);
     };
-    let number: f64 = number.trim().parse().ok()?;
-    #[allow(clippy::cast_possible_truncation)] // sizes of memory fit
-    (number >= 0.0 && number.is_finite()).then(|| {
-        (number * f64::from(1_u32 << shift.min(30)) * if shift > 30 { 1024.0 } else { 1.0 }) as i64
-    })
+    if !text.is_empty() {
+        parse_signal(&text).map_err(D::Error::custom)?;
+    }
+    Ok(Some(text.trim().trim_start_matches('-').to_owned()))
 }
 
 /// What `docker run -p` takes, `[[address:]host:]container[/protocol]` with ranges, as the API has
@@ -195,7 +186,7 @@ pub fn ports(mappings: &[String]) -> Result<(Vec<String>, PortMap), String> {
 
 /// `80` or `80-82`.
 fn range(text: &str) -> Option<std::ops::Range<u32>> {
-    let port = |text: &str| text.parse::<u16>().ok().map(u32::from);
+    let port = |text: &str| parse_port(text).ok().map(u32::from);
     let (first, last) = text.split_once('-').unwrap_or((text, text));
     let (first, last) = (port(first)?, port(last)?);
     (first <= last).then_some(first..last + 1)
@@ -256,12 +247,26 @@ mod tests {
             ("1GiB", 1 << 30),
             ("1t", 1 << 40),
         ] {
-            assert_eq!(size(text), Some(bytes), "{text}");
+            assert_eq!(read(json!(text)), Ok(Size(bytes)), "{text}");
         }
         for text in ["", "m", "-1", "much"] {
-            assert_eq!(size(text), None, "{text}");
+            assert!(read::<Size>(json!(text)).is_err(), "{text}");
         }
         assert_eq!(read(json!(4096)), Ok(Size(4096)));
+    }
+
+    #[test]
+    fn settings_take_units_signal_numbers_and_quotes() {
+        let values = json!({
+            "boot_timeout": "2 min", "stop_signal": 15, "privileged": "true", "cpus": "1.5",
+            "memory": "512 mb", "pull": "false",
+        });
+        let settings: crate::Settings = banquet_sdk::lenient::from_value(values).unwrap();
+        assert_eq!(settings.boot_timeout, Some(120));
+        assert_eq!(settings.stop_signal.as_deref(), Some("15"));
+        assert_eq!(settings.memory, Some(Size(512 << 20)));
+        assert_eq!((settings.privileged, settings.cpus), (true, Some(1.5)));
+        assert!(read::<crate::Settings>(json!({"stop_signal": "TERMINATE"})).is_err());
     }
 
     fn bound(mapping: &str) -> Vec<(String, Option<String>, String)> {

@@ -1,6 +1,6 @@
 //! Settings that are accepted, but lack the effect that they have in Test Kitchen.
 
-use banquet_sdk::{Context, Error};
+use banquet_sdk::{Context, Error, lenient};
 use serde_json::Value;
 
 use crate::container;
@@ -34,7 +34,9 @@ pub fn of_driver(cx: &Context, spec: &Spec) -> Vec<Error> {
         let reason = "credentials come from your Docker configuration";
         warn("creds_file", reason, "Run `docker login`.");
     }
-    if spec.flavor == Flavor::Dokken && *value("docker_config_creds") == false {
+    if spec.flavor == Flavor::Dokken
+        && lenient::as_bool(value("docker_config_creds")) == Some(false)
+    {
         let reason = "the credentials of your Docker configuration are always used";
         warn(
             "docker_config_creds",
@@ -51,7 +53,7 @@ pub fn of_driver(cx: &Context, spec: &Spec) -> Vec<Error> {
         warn("hostname_aliases", "this network has no name service", hint);
     }
     if spec.flavor == Flavor::Dokken
-        && *value("ipv6") == true
+        && lenient::as_bool(value("ipv6")) == Some(true)
         && spec.network.is_none()
         && !spec.uses_project_network(cx)
     {

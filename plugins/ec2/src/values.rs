@@ -1,7 +1,7 @@
 //! Structured values of the section, under the names that kitchen-ec2 has for them.
 
 use aws_sdk_ec2::types as ec2;
-use banquet_sdk::lenient::Text;
+use banquet_sdk::lenient::{self, Text};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -96,6 +96,8 @@ pub struct Volume {
     /// `gp3`, `gp2`, `io1`, `io2`, `st1`, `sc1`, `standard`.
     pub volume_type: Option<String>,
     /// Size in GiB.
+    #[serde(deserialize_with = "lenient::gibibytes")]
+    #[schemars(schema_with = "lenient::gibibytes_schema")]
     pub volume_size: Option<i32>,
     /// Snapshot that it is made from.
     pub snapshot_id: Option<String>,

@@ -1,6 +1,7 @@
 //! Where the instance is, as InSpec's options say it.
 
-use banquet_sdk::{Context, Error, Result, Shell, SshTarget, Target, WinrmTarget};
+use banquet_sdk::values::parse_duration;
+use banquet_sdk::{Context, Error, Result, Shell, SshTarget, Target, WinrmTarget, lenient};
 use banquet_sdk_tools::tool::Base;
 use serde_json::{Map, Value, json};
 
@@ -58,7 +59,16 @@ pub(crate) fn way(cx: &Context, config: &Config, base: &Base) -> Result<Way> {
 fn transport_options(cx: &Context, keys: &[&str]) -> Map<String, Value> {
     let entry = |key: &&str| {
         let value = cx.transport_setting(key)?;
-        (value.is_number() || value.is_boolean()).then(|| ((*key).to_owned(), value.clone()))
+        let value = match value {
+            Value::Number(_) | Value::Bool(_) => value.clone(),
+            Value::String(text) => match lenient::as_bool(value) {
+                Some(switch) => switch.into(),
+                // A count has the same value as so many seconds.
+                None => json!(lenient::Seconds(parse_duration(text).ok()?)),
+            },
+            _ => return None,
+        };
+        Some(((*key).to_owned(), value))
     };
     keys.iter().filter_map(entry).collect()
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use banquet_sdk::lenient::{List, Seconds, Text, Texts};
+use banquet_sdk::lenient::{self, List, Seconds, Text, Texts};
 use banquet_sdk::{Context, Error, Result, Section};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -85,6 +85,8 @@ pub struct Settings {
     /// The user of the transport, if that has none; default: the usual user of the image.
     pub username: Option<Text>,
     /// The port of the transport.
+    #[serde(deserialize_with = "lenient::port")]
+    #[schemars(schema_with = "lenient::port_schema")]
     pub port: Option<Text>,
 }
 
@@ -105,6 +107,8 @@ pub struct Volume {
     /// The snapshot from which a new volume is made; default: the image for the first, else empty.
     pub snapshot_id: Option<String>,
     /// The size in GiB; default: that of the snapshot or the image.
+    #[serde(deserialize_with = "lenient::gibibytes")]
+    #[schemars(schema_with = "lenient::gibibytes_schema")]
     pub volume_size: Option<Text>,
     /// The type of a new volume.
     pub volume_type: Option<String>,
@@ -163,13 +167,6 @@ impl Settings {
                 )
                 .hint("Shorten it: it becomes the host name."));
             }
-        }
-        if self
-            .port
-            .as_ref()
-            .is_some_and(|it| it.0.parse::<u16>().is_err())
-        {
-            return Err(Error::config("/port", "expected a number up to 65535"));
         }
         for range in &self.security_group_cidr_ip.0 {
             let (address, bits) = range.split_once('/').unwrap_or((range, "0"));

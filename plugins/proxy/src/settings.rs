@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use banquet_sdk::{Context, Error, Power, Result, State};
+use banquet_sdk::{Context, Error, Power, Result, State, lenient};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -16,6 +16,8 @@ pub struct Settings {
     /// until it is destroyed.
     pub hosts: Vec<Host>,
     /// Port of every host that has none of its own. Without it, that of the transport counts.
+    #[serde(deserialize_with = "lenient::port")]
+    #[schemars(schema_with = "lenient::port_schema")]
     pub port: Option<u16>,
     /// User on every host that has none of its own. Without it, that of the transport counts.
     pub username: Option<String>,
@@ -24,6 +26,8 @@ pub struct Settings {
     /// Command that brings the host back to its first state; run after create and on destroy.
     pub reset_command: Option<String>,
     /// Seconds to wait for a host of the pool to be given back; 0 does not wait.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "lenient::Seconds")]
     pub lease_timeout: u64,
     /// Directory with the leases, the same for all jobs that use the pool; default:
     /// `$XDG_STATE_HOME/banquet/leases`, otherwise `~/.local/state/banquet/leases`.
@@ -31,6 +35,8 @@ pub struct Settings {
     /// Commands of the workstation that switch a host, for steps such as `kill`.
     pub power: Commands,
     /// Seconds that a reboot over the transport may take.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "lenient::Seconds")]
     pub reboot_timeout: u64,
 }
 
@@ -110,6 +116,8 @@ pub enum Host {
         /// Name or address of the host.
         host: String,
         /// Port of the host's SSH or WinRM service; default: the setting `port`.
+        #[serde(default, deserialize_with = "lenient::port")]
+        #[schemars(schema_with = "lenient::port_schema")]
         port: Option<u16>,
         /// The user who logs in to this host.
         username: Option<String>,

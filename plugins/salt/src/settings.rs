@@ -1,6 +1,6 @@
 //! The keys: those of kitchen-salt (lib/kitchen/provisioner/salt_solo.rb), with its defaults.
 
-use banquet_sdk::lenient::{List, Text};
+use banquet_sdk::lenient::{self, List, Text};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -188,7 +188,7 @@ impl<'de, T: serde::de::DeserializeOwned> Deserialize<'de> for OrFalse<T> {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         match Value::deserialize(deserializer)? {
             Value::Null | Value::Bool(false) => Ok(Self(None)),
-            value => serde_json::from_value(value)
+            value => lenient::from_value(value)
                 .map(|value| Self(Some(value)))
                 .map_err(serde::de::Error::custom),
         }

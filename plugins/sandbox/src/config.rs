@@ -1,5 +1,6 @@
 //! The keys of the driver and of the transport.
 
+use banquet_sdk::lenient;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -20,6 +21,8 @@ pub struct Config {
     /// Host name; default: the instance's name.
     pub hostname: Option<String>,
     /// Seconds that processes have to end when the instance is stopped, before they are killed.
+    #[serde(deserialize_with = "lenient::whole_seconds")]
+    #[schemars(with = "lenient::Seconds")]
     pub stop_timeout: u64,
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::str::FromStr;
 
+use banquet_sdk::values::{parse_boolean, parse_port};
 use schemars::JsonSchema;
 use serde::de::{self, Deserializer, MapAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
@@ -75,6 +76,13 @@ impl<'de> Deserialize<'de> for Internet {
                 })
             }
 
+            fn visit_str<E: de::Error>(self, text: &str) -> Result<Internet, E> {
+                match parse_boolean(text) {
+                    Ok(on) => self.visit_bool(on),
+                    Err(_) => Err(E::invalid_type(de::Unexpected::Str(text), &self)),
+                }
+            }
+
             fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Internet, A::Error> {
                 Exceptions::deserialize(de::value::MapAccessDeserializer::new(map))
                     .map(|exceptions| Internet::On(exceptions.allow))
@@ -143,7 +151,7 @@ impl FromStr for Destination {
             )
         };
         let (network, port) = match text.split_once(':') {
-            Some((network, port)) => (network, Some(port.parse().map_err(|_| wrong())?)),
+            Some((network, port)) => (network, Some(parse_port(port).map_err(|_| wrong())?)),
             None => (text, None),
         };
         let (address, bits) = network.split_once('/').unwrap_or((network, "32"));

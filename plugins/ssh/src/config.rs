@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-use banquet_sdk::lenient::{List, Seconds};
+use banquet_sdk::lenient::{self, List, Seconds};
+use banquet_sdk::values::parse_boolean;
 use banquet_sdk::{Context, Result, Section, State};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -11,24 +12,11 @@ use serde::{Deserialize, Deserializer, Serialize};
 /// A port, written as a number or as text.
 #[derive(Clone, Copy, Debug, PartialEq, JsonSchema)]
 #[schemars(transparent)]
-pub struct Port(pub u16);
+pub struct Port(#[schemars(extend("x-quantity" = "port"))] pub u16);
 
 impl<'de> Deserialize<'de> for Port {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Self, D::Error> {
-        #[derive(Deserialize)]
-        #[serde(untagged)]
-        enum Written {
-            Number(u64),
-            Text(String),
-        }
-        let text = match Written::deserialize(deserializer)? {
-            Written::Number(number) => number.to_string(),
-            Written::Text(text) => text,
-        };
-        text.trim()
-            .parse()
-            .map(Self)
-            .map_err(|_| serde::de::Error::custom(format!("`{text}` is no port")))
+        lenient::port(deserializer).map(Self)
     }
 }
 
@@ -46,7 +34,7 @@ impl Switch {
     pub(crate) fn is_on(&self) -> bool {
         match self {
             Self::Plain(on) => *on,
-            Self::Named(name) => name != "none",
+            Self::Named(name) => parse_boolean(name).unwrap_or(name != "none"),
         }
     }
 }
@@ -69,6 +57,8 @@ impl<'de> Deserialize<'de> for HostKeys {
             Switch::Plain(false) => Ok(Self::Any),
             Switch::Plain(true) => Ok(Self::Known),
             Switch::Named(name) => match name.as_str() {
+                word if parse_boolean(word) == Ok(false) => Ok(Self::Any),
+                word if parse_boolean(word) == Ok(true) => Ok(Self::Known),
                 "never" => Ok(Self::Any),
                 "accept_new" => Ok(Self::AcceptNew),
                 "always" => Ok(Self::Known),

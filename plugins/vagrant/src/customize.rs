@@ -1,5 +1,6 @@
 //! `customize`: lines for the block of the provider, by the rules of kitchen-vagrant's template.
 
+use banquet_sdk::values::{SizeBase, parse_size};
 use banquet_sdk::{Error, Result};
 use serde_json::{Map, Value, json};
 
@@ -16,6 +17,8 @@ pub fn lines(settings: &Settings, name: &str, arguments: &[String]) -> Result<Ve
     }
     for (key, value) in &settings.customize {
         let key = key.strip_prefix(':').unwrap_or(key);
+        let mebibytes = memory_in_mebibytes(&provider, key, value);
+        let value = mebibytes.as_ref().unwrap_or(value);
         let made = match provider.as_str() {
             "docker" if key == "create_args" => Vec::new(),
             "virtualbox" => virtualbox(key, value),
@@ -40,6 +43,22 @@ pub fn lines(settings: &Settings, name: &str, arguments: &[String]) -> Result<Ve
         lines.extend(made);
     }
     Ok(lines)
+}
+
+/// The number that providers of virtual machines expect for a `memory` with a unit, such as `2GB`.
+fn memory_in_mebibytes(provider: &str, key: &str, value: &Value) -> Option<Value> {
+    let counts_mebibytes = provider.starts_with("vmware_")
+        || ["virtualbox", "libvirt", "parallels", "hyperv"].contains(&provider);
+    let is_memory = counts_mebibytes && ["memory", "memsize", "maxmemory"].contains(&key);
+    let size = value
+        .as_str()
+        .filter(|it| is_memory && it.contains(char::is_alphabetic))?;
+    Some(
+        parse_size(size, SizeBase::Binary)
+            .ok()?
+            .div_ceil(1 << 20)
+            .into(),
+    )
 }
 
 /// What is set whatever `customize` says.
@@ -276,6 +295,7 @@ mod tests {
                 "p.customize [\"set\", :id, \"--on-crash\", \"x\"]",
             ),
             ("hyperv", json!({"memory": 512}), "p.memory = 512"),
+            ("hyperv", json!({"memory": "1.5 GB"}), "p.memory = 1536"),
             (
                 "lxc",
                 json!({"include": "x"}),

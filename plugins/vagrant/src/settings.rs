@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk::lenient::{List, Seconds, Text};
+use banquet_sdk::lenient::{self, List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -41,12 +41,14 @@ pub struct Settings {
     /// Provider; default: `VAGRANT_DEFAULT_PROVIDER`, else `virtualbox`.
     pub provider: Option<String>,
     /// Settings of the provider, by its own rules.
+    #[schemars(extend("x-quantity" = "number"))]
     pub customize: Map<String, Value>,
     /// Whether a window is opened.
     pub gui: Option<bool>,
     /// Whether the disk is a linked clone.
     pub linked_clone: Option<bool>,
     /// Networks, each a kind and its options: `[private_network, {ip: 10.0.0.2}]`.
+    #[schemars(extend("x-quantity" = "number"))]
     pub network: Vec<Value>,
     /// Private network of a cluster, `10.1.2.0/24`; false: none; default: chosen.
     #[schemars(with = "Option<Value>")]
@@ -71,6 +73,7 @@ pub struct Settings {
     /// Private key of that user.
     pub ssh_key: Option<String>,
     /// More of Vagrant's settings `config.ssh`.
+    #[schemars(extend("x-quantity" = "number"))]
     pub ssh: Map<String, Value>,
     /// Vagrant's settings `config.winrm`.
     pub winrm: Map<String, Value>,
@@ -120,7 +123,7 @@ impl MoreSettings {
     /// The Ruby symbol for `config.cache.scope`.
     pub fn cachier_scope(&self) -> Option<&'static str> {
         match &self.cachier {
-            Value::Null | Value::Bool(false) => None,
+            scope if scope.is_null() || lenient::as_bool(scope) == Some(false) => None,
             scope if scope == ":machine" => Some(":machine"),
             _ => Some(":box"),
         }
@@ -142,7 +145,7 @@ impl TryFrom<Value> for ClusterNetwork {
     type Error = String;
 
     fn try_from(value: Value) -> Result<Self, String> {
-        match value {
+        match lenient::as_bool(&value).map_or(value, Value::Bool) {
             Value::Null | Value::Bool(true) => Ok(Self::Chosen),
             Value::Bool(false) => Ok(Self::None),
             Value::String(text) => text.parse().map(Self::Given),

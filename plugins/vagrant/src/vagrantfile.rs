@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use banquet_sdk::{Context, Error, Result};
+use banquet_sdk::{Context, Error, Result, lenient};
 use banquet_sdk_tools::outside::{file, template};
 use handlebars::{Handlebars, handlebars_helper};
 use serde_json::{Map, Value, json};
@@ -183,9 +183,7 @@ pub fn forwarded_host_ports(settings: &Settings) -> Vec<u16> {
     let networks = settings.network.iter().filter_map(parts);
     let forwarded = networks.filter(|(kind, _)| *kind == "forwarded_port");
     let hosts = forwarded.filter_map(|(_, options)| options.get("host"));
-    hosts
-        .filter_map(|port| port.to_string().trim_matches('"').parse().ok())
-        .collect()
+    hosts.filter_map(|port| lenient::port(port).ok()).collect()
 }
 
 /// The addresses that the settings give the machine in private networks.
@@ -246,8 +244,8 @@ fn docker_arguments(settings: &Settings, record: &Record) -> Vec<String> {
         let port = settings
             .ssh
             .get("guest_port")
-            .and_then(Value::as_u64)
-            .unwrap_or(22);
+            .and_then(|port| lenient::port(port).ok())
+            .unwrap_or(22_u16);
         words.extend(["-p".to_owned(), format!("127.0.0.1::{port}")]);
     }
     words

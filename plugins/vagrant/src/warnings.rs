@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Context, Error};
+use banquet_sdk::{Context, Error, lenient};
 use serde_json::Value;
 
 use crate::settings::Settings;
@@ -46,7 +46,7 @@ pub fn collect(cx: &Context, settings: &Settings) -> Vec<Error> {
     let values = &cx.section.values;
     let mut warnings = Vec::new();
     for (key, message, hint) in IGNORED_SWITCHES {
-        if values.get(key) == Some(&Value::Bool(true)) {
+        if values.get(key).and_then(lenient::as_bool) == Some(true) {
             warnings.push(Error::config(format!("/{key}"), message).hint(hint));
         }
     }

@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use banquet_sdk::lenient::{Seconds, Text};
+use banquet_sdk::lenient::{self, Seconds, Text};
+use banquet_sdk::values::parse_port;
 use banquet_sdk::{Context, Error, Result, State, WinrmTarget};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -17,6 +18,8 @@ pub struct Config {
     /// Name or address of the machine, if the driver knows none.
     pub hostname: Option<String>,
     /// Port of the service; default: 5985, with https 5986.
+    #[serde(deserialize_with = "lenient::port")]
+    #[schemars(schema_with = "lenient::port_schema")]
     pub port: Option<Text>,
     /// An administrator of the machine, as `NAME` or `DOMAIN\NAME`.
     #[schemars(with = "Option<String>")]
@@ -47,6 +50,8 @@ pub struct Config {
     /// Password of that user; default: `password`. Leave the value empty for a service account.
     pub elevated_password: Option<Text>,
     /// Port of Remote Desktop, for `kitchen login`; default: 3389.
+    #[serde(deserialize_with = "lenient::port")]
+    #[schemars(schema_with = "lenient::port_schema")]
     pub rdp_port: Option<Text>,
     /// Attempts to reach a machine that has answered before.
     pub connection_retries: u32,
@@ -203,11 +208,6 @@ impl Config {
 
 fn port(key: &str, written: Option<&Text>, default: u16) -> Result<u16> {
     written.map_or(Ok(default), |Text(text)| {
-        text.parse().map_err(|_| {
-            Error::config(
-                key,
-                format!("{text:?} is no port: expected a number up to 65535"),
-            )
-        })
+        parse_port(text).map_err(|error| Error::config(key, error.to_string()))
     })
 }

@@ -2,6 +2,7 @@
 
 use banquet_core::matrix::Kind;
 use banquet_core::registry::Registry;
+use schemars::transform::{RecursiveTransform, Transform};
 use schemars::{Schema, schema_for};
 use serde_json::{Map, Value, json};
 
@@ -13,6 +14,36 @@ const KINDS: [Kind; 4] = [
     Kind::Provisioner,
     Kind::Verifier,
 ];
+
+const QUOTED_NUMBER: &str = r"[-+]?[0-9.][0-9.,_]*([eE][-+]?[0-9]+)?";
+const QUOTED_BOOLEAN: &str =
+    "[Tt][Rr][Uu][Ee]|[Ff][Aa][Ll][Ss][Ee]|[Yy][Ee][Ss]|[Nn][Oo]|[Oo][Nn]|[Oo][Ff][Ff]";
+
+/// As [`schema`], but numbers and booleans may also be in quotes, as the kitchen accepts them.
+pub fn for_editors(registry: &Registry) -> Schema {
+    let mut schema = schema(registry);
+    RecursiveTransform(allow_quotes).transform(&mut schema);
+    schema
+}
+
+fn allow_quotes(schema: &mut Schema) {
+    let mut types = match schema.get("type") {
+        Some(Value::Array(types)) => types.clone(),
+        Some(one) => vec![one.clone()],
+        None => return,
+    };
+    let patterns = types.iter().filter_map(|name| match name.as_str()? {
+        "integer" | "number" => Some(QUOTED_NUMBER),
+        "boolean" => Some(QUOTED_BOOLEAN),
+        _ => None,
+    });
+    let pattern = patterns.collect::<Vec<_>>().join("|");
+    if !pattern.is_empty() && !types.contains(&json!("string")) {
+        types.push("string".into());
+        schema.insert("type".into(), types.into());
+        schema.insert("pattern".into(), format!(r"^\s*({pattern})\s*$").into());
+    }
+}
 
 /// The whole schema.
 pub fn schema(registry: &Registry) -> Schema {

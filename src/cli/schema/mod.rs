@@ -42,7 +42,7 @@ pub fn schema(print: &Print) -> Result<Exit, CliError> {
     let text = match print.what {
         What::Config => {
             let registry = crate::registry::of_project(&std::env::current_dir()?);
-            format!("{:#}\n", config::schema(&registry).to_value())
+            format!("{:#}\n", config::for_editors(&registry).to_value())
         }
         what => text(what),
     };
@@ -55,14 +55,14 @@ pub fn text(what: What) -> String {
     format!("{:#}\n", of(what).to_value())
 }
 
-/// The schema of kitchen.yml.
+/// The schema of kitchen.yml, with the types that the reference shows.
 pub fn config_schema() -> serde_json::Value {
-    of(What::Config).to_value()
+    config::schema(&crate::registry::builtin()).to_value()
 }
 
 fn of(what: What) -> Schema {
     match what {
-        What::Config => config::schema(&crate::registry::builtin()),
+        What::Config => config::for_editors(&crate::registry::builtin()),
         What::Record => schema_for!(Line),
         What::Report => schema_for!(Verdict),
         What::PluginProtocol => banquet_sdk_wire::schema(),

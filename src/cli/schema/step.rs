@@ -18,7 +18,7 @@ pub enum Names {
     None(()),
 }
 
-/// A length of time: seconds, or a number with `ms`, `s`, `m`, `h` or `d`.
+/// A length of time: seconds, or numbers with units (`500ms`, `5 seconds`, `1h 30min`).
 #[derive(JsonSchema)]
 #[serde(untagged)]
 #[schemars(title = "length of time")]
@@ -393,8 +393,9 @@ struct FaultKeys {
     /// A kill or pause fault: a regular expression for the processes, or `true` for the `process` of
     /// the suite [default: the whole machine].
     process: Option<Scalar>,
-    /// A kill fault: KILL, TERM, INT, QUIT, ABRT, SEGV, HUP, USR1 or USR2, for `process` [default: KILL].
-    signal: Option<String>,
+    /// A kill fault: KILL, TERM, INT, QUIT, ABRT, SEGV, HUP, USR1 or USR2, for `process`. `SIGTERM` and
+    /// `15` also work [default: KILL].
+    signal: Option<TextOrNumber>,
     /// A limit fault: bytes a second in each direction, such as `100KB`.
     rate: Option<TextOrNumber>,
     /// A clock fault: the clock jumps back and forth at this interval [default: it jumps once].

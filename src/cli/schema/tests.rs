@@ -137,6 +137,18 @@ fn the_example_and_the_fixtures_are_as_the_schema_says() {
 }
 
 #[test]
+fn numbers_and_booleans_may_be_in_quotes() {
+    for text in [
+        "multisuites: [{name: a, steps: [{step: wait a, port: '5432', allow_failure: 'true'}]}]",
+        "multisuites: [{name: a, steps: [{step: kill a, process: x, signal: 15}]}]",
+        "driver: {name: dummy, fail_times: '2', sleep: 5 seconds}",
+        "report: {record: 'No'}",
+    ] {
+        assert_eq!(checked(text), Ok(()), "{text}");
+    }
+}
+
+#[test]
 fn what_is_wrong_is_against_the_schema() {
     for text in [
         "platforms: {}",

@@ -10,7 +10,7 @@ use super::kind::{Kind, platform_type};
 use super::levels::{Item, Levels, items};
 use super::names::{filter, joined, name_span};
 use super::plugins::Plugins;
-use super::{clusters, limits, steps};
+use super::{clusters, limits, misread, steps};
 use crate::config::{self, Config, Error, Node, Problem, Problems, Sources};
 
 impl Matrix {
@@ -50,6 +50,7 @@ impl Matrix {
             &platforms,
             &mut problems,
         );
+        misread::check(config, &matrix.instances, plugins, &mut problems);
         (matrix, problems)
     }
 }

@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
+use banquet_sdk::values::{self, ParseError, SizeBase};
 use banquet_sdk::wording::commands;
 use serde_json::Value as Json;
 
-use super::duration;
+use super::misread::{self, Quantity};
 use super::step::TimeLimit;
 use crate::config::{Entry, Map, Node, Problem, Problems, Sources, Value};
+
+type Parser<T> = fn(&str) -> Result<T, ParseError>;
 
 /// The keys of one map. A value of the wrong kind is reported, and then counts as not given.
 pub struct Fields<'a, 'p> {
@@ -75,35 +78,70 @@ impl<'a, 'p> Fields<'a, 'p> {
 
     /// `true` or `false`; not given is `false`.
     pub fn flag(&mut self, key: &'static str) -> bool {
-        let Some(node) = self.take(key) else {
-            return false;
-        };
-        match &node.value {
-            Value::Scalar(Json::Bool(value)) => *value,
-            _ => self.wrong(key, node, "`true` or `false`").unwrap_or(false),
-        }
+        let node = self.take(key);
+        node.and_then(|node| self.parse_value(key, node, values::parse_boolean))
+            .unwrap_or(false)
     }
 
     /// A whole number that a `T` can hold.
-    pub fn number<T: TryFrom<i64>>(&mut self, key: &'static str) -> Option<T> {
-        let node = self.take(key)?;
-        let number = match &node.value {
-            Value::Scalar(Json::Number(number)) => number.as_i64(),
-            _ => None,
-        };
-        match number.and_then(|number| T::try_from(number).ok()) {
-            Some(number) => Some(number),
-            None => self.wrong(key, node, "a whole number in its range"),
-        }
+    pub fn number<T: TryFrom<i128>>(&mut self, key: &'static str) -> Option<T> {
+        self.quantity(key, Quantity::Number, values::parse_integer)
+    }
+
+    pub fn port(&mut self, key: &'static str) -> Option<u16> {
+        self.quantity(key, Quantity::Port, values::parse_port)
     }
 
     /// A length of time.
     pub fn duration(&mut self, key: &'static str) -> Option<Duration> {
+        self.quantity(key, Quantity::Duration, values::parse_duration)
+    }
+
+    /// Parses the value that YAML has read, and warns if it is not the obvious one.
+    fn quantity<T>(
+        &mut self,
+        key: &'static str,
+        quantity: Quantity,
+        parse: Parser<T>,
+    ) -> Option<T> {
         let node = self.take(key)?;
-        match duration::of(node) {
-            Some(duration) => Some(duration),
-            None => self.wrong(key, node, "a length of time such as `500ms`, `30s`, `2m`"),
-        }
+        let warning = misread::warning(key, node, quantity, self.sources);
+        self.problems.list.extend(warning);
+        self.parse_value(key, node, parse)
+    }
+
+    /// Parses the value as it is written, whatever number YAML makes of it.
+    pub fn parse_spelling<T>(&mut self, key: &'static str, parse: Parser<T>) -> Option<T> {
+        let node = self.take(key)?;
+        let Value::Scalar(number @ Json::Number(_)) = &node.value else {
+            return self.parse_value(key, node, parse);
+        };
+        let warning = misread::spelling_warning(key, node, self.sources);
+        self.problems.list.extend(warning);
+        let written = self.sources.spelling(node.span, number);
+        parse(&written).map_or_else(
+            |error| self.refuse(key, node, &format!("`{written}`"), &error),
+            Some,
+        )
+    }
+
+    fn parse_value<T>(&mut self, key: &str, node: &Node, parse: Parser<T>) -> Option<T> {
+        let parsed = match &node.value {
+            Value::Scalar(Json::String(text)) => parse(text),
+            Value::Scalar(value) => parse(&value.to_string()),
+            _ => parse(""),
+        };
+        parsed.map_or_else(
+            |error| self.refuse(key, node, &node.described(), &error),
+            Some,
+        )
+    }
+
+    fn refuse<T>(&mut self, key: &str, node: &Node, found: &str, error: &ParseError) -> Option<T> {
+        let expected = error.expected();
+        let mut problem = Problem::error(format!("`{key}` must be {expected}, and is {found}"));
+        problem.help = error.reason().map(sentence);
+        self.report(problem, node, "here")
     }
 
     /// A length of time that is to pass: nothing happens in none.
@@ -127,8 +165,7 @@ impl<'a, 'p> Fields<'a, 'p> {
 
     /// A number of bytes.
     pub fn size(&mut self, key: &'static str) -> Option<u64> {
-        let (node, text) = (self.take(key)?, self.text(key)?);
-        size(&text).or_else(|| self.wrong(key, node, "a size such as `500MB` or `10GB`"))
+        self.parse_spelling(key, |text| values::parse_size(text, SizeBase::Decimal))
     }
 
     pub fn one_of(&mut self, key: &'static str, words: &[&'static str]) -> Option<&'static str> {
@@ -254,24 +291,9 @@ pub fn unknown(what: &str, key: &str, entry: &Entry, sources: &Sources) -> Probl
     )
 }
 
-fn size(text: &str) -> Option<u64> {
-    let digits = text.trim_end_matches(|c: char| !c.is_ascii_digit());
-    let unit = text[digits.len()..].trim().to_uppercase();
-    let (_, power) = ["", "K", "M", "G", "T"]
-        .into_iter()
-        .zip(0..)
-        .find(|it| it.0 == unit.trim_end_matches('B'))?;
-    digits.parse::<u64>().ok()?.checked_mul(1000_u64.pow(power))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    #[test]
-    fn sizes_count_in_thousands() {
-        assert_eq!(
-            ["7", "2 kB", "10G", "GB", "1.5GB", "99999999TB"].map(size),
-            [Some(7), Some(2000), Some(10_000_000_000), None, None, None]
-        );
-    }
+/// The reason of a [`ParseError`] as a sentence.
+pub fn sentence(reason: &str) -> String {
+    let mut letters = reason.chars();
+    let first = letters.next().map(|it| it.to_ascii_uppercase());
+    first.into_iter().chain(letters).chain(['.']).collect()
 }

@@ -3,7 +3,11 @@
 
 use std::time::Duration;
 
+use banquet_sdk::values::{ParseError, parse_duration};
+
 use super::duration;
+use super::fields::sentence;
+use super::misread::{self, Quantity};
 use super::step::TimeLimit;
 use crate::config::{Config, Problem, Problems, nearest};
 
@@ -50,11 +54,18 @@ fn limit(config: &Config, name: &str, default: &str, problems: &mut Problems) ->
         let is = entry.node.described();
         let message = format!("`{name}` must be a length of time above 0, and is {is}");
         let problem = Problem::error(message).at(&config.sources, entry.node.span, "here");
+        let error = entry.node.as_str().and_then(|it| parse_duration(it).err());
+        let reason = error.as_ref().and_then(ParseError::reason);
+        let reason = reason
+            .map(|it| format!("{} ", sentence(it)))
+            .unwrap_or_default();
         problems.push(problem.help(format!(
-            "Write `kitchen: {{{name}: 1h}}`, or leave it out: {default}."
+            "{reason}Write `kitchen: {{{name}: 1h}}`, or leave it out: {default}."
         )));
         return None;
     };
+    let warning = misread::warning(name, &entry.node, Quantity::Duration, &config.sources);
+    problems.list.extend(warning);
     let place = config.sources.place(entry.node.span);
     let place = place.map(|place| format!(", {}", place.shown()));
     let from = format!("`kitchen: {{{name}}}`{}", place.unwrap_or_default());

@@ -18,6 +18,7 @@ mod keeping;
 mod kind;
 mod levels;
 pub mod limits;
+mod misread;
 mod names;
 mod omissions;
 mod overrides;
@@ -30,6 +31,8 @@ mod step;
 mod steps;
 #[cfg(test)]
 pub(crate) mod tests;
+#[cfg(test)]
+mod values_tests;
 mod weak_pass;
 mod workload;
 

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 use super::step::Step;
 use super::steps::OPTIONS;
 use super::steps::actions::Form;
-use super::{Instance, Kind, PluginUse, Plugins};
+use super::{Instance, Kind, PluginUse, Plugins, misread};
 use crate::config::{Entry, Map, Node, Problem, Sources, nearest};
 
 /// Keys of a step that hold settings of one kind of plugin: as everywhere in the file, and as the
@@ -145,6 +145,26 @@ impl Keyed<'_> {
                 None if self.own().any(|own| own == key) => {}
                 None => found.extend(self.key(key, entry)),
                 Some(kind) => self.config(kind, key, entry, &mut found),
+            }
+        }
+        found
+    }
+
+    /// Warnings about numbers in the settings that the step gives to its plugins.
+    pub fn misread_numbers(&self) -> Vec<Problem> {
+        let below_keys = (self.settings.iter())
+            .filter_map(|(key, entry)| Some((config_of(key)?, entry.node.as_map()?)));
+        let beside_step = self.form.plugins.first().map(|kind| (*kind, self.settings));
+        let mut found = Vec::new();
+        for (kind, map) in below_keys.chain(beside_step).filter(|it| !it.1.is_empty()) {
+            for name in self.names(kind) {
+                found.extend(misread::of_settings(
+                    map,
+                    kind,
+                    &name,
+                    self.plugins,
+                    self.sources,
+                ));
             }
         }
         found

@@ -15,6 +15,11 @@ pub trait Plugins {
     /// The keys that a plugin knows; none where the plugin or its keys are unknown.
     fn keys(&self, kind: Kind, name: &str) -> Option<Vec<String>>;
 
+    /// The JSON Schema of a plugin's settings; none if the plugin is unknown.
+    fn settings_schema(&self, _kind: Kind, _name: &str) -> Option<Arc<serde_json::Value>> {
+        None
+    }
+
     /// The settings of a plugin that replace each other.
     fn alternatives(&self, _kind: Kind, _name: &str) -> &'static [banquet_sdk::Alternative] {
         &[]

@@ -154,6 +154,11 @@ impl Settings {
         &self.as_written().merged().foreign
     }
 
+    /// The sections of the files that these settings were merged from.
+    pub(super) fn levels(&self) -> &[Arc<Map>] {
+        &self.as_written().0.layered.levels
+    }
+
     /// The run list, joined, as the configuration has it.
     pub(super) fn run_list(&self) -> Vec<Node> {
         let mut joined = Vec::new();

@@ -153,7 +153,7 @@ impl Planner<'_> {
             };
             let missing = lookup.is_vain() && sought.required && !sought.allow_empty;
             let requires = instance.verifier.section.values.get("require_tests");
-            if missing && requires.and_then(serde_json::Value::as_bool) != Some(false) {
+            if missing && requires.and_then(banquet_sdk::lenient::as_bool) != Some(false) {
                 let what = match &step {
                     Some(step) => format!("`{}`", step.text),
                     None => format!("`verify` of {}", instance.name),

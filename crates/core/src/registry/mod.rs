@@ -272,6 +272,10 @@ impl Plugins for Registry {
         }
     }
 
+    fn settings_schema(&self, kind: Kind, name: &str) -> Option<Arc<Value>> {
+        self.schema(kind, name)
+    }
+
     fn builtin_drivers(&self) -> Option<&BTreeMap<String, Arc<dyn Driver>>> {
         Some(&self.drivers)
     }

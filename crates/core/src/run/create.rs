@@ -69,7 +69,7 @@ fn recovery(job: &Job<'_>) -> Result<Recovery, Failure> {
     let Some(create) = settings.and_then(|section| section.values.get("create")) else {
         return Ok(Recovery::default());
     };
-    serde_json::from_value(Value::clone(create)).map_err(|error| {
+    banquet_sdk::lenient::from_value(Value::clone(create)).map_err(|error| {
         let place = settings.and_then(|it| it.origin("/create"));
         let place = place.map(|at| format!(" ({at})")).unwrap_or_default();
         Failure::new(

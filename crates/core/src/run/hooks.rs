@@ -115,7 +115,7 @@ impl Hook {
                 local: Some(Text(command.clone())),
                 ..Self::default()
             },
-            other => serde_json::from_value(other.clone())
+            other => banquet_sdk::lenient::from_value(other.clone())
                 .map_err(|error| wording::serde_error(&error.to_string()))?,
         };
         hook.filter = Filter::new(&hook.includes.0, &hook.excludes.0)?;

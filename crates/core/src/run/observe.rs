@@ -95,7 +95,7 @@ fn viewpoint(job: &Job<'_>, step: &Step) -> Viewpoint {
 fn verifies_from_workstation(member: &Member, step: &Step) -> bool {
     let verifier = member.instance.for_step(step).verifier;
     let remote_exec = verifier.section.values.get("remote_exec");
-    verifier.name == "shell" && !remote_exec.is_some_and(|value| *value == true || *value == "true")
+    verifier.name == "shell" && remote_exec.and_then(banquet_sdk::lenient::as_bool) != Some(true)
 }
 
 /// The instance that `host` means for a request from `observer`.

@@ -69,7 +69,8 @@ impl Plugin {
             method: request.method(),
             alone: lease.owner.is_some(),
         });
-        let call = process.endpoint.call(&request).await?;
+        let typed = super::typed::with_typed_settings(self.hello.get(), &request);
+        let call = process.endpoint.call(&typed).await?;
         let mut call = call.with_heir(heir);
         let desk = Desk::new(cx, &process, uses.connection);
         let mut serving = FuturesUnordered::new();

@@ -191,7 +191,8 @@ impl Plugin {
                 lease.process.heed(&cx);
                 let _hurry = lease.process.endpoint.unread.hurry();
                 lease.begin();
-                let call = lease.process.endpoint.call(&request).await?;
+                let typed = typed::with_typed_settings(plugin.hello.get(), &request);
+                let call = lease.process.endpoint.call(&typed).await?;
                 let answer = call.answer(&Discard).await;
                 lease.finish();
                 answer

@@ -1,14 +1,76 @@
 //! Settings against the types that a plugin's JSON Schema reports, for plugins that do not check them
 //! themselves. Only `type` is looked at, here and in `properties` and `items`: what a schema says
-//! besides may be narrower than what the plugin takes.
+//! besides may be narrower than what the plugin takes. A number or boolean in quotes counts, and is
+//! sent without them.
 
+use banquet_sdk::values::{parse_boolean, parse_integer, parse_number};
 use banquet_sdk::{Error, Result, Section};
 use banquet_sdk_tools::weaker::escaped;
+use serde::Serialize;
 use serde_json::{Map, Value};
+
+use crate::message::Initialized;
 
 /// The first setting of a type that the schema does not have.
 pub(super) fn check(schema: &Value, section: &Section) -> Result<()> {
-    properties(schema, &section.values, "")
+    let mut values = section.values.clone();
+    unquote_properties(schema, &mut values);
+    properties(schema, &values, "")
+}
+
+/// `request` as JSON, with the settings in the types that the plugin's schema has.
+pub(super) fn with_typed_settings(hello: Option<&Initialized>, request: &impl Serialize) -> Value {
+    let mut message = crate::endpoint::json(request);
+    if let Some(schema) = hello.and_then(|it| it.schema.as_ref())
+        && let Some(Value::Object(settings)) = message.pointer_mut("/params/context/settings")
+    {
+        unquote_properties(schema, settings);
+    }
+    message
+}
+
+fn unquote_properties(schema: &Value, values: &mut Map<String, Value>) {
+    for (key, value) in values {
+        if let Some(schema) = schema["properties"].get(key) {
+            unquote(schema, value);
+        }
+    }
+}
+
+/// Turns `"5"` and `"true"` into a number and a boolean where the schema has these and no text.
+fn unquote(schema: &Value, value: &mut Value) {
+    match value {
+        Value::Object(map) => unquote_properties(schema, map),
+        Value::Array(list) => {
+            for item in list {
+                unquote(&schema["items"], item);
+            }
+        }
+        Value::String(text) => {
+            let types = types(schema);
+            let whole = parse_integer::<i64>(text).ok().map(Value::from);
+            let parsed = types.iter().find_map(|name| match *name {
+                "boolean" => parse_boolean(text).ok().map(Value::from),
+                "integer" => whole.clone(),
+                "number" => whole
+                    .clone()
+                    .or_else(|| parse_number(text).ok().map(Value::from)),
+                _ => None,
+            });
+            if let Some(parsed) = parsed.filter(|_| !types.contains(&"string")) {
+                *value = parsed;
+            }
+        }
+        _ => {}
+    }
+}
+
+fn types(schema: &Value) -> Vec<&str> {
+    match schema.get("type") {
+        Some(Value::String(one)) => vec![one],
+        Some(Value::Array(many)) => many.iter().filter_map(Value::as_str).collect(),
+        _ => Vec::new(),
+    }
 }
 
 fn properties(schema: &Value, values: &Map<String, Value>, at: &str) -> Result<()> {
@@ -22,11 +84,7 @@ fn properties(schema: &Value, values: &Map<String, Value>, at: &str) -> Result<(
 }
 
 fn of_value(schema: &Value, value: &Value, at: &str) -> Result<()> {
-    let types: Vec<&str> = match schema.get("type") {
-        Some(Value::String(one)) => vec![one],
-        Some(Value::Array(many)) => many.iter().filter_map(Value::as_str).collect(),
-        _ => Vec::new(),
-    };
+    let types = types(schema);
     // A key without a value is as good as none.
     if !types.is_empty() && !value.is_null() && !types.iter().any(|name| is(name, value)) {
         let expected: Vec<&str> = types.into_iter().map(word).collect();
@@ -109,8 +167,12 @@ mod tests {
                 None,
             ),
             (
-                json!({"count": "2"}),
-                Some("/count: expected a whole number, found the text \"2\""),
+                json!({"count": "2", "text": "2", "map": {"on": "true"}}),
+                None,
+            ),
+            (
+                json!({"count": "two"}),
+                Some("/count: expected a whole number, found the text \"two\""),
             ),
             (
                 json!({"text": [1]}),

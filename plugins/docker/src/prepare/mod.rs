@@ -4,7 +4,7 @@
 pub mod key;
 pub mod login;
 
-use banquet_sdk::{Error, Result, Section};
+use banquet_sdk::{Error, Result, Section, lenient};
 use serde_json::Value;
 
 use crate::flavor::Flavor;
@@ -98,7 +98,7 @@ pub fn default(
     match flavor {
         Flavor::Docker => Some(is_test_kitchen_project && FAMILIES.contains(&family)),
         Flavor::Cli => {
-            let is_skipped = get("skip_preparation") == Some(&Value::Bool(true));
+            let is_skipped = get("skip_preparation").and_then(lenient::as_bool) == Some(true);
             Some(!is_skipped && get("dockerfile").is_none() && CLI_FAMILIES.contains(&family))
         }
         Flavor::Dokken => None,

@@ -4,8 +4,8 @@ use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::container::default_image;
 use serde_json::{Map, Value, json};
 
-use super::names;
 use super::settings::{Claim, Settings, Template};
+use super::{names, quantity};
 use crate::api::{Kind, Object, items};
 
 /// Process 1 of a member: starts `$1`, collects processes that have ended, and survives a power cut.
@@ -63,7 +63,7 @@ pub fn claim(cx: &Context, claim: &Claim, object: &Object) -> Value {
         "spec": {
             "accessModes": ["ReadWriteOnce"],
             "storageClassName": claim.storage_class,
-            "resources": {"requests": {"storage": claim.size}},
+            "resources": {"requests": {"storage": quantity::of_size(&claim.size.0)}},
         },
     })
 }
@@ -104,7 +104,7 @@ fn container(cx: &Context, settings: &Settings, mounts: &[Value]) -> Value {
         // systemd prints only to a console.
         "tty": settings.boots(),
         "env": Vec::from_iter(variables),
-        "resources": settings.resources,
+        "resources": quantity::of_resources(&settings.resources),
         "securityContext": {"privileged": settings.privileged, "capabilities": {"add": Vec::from_iter(capabilities)}},
         "volumeMounts": mounts,
     })

@@ -8,6 +8,7 @@ mod names;
 mod namespace;
 mod plugin;
 mod power;
+mod quantity;
 mod remove;
 mod settings;
 

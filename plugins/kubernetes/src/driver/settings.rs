@@ -48,6 +48,7 @@ pub struct Settings {
     /// The service account of the pod. Its token is mounted only if you name one.
     pub service_account: Option<Text>,
     /// `requests` and `limits`, as Kubernetes writes them.
+    #[schemars(extend("x-quantity" = "number"))]
     pub resources: Map<String, Value>,
     /// Volumes, each with its `path` and a source of Kubernetes: `{path: /etc/app, configMap: {name: app}}`.
     pub volumes: List<Volume>,
@@ -91,6 +92,7 @@ pub struct Volume {
 #[serde(deny_unknown_fields)]
 pub struct Claim {
     /// A quantity, such as `1Gi`.
+    #[schemars(extend("x-quantity" = "size"))]
     pub size: Text,
     /// Default: the default class of the cluster.
     pub storage_class: Option<String>,

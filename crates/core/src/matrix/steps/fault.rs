@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use banquet_sdk::Power;
+use banquet_sdk::values::{parse_duration, parse_percentage, parse_rate, parse_signal};
 
-use super::super::duration;
 use super::super::fault::{Chaos, Fault, Inside, Packets};
 use super::super::fields::Fields;
 use super::options::{Incomplete, incomplete};
@@ -22,13 +22,20 @@ pub(super) fn delay(fields: &mut Fields<'_, '_>) -> Result<Fault, Incomplete> {
     }
 }
 
+/// The signals that `kill` can send.
+const SIGNALS: [&str; 9] = [
+    "KILL", "TERM", "INT", "QUIT", "ABRT", "SEGV", "HUP", "USR1", "USR2",
+];
+
+fn signal(fields: &mut Fields<'_, '_>) -> Option<&'static str> {
+    let (node, text) = (fields.take("signal")?, fields.text("signal")?);
+    let name = parse_signal(&text).unwrap_or_default();
+    let found = SIGNALS.into_iter().find(|it| *it == name);
+    found.or_else(|| fields.wrong("signal", node, &format!("one of {}", SIGNALS.join(", "))))
+}
+
 pub(super) fn kill(fields: &mut Fields<'_, '_>) -> Result<Fault, Incomplete> {
-    let signal = fields.one_of(
-        "signal",
-        &[
-            "KILL", "TERM", "INT", "QUIT", "ABRT", "SEGV", "HUP", "USR1", "USR2",
-        ],
-    );
+    let signal = signal(fields);
     match (signalled(fields, signal.unwrap_or("KILL")), signal) {
         (None, Some(_)) => Err(incomplete(
             "`signal` without `process`",
@@ -52,7 +59,9 @@ fn signalled(fields: &mut Fields<'_, '_>, signal: &str) -> Option<Fault> {
 }
 
 pub(super) fn limit(fields: &mut Fields<'_, '_>) -> Result<Fault, Incomplete> {
-    let rate = fields.size("rate").filter(|it| *it > 0);
+    let rate = fields
+        .parse_spelling("rate", parse_rate)
+        .filter(|it| *it > 0);
     let rate = rate.ok_or_else(|| {
         incomplete(
             "`limit` without a `rate`",
@@ -63,16 +72,19 @@ pub(super) fn limit(fields: &mut Fields<'_, '_>) -> Result<Fault, Incomplete> {
 }
 
 pub(super) fn clock(fields: &mut Fields<'_, '_>) -> Result<Fault, Incomplete> {
-    let (text, strobe) = (fields.text("by").unwrap_or_default(), fields.span("strobe"));
-    let length = duration::parse(text.trim_start_matches(['-', '+']))
-        .filter(|it| !it.is_zero() && it.subsec_nanos() == 0);
-    let length = length.ok_or_else(|| {
+    let jump = fields.parse_spelling("by", |text| {
+        let length = parse_duration(text.trim().trim_start_matches(['-', '+']))?;
+        Ok((if text.trim().starts_with('-') { -1 } else { 1 }, length))
+    });
+    let strobe = fields.span("strobe");
+    let jump = jump.filter(|(_, it)| !it.is_zero() && it.subsec_nanos() == 0);
+    let (sign, length) = jump.ok_or_else(|| {
         incomplete(
             "`clock` needs `by` in whole seconds",
             "write `by: 90s` or `by: -2h` below it",
         )
     })?;
-    let by = length.as_secs().cast_signed() * if text.starts_with('-') { -1 } else { 1 };
+    let by = length.as_secs().cast_signed() * sign;
     Ok(Fault::Inside(Inside::Clock { by, strobe }))
 }
 
@@ -124,12 +136,8 @@ pub(super) fn directed(fault: Fault, whom: &str) -> Fault {
 }
 
 fn percent(word: &str, fields: &mut Fields<'_, '_>) -> Result<f64, Incomplete> {
-    let text = fields.text("percent");
-    let given = text
-        .as_deref()
-        .map(|text| text.trim_end_matches('%').trim());
-    match given.map(str::parse) {
-        Some(Ok(percent)) if percent > 0.0 && percent <= 100.0 => Ok(percent),
+    match fields.parse_spelling("percent", parse_percentage) {
+        Some(percent) if percent > 0.0 => Ok(percent),
         _ => Err(incomplete(
             format!("`{word}` says not how many packets"),
             "write `percent:` below it, a number above 0 and up to 100",

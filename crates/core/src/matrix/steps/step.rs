@@ -15,7 +15,7 @@ use super::options::{Incomplete, idempotent, incomplete, options};
 use super::parsed::{Body, Parsed};
 use super::wait::CONDITIONS;
 use super::{Reader, fault, heartbeat, workload};
-use crate::config::{Map, Node, Span, Value, nearest, section};
+use crate::config::{Map, Node, Severity, Span, Value, nearest, section};
 
 impl Reader<'_> {
     /// A step written as `text`, with the options in `map`, of which `node` is the whole. Keys in
@@ -106,12 +106,14 @@ impl Reader<'_> {
             sources: self.sources,
         };
         let replaced_settings = keyed.replaced_settings();
+        let warnings = keyed.misread_numbers();
         for problem in keyed.problems() {
             self.problems.push_once(problem);
         }
+        self.problems.list.extend(warnings);
         let (options, action) = match read {
             Ok(read) => read,
-            Err(wrong) if self.problems.list.len() == before => {
+            Err(wrong) if !self.has_error_since(before) => {
                 return self.incomplete(&wrong, span);
             }
             Err(_) => return None,
@@ -242,7 +244,7 @@ impl Reader<'_> {
         fields.finish("a step");
         let (options, (action, suite, names)) = match read {
             Ok(read) => read,
-            Err(wrong) if self.problems.list.len() == before => {
+            Err(wrong) if !self.has_error_since(before) => {
                 return self.incomplete(&wrong, span);
             }
             Err(_) => return None,
@@ -259,6 +261,12 @@ impl Reader<'_> {
             origin: self.sources.origin(span),
         };
         Some((step, span, names))
+    }
+
+    /// Whether any but the first `count` problems is an error.
+    fn has_error_since(&self, count: usize) -> bool {
+        let mut added = self.problems.list.iter().skip(count);
+        added.any(|it| it.severity == Severity::Error)
     }
 
     fn parsed(&mut self, step: Step, node: &Node, span: Span) -> Option<Parsed> {

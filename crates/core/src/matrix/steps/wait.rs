@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use super::super::duration;
+use banquet_sdk::values::{ParseError, parse_duration};
+
 use super::super::fields::Fields;
 use super::super::step::{Action, Condition};
 use super::options::{Incomplete, incomplete};
@@ -17,13 +18,15 @@ pub(super) fn wait(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Action, I
 }
 
 pub(super) fn sleep(length: &str, _: &mut Fields<'_, '_>) -> Result<Action, Incomplete> {
-    let parsed = duration::parse(length).filter(|length| !length.is_zero());
-    parsed.map(Action::Sleep).ok_or_else(|| {
-        incomplete(
-            format!("`{length}` is not a length of time above 0"),
-            "write a length such as `sleep 2s`, `sleep 500ms`, `sleep 1m30s`",
-        )
-    })
+    let parsed = parse_duration(length);
+    if let Some(length) = parsed.as_ref().ok().filter(|it| !it.is_zero()) {
+        return Ok(Action::Sleep(*length));
+    }
+    let reason = parsed.as_ref().err().and_then(ParseError::reason);
+    Err(incomplete(
+        format!("`{length}` is not a length of time above 0"),
+        reason.unwrap_or("write a length such as `sleep 2s`, `sleep 500ms`, `sleep 1m30s`"),
+    ))
 }
 
 pub(super) const CONDITIONS: [&str; 5] = ["port", "http", "command", "file", "log"];
@@ -48,7 +51,7 @@ fn condition(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Condition, Inco
         ));
     };
     let condition = match *one {
-        "port" => fields.number("port").map(Condition::Port),
+        "port" => fields.port("port").map(Condition::Port),
         "command" => fields.command("command").map(Condition::Command),
         "file" => fields.text("file").map(Condition::File),
         "http" => http(fields),

@@ -17,7 +17,7 @@ pub(in crate::run) fn local_tool<'a>(job: &Job<'_>, work: &'a Work) -> Option<Lo
     let kind = work.action.kind().user_code()?;
     let plugin = work.instance.plugin(kind);
     let remote_exec = plugin.section.values.get("remote_exec");
-    let remote_exec = remote_exec.map(|value| *value == true || *value == "true");
+    let remote_exec = remote_exec.and_then(banquet_sdk::lenient::as_bool);
     let is_local = remote_exec != Some(true);
     let mut command = LocalCommand {
         own: Some(&work.instance),

@@ -1,0 +1,307 @@
+//! Warnings about numbers that YAML 1.1 reads differently than people do: `0:30` is 1800, `1,5` is 15
+//! and `010` is 8. Only places that expect a number are checked, never free data such as attributes.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::lenient::QUANTITY;
+use banquet_sdk::values::parse_number;
+use banquet_sdk::wording;
+use serde_json::Value as Json;
+
+use super::{Instance, Kind, Plugins};
+use crate::config::{Config, Map, Node, Problem, Problems, Severity, Sources, Value, items};
+
+/// Schemas may refer to themselves.
+const MAX_ALTERNATIVES: usize = 256;
+
+/// What a number measures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Quantity {
+    Duration,
+    Size,
+    Port,
+    Number,
+}
+
+/// The notation by which YAML has read a number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Notation {
+    Base60,
+    Comma,
+    Octal,
+}
+
+/// The spelling, value and notation of a number whose value is not the obvious one.
+fn surprise(node: &Node, sources: &Sources) -> Option<(String, f64, Notation)> {
+    let Value::Scalar(value @ Json::Number(number)) = &node.value else {
+        return None;
+    };
+    let (written, number) = (sources.spelling(node.span, value), number.as_f64()?);
+    let digits = written.trim_start_matches(['-', '+']);
+    let notation = if digits.contains(':') {
+        Notation::Base60
+    } else if digits.starts_with("0x") || digits.starts_with("0b") {
+        return None;
+    } else if digits.contains(',') {
+        Notation::Comma
+    } else if digits.starts_with('0') && !digits.contains(['.', 'e']) {
+        Notation::Octal
+    } else {
+        return None;
+    };
+    let is_obvious = number == 0.0 || parse_number(&written) == Ok(number);
+    (!is_obvious).then_some((written, number, notation))
+}
+
+/// A warning if YAML has read the number at `key` in a surprising way.
+pub(super) fn warning(
+    key: &str,
+    node: &Node,
+    quantity: Quantity,
+    sources: &Sources,
+) -> Option<Problem> {
+    let (written, number, notation) = surprise(node, sources)?;
+    let reading = match (quantity, Duration::try_from_secs_f64(number)) {
+        (Quantity::Duration, Ok(length)) if number >= 60.0 => {
+            format!("{number} seconds ({})", wording::time(length))
+        }
+        (Quantity::Duration, _) => format!("{number} seconds"),
+        (Quantity::Size, _) => format!("{number} bytes"),
+        (Quantity::Port | Quantity::Number, _) => number.to_string(),
+    };
+    let (label, help) = match notation {
+        Notation::Base60 => ("base 60 in YAML", base_60_help(&written, quantity)),
+        Notation::Comma => (
+            "YAML ignores the comma",
+            format!(
+                "Write `{number}`, a fraction as `{}`, or several values as a list.",
+                written.replacen(',', ".", 1)
+            ),
+        ),
+        Notation::Octal => (
+            "octal in YAML",
+            format!(
+                "Write `{}` or `{number}`, without a leading zero.",
+                parse_number(&written).unwrap_or(number)
+            ),
+        ),
+    };
+    let problem = Problem::warning(format!("`{written}` in `{key}` is read as {reading}"));
+    Some(problem.at(sources, node.span, label).help(help))
+}
+
+/// As [`warning`], for a key that is parsed from its spelling, so that `010` is 10.
+pub(super) fn spelling_warning(key: &str, node: &Node, sources: &Sources) -> Option<Problem> {
+    let (written, number, _) = surprise(node, sources)?;
+    let decimal = parse_number(&written).ok()?;
+    let problem = Problem::warning(format!("`{written}` in `{key}` is read as {decimal}"));
+    let problem = problem.at(sources, node.span, format!("elsewhere YAML reads {number}"));
+    Some(problem.help(format!("Write `{decimal}`, without a leading zero.")))
+}
+
+fn base_60_help(written: &str, quantity: Quantity) -> String {
+    let with_units = |units: &[&str]| -> String {
+        let parts = written.split(':').zip(units);
+        parts
+            .map(|(part, unit)| (part.trim_start_matches('0'), unit))
+            .filter(|(part, _)| !part.is_empty())
+            .flat_map(|(part, unit)| [part, *unit])
+            .collect()
+    };
+    let from_hours = with_units(&["h", "m", "s"]);
+    match (quantity, written.matches(':').count()) {
+        (Quantity::Duration, 1) => {
+            let from_minutes = with_units(&["m", "s"]);
+            format!("Write `{from_minutes}` or `{from_hours}`.")
+        }
+        (Quantity::Duration, _) => format!("Write `{from_hours}`."),
+        (Quantity::Port, _) => {
+            format!("Write one port, or a mapping in quotes if the key takes one: `'{written}'`.")
+        }
+        _ => "Write a plain number, or put a text in quotes.".into(),
+    }
+}
+
+/// Adds the warnings about all numbers that [`Fields`](super::fields::Fields) does not read. It is
+/// called last, because it also removes the repeated ones of steps.
+pub(super) fn check(
+    config: &Config,
+    instances: &[Arc<Instance>],
+    plugins: &dyn Plugins,
+    problems: &mut Problems,
+) {
+    let (tree, sources) = (&config.tree, &config.sources);
+    let multisuites = ["multisuites", "supersuites"].map(|key| items(tree, key));
+    let creates = multisuites
+        .into_iter()
+        .flatten()
+        .filter_map(|it| it.get("create"));
+    let counts = creates.chain(tree.get("report").map(|it| &it.node));
+    for (key, entry) in counts.filter_map(Node::as_map).flatten() {
+        problems
+            .list
+            .extend(warning(key, &entry.node, Quantity::Number, sources));
+    }
+    problems
+        .list
+        .extend(of_instances(instances, plugins, sources));
+    remove_repeated_warnings(problems);
+}
+
+/// Warnings about the settings of the plugins of `instances`.
+fn of_instances(
+    instances: &[Arc<Instance>],
+    plugins: &dyn Plugins,
+    sources: &Sources,
+) -> Vec<Problem> {
+    let mut seen = HashSet::new();
+    let mut found = Vec::new();
+    for instance in instances {
+        for kind in Kind::ALL {
+            let used = instance.plugin(kind);
+            for level in used.section.levels() {
+                if seen.insert((Arc::as_ptr(level), used.name.as_str())) {
+                    found.extend(of_settings(level, kind, &used.name, plugins, sources));
+                }
+            }
+        }
+    }
+    found
+}
+
+/// Warnings about `settings` of a plugin, whose schema says where it expects numbers.
+pub(super) fn of_settings(
+    settings: &Map,
+    kind: Kind,
+    name: &str,
+    plugins: &dyn Plugins,
+    sources: &Sources,
+) -> Vec<Problem> {
+    // Asking for a schema may start a process, so that is only done if there is a suspect.
+    let suspects = settings.iter();
+    let mut suspects = suspects
+        .filter(|(_, entry)| has_surprise(&entry.node, sources))
+        .peekable();
+    let schema = suspects
+        .peek()
+        .and_then(|_| plugins.settings_schema(kind, name));
+    let Some(schema) = schema else {
+        return Vec::new();
+    };
+    let root: &Json = &schema;
+    let mut walker = SchemaWalker {
+        root,
+        sources,
+        found: Vec::new(),
+    };
+    for (key, entry) in suspects {
+        walker.visit(key, &entry.node, properties(&[root], key), None);
+    }
+    walker.found
+}
+
+fn has_surprise(node: &Node, sources: &Sources) -> bool {
+    match &node.value {
+        Value::Scalar(_) => surprise(node, sources).is_some(),
+        Value::List(list) => list.iter().any(|item| has_surprise(item, sources)),
+        Value::Map(map) => map.values().any(|it| has_surprise(&it.node, sources)),
+    }
+}
+
+/// Follows the values of a setting and their schemas together.
+struct SchemaWalker<'a> {
+    root: &'a Json,
+    sources: &'a Sources,
+    found: Vec<Problem>,
+}
+
+impl<'a> SchemaWalker<'a> {
+    fn visit(&mut self, key: &str, node: &Node, schemas: Vec<&'a Json>, outer: Option<Quantity>) {
+        let schemas = self.alternatives(schemas);
+        let declared = schemas
+            .iter()
+            .copied()
+            .find_map(declared_quantity)
+            .or(outer);
+        match &node.value {
+            Value::Scalar(_) if is_file_mode(key) => {}
+            Value::Scalar(_) => {
+                let is_numeric = schemas.iter().copied().any(is_numeric);
+                let quantity = declared.or(is_numeric.then_some(Quantity::Number));
+                let problem = quantity.and_then(|it| warning(key, node, it, self.sources));
+                self.found.extend(problem);
+            }
+            Value::List(list) => {
+                let items: Vec<_> = schemas.iter().filter_map(|it| it.get("items")).collect();
+                for item in list {
+                    self.visit(key, item, items.clone(), declared);
+                }
+            }
+            Value::Map(map) => {
+                for (key, entry) in map {
+                    self.visit(key, &entry.node, properties(&schemas, key), declared);
+                }
+            }
+        }
+    }
+
+    /// `schemas`, and those that they refer to or are made of.
+    fn alternatives(&self, mut schemas: Vec<&'a Json>) -> Vec<&'a Json> {
+        for index in 0..MAX_ALTERNATIVES {
+            let Some(schema) = schemas.get(index).copied() else {
+                break;
+            };
+            let target = schema["$ref"].as_str();
+            schemas.extend(target.and_then(|it| self.root.pointer(it.trim_start_matches('#'))));
+            let lists = ["anyOf", "oneOf", "allOf"].map(|key| schema[key].as_array());
+            schemas.extend(lists.into_iter().flatten().flatten());
+        }
+        schemas
+    }
+}
+
+/// The schemas of the value at `key` in a map that has one of `schemas`.
+fn properties<'a>(schemas: &[&'a Json], key: &str) -> Vec<&'a Json> {
+    let property = |schema: &'a Json| {
+        (schema["properties"].get(key)).or_else(|| schema.get("additionalProperties"))
+    };
+    schemas.iter().copied().filter_map(property).collect()
+}
+
+fn declared_quantity(schema: &Json) -> Option<Quantity> {
+    Some(match schema[QUANTITY].as_str()? {
+        "duration" => Quantity::Duration,
+        "size" => Quantity::Size,
+        "port" => Quantity::Port,
+        _ => Quantity::Number,
+    })
+}
+
+/// Whether the type is a number, and not any scalar that is taken as text.
+fn is_numeric(schema: &Json) -> bool {
+    let types = &schema["type"];
+    let types = types
+        .as_array()
+        .map_or(std::slice::from_ref(types), Vec::as_slice);
+    let has = |name: &str| types.iter().any(|it| it == name);
+    has("integer") || (has("number") && !has("string"))
+}
+
+/// Octal is the usual notation of these.
+fn is_file_mode(key: &str) -> bool {
+    let key = key.to_ascii_lowercase();
+    let endings = ["mode", "mask", "perm", "perms", "permission", "permissions"];
+    endings.iter().any(|it| key.ends_with(it))
+}
+
+/// Keeps the first of equal warnings: a step is read for each of its members, and a section for each
+/// plugin that it applies to.
+fn remove_repeated_warnings(problems: &mut Problems) {
+    let mut seen = HashSet::new();
+    problems.list.retain(|it| {
+        let span = it.place().map(|place| place.span);
+        it.severity != Severity::Warning || seen.insert((span, it.message.clone()))
+    });
+}
