@@ -4,7 +4,6 @@
 use std::path::Path;
 
 use banquet_sdk::{Context, Error, LocalPath, PathKind, PluginInfo, Result, Section, lenient};
-use serde_json::Value;
 
 use crate::weaker::{escaped, values};
 
@@ -142,7 +141,7 @@ pub fn missing_program(command: &str, directory: &Path) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 
