@@ -3,8 +3,7 @@
 
 use std::path::Path;
 
-use banquet_sdk::{Context, Error, LocalPath, PathKind, PluginInfo, Result, Section};
-use serde_json::Value;
+use banquet_sdk::{Context, Error, LocalPath, PathKind, PluginInfo, Result, Section, lenient};
 
 use crate::weaker::{escaped, values};
 
@@ -20,7 +19,7 @@ fn missing_at(setting: &LocalPath, section: &Section, root: &Path) -> Vec<Error>
     let at = |pointer: &str| values(section, pointer).into_iter().next().map(|it| it.1);
     if let Some(when) = &setting.when
         && at(&when.at)
-            .and_then(Value::as_bool)
+            .and_then(lenient::as_bool)
             .unwrap_or(when.default)
             != when.is
     {
@@ -142,7 +141,7 @@ pub fn missing_program(command: &str, directory: &Path) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 

@@ -81,7 +81,8 @@ impl Plugin {
             method: method.to_owned(),
             alone: lease.owner.is_some(),
         });
-        let call = process.endpoint.call(message).await?;
+        let typed = super::typed::with_typed_settings(self.hello.get(), message);
+        let call = process.endpoint.call(&typed).await?;
         let mut call = call.with_heir(heir);
         let desk = Desk::new(cx, &process, uses.connection);
         let mut serving = FuturesUnordered::new();

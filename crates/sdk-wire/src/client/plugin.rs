@@ -208,7 +208,8 @@ impl Plugin {
                 lease.process.heed(&cx);
                 let _hurry = lease.process.endpoint.unread.hurry();
                 lease.begin();
-                let call = lease.process.endpoint.call(&message).await?;
+                let typed = typed::with_typed_settings(plugin.hello.get(), &message);
+                let call = lease.process.endpoint.call(&typed).await?;
                 let answer = call.answer(&Discard).await;
                 lease.finish();
                 answer
