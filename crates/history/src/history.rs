@@ -1,11 +1,22 @@
 //! Lines to operations.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::fmt;
+use std::sync::Arc;
+
+use crate::line::{Kind, Line, NOT_AN_OPERATION, has_result};
+use crate::syntax::is_nil;
 
 /// The limits of a history, which keep it below one GB of memory.
 const OPERATIONS: usize = 2_000_000;
 const BYTES: usize = 256 << 20;
+
+/// The key of operations that are printed as objects without one.
+const DEFAULT_KEY: &str = "-";
+
+/// Messages leave out longer words, in bytes.
+const LONGEST_SHOWN_WORD: usize = 300;
 
 /// What the client knows about the effect of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +33,11 @@ pub enum Outcome {
 #[derive(Clone, Debug)]
 pub struct Operation {
     /// `PROCESS OPERATION KEY VALUE…`: of the line `ok` if that has values, otherwise of `invoke`.
-    text: Box<str>,
+    text: Arc<str>,
+    /// The offsets in `text` of the operation, the key and the values.
+    starts: [u32; 3],
+    /// The values in their plain spelling, one in each line, if `text` has another one.
+    respelled: Option<Box<str>>,
     pub outcome: Outcome,
     /// The times of its two lines, in the unit of [`History::add`].
     pub times: (u64, u64),
@@ -35,15 +50,35 @@ pub struct Operation {
 impl Operation {
     /// Such as `read` or `add`.
     pub fn name(&self) -> &str {
-        self.text.split_whitespace().nth(1).unwrap_or_default()
+        &self.text[self.starts[0] as usize..self.starts[1] as usize - 1]
     }
 
     pub(crate) fn key(&self) -> &str {
-        self.text.split_whitespace().nth(2).unwrap_or_default()
+        &self.text[self.starts[1] as usize..self.starts[2] as usize - 1]
+    }
+
+    pub(crate) fn printed_values(&self) -> &str {
+        &self.text[self.starts[2] as usize..]
     }
 
     pub(crate) fn values(&self) -> impl Iterator<Item = &str> {
-        self.text.split_whitespace().skip(3)
+        let (words, lines) = match &self.respelled {
+            Some(lines) => ("", &**lines),
+            None => (self.printed_values(), ""),
+        };
+        words.split_whitespace().chain(lines.split_terminator('\n'))
+    }
+
+    /// A copy that is shown in the same way, but has these values.
+    pub(crate) fn with_values(&self, values: &[Cow<'_, str>]) -> Self {
+        let lines: String = values
+            .iter()
+            .map(|it| it.replace('\n', "\\n") + "\n")
+            .collect();
+        Self {
+            respelled: Some(lines.into()),
+            ..self.clone()
+        }
     }
 
     /// The first value; `nil` without one.
@@ -70,7 +105,11 @@ impl fmt::Display for Operation {
 /// The first words. A part of a word could be a part of a secret.
 fn brief(text: &str) -> String {
     let mut words = text.split_whitespace();
-    let first: Vec<_> = words.by_ref().take(10).collect();
+    let shorten = |word| match str::len(word) {
+        0..=LONGEST_SHOWN_WORD => word,
+        _ => "…",
+    };
+    let first: Vec<_> = words.by_ref().take(10).map(shorten).collect();
     first.join(" ") + words.next().map_or("", |_| " …")
 }
 
@@ -85,19 +124,35 @@ pub struct History {
 }
 
 impl History {
-    /// Whether `line` is meant for a history. Others are ordinary output.
+    /// Whether `line` has the form of a line of a history. [`accepts`](Self::accepts) also tells
+    /// such a line from a line of a log.
     pub fn takes(line: &str) -> bool {
-        matches!(
-            line.split_whitespace().next(),
-            Some("invoke" | "ok" | "fail" | "info")
-        )
+        Line::parse(line).is_some()
+    }
+
+    /// Whether `line` is meant for this history, even if it is broken. Others are ordinary output,
+    /// such as `ok`, `fail` and `info` of a process that has no open `invoke`.
+    pub fn accepts(&self, line: &str) -> bool {
+        let Some(line) = Line::parse(line) else {
+            return false;
+        };
+        if line.kind == Some(Kind::Invoke) {
+            return true;
+        }
+        let Some(process) = &line.process else {
+            return line.is_object && line.kind.is_some() && line.name.is_some();
+        };
+        self.open.get(&**process).is_some_and(|index| {
+            !line.has_log_level || line.name.as_deref() == Some(self.operations[*index].name())
+        })
     }
 
     pub fn is_empty(&self) -> bool {
         self.operations.is_empty()
     }
 
-    /// Takes `invoke|ok|fail|info PROCESS OPERATION KEY VALUE…`, and returns the operation that it completes.
+    /// Takes `invoke|ok|fail|info PROCESS OPERATION KEY VALUE…` or an object with these fields, and
+    /// returns the operation that it completes.
     ///
     /// # Errors
     /// A sentence about a line that does not fit, or about a history over its limits.
@@ -112,30 +167,32 @@ impl History {
         }
         let number = self.lines;
         let wrong = |why: &str| format!("line {number} of the history, `{}`, {why}", brief(line));
-        let (kind, text) = line
-            .trim()
-            .split_once(char::is_whitespace)
-            .unwrap_or_default();
-        let mut words = text.split_whitespace();
-        let (true, Some(process), Some(name), Some(key)) =
-            (Self::takes(kind), words.next(), words.next(), words.next())
+        let parsed = Line::parse(line).unwrap_or_default();
+        let (Some(kind), Some(process), None) = (parsed.kind, &parsed.process, parsed.problem)
         else {
-            return Err(wrong(
-                "is not `invoke|ok|fail|info PROCESS OPERATION KEY VALUE…`",
-            ));
+            return Err(wrong(parsed.problem.unwrap_or(NOT_AN_OPERATION)));
         };
-        if kind == "invoke" {
-            if self
-                .open
-                .insert(process.into(), self.operations.len())
-                .is_some()
-            {
+        let (name, key) = (parsed.name.as_deref(), parsed.key.as_deref());
+        if kind == Kind::Invoke {
+            if self.open.contains_key(&**process) {
                 return Err(wrong(
                     "comes before the last operation of this process has ended",
                 ));
             }
+            self.open.insert(process.to_string(), self.operations.len());
+            let head = [
+                &**process,
+                name.unwrap_or_default(),
+                key.unwrap_or(DEFAULT_KEY),
+            ];
+            let mut length = 0;
             self.operations.push(Operation {
-                text: text.into(),
+                text: [head[0], head[1], head[2], parsed.values].join(" ").into(),
+                starts: head.map(|word| {
+                    length += word.len() as u32 + 1;
+                    length
+                }),
+                respelled: None,
                 outcome: Outcome::Info,
                 times: (at, at),
                 call: number,
@@ -145,18 +202,21 @@ impl History {
         }
         let begun = self
             .open
-            .remove(process)
+            .remove(&**process)
             .map(|index| &mut self.operations[index]);
         let operation = begun
-            .filter(|it| it.name() == name && it.key() == key)
-            .ok_or_else(|| wrong("has no `invoke` before it"))?;
+            .filter(|it| name.is_none_or(|name| it.name() == name))
+            .filter(|it| key.is_none_or(|key| it.key() == key))
+            .ok_or_else(|| wrong("has no `invoke` of the same operation and key before it"))?;
         operation.times.1 = at;
-        if kind == "ok" {
+        if kind == Kind::Ok {
             (operation.outcome, operation.end) = (Outcome::Ok, number);
-            if words.next().is_some() || matches!(name, "read" | "dequeue") {
-                operation.text = text.into();
+            let has_values = !parsed.values.is_empty() && !is_nil(parsed.values);
+            if has_values || has_result(operation.name()) {
+                let head = &operation.text[..operation.starts[2] as usize];
+                operation.text = [head, parsed.values].concat().into();
             }
-        } else if kind == "fail" {
+        } else if kind == Kind::Fail {
             operation.outcome = Outcome::Fail;
         }
         Ok(Some(operation))

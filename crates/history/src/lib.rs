@@ -15,6 +15,8 @@
 
 mod check;
 mod history;
+mod line;
+mod syntax;
 
 pub use check::{Check, Verdict};
 pub use history::{History, Operation, Outcome};

@@ -38,6 +38,26 @@ fn a_loss_is_shown_with_the_faults_in_force() {
 }
 
 #[test]
+fn a_history_in_utf16_with_logs_lists_and_objects_is_read() {
+    let values = "1, ".repeat(30_000);
+    let history = format!(
+        "\u{FEFF}invoke 1 add k 1\r\ninfo connecting to db\r\nOK 1 add k 1\r\ninvoke 1 read k\r\n\
+         {{\"value\": [{values}1], \"type\": \"ok\", \"process\": 1}}\r\n"
+    );
+    let step = "{workload: {command: cat history}, check: set}";
+    let project = trio("driver: dummy\ntransport: dummy", "", step);
+    let utf16 = Vec::from_iter(history.encode_utf16().flat_map(u16::to_le_bytes));
+    for bytes in [history.into_bytes(), utf16] {
+        std::fs::write(project.path().join("history"), bytes).unwrap();
+        project
+            .kitchen("test")
+            .succeeds()
+            .prints("info connecting to db")
+            .prints("check set holds for 1 operations");
+    }
+}
+
+#[test]
 fn a_long_read_is_one_operation() {
     let adds = "seq 30000 | sed 's/.*/invoke 1 add k &\\nok 1 add k &/'";
     let project = client(&format!("{adds}; cat; {READ} $(seq 30000)"), "set");
@@ -53,10 +73,16 @@ fn a_client_that_proves_nothing_neither_passes_nor_fails_as_expected() {
     for (script, check, code, message) in [
         ("echo rubbish".into(), "set", 10, "printed no operation"),
         (
-            "echo ok then; sleep 600".into(),
+            "echo ok then; echo invoke 1 add; sleep 600".into(),
             "set",
             10,
-            "line 1 of the history",
+            "undecided: line 1 of the history, `invoke 1 add`",
+        ),
+        (
+            format!("{ADD}; cat; {READ} '[2,'"),
+            "set",
+            10,
+            "but not `ok 1 read k [2,`",
         ),
         (format!("{ADD}; {READ} 1; exit 7"), "set", 10, "exit code 7"),
         (

@@ -4,12 +4,17 @@ mod collections;
 mod counter;
 mod register;
 mod set;
+mod values;
 mod verdict;
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use crate::history::{History, Operation};
+use values::Shape;
 pub use verdict::Verdict;
+
+/// Operations with their values in plain spelling, by the number of their first line.
+type Respelled = HashMap<usize, Operation>;
 
 /// What a store promises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,10 +91,11 @@ impl Check {
     /// For a set that [holds](Verdict::Holds): describes the reads that lacked a known value, which a
     /// later read had again.
     pub fn describe_stale_reads(self, history: &History) -> Option<String> {
-        let mut keys: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
-        for operation in history.operations.iter().filter(|_| self == Self::Set) {
-            keys.entry(operation.key()).or_default().push(operation);
+        if self != Self::Set {
+            return None;
         }
+        let respelled = self.respell(history).ok()?;
+        let keys = group_by_key(history, &respelled);
         keys.iter().find_map(|(key, operations)| {
             let stale = set::stale_values(operations);
             let more = if stale.len() > 10 { " …" } else { "" };
@@ -98,18 +104,35 @@ impl Check {
         })
     }
 
+    /// # Errors
+    /// A sentence about an operation that this check cannot read.
+    fn respell(self, history: &History) -> Result<Respelled, String> {
+        let shape = match self {
+            Self::Set => Shape::Elements,
+            Self::Counter => Shape::Number,
+            Self::Queue | Self::Register => Shape::Single,
+        };
+        let unreadable =
+            |operation: &Operation| format!("it knows {}, but not `{operation}`", self.usage());
+        let mut respelled = Respelled::new();
+        for operations in group_by_key(history, &Respelled::new()).values() {
+            let changed = values::respell(shape, operations).map_err(unreadable)?;
+            respelled.extend(changed.into_iter().map(|it| (it.call, it)));
+        }
+        let mut operations = history.operations.iter();
+        match operations.find(|it| !self.knows(respelled.get(&it.call).unwrap_or(it))) {
+            Some(operation) => Err(unreadable(operation)),
+            None => Ok(respelled),
+        }
+    }
+
     /// Checks `history`. A long search asks `give_up` from time to time.
     pub fn run(self, history: &History, give_up: &dyn Fn() -> bool) -> Verdict {
-        let mut keys: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
-        for operation in &history.operations {
-            if !self.knows(operation) {
-                return Verdict::Undecided(format!(
-                    "it knows {}, but not `{operation}`",
-                    self.usage()
-                ));
-            }
-            keys.entry(operation.key()).or_default().push(operation);
-        }
+        let respelled = match self.respell(history) {
+            Ok(respelled) => respelled,
+            Err(why) => return Verdict::Undecided(why),
+        };
+        let keys = group_by_key(history, &respelled);
         let (mut checked, mut doubt) = (0, None);
         for (key, operations) in keys {
             let verdict = match self {
@@ -134,4 +157,16 @@ impl Check {
             (None, _) => Verdict::Holds(checked),
         }
     }
+}
+
+fn group_by_key<'a>(
+    history: &'a History,
+    respelled: &'a Respelled,
+) -> BTreeMap<&'a str, Vec<&'a Operation>> {
+    let mut keys: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for operation in &history.operations {
+        let operation = respelled.get(&operation.call).unwrap_or(operation);
+        keys.entry(operation.key()).or_default().push(operation);
+    }
+    keys
 }

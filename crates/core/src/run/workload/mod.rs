@@ -1,6 +1,7 @@
 //! Workloads: a `client` prints its operations, the `reader` keeps them, and a check gives the verdict.
 
 mod client;
+mod decoder;
 mod reader;
 
 use std::time::{Duration, Instant};

@@ -9,9 +9,11 @@ use std::time::Duration;
 use banquet_history::{History, Outcome};
 use banquet_sdk::{Line, Output, Stream};
 use banquet_sdk_tools::private;
+use banquet_sdk_tools::process::LineSplitter;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
+use super::decoder::{Decoder, PIECE};
 use crate::event::{Cause, EventKind, Failure, Place, Sample};
 use crate::run::collect;
 use crate::run::heartbeat::{OFTEN, Record};
@@ -20,8 +22,6 @@ use crate::run::scope::Scope;
 use crate::run::sink::Printed;
 use crate::verdict::rules::statistics::Statistics;
 
-/// Transports cut long lines into pieces of at least so many bytes.
-const PIECE: usize = (64 << 10) - 3;
 const LONGEST: usize = 64 << 20;
 /// The steps wait so long for the first operation.
 const FIRST: Duration = Duration::from_secs(60);
@@ -45,6 +45,20 @@ pub(super) struct Reader<'a> {
 
 fn unwritten(error: impl std::fmt::Display) -> Failure {
     Failure::new(Cause::Infrastructure, format!("write the history: {error}"))
+}
+
+fn undecided(why: impl std::fmt::Display) -> Failure {
+    Failure::new(Cause::Verify, format!("the check is undecided: {why}"))
+}
+
+/// Passes on a line in pieces of the size that transports make.
+async fn show_in_pieces(line: &str, output: &dyn Output) {
+    let mut splitter = LineSplitter::default();
+    let pieces = splitter.push(line.as_bytes());
+    for text in pieces.into_iter().chain(splitter.finish()) {
+        let stream = Stream::Out;
+        output.line(Line { stream, text }).await;
+    }
 }
 
 impl<'a> Reader<'a> {
@@ -75,8 +89,8 @@ impl<'a> Reader<'a> {
         scope: &Scope,
     ) -> Result<(), Failure> {
         let others = Printed::new(&self.record.job.run.sink, self.record.place.clone(), scope);
-        let (started, mut often, mut begun) =
-            (Instant::now(), tokio::time::interval(OFTEN), String::new());
+        let (started, mut often) = (Instant::now(), tokio::time::interval(OFTEN));
+        let (mut decoder, mut begun) = (Decoder::default(), String::new());
         let mut batch = Vec::new();
         while !self.history.is_empty() || started.elapsed() < FIRST {
             let count = tokio::select! {
@@ -88,28 +102,32 @@ impl<'a> Reader<'a> {
                 }
             };
             if count == 0 {
-                return self
-                    .take(&mut begun, self.record.job.clock.now(), scope)
-                    .await;
+                let now = self.record.job.clock.now();
+                return self.take(&mut begun, now, &others, scope).await;
             }
-            for (at, line) in batch.drain(..) {
+            for (at, mut line) in batch.drain(..) {
+                if line.stream != Stream::Out {
+                    others.line(line).await;
+                    continue;
+                }
+                let is_last_piece = line.text.len() < PIECE;
+                decoder.decode(&mut line.text).map_err(undecided)?;
                 let begins = History::takes(&line.text);
-                if line.stream != Stream::Out || (begun.is_empty() && !begins) {
+                // The type of an object may be in a later piece.
+                let is_long_object = !is_last_piece && line.text.trim_start().starts_with('{');
+                if begun.is_empty() && !begins && !is_long_object {
                     others.line(line).await;
                     continue;
                 }
                 if begins {
-                    self.take(&mut begun, at, scope).await?;
+                    self.take(&mut begun, at, &others, scope).await?;
                 }
                 begun += &line.text;
-                if begun.len() > LONGEST {
-                    return Err(Failure::new(
-                        Cause::Verify,
-                        "a line of the history is longer than 64 MiB",
-                    ));
+                if begun.len() > LONGEST && self.history.accepts(&begun) {
+                    return Err(undecided("a line of the history is longer than 64 MiB"));
                 }
-                if line.text.len() < PIECE {
-                    self.take(&mut begun, at, scope).await?;
+                if is_last_piece || begun.len() > LONGEST {
+                    self.take(&mut begun, at, &others, scope).await?;
                 }
             }
             if count < WAITING / 2 {
@@ -119,9 +137,20 @@ impl<'a> Reader<'a> {
         Err(silent())
     }
 
-    /// Adds `line` to the history, and empties it.
-    async fn take(&mut self, line: &mut String, at: u64, scope: &Scope) -> Result<(), Failure> {
+    /// Adds `line` to the history or shows it as output, and empties it.
+    async fn take(
+        &mut self,
+        line: &mut String,
+        at: u64,
+        others: &dyn Output,
+        scope: &Scope,
+    ) -> Result<(), Failure> {
         if line.is_empty() {
+            return Ok(());
+        }
+        if !self.history.accepts(line) {
+            show_in_pieces(line, others).await;
+            line.clear();
             return Ok(());
         }
         if self.history.is_empty() {
@@ -138,11 +167,7 @@ impl<'a> Reader<'a> {
             masked
         )
         .map_err(unwritten)?;
-        if let Some(it) = self
-            .history
-            .add(line, at)
-            .map_err(|why| Failure::new(Cause::Verify, why))?
-        {
+        if let Some(it) = self.history.add(line, at).map_err(undecided)? {
             // A `cas` that fails is an ordinary answer.
             let is_answer =
                 it.outcome == Outcome::Ok || (it.outcome, it.name()) == (Outcome::Fail, "cas");

@@ -1,5 +1,7 @@
 //! Histories that are known to be good or bad.
 
+mod spellings;
+
 use banquet_history::{Check, History, Verdict};
 use proptest::prelude::*;
 
