@@ -1,14 +1,22 @@
 //! Who logs in where: from the section, above clouds.yaml or the variables `OS_*`.
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{Error, Result, Section};
 use banquet_sdk_tools::http::Tls;
+use banquet_sdk_tools::outside::file::read_from;
+use banquet_sdk_tools::text;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
+
+use crate::pyyaml::{self, Node};
+
+/// The largest clouds.yaml, in bytes.
+const MAX_FILE_SIZE: u64 = 4 << 20;
 
 #[derive(Deserialize, JsonSchema)]
 #[expect(
@@ -116,41 +124,47 @@ impl Credentials {
             config.map(|it| it.join("openstack")),
             Some("/etc/openstack".into()),
         ];
+        let read = |stem: &str, named: Option<PathBuf>| {
+            let mut usual = places
+                .iter()
+                .flatten()
+                .flat_map(|it| ["yaml", "yml"].map(|end| it.join(stem).with_extension(end)));
+            let file = named.or_else(|| usual.find(|it| it.is_file()));
+            file.map_or(Ok(Node::Null), |file| read_file(&file))
+        };
         let mut all = Self::default();
         for (stem, variable) in [
             ("clouds", "OS_CLIENT_CONFIG_FILE"),
             ("secure", "OS_CLIENT_SECURE_FILE"),
         ] {
-            let mut usual = places
-                .iter()
-                .flatten()
-                .flat_map(|it| ["yaml", "yml"].map(|end| it.join(stem).with_extension(end)));
-            let Some(file) = path(variable).or_else(|| usual.find(|it| it.is_file())) else {
-                continue;
-            };
-            let wrong = |why: String| Error::config("/cloud", format!("{}: {why}", file.display()));
-            let text = std::fs::read_to_string(&file).map_err(|error| wrong(error.to_string()))?;
-            // The parser's own message quotes the file, which has passwords.
-            let clouds: Value = serde_saphyr::from_str(&text).map_err(|error| {
-                wrong(format!(
-                    "line {} is not valid YAML",
-                    error.location().map_or(1, |it| it.line())
-                ))
-            })?;
-            let entry = &clouds["clouds"][cloud];
-            for (key, value) in [entry, &entry["auth"]]
-                .into_iter()
-                .filter_map(Value::as_object)
-                .flatten()
-            {
-                all.set(key, value);
-            }
+            all.set_entry(&read(stem, path(variable))?.get("clouds").get(cloud));
+        }
+        // `cloud` is the old name of the key `profile`.
+        if let Some(name) = all.get("profile").or(all.get("cloud")) {
+            let mut profile = Self::default();
+            profile.set_entry(&read("clouds-public", None)?.get("public-clouds").get(name));
+            profile.0.extend(all.0);
+            all = profile;
         }
         if all.0.is_empty() {
             return Err(Error::config("/cloud", format!("no clouds.yaml has the cloud {cloud:?}"))
                 .hint("The first file counts: OS_CLIENT_CONFIG_FILE, in the project, in ~/.config/openstack, in /etc/openstack."));
         }
         Ok(all)
+    }
+
+    /// Takes the values of one cloud of a file.
+    fn set_entry(&mut self, entry: &Node) {
+        let auth = entry.get("auth");
+        for (key, value) in entry.entries().chain(auth.entries()) {
+            let key = key.replace('-', "_");
+            // Elsewhere keystone needs text, so `password: yes` keeps its spelling.
+            if let ("verify" | "insecure", Node::Bool(flag, _)) = (key.as_str(), value) {
+                self.set(&key, &json!(flag));
+            } else if let Some(text) = value.text() {
+                self.set(&key, &json!(&**text));
+            }
+        }
     }
 
     fn set(&mut self, key: &str, value: &Value) {
@@ -235,7 +249,10 @@ impl Credentials {
     pub fn tls(&self, root: &Path) -> Tls {
         let file = |key| self.get(key).map(|path| root.join(path));
         let mut tls = Tls::default();
-        tls.insecure = self.get("insecure") == Some("true") || self.get("verify") == Some("false");
+        tls.insecure = self
+            .get("insecure")
+            .is_some_and(|it| it.eq_ignore_ascii_case("true"))
+            || self.get("verify") == Some("false");
         tls.authorities = file("cacert");
         tls.client = file("cert").zip(file("key"));
         tls
@@ -250,11 +267,32 @@ impl Credentials {
     }
 }
 
+/// The file has passwords, so an error shows no part of it.
+fn read_file(path: &Path) -> Result<Node> {
+    let wrong = |why: String| Error::config("/cloud", format!("{}: {why}", path.display()));
+    let bytes = File::open(path)
+        .and_then(|file| read_from(&file, MAX_FILE_SIZE))
+        .map_err(|error| wrong(error.to_string()))?;
+    let text = text::decode(&bytes).map_err(|invalid| {
+        wrong(format!(
+            "line {} is not {}",
+            invalid.line(),
+            invalid.encoding
+        ))
+    })?;
+    pyyaml::parse(&text).map_err(wrong)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn find(section: Value, files: &[(&str, &str)]) -> Result<Credentials> {
+        let files = files.iter().map(|(name, text)| (*name, text.as_bytes()));
+        find_in_bytes(section, &Vec::from_iter(files))
+    }
+
+    fn find_in_bytes(section: Value, files: &[(&str, &[u8])]) -> Result<Credentials> {
         let root = tempfile::tempdir().unwrap();
         for (name, text) in files {
             std::fs::write(root.path().join(name), text).unwrap();
@@ -306,6 +344,46 @@ mod tests {
             .unwrap_err();
         assert!(error.message.ends_with("no password"), "{error}");
         assert!(find(json!({"cloud": "c"}), &[clouds]).is_err());
+    }
+
+    #[test]
+    fn values_are_sent_as_written_in_every_encoding() {
+        let id = "12345678901234567890123456789012";
+        let clean = format!(
+            "clouds:\n  b:\n    verify: no\n    auth:\n      username: yes\n      \
+             password: 089123\n      project-id: {id}\n"
+        );
+        let windows = format!("\u{FEFF}{}", clean.replace('\n', "\r\n"));
+        let utf16 = Vec::from_iter(windows.encode_utf16().flat_map(u16::to_le_bytes));
+        for bytes in [clean.as_bytes(), windows.as_bytes(), &utf16[..]] {
+            let found = find_in_bytes(json!({"cloud": "b"}), &[("clouds.yaml", bytes)]).unwrap();
+            let auth = &found.login().unwrap()["auth"];
+            let user = &auth["identity"]["password"]["user"];
+            assert_eq!([&user["name"], &user["password"]], ["yes", "089123"]);
+            assert_eq!(auth["scope"]["project"]["id"], id);
+            assert!(found.tls(Path::new("/")).insecure);
+        }
+    }
+
+    #[test]
+    fn a_profile_gives_the_values_that_the_cloud_lacks() {
+        let files = [
+            ("clouds.yaml", "clouds: {b: {profile: p, region_name: own}}"),
+            (
+                "clouds-public.yaml",
+                "public-clouds: {p: {region_name: other, auth: {auth_url: 'http://p'}}}",
+            ),
+        ];
+        let found = find(json!({"cloud": "b"}), &files).unwrap();
+        assert_eq!(found.get("auth_url"), Some("http://p"));
+        assert_eq!(found.get("region_name"), Some("own"));
+    }
+
+    #[test]
+    fn an_invalid_byte_is_not_shown() {
+        let file = ("clouds.yaml", &b"a: b\npassword: caf\xE9"[..]);
+        let error = find_in_bytes(json!({"cloud": "b"}), &[file]).err().unwrap();
+        assert!(error.message.ends_with("line 2 is not UTF-8"), "{error}");
     }
 
     #[test]

@@ -11,6 +11,7 @@ mod driver;
 mod lookup;
 mod mark;
 mod network;
+mod pyyaml;
 mod refusal;
 mod remove;
 mod resource;
