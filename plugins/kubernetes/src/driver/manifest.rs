@@ -2,11 +2,15 @@
 
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::container::default_image;
+use banquet_sdk_tools::text;
 use serde_json::{Map, Value, json};
 
 use super::names;
 use super::settings::{Claim, Settings, Template};
 use crate::api::{Kind, Object, items};
+
+/// The largest file for `pod_template`, in bytes.
+const MAX_TEMPLATE_SIZE: u64 = 4 << 20;
 
 /// Process 1 of a member: starts `$1`, collects processes that have ended, and survives a power cut.
 const INIT: &str = r#"trap exit TERM; [ -z "$1" ] || sh -c "$1" & while :; do sleep 2147483647 & wait $!; done 2>/dev/null"#;
@@ -136,9 +140,11 @@ fn template(cx: &Context, settings: &Settings) -> Result<Value> {
         Some(Template::Manifest(manifest)) => manifest.clone(),
         Some(Template::File(path)) => {
             let wrong = |cause: String| Error::config("/pod_template", format!("{path}: {cause}"));
-            let text =
-                std::fs::read_to_string(cx.root.join(path)).map_err(|it| wrong(it.to_string()))?;
-            serde_saphyr::from_str(&text)
+            let text = text::read(&cx.root.join(path), MAX_TEMPLATE_SIZE)
+                .map_err(|it| wrong(it.to_string()))?;
+            // As for kubectl, `defaultMode: 0644` is octal.
+            let options = serde_saphyr::options! { legacy_octal_numbers: true };
+            serde_saphyr::from_str_with_options(&text, options)
                 .map_err(|it| wrong(it.to_string()).hint("The file is plain YAML, without ERB."))?
         }
     };
