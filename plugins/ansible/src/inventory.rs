@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_sdk::{Context, Peer, Shell, Target, WinrmTarget};
 use serde_json::{Map, Value, json};
 
+use crate::jinja::{mark_unsafe, render_inventory};
+
 /// Groups that every inventory has: all hosts, and those that are in no group.
 const RESERVED: [&str; 2] = ["all", "ungrouped"];
 
@@ -19,7 +21,9 @@ pub struct Host {
 
 /// What every play may know of the cluster: `kitchen_peers`, a map by suite.
 pub fn peers_variable(cx: &Context) -> Value {
-    Value::Object(cx.peers.by_suite())
+    let mut peers = Value::Object(cx.peers.by_suite());
+    mark_unsafe(&mut peers);
+    peers
 }
 
 /// The instance, then its peers. The instance is called `own`, each peer by its instance's name;
@@ -64,6 +68,7 @@ pub fn host(peer: &Peer, connection: Map<String, Value>) -> Host {
     variables.insert("kitchen_driver".into(), json!(peer.driver));
     variables.insert("kitchen_roles".into(), json!(peer.roles));
     variables.extend(connection);
+    variables.values_mut().for_each(mark_unsafe);
     let roles = peer.roles.iter().cloned();
     Host {
         name: peer.instance.clone(),
@@ -176,8 +181,7 @@ pub fn render(hosts: &[Host], more: &BTreeMap<String, Vec<String>>) -> String {
         .into_iter()
         .map(|(group, hosts)| (group, json!({"hosts": hosts})))
         .collect();
-    let inventory = json!({"all": {"hosts": all, "children": children}});
-    format!("{inventory:#}\n")
+    render_inventory(&json!({"all": {"hosts": all, "children": children}}))
 }
 
 /// Groups of the instance that Ansible does not make as the user means them. In `hosts: all` both

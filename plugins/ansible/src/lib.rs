@@ -6,6 +6,7 @@ mod conventions;
 mod guest;
 mod install;
 mod inventory;
+mod jinja;
 mod play;
 mod preflight;
 mod provisioner;

@@ -149,7 +149,7 @@ impl Run<'_> {
         let peers = crate::inventory::peers_variable(cx);
         shared.entry("kitchen_peers").or_insert(peers);
         let inventory = inventory::build(cx, settings, &own_vars, batch.machines);
-        stage.write_secret("inventory.yml", inventory.to_string())?;
+        stage.write_secret("inventory.yml", crate::jinja::render_inventory(&inventory))?;
         stage.write_secret("variables.json", json!(shared).to_string())?;
         // Plays for `localhost` are part of many playbooks.
         stage.write("limit", self.suites().join("\n") + "\nlocalhost\n")?;

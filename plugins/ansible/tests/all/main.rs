@@ -97,6 +97,34 @@ async fn peers_groups_and_variables_are_known_on_both_sides() {
 }
 
 #[tokio::test]
+async fn names_stay_text_and_variables_of_the_user_are_templates() {
+    if !needs_ansible() {
+        return;
+    }
+    let bench = Bench::new().file(
+        "site.yml",
+        "
+- hosts: web
+  gather_facts: false
+  tasks:
+  - copy:
+      content: 'is {{ kitchen_roles[0] }} {{ kitchen_peers.web.roles[0] }} {{ group_names | max }} {{ own }}'
+      dest: ROOT/made
+",
+    );
+    let mut cx = bench.cx(json!({"playbook": "site.yml", "extra_vars": {"own": "{{ 1 + 1 }}"}}));
+    Arc::make_mut(&mut cx.peers).0[1].roles = vec!["{{6*7}}".into()];
+    let connection = bench.connection().await;
+    for plugin in [Ansible::playbook(), Ansible::push()] {
+        let mut state = State::in_memory();
+        let converged = plugin.converge(&cx, connection.as_ref(), &mut state).await;
+        assert!(converged.is_ok(), "{}", bench.printed());
+        assert_eq!(bench.read("made"), "is {{6*7}} {{6*7}} {{6*7}} 2");
+        std::fs::remove_file(bench.root().join("made")).unwrap();
+    }
+}
+
+#[tokio::test]
 async fn every_fact_of_a_member_is_in_the_variable_and_in_the_inventory() {
     if !needs_ansible() {
         return;
