@@ -91,7 +91,7 @@ pub(super) fn title(subject: &Subject, failed: &Failed) -> String {
 }
 
 /// The text of a command, as GitHub's `escapeData` writes it.
-fn data(text: &str) -> String {
+pub(super) fn data(text: &str) -> String {
     let text = text.replace('%', "%25");
     text.replace('\r', "%0D").replace('\n', "%0A")
 }

@@ -7,6 +7,7 @@ use banquet_core::run::{Event, EventKind};
 use banquet_core::verdict::progress::Progress;
 use jiff::Timestamp;
 
+use super::annotations::data;
 use super::{Server, neutral};
 use crate::report::text::safe;
 
@@ -25,7 +26,7 @@ pub fn open(
         id: id(&title, at),
     };
     match server {
-        Server::Github => writeln!(out, "::group::{title}")?,
+        Server::Github => writeln!(out, "::group::{}", data(&title))?,
         Server::Gitlab => {
             let (at, id) = (at.as_second(), &group.id);
             let folded = if folded { "[collapsed=true]" } else { "" };

@@ -311,6 +311,13 @@ fn in_blocks_what_passed_is_folded_and_what_failed_lies_open() {
 }
 
 #[test]
+fn the_title_of_a_group_cannot_encode_a_line_end() {
+    let (mut out, at) = (Vec::new(), jiff::Timestamp::UNIX_EPOCH);
+    open(Server::Github, "100%0Adone\n", at, false, &mut out).unwrap();
+    assert_eq!(String::from_utf8_lossy(&out), "::group::100%250Adone\n");
+}
+
+#[test]
 fn an_annotation_is_one_line_whatever_failed() {
     let mut options = report(Server::Github, Style::Lines, false).ci;
     let sample = says("50%\nof: a, b\r\n::error::x");
