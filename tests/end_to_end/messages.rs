@@ -50,6 +50,21 @@ fn commands(text: &str) -> Vec<&str> {
 }
 
 #[test]
+fn a_name_with_a_blank_is_one_name_in_the_hosts_file() {
+    if !needs("sandbox") {
+        return;
+    }
+    let config = "driver: sandbox\nplatforms: [{name: host}]\nsuites: [{name: a b}, {name: web}]\n\
+                  multisuites: [{name: app, steps: [create web, {step: exec a b, command: cat /etc/hosts}]}]\n";
+    Project::new()
+        .file("kitchen.yml", config)
+        .kitchen("test --destroy=always")
+        .succeeds()
+        .prints("a-b-host")
+        .prints_no("\ta b");
+}
+
+#[test]
 fn machines_do_not_command_a_build_server_in_any_command() {
     let project = hostile().env("TF_BUILD", "True");
     for (arguments, code) in [

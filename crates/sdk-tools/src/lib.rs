@@ -26,6 +26,7 @@ pub mod powershell;
 pub mod private;
 pub mod process;
 pub mod removal;
+pub mod ruby;
 pub mod scratch;
 mod secrets;
 pub mod settings;

@@ -7,6 +7,20 @@ use crate::shell::Commands;
 const BEGIN: &str = "# BEGIN kitchen";
 const END: &str = "# END kitchen";
 
+fn ends_name(character: char) -> bool {
+    character == '#' || character.is_whitespace() || character.is_control()
+}
+
+/// Whether a hosts file reads `name` as one name, and not as two, a comment or a new line.
+pub fn is_one_name(name: &str) -> bool {
+    !name.is_empty() && !name.contains(ends_name)
+}
+
+/// `name` with a hyphen for each character that [`is_one_name`] refuses.
+pub fn to_one_name(name: &str) -> String {
+    name.replace(ends_name, "-")
+}
+
 /// A script for root that writes `list`, which is one line of JSON, and replaces the block by
 /// `entries`, which are whole lines of addresses and host names. A second run changes nothing. The
 /// hosts file keeps its inode, because it may be mounted.
@@ -41,6 +55,15 @@ pub fn replace_block(hosts: &str, entries: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn blanks_comments_and_line_ends_are_not_part_of_a_name() {
+        for name in ["a b", "a\tb", "a#b", "a\nb", "a\0b"] {
+            assert!(!is_one_name(name), "{name:?}");
+            assert_eq!(to_one_name(name), "a-b");
+        }
+        assert!(is_one_name("c++_1.é") && !is_one_name(""));
+    }
 
     #[test]
     fn a_new_block_replaces_the_old_one_and_keeps_other_lines() {

@@ -1,23 +1,28 @@
 //! `client.rb` and `solo.rb`: settings as Ruby.
 
-use serde_json::{Map, Value, json};
+use banquet_sdk_tools::ruby::{is_word, quote};
+use serde_json::{Map, Value};
 
 use crate::settings::Settings;
 
 /// The text of the file for node `node` with everything below `root` (provisioner/chef_base.rb,
 /// `default_config_rb`); `own` are the user's additions.
 pub fn text(settings: &Settings, own: &Map<String, Value>, root: &str, node: &str) -> String {
-    let mut all = defaults(settings, &with_variables(root), node);
-    all.extend(own.clone());
-    if let Some(name) = &settings.named_run_list {
-        all.insert("named_run_list".into(), json!(name.0));
+    let mut all = defaults(settings, root, node);
+    let own = own.iter().map(|(key, value)| (key.as_str(), ruby(value)));
+    let run_list = settings.named_run_list.iter();
+    for (key, code) in own.chain(run_list.map(|name| ("named_run_list", quote(&name.0)))) {
+        match all.iter_mut().find(|(known, _)| *known == key) {
+            Some(entry) => entry.1 = code,
+            None => all.push((key, code)),
+        }
     }
     all.iter()
-        .map(|(key, value)| format!("{key} {}\n", ruby(value)))
+        .map(|(key, code)| format!("{key} {code}\n"))
         .collect()
 }
 
-/// `$env:TEMP` of PowerShell becomes `#{ENV['TEMP']}` of Ruby.
+/// `$env:TEMP` of PowerShell becomes `#{ENV['TEMP']}` of Ruby. `path` is a string literal.
 fn with_variables(path: &str) -> String {
     let mut parts = path.split("$env:");
     let mut text = parts.next().unwrap_or_default().to_owned();
@@ -38,48 +43,45 @@ pub fn node_name<'a>(own: &'a Map<String, Value>, instance: &'a str) -> &'a str 
         .unwrap_or(instance)
 }
 
-fn defaults(settings: &Settings, root: &str, node: &str) -> Map<String, Value> {
-    let below = |name: &str| json!(format!("{root}/{name}"));
-    let mut all = Map::new();
-    let mut set = |key: &str, value: Value| drop(all.insert(key.into(), value));
-    set("node_name", json!(node));
-    set("checksum_path", below("checksums"));
-    set("file_cache_path", below("cache"));
-    set("file_backup_path", below("backup"));
-    set(
-        "cookbook_path",
-        json!([below("cookbooks"), below("site-cookbooks")]),
-    );
-    set("data_bag_path", below("data_bags"));
-    set("environment_path", below("environments"));
-    set("node_path", below("nodes"));
-    set("role_path", below("roles"));
-    set("client_path", below("clients"));
-    set("user_path", below("users"));
-    set("validation_key", below("validation.pem"));
-    set("client_key", below("client.pem"));
-    set("chef_server_url", json!("http://127.0.0.1:8889"));
-    set(
-        "encrypted_data_bag_secret",
-        below("encrypted_data_bag_secret"),
-    );
-    set(
-        "treat_deprecation_warnings_as_errors",
-        json!(settings.deprecations_as_errors),
-    );
+/// Keys with their values as Ruby.
+fn defaults<'a>(settings: &Settings, root: &str, node: &str) -> Vec<(&'a str, String)> {
+    let below = |name: &str| with_variables(&quote(&format!("{root}/{name}")));
+    let cookbooks = format!("[{}, {}]", below("cookbooks"), below("site-cookbooks"));
+    let mut all = vec![
+        ("node_name", quote(node)),
+        ("checksum_path", below("checksums")),
+        ("file_cache_path", below("cache")),
+        ("file_backup_path", below("backup")),
+        ("cookbook_path", cookbooks),
+        ("data_bag_path", below("data_bags")),
+        ("environment_path", below("environments")),
+        ("node_path", below("nodes")),
+        ("role_path", below("roles")),
+        ("client_path", below("clients")),
+        ("user_path", below("users")),
+        ("validation_key", below("validation.pem")),
+        ("client_key", below("client.pem")),
+        ("chef_server_url", quote("http://127.0.0.1:8889")),
+        (
+            "encrypted_data_bag_secret",
+            below("encrypted_data_bag_secret"),
+        ),
+        (
+            "treat_deprecation_warnings_as_errors",
+            settings.deprecations_as_errors.to_string(),
+        ),
+    ];
     if let Some(license) = &settings.chef_license {
-        set("chef_license", json!(license.0));
+        all.push(("chef_license", quote(&license.0)));
     }
     all
 }
 
-/// A value as Ruby has it; a text that begins with a colon is a symbol, and `#{…}` in a text is
-/// evaluated, as Test Kitchen's users rely on.
+/// A value as Ruby. A text such as `:info` or `:"a-b"` is a symbol, and no other text is code.
 fn ruby(value: &Value) -> String {
     match value {
         Value::Null => "nil".into(),
-        Value::String(text) if text.starts_with(':') => text.clone(),
-        Value::String(text) => quoted(text),
+        Value::String(text) => symbol_name(text).map_or_else(|| quote(text), symbol),
         Value::Array(items) => {
             let items: Vec<String> = items.iter().map(ruby).collect();
             format!("[{}]", items.join(", "))
@@ -96,23 +98,36 @@ fn ruby(value: &Value) -> String {
     }
 }
 
-fn quoted(text: &str) -> String {
-    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
+fn symbol_name(text: &str) -> Option<&str> {
+    let name = text.strip_prefix(':')?;
+    let is_plain = is_word(name.strip_suffix(['?', '!']).unwrap_or(name));
+    let mut quotes = ['"', '\''].into_iter();
+    let quoted = quotes.find_map(|mark| name.strip_prefix(mark)?.strip_suffix(mark));
+    quoted.or(is_plain.then_some(name))
 }
 
-fn symbol(key: &str) -> String {
-    let plain = key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
-        && !key.starts_with(|c: char| c.is_ascii_digit())
-        && !key.is_empty();
-    if plain {
-        format!(":{key}")
+fn symbol(name: &str) -> String {
+    if is_word(name) {
+        format!(":{name}")
     } else {
-        format!(":{}", quoted(key))
+        format!(":{}", quote(name))
+    }
+}
+
+/// Whether `value` has a text that Test Kitchen would evaluate as Ruby.
+pub fn has_interpolation(value: &Value) -> bool {
+    match value {
+        Value::String(text) => text.contains("#{"),
+        Value::Array(items) => items.iter().any(has_interpolation),
+        Value::Object(map) => map.values().any(has_interpolation),
+        _ => false,
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
@@ -144,13 +159,49 @@ mod tests {
     }
 
     #[test]
+    fn ruby_reads_texts_as_texts_and_symbols_as_symbols() {
+        let ruby_command = || std::process::Command::new("ruby");
+        let found = ruby_command().arg("-v").output();
+        if !banquet_sdk_testing::requires("ruby", found.map(drop).map_err(|it| it.to_string())) {
+            return;
+        }
+        let texts = [
+            "#{6*7}", "#$0", "#@a", "::1", ":", ":8080", ":a b", ":a;exit", "a\r\nb\\",
+        ];
+        let own = json!({"texts": texts, "symbols": [":info", ":\"a-b\"", ":ok?"]});
+        let settings: Settings = serde_json::from_value(json!({})).unwrap();
+        let file = text(
+            &settings,
+            own.as_object().unwrap(),
+            "$env:ROOT/#{1}",
+            ":#{2}",
+        );
+        let script = format!(
+            "require 'json'\n$all = {{}}\n\
+             Class.new {{ def method_missing(key, value) $all[key] = value end }}.new.instance_eval {{\n{file}}}\n\
+             $all[:symbols].map!(&:inspect)\nputs JSON.generate($all)"
+        );
+        let output = ruby_command()
+            .args(["-e", &script])
+            .env("ROOT", "/r")
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        let read: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_eq!(read["texts"], json!(texts));
+        assert_eq!(read["symbols"], json!([":info", ":\"a-b\"", ":ok?"]));
+        assert_eq!(read["node_name"], ":#{2}");
+        assert_eq!(read["node_path"], "/r/#{1}/nodes");
+    }
+
+    #[test]
     fn values_are_ruby() {
         for (value, text) in [
             (json!(null), "nil"),
             (json!(5), "5"),
             (
                 json!("a \"b\" \\ #{ENV['C']}"),
-                r#""a \"b\" \\ #{ENV['C']}""#,
+                r#""a \"b\" \\ \#{ENV['C']}""#,
             ),
             (json!([":a", "b"]), r#"[:a, "b"]"#),
             (json!({"a": {"b-c": 1}}), r#"({:a => ({:"b-c" => 1})})"#),

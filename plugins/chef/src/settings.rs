@@ -103,7 +103,7 @@ pub struct Settings {
     #[serde(skip)]
     pub shell: banquet_sdk::Shell,
 
-    /// More settings for `client.rb`; a text that begins with a colon is a symbol.
+    /// More settings for `client.rb`; a text such as `:info` is a symbol.
     #[serde(deserialize_with = "nothing_is_empty")]
     #[schemars(with = "Option<Map<String, Value>>")]
     pub client_rb: Map<String, Value>,

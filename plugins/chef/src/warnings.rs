@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error};
 
+use crate::config_rb::has_interpolation;
 use crate::cookbooks::{Source, declared_name};
 use crate::flavour::Flavour;
 use crate::install;
@@ -17,8 +18,18 @@ pub fn collect(cx: &Context, settings: &Settings, flavour: &Flavour) -> Vec<Erro
         chef_19_as_omnibus(settings, flavour),
         computed_cookbook_name(cx, settings, flavour),
         workstation_proxy(cx, settings),
+        interpolation(cx, "client_rb"),
+        interpolation(cx, "solo_rb"),
     ];
     warnings.into_iter().flatten().collect()
+}
+
+fn interpolation(cx: &Context, key: &str) -> Option<Error> {
+    has_interpolation(cx.section.values.get(key)?).then(|| {
+        let message = format!("`#{{…}}` in `{key}` stays text; Test Kitchen runs it as Ruby");
+        Error::config(format!("/{key}"), message)
+            .hint("Use ERB in the kitchen file, for example `<%= ENV['HOME'] %>`.")
+    })
 }
 
 fn ignored_attributes(settings: &Settings, flavour: &Flavour) -> Option<Error> {

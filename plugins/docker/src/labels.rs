@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use banquet_sdk::names::Claim;
 use banquet_sdk::{Identity, Peer};
+use banquet_sdk_tools::peer_files::is_one_name;
 use serde::{Deserialize, Serialize};
 
 const PROJECT: &str = "org.banquet.project";
@@ -272,6 +273,8 @@ pub fn aliases(identity: &Identity, host_name: &str, more: &[String]) -> Vec<Str
             names.push(name.clone());
         }
     }
+    // Some engines write aliases into hosts files.
+    names.retain(|name| is_one_name(name));
     names
 }
 
@@ -378,7 +381,11 @@ mod tests {
     #[test]
     fn a_member_is_called_by_suite_instance_and_host_name() {
         assert_eq!(
-            aliases(&someone(), "db.local", &["web1".into(), "cache".into()]),
+            aliases(
+                &someone(),
+                "db.local",
+                &["web1", "cache", "a b", "a#b"].map(String::from)
+            ),
             ["web1", "web1-centos-7", "db.local", "db", "cache"]
         );
     }

@@ -387,9 +387,10 @@ impl Settings {
 
     /// The container's own name for itself.
     pub fn host_name(&self, instance: &str) -> String {
-        self.hostname
-            .clone()
-            .unwrap_or_else(|| labels::host_name(instance))
+        self.hostname.as_deref().map_or_else(
+            || labels::host_name(instance),
+            banquet_sdk_tools::peer_files::to_one_name,
+        )
     }
 
     /// Whether the container must be built from a Dockerfile or from lines of one.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Stdin};
 use banquet_sdk_tools::process;
+use banquet_sdk_tools::ruby;
 use banquet_sdk_tools::tool::{self, Stage};
 use serde_json::{Map, Value, json};
 use shell_words::quote;
@@ -327,8 +328,8 @@ fn facts(cx: &Context, config: &Config, stage: &Stage) -> Result<bool> {
             .iter()
             .filter_map(|(name, value)| Some((name, scalar(value)?)))
             .map(|(name, value)| {
-                let value = value.replace('\\', "\\\\").replace('\'', "\\'");
-                format!("Facter.add('{name}') {{ setcode {{ '{value}' }} }}\n")
+                let (name, value) = (ruby::quote(name), ruby::quote(&value));
+                format!("Facter.add({name}) {{ setcode {{ {value} }} }}\n")
             })
             .collect();
         stage.write("facter/kitchen.rb", code)?;

@@ -30,6 +30,16 @@ pub(crate) struct Hosts {
     containers: BTreeMap<String, String>,
 }
 
+/// `name` as one word of a line `Host` and as the host of a URL. Other characters become their code.
+fn ssh_alias(name: &str) -> String {
+    let encode = |character: char| match character {
+        '-' | '_' | '.' => character.to_string(),
+        _ if character.is_alphanumeric() => character.to_string(),
+        _ => format!("_{:x}_", u32::from(character)),
+    };
+    name.chars().map(encode).collect()
+}
+
 impl Hosts {
     /// Those of every member that can be reached from the workstation.
     pub fn of(cx: &Context) -> Result<Self> {
@@ -53,7 +63,7 @@ impl Hosts {
         let spec = match target {
             Target::Ssh(ssh) => {
                 self.ssh(suite, instance, ssh);
-                format!("ssh://{suite}")
+                format!("ssh://{}", ssh_alias(suite))
             }
             Target::Container(container) => self.container(suite, container),
             Target::Winrm(winrm) => over_winrm(winrm),
@@ -67,7 +77,7 @@ impl Hosts {
 
     fn ssh(&mut self, suite: &str, instance: Option<&str>, ssh: &SshTarget) {
         let names = [Some(suite), instance].into_iter().flatten();
-        let names: Vec<&str> = names.collect();
+        let names: Vec<String> = names.map(ssh_alias).collect();
         let mut lines = vec![
             format!("Host {}", names.join(" ")),
             format!("  HostName {}", ssh.hostname),
@@ -225,6 +235,14 @@ mod tests {
         assert_eq!(variables["SSH_ASKPASS_REQUIRE"], "force");
         let config = std::fs::read_to_string(hosts.config(&stage).unwrap()).unwrap();
         assert!(!config.contains("secret"), "{config}");
+    }
+
+    #[test]
+    fn a_name_with_a_blank_is_one_host() {
+        let mut hosts = Hosts::default();
+        hosts.add("a b#", None, &Target::Ssh(Box::default()));
+        assert!(hosts.ssh_config.starts_with("Host a_20_b_23_\n"));
+        assert_eq!(hosts.spec("a b#").unwrap(), "ssh://a_20_b_23_");
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Values as Ruby writes them. Nothing in a text is code: no interpolation, no way out of quotes.
 
+pub use banquet_sdk_tools::ruby::{is_word, quote as text};
 use serde_json::{Map, Value};
 
 /// A value as a Ruby expression. A text like `:nfs` is a symbol, as in YAML that Ruby reads.
@@ -35,29 +36,6 @@ pub fn options(map: &Map<String, Value>) -> String {
     pairs.join(", ")
 }
 
-/// A text in quotes.
-pub fn text(text: &str) -> String {
-    let mut quoted = String::from("\"");
-    for c in text.chars() {
-        match c {
-            '"' | '\\' | '#' => quoted.extend(['\\', c]),
-            '\n' => quoted.push_str("\\n"),
-            c if c.is_control() => quoted.push_str(&format!("\\u{{{:x}}}", u32::from(c))),
-            c => quoted.push(c),
-        }
-    }
-    quoted + "\""
-}
-
-/// Whether it can be the name of a method or a symbol without quotes.
-pub fn is_word(text: &str) -> bool {
-    let mut chars = text.chars();
-    chars
-        .next()
-        .is_some_and(|c| c.is_ascii_alphabetic() || c == '_')
-        && chars.all(|c| c.is_ascii_alphanumeric() || c == '_')
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -80,13 +58,5 @@ mod tests {
         ] {
             assert_eq!(literal(&value), ruby);
         }
-    }
-
-    #[test]
-    fn a_text_is_never_code() {
-        assert_eq!(
-            text("a\"; `id` #{x} \\ \n\u{1}"),
-            r##""a\"; `id` \#{x} \\ \n\u{1}""##
-        );
     }
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::peer_files::to_one_name;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -228,7 +229,10 @@ impl Settings {
                 Some(format!("{head}-{}", name.chars().last().unwrap_or('0')))
             }
             Value::String(name) if !name.is_empty() => Some(name.clone()),
-            Value::Null if !windows => Some(format!("{}.vagrantup.com", cx.identity.instance)),
+            Value::Null if !windows => Some(format!(
+                "{}.vagrantup.com",
+                to_one_name(&cx.identity.instance)
+            )),
             _ => None,
         }
     }

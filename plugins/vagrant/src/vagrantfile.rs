@@ -5,6 +5,7 @@ use std::path::Path;
 
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::outside::{file, template};
+use banquet_sdk_tools::peer_files::is_one_name;
 use handlebars::{Handlebars, handlebars_helper};
 use serde_json::{Map, Value, json};
 
@@ -293,7 +294,10 @@ fn placed(record: &Record, network: &Network) -> Value {
         let words = others.flat_map(|(_, host)| {
             let address = network.subnet.address(host.number);
             let entry = move |name| ["--add-host".to_owned(), format!("{name}:{address}")];
-            host.names.iter().flat_map(entry)
+            host.names
+                .iter()
+                .filter(|it| is_one_name(it))
+                .flat_map(entry)
         });
         let line = format!("p.create_args += {}", ruby::literal(&words.collect()));
         data["customize"]

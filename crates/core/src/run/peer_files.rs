@@ -99,7 +99,7 @@ fn entries(peers: &Peers) -> String {
             let address: IpAddr = peer.address.as_deref()?.parse().ok()?;
             let mut names = peer.names();
             names.retain(|name| is_host_name(name));
-            Some(format!("{address} {}\n", names.join(" ")))
+            (!names.is_empty()).then(|| format!("{address} {}\n", names.join(" ")))
         })
         .collect()
 }

@@ -460,6 +460,7 @@ fn placed(cx: &Context, state: &State) -> Context {
 
 /// What the kernel takes of a name: 64 bytes.
 fn host_name(name: &str) -> String {
+    let name = banquet_sdk_tools::peer_files::to_one_name(name);
     name.char_indices()
         .take_while(|(at, letter)| at + letter.len_utf8() <= 64)
         .map(|(_, letter)| letter)

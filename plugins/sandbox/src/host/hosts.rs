@@ -6,6 +6,7 @@ use std::os::fd::OwnedFd;
 
 use banquet_sdk::{Error, Peers, Result};
 use banquet_sdk_tools::outside::file::{read_from, regular};
+use banquet_sdk_tools::peer_files::is_one_name;
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, ResolveFlags, openat, openat2, renameat, unlinkat};
 
 use crate::wire::Process;
@@ -72,8 +73,10 @@ fn with_block(text: &str, peers: &Peers) -> String {
     result.push_str(BEGIN);
     result.push('\n');
     for peer in &peers.0 {
-        if let Some(address) = &peer.address {
-            result.push_str(&format!("{address}\t{}\n", peer.names().join(" ")));
+        let mut names = peer.names();
+        names.retain(|name| is_one_name(name));
+        if let Some(address) = peer.address.as_ref().filter(|_| !names.is_empty()) {
+            result.push_str(&format!("{address}\t{}\n", names.join(" ")));
         }
     }
     result.push_str(END);
@@ -94,6 +97,16 @@ mod tests {
             address: Some(address.into()),
             ..Peer::default()
         }])
+    }
+
+    #[test]
+    fn a_name_that_would_split_the_line_is_left_out() {
+        for suite in ["a b", "a#b", "a\n10.0.0.9 b"] {
+            let mut peers = peers("10.77.0.2");
+            peers.0[0].suite = suite.into();
+            let expected = format!("{BEGIN}\n10.77.0.2\tdb-debian\n{END}\n");
+            assert_eq!(with_block("", &peers), expected);
+        }
     }
 
     #[test]
