@@ -121,7 +121,8 @@ impl<'a> Written<'a> {
 
     /// The elements that a read of a set returned.
     fn parse_elements(&self, text: &'a str) -> Option<Vec<Value<'a>>> {
-        if text.split_whitespace().all(|it| self.values.contains(it)) {
+        let is_written = |word: &str| self.values.contains(word) && !is_nil(word);
+        if text.split_whitespace().all(is_written) {
             return Some(text.split_whitespace().map(Cow::Borrowed).collect());
         }
         let has_lists = !self.tuples.is_empty();
