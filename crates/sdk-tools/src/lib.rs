@@ -26,6 +26,7 @@ pub mod powershell;
 pub mod private;
 pub mod process;
 pub mod removal;
+pub mod ruby;
 pub mod scratch;
 pub mod script;
 mod secrets;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Stdin};
+use banquet_sdk_tools::ruby;
 use banquet_sdk_tools::tool::{self, Stage};
 use banquet_sdk_tools::{process, script};
 use serde_json::{Map, Value, json};
@@ -329,8 +330,8 @@ fn facts(cx: &Context, config: &Config, stage: &Stage) -> Result<bool> {
             .iter()
             .filter_map(|(name, value)| Some((name, scalar(value)?)))
             .map(|(name, value)| {
-                let value = value.replace('\\', "\\\\").replace('\'', "\\'");
-                format!("Facter.add('{name}') {{ setcode {{ '{value}' }} }}\n")
+                let (name, value) = (ruby::quote(name), ruby::quote(&value));
+                format!("Facter.add({name}) {{ setcode {{ {value} }} }}\n")
             })
             .collect();
         stage.write("facter/kitchen.rb", code)?;
