@@ -65,7 +65,8 @@ pub fn diagnose(diagnose: &Diagnose) -> Result<Exit, CliError> {
     let instances = instances.collect::<Result<Map<_, _>, CliError>>()?;
     tree.insert("instances".into(), Value::Object(instances));
     // As written, before templates put anything in.
-    let written = std::fs::read_to_string(&loaded.session.configuration().files.project)?;
+    let written = std::fs::read(&loaded.session.configuration().files.project)?;
+    let written = banquet_sdk_tools::text::decode_lossy(&written);
     let hidden = hidden(&loaded, &tree, &written);
     let mut tree = named(Value::Object(tree), &written);
     hidden.mask_value(&mut tree);

@@ -6,6 +6,7 @@ use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::private;
+use banquet_sdk_tools::text::{Encoding, decode_lossy};
 use clap::Args;
 
 use super::error::{CliError, no_colour};
@@ -284,14 +285,10 @@ suites:
             }
             Err(error) => return Err(failed(path, &error)),
         };
-        let gap = match before.last() {
-            None | Some(b'\n') => "",
-            Some(_) => "\n",
-        };
         let file = std::fs::OpenOptions::new()
             .append(true)
             .open(self.root.join(path));
-        file.and_then(|mut file| file.write_all(format!("{gap}{text}").as_bytes()))
+        file.and_then(|mut file| file.write_all(&continuation(&before, text)))
             .map_err(|error| failed(path, &error))?;
         self.report("append", path);
         Ok(())
@@ -303,7 +300,7 @@ suites:
 
     fn lines(&self, path: &str) -> Vec<String> {
         let bytes = std::fs::read(self.root.join(path)).unwrap_or_default();
-        let text = String::from_utf8_lossy(&bytes);
+        let text = decode_lossy(&bytes);
         text.lines().map(str::to_owned).collect()
     }
 
@@ -314,6 +311,30 @@ suites:
     fn report(&mut self, status: &'static str, path: &str) {
         self.report.push((status, path.into()));
     }
+}
+
+/// The bytes that add `lines` to a file with the content `before`, in its encoding and with its
+/// line ends.
+fn continuation(before: &[u8], lines: &str) -> Vec<u8> {
+    let (encoding, _) = Encoding::detect(before);
+    let encode = |text: &str| -> Vec<u8> {
+        let characters = text.chars().map(u32::from);
+        match encoding {
+            Encoding::Utf16Le => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            Encoding::Utf16Be => text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+            Encoding::Utf32Le => characters.flat_map(u32::to_le_bytes).collect(),
+            Encoding::Utf32Be => characters.flat_map(u32::to_be_bytes).collect(),
+            _ => text.into(),
+        }
+    };
+    let crlf = encode("\r\n");
+    let has_crlf = before.windows(crlf.len()).any(|bytes| bytes == crlf);
+    let gap = match decode_lossy(before).chars().last() {
+        None | Some('\n') => "",
+        Some(_) => "\n",
+    };
+    let line_end = if has_crlf { "\r\n" } else { "\n" };
+    encode(&format!("{gap}{lines}").replace('\n', line_end))
 }
 
 /// The name of a cookbook, as its metadata.rb says it: `name 'web'`.
@@ -373,6 +394,19 @@ mod tests {
         report
             .map(|(status, path)| format!("{status} {path}"))
             .collect()
+    }
+
+    #[test]
+    fn lines_are_added_in_the_encoding_of_the_file() {
+        let utf16 =
+            |text: &str| -> Vec<u8> { text.encode_utf16().flat_map(u16::to_le_bytes).collect() };
+        let directory = tempfile::tempdir().expect("a directory");
+        std::fs::create_dir(directory.path().join(".git")).expect("a directory");
+        let path = directory.path().join(".gitignore");
+        std::fs::write(&path, utf16("\u{FEFF}.kitchen/\r\n*.log")).expect("a file");
+        run(&directory, false);
+        let expected = utf16("\u{FEFF}.kitchen/\r\n*.log\r\n.kitchen.local.yml\r\n");
+        assert_eq!(std::fs::read(path).expect("a file"), expected);
     }
 
     fn read(directory: &tempfile::TempDir, path: &str) -> String {

@@ -28,6 +28,20 @@ $stdout.reopen($stderr)
 %w[json yaml time].each { |name| require name }
 { FileUtils: 'fileutils', Pathname: 'pathname', OpenStruct: 'ostruct', SecureRandom: 'securerandom',
   Benchmark: 'benchmark', Tempfile: 'tempfile' }.each { |name, library| Object.autoload(name, library) }
+# Psych reads only the first key after a byte order mark, and cannot open a file in UTF-16.
+Psych.singleton_class.prepend(Module.new do
+  def parse_stream(yaml, *rest, **options, &block)
+    return super unless yaml.is_a?(String) && (mark = yaml.b[/\A(\xEF\xBB\xBF|\xFF\xFE|\xFE\xFF)/n])
+    text = yaml.b.force_encoding(mark.size == 3 ? 'UTF-8' : 'UTF-16').encode('UTF-8')
+    super(text.delete_prefix("\uFEFF"), *rest, **options, &block)
+  end
+  { load_file: :load, safe_load_file: :safe_load, unsafe_load_file: :unsafe_load }.each do |name, load|
+    define_method(name) do |path, **options|
+      next super(path, **options) unless File.file?(path) && ["\xFF\xFE".b, "\xFE\xFF".b].include?(File.binread(path, 2))
+      send(load, File.binread(path), filename: path, **options)
+    end
+  end
+end)
 module Kitchen
   VERSION = '4.1.0'
 end

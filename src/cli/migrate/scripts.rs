@@ -87,7 +87,7 @@ pub fn read(root: &Path) -> Vec<Script> {
             return None;
         }
         let text = std::fs::read(root.join(&path)).ok()?;
-        let calls = calls(&String::from_utf8_lossy(&text));
+        let calls = calls(&banquet_sdk_tools::text::decode_lossy(&text));
         (!calls.is_empty()).then(|| Script {
             path: path.display().to_string(),
             calls,

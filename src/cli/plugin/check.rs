@@ -112,7 +112,9 @@ fn examples(check: &Check, kind: Kind, registry: &Registry) -> Result<Examples, 
             let message = format!("read the examples in {}: {error}", path.display());
             CliError::usage(message, None::<String>)
         };
-        let text = std::fs::read_to_string(path).map_err(|error| wrong(error.to_string()))?;
+        let bytes = std::fs::read(path).map_err(|error| wrong(error.to_string()))?;
+        let text =
+            banquet_sdk_tools::text::decode(&bytes).map_err(|error| wrong(error.to_string()))?;
         let value: Value =
             serde_saphyr::from_str(&text).map_err(|error| wrong(error.to_string()))?;
         return serde_json::from_value(value).map_err(|error| wrong(error.to_string()));

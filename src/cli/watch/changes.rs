@@ -200,7 +200,9 @@ impl<'a> Changes<'a> {
                 .extend(source.path.parent().map(PathBuf::from));
             hashes.insert(
                 (format!("file {}", source.shown), false),
-                std::fs::read_to_string(&*source.path).unwrap_or_default(),
+                banquet_sdk_tools::text::decode_lossy(
+                    &std::fs::read(&*source.path).unwrap_or_default(),
+                ),
             );
         }
         for task in &plan.tasks {

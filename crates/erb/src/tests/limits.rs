@@ -176,6 +176,16 @@ mod ruby {
         let loaded = with_ruby(&script, loaded);
         assert_eq!(loaded.0, "{\"a\":1} b 2 4 4.1.0");
         let directory = tempfile::tempdir().unwrap();
+        let (file, text) = (directory.path().join("a.yml"), "\u{FEFF}a: 1\r\nb: 2\r\n");
+        let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [text.as_bytes(), &utf16] {
+            std::fs::write(&file, bytes).unwrap();
+            let path = file.display();
+            let template = format!(
+                "<%= YAML.load_file('{path}')['b'] %> <%= YAML.safe_load(File.read('{path}'))['b'] %>"
+            );
+            assert_eq!(with_ruby(&script, &template).0, "2 2");
+        }
         let lines =
             "<% def g(x) = x\n%>a:\n<% 2.times do |i| %>\n- <%= g(\"x\\ny\") %>\n<% end %>\nb:\n";
         let environment = || Environment {

@@ -136,8 +136,9 @@ fn template(cx: &Context, settings: &Settings) -> Result<Value> {
         Some(Template::Manifest(manifest)) => manifest.clone(),
         Some(Template::File(path)) => {
             let wrong = |cause: String| Error::config("/pod_template", format!("{path}: {cause}"));
+            let bytes = std::fs::read(cx.root.join(path)).map_err(|it| wrong(it.to_string()))?;
             let text =
-                std::fs::read_to_string(cx.root.join(path)).map_err(|it| wrong(it.to_string()))?;
+                banquet_sdk_tools::text::decode(&bytes).map_err(|it| wrong(it.to_string()))?;
             serde_saphyr::from_str(&text)
                 .map_err(|it| wrong(it.to_string()).hint("The file is plain YAML, without ERB."))?
         }
