@@ -17,10 +17,16 @@ pub fn load(file: &Arc<Source>, environment: &Environment) -> Result<Arc<Source>
     Ok(Arc::new(Source {
         path: file.path.clone(),
         shown: file.shown.clone(),
-        text: rendered.text,
+        text: without_byte_order_marks(&rendered.text),
         lines: rendered.lines,
         printed: rendered.printed,
     }))
+}
+
+/// `<%= File.read('common.yml') %>` inserts the mark of that file at the start of a line.
+fn without_byte_order_marks(text: &str) -> String {
+    text.trim_start_matches('\u{FEFF}')
+        .replace("\n\u{FEFF}", "\n")
 }
 
 fn problem(file: &Arc<Source>, error: ErbError) -> Problem {

@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk_tools::outside::file;
+use banquet_sdk_tools::text::{self, Encoding, InvalidText};
 
+use super::near_names;
 use super::options::LoadOptions;
 use super::problem::Problem;
 use super::source::{Source, Span};
@@ -33,19 +35,50 @@ pub fn find(options: &LoadOptions) -> Result<Files, Problem> {
         Some(path) => Some(options.root.join(path)),
         None => local_file(&project)?,
     };
-    let global = match &options.global {
-        Some(path) => Some(options.root.join(path)),
-        None => {
-            let home = options.environment.home.as_ref();
-            home.map(|home| home.join(".kitchen/config.yml"))
-        }
-    };
+    let global = global_file(options);
     let existing = |path: Option<PathBuf>| path.filter(|path| path.exists());
     Ok(Files {
         global: existing(global),
         project,
         local: existing(local),
     })
+}
+
+fn global_file(options: &LoadOptions) -> Option<PathBuf> {
+    match &options.global {
+        Some(path) => Some(options.root.join(path)),
+        None => {
+            let home = options.environment.home.as_ref();
+            home.map(|home| home.join(".kitchen/config.yml"))
+        }
+    }
+}
+
+/// Warnings about files that are not read although their name is almost that of a kitchen file.
+/// There are none beside a file that the user has named.
+pub fn unread(files: &Files, options: &LoadOptions) -> Vec<Problem> {
+    let local = local_file(&files.project).ok().flatten();
+    let expected = [
+        global_file(options).filter(|_| options.global.is_none()),
+        Some(files.project.clone()).filter(|_| options.project.is_none()),
+        local.filter(|_| options.local.is_none()),
+    ];
+    let shown = |path: &Path| {
+        let relative = path.strip_prefix(&options.root).unwrap_or(path);
+        relative.display().to_string()
+    };
+    let mut warnings = Vec::new();
+    for expected in expected.iter().flatten() {
+        let help = if expected.exists() {
+            format!("Move its settings into {}, or remove it.", shown(expected))
+        } else {
+            format!("Rename it to {}.", shown(expected))
+        };
+        for near in near_names::beside(expected) {
+            warnings.push(Problem::warning(format!("{} is not read", shown(&near))).help(&help));
+        }
+    }
+    warnings
 }
 
 fn project_file(root: &Path) -> Result<PathBuf, Problem> {
@@ -92,6 +125,14 @@ fn missing(project: &Path, root: &Path) -> Problem {
         "Kitchen YAML file {} does not exist.",
         project.display()
     ));
+    if let Some(near) = near_names::beside(project).first() {
+        let name = |path: &Path| path.file_name().unwrap_or_default().display().to_string();
+        return problem.help(format!(
+            "{} is not read: rename it to {}, or name it in KITCHEN_YAML.",
+            name(near),
+            name(project)
+        ));
+    }
     let above = root
         .ancestors()
         .skip(1)
@@ -109,7 +150,7 @@ fn missing(project: &Path, root: &Path) -> Problem {
 }
 
 /// Largest file, and largest text that templates make of one, in bytes.
-const BYTES_LIMIT: u64 = 16 << 20;
+pub const BYTES_LIMIT: u64 = 16 << 20;
 
 /// What is wrong with a text of `shown` that has so many bytes, if it is too many.
 pub fn too_large(shown: &str, bytes: u64) -> Option<Problem> {
@@ -120,7 +161,7 @@ pub fn too_large(shown: &str, bytes: u64) -> Option<Problem> {
     })
 }
 
-/// The file at `path`, without a byte order mark.
+/// The decoded text of the file at `path`.
 pub fn read(path: &Path, root: &Path) -> Result<Arc<Source>, Problem> {
     let failed = |error: std::io::Error| {
         Problem::error(format!("failed to read {}: {error}", path.display()))
@@ -133,21 +174,25 @@ pub fn read(path: &Path, root: &Path) -> Result<Arc<Source>, Problem> {
         return Err(problem);
     }
     let bytes = file::read_from(&file, BYTES_LIMIT).map_err(failed)?;
-    let bytes = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(&bytes);
-    match std::str::from_utf8(bytes) {
-        Ok(text) => Ok(Source::new(path, root, text.to_owned())),
-        Err(error) => Err(not_utf8(path, root, bytes, error.valid_up_to())),
+    let mut text = text::decode(&bytes).map_err(|invalid| undecodable(path, root, invalid))?;
+    if !text.contains('\n') {
+        // YAML ends a line at a lone CR too, but templates and excerpts do not.
+        text = text.replace('\r', "\n");
     }
+    Ok(Source::new(path, root, text))
 }
 
-fn not_utf8(path: &Path, root: &Path, bytes: &[u8], at: usize) -> Problem {
-    let source = Source::new(path, root, String::from_utf8_lossy(bytes).into_owned());
-    let span = Span::at_byte(&source.text, at, 1);
-    let message = format!(
-        "{} is not UTF-8: the byte 0x{:02X}",
-        source.shown, bytes[at]
-    );
+fn undecodable(path: &Path, root: &Path, invalid: InvalidText) -> Problem {
+    let (encoding, byte) = (invalid.encoding, invalid.byte);
+    let span = Span::at_byte(&invalid.lossy, invalid.offset, 1);
+    let source = Source::new(path, root, invalid.lossy);
+    let message = format!("{} is not {encoding}: the byte 0x{byte:02X}", source.shown);
+    let help = if encoding == Encoding::Utf8 {
+        "Save the file as UTF-8; it may be Latin-1 (`iconv -f latin1 -t utf-8`)."
+    } else {
+        "The file may be cut off, or a tool has added text in another encoding. Save it as UTF-8."
+    };
     Problem::error(message)
         .in_source(source, span, "here")
-        .help("Save the file as UTF-8; it may be Latin-1 (`iconv -f latin1 -t utf-8`).")
+        .help(help)
 }

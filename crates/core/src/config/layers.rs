@@ -28,6 +28,7 @@ impl Layers {
     ) -> (Self, Vec<Problem>) {
         let mut layers = Self::default();
         let mut failures = Vec::new();
+        problems.list.extend(files::unread(files, options));
         let paths = [&files.global, &Some(files.project.clone()), &files.local];
         for path in paths.into_iter().flatten() {
             if let Err(problem) = layers.read_file(path, options, &mut problems.list) {

@@ -1,13 +1,16 @@
 //! Files to one merged configuration: found, rendered, parsed with positions, merged with
 //! provenance, old forms moved, shapes and keys checked. Called by the matrix and the command line.
 
+mod characters;
 mod check;
 mod erb;
+mod excerpt;
 mod files;
 mod layers;
 mod legacy;
 mod loaded;
 mod merge;
+mod near_names;
 pub(crate) mod node;
 mod options;
 mod problem;

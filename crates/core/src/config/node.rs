@@ -9,6 +9,9 @@ use serde_json::Value as Json;
 
 use super::source::{Sources, Span};
 
+/// Longest text that a message quotes.
+const QUOTED_BYTES: usize = 500;
+
 /// A value and its place.
 #[derive(Clone, Debug, Default)]
 pub struct Node {
@@ -116,6 +119,9 @@ impl Node {
             Value::Scalar(Json::Bool(value)) => format!("the boolean `{value}`"),
             Value::Scalar(Json::Number(value)) => format!("the number {value}"),
             Value::Scalar(value) => match value.as_str() {
+                Some(text) if text.len() > QUOTED_BYTES => {
+                    format!("a text of {} characters", text.chars().count())
+                }
                 Some(text) => format!("the text `{text}`"),
                 None => "a value".into(),
             },

@@ -1,14 +1,16 @@
 //! What is wrong with a configuration, for people: message, excerpt of the file, what to do.
 
+use std::collections::HashSet;
 use std::fmt;
 use std::sync::Arc;
 
 use banquet_sdk::{Origin, wording};
-use miette::{Diagnostic, LabeledSpan, SourceCode};
+use miette::{Diagnostic, LabeledSpan, MietteError, SourceCode, SourceSpan, SpanContents};
 
 pub use miette::Severity;
 
 use super::source::{Place, Source, Sources, Span};
+use super::{characters, excerpt};
 
 /// One thing that is wrong.
 #[derive(Clone, Debug)]
@@ -92,6 +94,13 @@ impl Problem {
     /// Says which of `known` the user may have meant, where one is near, else lists them.
     #[must_use]
     pub fn suggest<'a>(self, wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
+        if let Some(invisible) = wrong.chars().find(|it| characters::is_invisible(*it)) {
+            let (name, remedy) = (
+                characters::describe(invisible),
+                characters::remedy(invisible),
+            );
+            return self.help(format!("The text has {name}. {remedy}"));
+        }
         if lacks_space(wrong) {
             return self.help(SPACE_AFTER_COLON);
         }
@@ -107,10 +116,6 @@ impl Problem {
     pub fn place(&self) -> Option<&Place> {
         self.places.first().map(|(place, _)| place)
     }
-
-    fn source(&self) -> Option<&Arc<Source>> {
-        self.place().map(|place| &place.source)
-    }
 }
 
 pub(super) const SPACE_AFTER_COLON: &str = "YAML needs a space after the colon: `key: value`.";
@@ -123,11 +128,22 @@ pub(super) fn lacks_space(text: &str) -> bool {
     })
 }
 
+/// Longest text for which a spelling is suggested: the time grows with the square of the length.
+const SUGGESTED_CHARACTERS: usize = 256;
+
 /// The known word that is nearest to `wrong`, if any is near enough to be meant.
 pub fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let limit = (wrong.chars().count() / 3).max(1);
+    let length = wrong.chars().count();
+    let limit = (length / 3).max(1);
+    // Both are lower bounds of the distance, which takes far longer to compute.
+    let may_be_near = |word: &&str| {
+        word.chars().count().abs_diff(length) <= limit
+            && word.chars().filter(|it| !wrong.contains(*it)).count() <= limit
+    };
     known
         .into_iter()
+        .filter(|_| length <= SUGGESTED_CHARACTERS)
+        .filter(may_be_near)
         .map(|word| (strsim::damerau_levenshtein(wrong, word), word))
         .filter(|(distance, _)| *distance <= limit)
         .min_by_key(|(distance, _)| *distance)
@@ -152,15 +168,23 @@ impl Diagnostic for Problem {
     }
 
     fn source_code(&self) -> Option<&dyn SourceCode> {
-        self.source().map(|source| source.as_ref() as _)
+        self.place().map(|_| self as _)
     }
 
     fn labels(&self) -> Option<Box<dyn Iterator<Item = LabeledSpan> + '_>> {
-        let labels = self.places.iter().map(|(place, label)| {
-            let label = (!label.is_empty()).then(|| label.clone());
-            LabeledSpan::new(label, place.span.start as usize, place.span.len as usize)
-        });
-        (!self.places.is_empty()).then(|| Box::new(labels) as _)
+        self.place()
+            .map(|_| Box::new(excerpt::labels(&self.places).into_iter()) as _)
+    }
+}
+
+impl SourceCode for Problem {
+    fn read_span<'a>(
+        &'a self,
+        span: &SourceSpan,
+        before: usize,
+        after: usize,
+    ) -> Result<Box<dyn SpanContents<'a> + 'a>, MietteError> {
+        excerpt::read(&self.places, span, before, after)
     }
 }
 
@@ -235,7 +259,8 @@ pub struct Problems {
 }
 
 impl Problems {
-    /// Adds the problem unless it is a duplicate, as when a step is read for several members.
+    /// Adds the problem unless it is a duplicate. For many problems,
+    /// [`Problems::remove_duplicates`] is faster.
     pub fn push_once(&mut self, problem: Problem) {
         if !self.list.iter().any(|it| it.is_duplicate_of(&problem)) {
             self.list.push(problem);
@@ -244,6 +269,15 @@ impl Problems {
 
     pub fn push(&mut self, problem: Problem) {
         self.list.push(problem);
+    }
+
+    /// Keeps the first of the problems that have the same message at the same place.
+    pub fn remove_duplicates(&mut self) {
+        let mut seen = HashSet::new();
+        self.list.retain(|problem| {
+            let span = problem.place().map(|place| place.span);
+            seen.insert((span, problem.message.clone()))
+        });
     }
 
     /// The warnings, or all problems as an error where one of them is one, or `strict` and any is.

@@ -1,7 +1,8 @@
 //! The text of one file and places in it.
 
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use banquet_sdk::Origin;
 use miette::{MietteError, SourceCode, SourceSpan, SpanContents};
@@ -40,11 +41,52 @@ impl Source {
         let known = self.lines.get(line.saturating_sub(1)).or(self.lines.last());
         known.copied().unwrap_or(line)
     }
+}
 
-    /// The first line of the text that comes from a line of the file; both count from 1.
-    fn line_of_text(&self, line: usize) -> usize {
-        let found = self.lines.iter().position(|known| *known == line);
-        found.map_or(line, |index| index + 1)
+/// Distance in characters between the offsets that an [`Index`] stores.
+const INDEX_STRIDE: usize = 64;
+
+/// Finds the byte at a line and column in constant time.
+#[derive(Debug, Default)]
+struct Index {
+    /// For each line of the text, the number of characters before it.
+    line_starts: Vec<u32>,
+    /// The byte offset of every [`INDEX_STRIDE`]th character.
+    offsets: Vec<u32>,
+    /// For a line of a template, the first line of the text that comes from it.
+    rendered_lines: HashMap<usize, usize>,
+}
+
+impl Index {
+    fn new(source: &Source) -> Self {
+        let mut index = Self::default();
+        index.line_starts.push(0);
+        for (count, (offset, character)) in source.text.char_indices().enumerate() {
+            if count.is_multiple_of(INDEX_STRIDE) {
+                index.offsets.push(small(offset));
+            }
+            if character == '\n' {
+                index.line_starts.push(small(count + 1));
+            }
+        }
+        for (rendered, written) in source.lines.iter().enumerate() {
+            index.rendered_lines.entry(*written).or_insert(rendered + 1);
+        }
+        index
+    }
+
+    fn offset(&self, text: &str, origin: &Origin) -> Option<usize> {
+        let line = self.rendered_lines.get(&origin.line);
+        let line = line.unwrap_or(&origin.line).saturating_sub(1);
+        let start = *self.line_starts.get(line)? as usize;
+        let count = start.checked_add(origin.column.saturating_sub(1))?;
+        let next_line = self.line_starts.get(line + 1);
+        if next_line.is_some_and(|next| count >= *next as usize - 1) {
+            return None;
+        }
+        let near = *self.offsets.get(count / INDEX_STRIDE)? as usize;
+        let (rest, _) = text[near..].char_indices().nth(count % INDEX_STRIDE)?;
+        Some(near + rest)
     }
 }
 
@@ -136,28 +178,42 @@ pub(super) fn small(value: usize) -> u32 {
 
 /// All files that were read, in the order global, project, local.
 #[derive(Clone, Debug, Default)]
-pub struct Sources(Vec<Arc<Source>>);
+pub struct Sources(Vec<Arc<Indexed>>);
+
+#[derive(Debug)]
+struct Indexed {
+    source: Arc<Source>,
+    index: OnceLock<Index>,
+}
+
+/// Most characters that [`Sources::locate`] takes for one word.
+const WORD_CHARACTERS: usize = 500;
 
 impl Sources {
     /// Keeps a file; the answer is its index in spans.
     pub fn add(&mut self, source: Arc<Source>) -> u16 {
-        self.0.push(source);
+        let index = OnceLock::new();
+        self.0.push(Arc::new(Indexed { source, index }));
         u16::try_from(self.0.len() - 1).unwrap_or(u16::MAX)
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Arc<Source>> {
-        self.0.iter()
+        self.0.iter().map(|file| &file.source)
+    }
+
+    fn get(&self, span: Span) -> Option<&Arc<Source>> {
+        Some(&self.0.get(usize::from(span.file))?.source)
     }
 
     /// The file and piece of `span`; none for values that no file gave.
     pub fn place(&self, span: Span) -> Option<Place> {
-        let source = self.0.get(usize::from(span.file))?.clone();
+        let source = self.get(span)?.clone();
         (span.line > 0).then_some(Place { source, span })
     }
 
     /// The number or boolean `value` as it is written at `span`, or else as JSON writes it.
     pub fn spelling(&self, span: Span, value: &serde_json::Value) -> String {
-        let (source, start) = (self.0.get(usize::from(span.file)), span.start as usize);
+        let (source, start) = (self.get(span), span.start as usize);
         let written = source.and_then(|it| it.text.get(start..start + span.len as usize));
         written
             .filter(|text| scalar::resolve(text).is_ok_and(|it| it == *value))
@@ -166,31 +222,22 @@ impl Sources {
 
     /// Line and column of `span`; none for values that no file gave.
     pub fn origin(&self, span: Span) -> Option<Origin> {
-        let source = self.0.get(usize::from(span.file))?;
+        let source = self.get(span)?;
         (span.line > 0).then(|| span.origin(source))
     }
 
     /// The word at `origin`, so that an excerpt can show it.
     pub fn locate(&self, origin: &Origin) -> Option<Span> {
-        let index = self
-            .0
-            .iter()
-            .position(|source| source.path == origin.file)?;
-        let source = &self.0[index];
-        let text = &source.text;
-        let line_start: usize = text
-            .split_inclusive('\n')
-            .take(source.line_of_text(origin.line).saturating_sub(1))
-            .map(str::len)
-            .sum();
-        let line = text[line_start..].lines().next().unwrap_or_default();
-        let (start, _) = line.char_indices().nth(origin.column.saturating_sub(1))?;
-        let len = line[start..]
-            .find(char::is_whitespace)
-            .unwrap_or(line.len() - start);
+        let file = self.iter().position(|source| source.path == origin.file)?;
+        let Indexed { source, index } = &*self.0[file];
+        let index = index.get_or_init(|| Index::new(source));
+        let start = index.offset(&source.text, origin)?;
+        let word = source.text[start..].chars().take(WORD_CHARACTERS);
+        let word = word.take_while(|character| !character.is_whitespace());
+        let len = word.map(char::len_utf8).sum();
         Some(Span {
-            file: u16::try_from(index).ok()?,
-            start: small(line_start + start),
+            file: u16::try_from(file).ok()?,
+            start: small(start),
             len: small(len),
             line: small(origin.line),
             column: small(origin.column),

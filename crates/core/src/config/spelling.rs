@@ -5,8 +5,9 @@ use serde_json::Value as Json;
 use super::node::{Node, Value};
 use super::problem::Problem;
 use super::scalar;
-use super::source::Source;
+use super::source::{Source, Span};
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 /// Keys whose value is a map of variables.
@@ -48,12 +49,20 @@ pub(super) fn preserve_variables(
     source: &Arc<Source>,
     warnings: &mut Vec<Problem>,
 ) {
-    Walker { source, warnings }.visit(document, false);
+    let places = warnings.iter().filter_map(Problem::place);
+    let reported = places.map(|place| place.span).collect();
+    Walker {
+        source,
+        warnings,
+        reported,
+    }
+    .visit(document, false);
 }
 
 struct Walker<'a> {
     source: &'a Arc<Source>,
     warnings: &'a mut Vec<Problem>,
+    reported: HashSet<Span>,
 }
 
 impl Walker<'_> {
@@ -98,16 +107,16 @@ impl Walker<'_> {
         };
         if in_multisuite {
             node.value = Value::Scalar(written.into());
-        } else if !value.is_null() && value.to_string().as_str() != written {
-            let is_known = |it: &Problem| it.place().is_some_and(|place| place.span == node.span);
-            if !self.warnings.iter().any(is_known) {
-                let problem =
-                    Problem::warning(format!("YAML changes the value of the variable {name}"));
-                let problem =
-                    problem.in_source(self.source.clone(), node.span, &format!("read as {value}"));
-                self.warnings
-                    .push(problem.help("Put the value in quotes to keep its spelling."));
-            }
+        } else if !value.is_null()
+            && value.to_string().as_str() != written
+            && self.reported.insert(node.span)
+        {
+            let problem =
+                Problem::warning(format!("YAML changes the value of the variable {name}"));
+            let problem =
+                problem.in_source(self.source.clone(), node.span, &format!("read as {value}"));
+            self.warnings
+                .push(problem.help("Put the value in quotes to keep its spelling."));
         }
     }
 }

@@ -1,6 +1,9 @@
 //! Files to configurations, on data.
 
+mod limits;
+mod properties;
 mod psych;
+mod saved;
 
 use std::path::Path;
 

@@ -1,20 +1,24 @@
 //! YAML text to a tree with positions, read as Ruby's Psych loads it for Test Kitchen: YAML 1.1
 //! scalars, merge keys, aliases, the first document only.
 
+mod events;
+mod limits;
+mod syntax;
+mod typography;
+
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use granit_parser::{Event, Options, Parser, ScalarStyle, Tag};
+use granit_parser::{Event, ScalarStyle, Tag};
 use serde_json::Value as Json;
 
+use self::events::{Dialect, Events, Step};
+use self::limits::{Failure, Outline};
 use super::files;
 use super::node::{Entry, Map, Node, Value};
-use super::problem::{Problem, SPACE_AFTER_COLON, lacks_space};
+use super::problem::Problem;
 use super::scalar;
-use super::source::{Source, Span, small};
-
-/// Most values that one file may grow to through aliases.
-const VALUES_LIMIT: usize = 1_000_000;
+use super::source::{Source, Span};
 
 /// How the message about a key ends that is given twice.
 const TWICE: &str = " is given twice";
@@ -23,9 +27,6 @@ const TWICE: &str = " is given twice";
 const DROPS: &str = "YAML drops the ";
 /// Keys at the top that hold multisuites.
 const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
-
-/// Deepest nesting of lists and maps that is read.
-const DEPTH_LIMIT: usize = 200;
 
 /// The first document of `source`, which is file number `file`, or null where there is none.
 /// Keys that are given twice are reported among the `warnings`: as errors in a multisuite.
@@ -37,22 +38,40 @@ pub fn parse(
     if let Some(problem) = files::too_large(&source.shown, source.text.len() as u64) {
         return Err(problem);
     }
-    let mut options = Options::default();
-    options.emit_comments = false;
+    let (dialect, outline) = choose_dialect(source, file)?;
     let mut reader = Reader {
-        events: Parser::new_from_str_with_options(&source.text, options),
+        events: Events::new(source, file, dialect),
         source,
-        file,
+        aliased: outline.aliased,
         anchors: HashMap::new(),
-        values: 0,
+        in_command: false,
         warnings,
     };
     let mut document = reader.document()?;
+    if document.as_str().is_some()
+        && let Some(problem) = syntax::fence_in_text(source, document.span)
+    {
+        return Err(problem);
+    }
+    warnings.extend(syntax::unread_rest(source, file, outline.end));
     if !warnings.is_empty() {
         refuse_losses_in_multisuites(&document, file, warnings);
     }
     super::spelling::preserve_variables(&mut document, source, warnings);
     Ok(document)
+}
+
+/// Finds the dialect in which the text is valid, and checks the limits before a tree takes memory.
+fn choose_dialect(source: &Arc<Source>, file: u16) -> Result<(Dialect, Outline), Problem> {
+    let mut errors = Vec::new();
+    for dialect in Dialect::candidates(&source.text) {
+        match limits::check(source, Events::new(source, file, dialect)) {
+            Ok(outline) => return Ok((dialect, outline)),
+            Err(Failure::Limit(problem)) => return Err(problem),
+            Err(Failure::Syntax(error)) => errors.push(error),
+        }
+    }
+    Err(syntax::explain(source, &errors[0], errors.get(1)))
 }
 
 /// A repeated key or a dropped tag may lose a step's check or invert it, so in a multisuite it is
@@ -75,38 +94,27 @@ fn refuse_losses_in_multisuites(document: &Node, file: u16, warnings: &mut Vec<P
 }
 
 struct Reader<'a> {
-    events: Parser<'a, granit_parser::StrInput<'a>>,
+    events: Events<'a>,
     source: &'a Arc<Source>,
-    file: u16,
-    anchors: HashMap<usize, (Node, usize)>,
-    values: usize,
+    /// The anchors that an alias refers to. Only their values are copied.
+    aliased: HashSet<usize>,
+    anchors: HashMap<usize, Node>,
+    /// Whether the nearest key above the current value takes commands.
+    in_command: bool,
     warnings: &'a mut Vec<Problem>,
 }
 
-type Step<'a> = (Event<'a>, Span);
-
 impl<'a> Reader<'a> {
     fn document(&mut self) -> Result<Node, Problem> {
-        loop {
-            match self.next()? {
-                Some((Event::StreamStart | Event::DocumentStart(..), _)) => {}
-                Some((Event::StreamEnd | Event::DocumentEnd, _)) | None => {
-                    return Ok(Node::default());
-                }
-                Some(step) => return self.node(step, 0),
-            }
+        match self.next()? {
+            Some(step) => self.node(step, false),
+            None => Ok(Node::default()),
         }
     }
 
     fn next(&mut self) -> Result<Option<Step<'a>>, Problem> {
-        match self.events.next_event() {
-            None => Ok(None),
-            Some(Ok((event, span))) => {
-                let span = self.span(&span);
-                Ok(Some((event, span)))
-            }
-            Some(Err(error)) => Err(self.not_yaml(&error)),
-        }
+        let step = self.events.next_step();
+        step.map_err(|error| syntax::explain(self.source, &error, None))
     }
 
     fn expect_next(&mut self) -> Result<Step<'a>, Problem> {
@@ -114,78 +122,31 @@ impl<'a> Reader<'a> {
             .ok_or_else(|| Problem::error(format!("{} ends too early", self.source.shown)))
     }
 
-    fn span(&self, span: &granit_parser::Span) -> Span {
-        let range = span.byte_range().unwrap_or_default();
-        let text = &self.source.text.as_bytes()[range.clone()];
-        let len = text.trim_ascii_end().len();
-        Span {
-            file: self.file,
-            start: small(range.start),
-            len: small(len),
-            line: small(self.source.line(span.start.line())),
-            column: small(span.start.col() + 1),
-        }
-    }
-
-    fn not_yaml(&self, error: &granit_parser::ScanError) -> Problem {
-        let marker = error.marker();
-        let span = Span {
-            file: self.file,
-            start: small(marker.byte_offset().unwrap_or_default()),
-            len: 0,
-            line: small(self.source.line(marker.line())),
-            column: small(marker.col() + 1),
-        };
-        let line = self
-            .source
-            .text
-            .lines()
-            .nth(marker.line().saturating_sub(1));
-        let help = if self.tab_before(marker.line()) {
-            "YAML is indented with spaces: replace the tabs."
-        } else if line.is_some_and(lacks_space) {
-            SPACE_AFTER_COLON
-        } else {
-            "The text before this place may be the cause: look for a missing quote, \
-                  colon or bracket, or a wrong indentation."
-        };
-        self.problem(
-            format!("{} is not YAML: {}", self.source.shown, reason(error)),
-            span,
-            "here",
-        )
-        .help(help)
-    }
-
-    /// Whether this line or the one before is indented with a tab.
-    fn tab_before(&self, line: usize) -> bool {
-        let from = line.saturating_sub(2);
-        let mut lines = self.source.text.lines().skip(from).take(2);
-        lines.any(|line| line.trim_start_matches(' ').starts_with('\t'))
-    }
-
     fn problem(&self, message: impl Into<String>, span: Span, label: &str) -> Problem {
         Problem::error(message).in_source(self.source.clone(), span, label)
     }
 
-    fn node(&mut self, (event, span): Step<'a>, depth: usize) -> Result<Node, Problem> {
-        self.count(1, span)?;
-        if depth > DEPTH_LIMIT {
-            let message = format!("more than {DEPTH_LIMIT} levels of nesting");
-            return Err(self.problem(message, span, "too deep"));
-        }
-        let before = self.values;
+    fn node(&mut self, (event, span): Step<'a>, is_key: bool) -> Result<Node, Problem> {
         let (node, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
+                if style == ScalarStyle::Plain && !text.is_ascii() {
+                    let plain = typography::Plain {
+                        source: self.source,
+                        span,
+                        is_key,
+                        is_command: self.in_command,
+                    };
+                    self.warnings.extend(plain.check()?);
+                }
                 (self.scalar(&text, style, tag.as_deref(), span)?, anchor)
             }
             Event::SequenceStart(_, anchor, tag) => {
                 self.refuse_objects(tag.as_deref(), span)?;
-                (self.list(span, depth)?, anchor)
+                (self.list(span)?, anchor)
             }
             Event::MappingStart(_, anchor, tag) => {
                 self.refuse_objects(tag.as_deref(), span)?;
-                (self.map(span, depth)?, anchor)
+                (self.map(span)?, anchor)
             }
             Event::Alias(anchor) => return self.alias(anchor, span),
             _ => {
@@ -196,38 +157,21 @@ impl<'a> Reader<'a> {
                 ));
             }
         };
-        if anchor != 0 {
-            let size = self.values - before + 1;
-            self.anchors.insert(anchor, (node.clone(), size));
+        if self.aliased.contains(&anchor) {
+            self.anchors.insert(anchor, node.clone());
         }
         Ok(node)
     }
 
-    /// Keeps a small file with aliases of aliases from filling the memory.
-    fn count(&mut self, values: usize, span: Span) -> Result<(), Problem> {
-        self.values = self.values.saturating_add(values);
-        if self.values <= VALUES_LIMIT {
-            return Ok(());
-        }
-        let message = format!("aliases make this file grow to more than {VALUES_LIMIT} values");
-        Err(self
-            .problem(message, span, "the limit is passed here")
-            .help("Let aliases stand for values that hold fewer aliases themselves."))
-    }
-
-    fn alias(&mut self, anchor: usize, span: Span) -> Result<Node, Problem> {
-        let size = self.anchors.get(&anchor).map(|(_, size)| *size);
-        let Some(size) = size else {
-            return Err(self
-                .problem(
-                    "an alias inside of its own anchor",
-                    span,
-                    "refers to itself",
-                )
-                .help("Write the value out where it is needed."));
-        };
-        self.count(size, span)?;
-        Ok(self.anchors[&anchor].0.clone())
+    fn alias(&self, anchor: usize, span: Span) -> Result<Node, Problem> {
+        self.anchors.get(&anchor).cloned().ok_or_else(|| {
+            self.problem(
+                "an alias inside of its own anchor",
+                span,
+                "refers to itself",
+            )
+            .help("Write the value out where it is needed.")
+        })
     }
 
     fn scalar(
@@ -303,12 +247,12 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn list(&mut self, span: Span, depth: usize) -> Result<Node, Problem> {
+    fn list(&mut self, span: Span) -> Result<Node, Problem> {
         let mut list = Vec::new();
         loop {
             match self.expect_next()? {
                 (Event::SequenceEnd, _) => break,
-                step => list.push(self.node(step, depth + 1)?),
+                step => list.push(self.node(step, false)?),
             }
         }
         Ok(Node {
@@ -317,7 +261,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    fn map(&mut self, span: Span, depth: usize) -> Result<Node, Problem> {
+    fn map(&mut self, span: Span) -> Result<Node, Problem> {
         let mut map = Map::new();
         let mut written = HashMap::new();
         loop {
@@ -326,11 +270,14 @@ impl<'a> Reader<'a> {
                 break;
             }
             let plain = matches!(&event, Event::Scalar(_, ScalarStyle::Plain, _, None));
-            let key = self.node((event, key_span), depth + 1)?;
+            let key = self.node((event, key_span), true)?;
             let step = self.expect_next()?;
             let is_alias = matches!(step.0, Event::Alias(_));
-            let node = self.node(step, depth + 1)?;
-            if plain && key.as_str() == Some("<<") && merge_key(&mut map, &node, is_alias) {
+            let takes_commands = key.as_str().is_some_and(typography::takes_commands);
+            let outer = std::mem::replace(&mut self.in_command, takes_commands);
+            let mut node = self.node(step, false)?;
+            self.in_command = outer;
+            if plain && key.as_str() == Some("<<") && merge_key(&mut map, &mut node, is_alias) {
                 continue;
             }
             let name = self.key_name(&key, plain)?;
@@ -394,23 +341,21 @@ fn tagged(text: &str, tag: &Tag) -> Json {
 
 /// Psych's merge key: what it brings replaces what was there, and later keys replace it. False
 /// where the value is neither a map nor a list of maps: then `<<` is a key like any other.
-fn merge_key(map: &mut Map, node: &Node, is_alias: bool) -> bool {
-    let mut merge = |from: &Map| {
-        for (key, entry) in from {
-            map.insert(key.clone(), entry.clone());
+fn merge_key(map: &mut Map, node: &mut Node, is_alias: bool) -> bool {
+    let mut merge = |from: Map| {
+        if map.is_empty() {
+            *map = from;
+        } else {
+            map.extend(from);
         }
     };
-    match &node.value {
-        Value::Map(from) => merge(from),
+    match &mut node.value {
+        Value::Map(from) => merge(std::mem::take(from)),
         Value::List(list) if !is_alias && list.iter().all(|item| item.as_map().is_some()) => {
-            list.iter().rev().filter_map(Node::as_map).for_each(merge);
+            let maps = list.drain(..).rev().filter_map(Node::into_map);
+            maps.for_each(merge);
         }
         _ => return false,
     }
     true
-}
-
-fn reason(error: &granit_parser::ScanError) -> String {
-    let text = error.kind().to_string();
-    text.trim_end_matches('.').to_owned()
 }

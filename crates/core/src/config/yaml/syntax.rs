@@ -1,0 +1,168 @@
+//! Names the cause of a syntax error, and reports text that follows the first document.
+
+use std::sync::Arc;
+
+use super::events::SyntaxError;
+use super::typography::{self, DOUBLE_QUOTES, SINGLE_QUOTES, USE_STRAIGHT_QUOTES};
+use crate::config::characters::is_invisible;
+use crate::config::problem::{Problem, SPACE_AFTER_COLON, lacks_space};
+use crate::config::source::{Source, Span, small};
+
+/// The problem of a text that no parser reads. The one that got further has found the mistake: the
+/// other may have stopped at something that is valid in the dialect of the first.
+pub(super) fn explain(
+    source: &Arc<Source>,
+    standard: &SyntaxError,
+    libyaml: Option<&SyntaxError>,
+) -> Problem {
+    let is_better =
+        |other: &&SyntaxError| standard.is_in_quotes || other.span.line > standard.span.line;
+    let error = libyaml.filter(is_better).unwrap_or(standard);
+    if let Some(problem) = pasted_character(source, error) {
+        return problem;
+    }
+    let message = format!("{} is not YAML: {}", source.shown, error.reason);
+    let mut problem = Problem::error(message).in_source(source.clone(), error.span, "here");
+    let mut nearby = nearby_lines(&source.text, error.span).to_vec();
+    if standard.is_in_quotes && error.span.start > standard.span.start {
+        let label = "a quote from an earlier line is still open here";
+        problem = problem.in_source(source.clone(), standard.span, label);
+        nearby.extend(nearby_lines(&source.text, standard.span));
+    }
+    problem.help(advice(&nearby))
+}
+
+/// The line of `span`, and the one before it.
+fn nearby_lines(text: &str, span: Span) -> [&str; 2] {
+    let mut lines = text[..line_end(text, span)].rsplit('\n');
+    [(); 2].map(|()| lines.next().unwrap_or_default())
+}
+
+fn line_end(text: &str, span: Span) -> usize {
+    let start = span.start as usize;
+    text[start..].find('\n').map_or(text.len(), |at| start + at)
+}
+
+fn advice(nearby: &[&str]) -> &'static str {
+    let has_tab = |line: &&str| line.trim_start_matches([' ', '-']).starts_with('\t');
+    let has_typographic_quote = |line: &&str| {
+        let code = line.split('#').next().unwrap_or_default();
+        let mut words = code.split_ascii_whitespace();
+        code.contains(DOUBLE_QUOTES)
+            || words.any(|it| it.starts_with(SINGLE_QUOTES) || it.ends_with(SINGLE_QUOTES))
+    };
+    if nearby.iter().any(has_tab) {
+        "YAML is indented with spaces: replace the tabs."
+    } else if nearby.iter().any(has_typographic_quote) {
+        USE_STRAIGHT_QUOTES
+    } else if nearby.first().is_some_and(|line| lacks_space(line)) {
+        SPACE_AFTER_COLON
+    } else {
+        "The text before this place may be the cause: look for a missing quote, colon or \
+         bracket, or a wrong indentation."
+    }
+}
+
+/// Looks for a Markdown fence or an invisible character between the last quoted or block text and
+/// the end of the line of the error.
+fn pasted_character(source: &Arc<Source>, error: &SyntaxError) -> Option<Problem> {
+    let text = &source.text[..line_end(&source.text, error.span)];
+    let span = |offset, len| span_at(source, error.span.file, offset, len);
+    let invisible = |offset, character: char, place| {
+        let span = span(offset, character.len_utf8());
+        typography::invisible_error(source, span, character, place)
+    };
+    for (start, line) in lines_from(text, 0) {
+        // A block text ends after the indentation of the next line.
+        let content = start + line.len() - line.trim_ascii_start().len();
+        if content < error.verbatim_end {
+            continue;
+        }
+        if is_fence(line) {
+            return Some(fence_error(source, span(content, 3)));
+        }
+        if let Some((offset, character, place)) = typography::misplaced_in_line(line) {
+            return Some(invisible(start + offset, character, place));
+        }
+    }
+    // After a closing quote or bracket, or after the `|` of a block text.
+    let start = error.span.start as usize;
+    let rest = text[start..].trim_start_matches(['|', '>', '+', '-', ' ']);
+    let character = rest.chars().next().filter(|it| is_invisible(*it))?;
+    Some(invisible(
+        text.len() - rest.len(),
+        character,
+        "after a value",
+    ))
+}
+
+/// The error for a fence in a document that is a single text, as one that begins with `~~~` is.
+pub(super) fn fence_in_text(source: &Arc<Source>, text: Span) -> Option<Problem> {
+    let written = &source.text[..text.start as usize + text.len as usize];
+    let (start, _) = lines_from(written, text.start as usize).find(|(_, line)| is_fence(line))?;
+    Some(fence_error(source, span_at(source, text.file, start, 3)))
+}
+
+fn fence_error(source: &Arc<Source>, span: Span) -> Problem {
+    Problem::error(format!("{} has a Markdown fence", source.shown))
+        .in_source(source.clone(), span, "not YAML")
+        .help("Remove the lines that open and close the code block.")
+}
+
+fn is_fence(line: &str) -> bool {
+    let line = line.trim_ascii_start();
+    line.starts_with("```") || line.starts_with("~~~")
+}
+
+/// The warning about text after `end`, the end of the first document. Comments and the markers of
+/// empty documents lose nothing.
+pub(super) fn unread_rest(source: &Arc<Source>, file: u16, end: Option<usize>) -> Option<Problem> {
+    let mut marker = None;
+    for (start, line) in lines_from(&source.text, end?) {
+        let after_marker = line
+            .strip_prefix("---")
+            .or_else(|| line.strip_prefix("..."));
+        if after_marker.is_some() {
+            marker = marker.or(Some(start));
+        }
+        let rest = after_marker.unwrap_or(line).trim_start();
+        if rest.is_empty() || rest.starts_with('#') {
+            continue;
+        }
+        let shown = &source.shown;
+        let (message, span, help) = match marker {
+            Some(marker) => (
+                format!("{shown} has a second YAML document, which is not read"),
+                span_at(source, file, marker, 3),
+                "Remove this line to make one document of both, or remove all that follows it.",
+            ),
+            None => (
+                format!("the rest of {shown} is not read"),
+                span_at(source, file, start + line.len() - rest.len(), 0),
+                "Give all keys at the top the same indentation, and check the brackets.",
+            ),
+        };
+        let problem = Problem::warning(message).help(help);
+        return Some(problem.in_source(source.clone(), span, "the first document ends here"));
+    }
+    None
+}
+
+/// The lines of `text` from the byte `start`, each with its offset.
+fn lines_from(text: &str, start: usize) -> impl Iterator<Item = (usize, &str)> {
+    let lines = text[start..].split_inclusive('\n');
+    lines.scan(start, |next, line| {
+        let start = *next;
+        *next += line.len();
+        Some((start, line))
+    })
+}
+
+fn span_at(source: &Source, file: u16, offset: usize, len: usize) -> Span {
+    let span = Span::at_byte(&source.text, offset, len);
+    Span {
+        file,
+        line: small(source.line(span.line as usize)),
+        ..span
+    }
+}
