@@ -45,6 +45,34 @@ pub fn measure(table: &mut Table, runs: usize) {
         table.promise(most, "ms", found.ours.as_secs_f64() * 1000.0);
     }
     complete(table, runs);
+    warnings(table, runs);
+}
+
+/// Ten times as many warnings may take about ten times as long.
+fn warnings(table: &mut Table, runs: usize) {
+    for (what, setting, separator) in [
+        ("unknown keys", "atributes: 1", "\n  "),
+        (
+            "unknown keys of a plugin, in one line",
+            "driver: {slep: 1}",
+            " ",
+        ),
+    ] {
+        let [many, few] = [10_000, 1000].map(|count| {
+            let suite = |n| format!("{{name: s{n}, {setting}}},{separator}");
+            let suites: String = (0..count).map(suite).collect();
+            Project::new(&format!(
+                "driver: dummy\nplatforms: [{{name: p}}]\nsuites: [{suites}]\n"
+            ))
+        });
+        let found = pair(
+            runs.min(3),
+            || time(&mut many.kitchen(&["validate"])),
+            || time(&mut few.kitchen(&["validate"])),
+        );
+        table.compared(&format!("`validate` of 10,000 {what}"), &found, "1,000");
+        table.promise(15.0, "times", found.ratio);
+    }
 }
 
 /// So many names that begin with `word`, as items of a list.

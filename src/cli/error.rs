@@ -162,6 +162,33 @@ pub fn print(diagnostic: &dyn Diagnostic, colours: Option<bool>) {
 
 /// A diagnostic with its excerpt of the file, `width` columns wide where a terminal shows it.
 pub fn render(diagnostic: &dyn Diagnostic, colours: bool, width: Option<usize>) -> String {
+    let quotes_file = diagnostic.labels().is_some() || diagnostic.related().is_some();
+    let text = render_masked(diagnostic, colours, None);
+    if quotes_file && text.lines().any(|line| line.len() > LINE_BYTES) {
+        // Only after masking: the part of a secret that a cut leaves would not be recognised.
+        return text.split_inclusive('\n').map(shorten_line).collect();
+    }
+    match width {
+        Some(_) => render_masked(diagnostic, colours, width),
+        None => text,
+    }
+}
+
+/// Longest line of a message about a file, which may quote a key or value of any length.
+const LINE_BYTES: usize = 2000;
+
+/// Replaces the middle of a line that is too long with `…`.
+fn shorten_line(line: &str) -> Cow<'_, str> {
+    if line.len() <= LINE_BYTES {
+        return line.into();
+    }
+    let kept = LINE_BYTES / 10;
+    let head = &line[..line.floor_char_boundary(kept)];
+    let tail = &line[line.ceil_char_boundary(line.len() - kept)..];
+    format!("{head}…{tail}").into()
+}
+
+fn render_masked(diagnostic: &dyn Diagnostic, colours: bool, width: Option<usize>) -> String {
     let theme = if colours {
         GraphicalTheme::unicode()
     } else {
@@ -183,9 +210,9 @@ pub fn render(diagnostic: &dyn Diagnostic, colours: bool, width: Option<usize>) 
         (Cow::Owned(masked), None) => masked,
         // A line break may stand in a secret.
         (_, Some(_)) => {
-            let whole = render(diagnostic, false, None);
+            let whole = render_masked(diagnostic, false, None);
             if whole.contains("******") {
-                render(diagnostic, colours, None)
+                render_masked(diagnostic, colours, None)
             } else {
                 text
             }
@@ -201,4 +228,29 @@ pub fn no_colour() -> bool {
 /// Whether the terminal can do no more than print.
 pub fn dumb() -> bool {
     std::env::var_os("TERM").is_some_and(|term| term == "dumb")
+}
+
+#[cfg(test)]
+mod tests {
+    use banquet_core::config::Problem;
+    use banquet_sdk_tools::Gather;
+
+    use super::*;
+
+    #[test]
+    fn a_long_message_is_shortened_after_its_secrets_are_masked() {
+        let secret = format!("first-half-{}-second-half", "q".repeat(300));
+        let mut gather = Gather::default();
+        gather.value(&secret);
+        mask::secrets().learn(gather);
+        let problem = Problem::error(format!("`{secret} {}` is wrong", "ü".repeat(70_000)));
+        let problems = vec![problem; 2];
+        for width in [None, Some(80)] {
+            let problems = problems.clone();
+            let text = render(&config::Error { problems }, false, width);
+            assert!(text.len() < 1500, "{text}");
+            assert!(text.contains("`****** ü") && text.contains("ü…ü"), "{text}");
+            assert!(text.contains("ü` is wrong"), "{text}");
+        }
+    }
 }

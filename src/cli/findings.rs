@@ -1,9 +1,10 @@
 //! All that is wrong with a project, collected and not only its first mistakes: for `validate` and
 //! `migrate`.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
-use banquet_core::config::{self, Config, LoadOptions, Node, Problem, Severity, Span};
+use banquet_core::config::{self, Config, LoadOptions, Node, Problem, Problems, Severity, Span};
 use banquet_core::matrix::{Instance, Kind, Matrix};
 use banquet_core::plan::misnamed;
 use banquet_core::registry::Registry;
@@ -39,6 +40,12 @@ impl Findings {
             matrix: None,
         };
         findings.look(&options);
+        // A mistake that an early check finds is often found again by a later one.
+        let mut problems = Problems {
+            list: findings.problems,
+        };
+        problems.remove_duplicates();
+        findings.problems = problems.list;
         findings.problems.sort_by_key(|problem| {
             let place = problem.place();
             place.map(|place| (place.span.file, place.span.line, place.span.column))
@@ -49,15 +56,10 @@ impl Findings {
     fn look(&mut self, options: &LoadOptions) {
         let (config, problems) = config::survey(options);
         mask::learn_broken(&problems);
-        for problem in problems {
-            self.add(problem);
-        }
+        self.problems.extend(problems);
         let Some(config) = config else { return };
         mask::learn(&config);
-        let mistakes = hooks(&config);
-        for problem in mistakes {
-            self.add(problem);
-        }
+        self.problems.extend(hooks(&config));
         let registry = crate::registry::of_project(&options.root);
         let (matrix, mut problems) = Matrix::survey(&config, &registry);
         problems.list.extend(matrix.conflicts.iter().cloned());
@@ -72,10 +74,7 @@ impl Findings {
             .list
             .extend(unknown_keys(instances, &registry, &config));
         problems.list.extend(expressions(&matrix, &config));
-        problems
-            .list
-            .into_iter()
-            .for_each(|problem| self.add(problem));
+        self.problems.extend(problems.list);
         if sound {
             self.foresee(&config, &matrix, &registry);
         }
@@ -97,18 +96,9 @@ impl Findings {
         let alone: Vec<_> = alone.cloned().collect();
         let mut found = foresight.of_clusters(&matrix.clusters);
         found.extend(foresight.of_instances(&alone));
-        let known: Vec<String> = self.problems.iter().map(|it| it.message.clone()).collect();
+        let known: HashSet<&String> = self.problems.iter().map(|it| &it.message).collect();
         found.retain(|problem| !known.contains(&problem.message));
-        for problem in found {
-            self.add(problem);
-        }
-    }
-
-    /// What goes wrong early often goes wrong again later: once is enough.
-    fn add(&mut self, problem: Problem) {
-        if !self.problems.iter().any(|it| it.is_duplicate_of(&problem)) {
-            self.problems.push(problem);
-        }
+        self.problems.extend(found);
     }
 
     /// How many problems are as severe as that.

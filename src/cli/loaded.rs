@@ -81,6 +81,8 @@ impl Loaded {
     }
 
     fn with_warnings_printed(self) -> Self {
+        // An excerpt may show lines that are not a part of the configuration, as in a second document.
+        mask::learn_broken(&self.session.configuration().warnings);
         self.warnings()
             .for_each(|warning| print(warning, self.colour));
         self

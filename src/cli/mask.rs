@@ -1,8 +1,9 @@
 //! The way out of every command: what must not be shown is masked. A run masks its events itself,
 //! with the same secrets; this is for all that commands print besides, and for their errors.
 
+use std::collections::HashSet;
 use std::io::{self, Write};
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use banquet_core::config::{Config, Problem};
 use banquet_sdk_tools::{Gather, Secrets};
@@ -28,8 +29,11 @@ pub fn learn(config: &Config) {
 /// Learns what the files of a configuration that cannot be used seem to hold.
 pub fn learn_broken(problems: &[Problem]) {
     let mut gather = Gather::default();
-    for source in problems.iter().filter_map(Problem::place) {
-        gather.lines(&source.source.text);
+    let mut seen = HashSet::new();
+    for place in problems.iter().filter_map(Problem::place) {
+        if seen.insert(Arc::as_ptr(&place.source)) {
+            gather.lines(&place.source.text);
+        }
     }
     secrets().learn(gather);
 }

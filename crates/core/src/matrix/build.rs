@@ -31,6 +31,10 @@ impl Matrix {
         let suites = items(&config.tree, "suites");
         let platforms = items(&config.tree, "platforms");
         kitchens_own(config, &mut problems);
+        if let Some(problem) = super::inheritance::check(config, &suites, &platforms) {
+            problems.push(problem);
+            return (Self::default(), problems);
+        }
         let mut matrix = Self {
             instances: instances(config, plugins, &suites, &platforms, &mut problems),
             ..Self::default()
@@ -50,6 +54,8 @@ impl Matrix {
             &platforms,
             &mut problems,
         );
+        // A step is read once for each platform and member.
+        problems.remove_duplicates();
         (matrix, problems)
     }
 }
@@ -112,23 +118,12 @@ fn instances(
         for platform in passing {
             match instance(&mut levels, suite, platform, service.clone()) {
                 Ok(instance) => instances.push(Arc::new(instance)),
-                Err(problem) => push_once(problems, problem),
+                Err(problem) => problems.push(problem),
             }
         }
     }
     problems.list.extend(levels.into_warnings());
     instances
-}
-
-/// The same two places are at odds for every instance that they meet in: one message is enough.
-fn push_once(problems: &mut Problems, problem: Problem) {
-    let known = problems.list.iter().any(|other| {
-        other.message == problem.message
-            && other.place().map(|place| place.span) == problem.place().map(|place| place.span)
-    });
-    if !known {
-        problems.push(problem);
-    }
 }
 
 fn instance(

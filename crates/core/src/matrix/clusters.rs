@@ -427,7 +427,7 @@ impl Builder<'_, '_> {
             names => format!("The members on `{platform}` are: {}.", names.join(", ")),
         };
         for problem in cast.problems {
-            self.problems.push_once(problem);
+            self.problems.push(problem);
         }
         for (message, span) in cast.wrong {
             self.problems.push(

@@ -13,6 +13,7 @@ mod extensions;
 mod fault;
 mod fields;
 mod heartbeat;
+mod inheritance;
 mod instance;
 mod keeping;
 mod kind;

@@ -123,6 +123,24 @@ suites:
 }
 
 /// What a person reads about the problems of this kitchen.yml.
+#[test]
+fn settings_that_instances_inherit_are_bounded() {
+    let text = |filter: &str| {
+        let list = |word: &str, filter: &str| -> String {
+            let item = |n| format!("- {{name: {word}{n}, driver: {{a: 1}}, {filter}}}\n");
+            (0..110).map(item).collect()
+        };
+        let (platforms, suites) = (list("p", ""), list("s", filter));
+        let data = "x".repeat(100_000);
+        format!("driver: {{data: {data}}}\nplatforms:\n{platforms}suites:\n{suites}")
+    };
+    assert_eq!(
+        build(&text("")).map(drop).unwrap_err().to_string(),
+        "the settings of all instances together take more than 1 GiB"
+    );
+    assert_eq!(names(&text("includes: [p1]")).len(), 110);
+}
+
 fn diagnosis(text: &str) -> String {
     let error = build(text).expect_err("a configuration with problems");
     rendered(&error)

@@ -107,7 +107,7 @@ impl Reader<'_> {
         };
         let replaced_settings = keyed.replaced_settings();
         for problem in keyed.problems() {
-            self.problems.push_once(problem);
+            self.problems.push(problem);
         }
         let (options, action) = match read {
             Ok(read) => read,
