@@ -47,7 +47,7 @@ impl Foresight<'_> {
         let Ok(plan) = planner.plan(subjects, Command::Test, &Options::default()) else {
             return Vec::new();
         };
-        let mut found: Vec<Problem> = Vec::new();
+        let (mut found, mut messages) = (Vec::new(), HashSet::new());
         for task in &plan.tasks {
             let of_settings = |it: &Obstacle| obstacles || is_about_settings(it);
             let errors = task.obstacles.iter();
@@ -57,7 +57,7 @@ impl Foresight<'_> {
             let doubts = doubts.map(|it| (it, Problem::warning(&it.message)));
             for (obstacle, problem) in errors.chain(doubts) {
                 let problem = placed(problem, obstacle, self.config);
-                if !found.iter().any(|other| other.message == problem.message) {
+                if messages.insert(problem.message.clone()) {
                     found.push(problem);
                 }
             }

@@ -75,6 +75,13 @@ fn truncated_utf16_gets_no_advice_about_latin_1() {
 }
 
 #[test]
+fn utf16_appended_to_utf8_is_named() {
+    let error = read(&[("kitchen.yml", "driver: a\nsuites: []\nb\0:\0\n\0")]).unwrap_err();
+    let help = error.problems[0].help.as_deref().unwrap();
+    assert!(help.contains("UTF-16"), "{help}");
+}
+
+#[test]
 fn invisible_characters_that_change_the_structure_are_errors() {
     for (text, at, place) in [
         (

@@ -51,7 +51,9 @@ fn advice(nearby: &[&str]) -> &'static str {
         code.contains(DOUBLE_QUOTES)
             || words.any(|it| it.starts_with(SINGLE_QUOTES) || it.ends_with(SINGLE_QUOTES))
     };
-    if nearby.iter().any(has_tab) {
+    if nearby.iter().any(|line| line.contains('\0')) {
+        "A part of the file may be UTF-16, which `>>` of Windows PowerShell appends. Write it again."
+    } else if nearby.iter().any(has_tab) {
         "YAML is indented with spaces: replace the tabs."
     } else if nearby.iter().any(has_typographic_quote) {
         USE_STRAIGHT_QUOTES
