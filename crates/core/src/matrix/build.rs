@@ -10,7 +10,7 @@ use super::kind::{Kind, platform_type};
 use super::levels::{Item, Levels, items};
 use super::names::{filter, joined, name_span};
 use super::plugins::Plugins;
-use super::{clusters, limits, misread, size, steps};
+use super::{clusters, inheritance, limits, misread, size, steps};
 use crate::config::{self, Config, Error, Node, Problem, Problems, Sources};
 
 impl Matrix {
@@ -30,11 +30,12 @@ impl Matrix {
         let mut problems = Problems::default();
         let suites = items(&config.tree, "suites");
         let platforms = items(&config.tree, "platforms");
-        if let Err(problem) = size::check(config, &suites, &platforms) {
+        kitchens_own(config, &mut problems);
+        let excess = size::check(config, &suites, &platforms).err();
+        if let Some(problem) = excess.or_else(|| inheritance::check(config, &suites, &platforms)) {
             problems.push(problem);
             return (Self::default(), problems);
         }
-        kitchens_own(config, &mut problems);
         let mut matrix = Self {
             instances: instances(config, plugins, &suites, &platforms, &mut problems),
             ..Self::default()
@@ -55,6 +56,8 @@ impl Matrix {
             &mut problems,
         );
         misread::check(config, &matrix.instances, plugins, &mut problems);
+        // A step is read once for each platform and member.
+        problems.remove_duplicates();
         (matrix, problems)
     }
 }
@@ -117,8 +120,7 @@ fn instances(
         for platform in passing {
             match instance(&mut levels, suite, platform, service.clone()) {
                 Ok(instance) => instances.push(Arc::new(instance)),
-                // The same two places conflict in many instances, and one message is enough.
-                Err(problem) => problems.push_once(problem),
+                Err(problem) => problems.push(problem),
             }
         }
     }

@@ -112,7 +112,7 @@ impl Reader<'_> {
         let replaced_settings = keyed.replaced_settings();
         let warnings = keyed.misread_numbers();
         for problem in keyed.problems() {
-            self.problems.push_once(problem);
+            self.problems.push(problem);
         }
         self.problems.list.extend(warnings);
         let (options, action) = match read {
