@@ -7,7 +7,7 @@ use super::args::Act;
 use super::error::CliError;
 use super::exit::Exit;
 use super::loaded::Loaded;
-use super::{act, snapshot};
+use super::{act, newer_files, snapshot};
 
 #[derive(Args, Clone, Debug)]
 pub struct Destroy {
@@ -23,6 +23,7 @@ pub fn destroy(Destroy { snapshots, act }: &Destroy) -> Result<Exit, CliError> {
     if *snapshots && exit == Exit::Success {
         let loaded = Loaded::quietly_for_removal(&act.common)?;
         for subject in snapshot::subjects(&loaded, &act.names)? {
+            newer_files::note_snapshots(&loaded.session, &subject);
             snapshot::remove(&loaded, &subject, act.pace.wait, |store| store.of(&subject))?;
         }
     }

@@ -61,6 +61,7 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
     for message in tidy(&kitchen) {
         streams::say(format_args!("       {message}"));
     }
+    super::newer_files::note_all(&loaded.session);
     let has_snapshots = snapshots(gc, &loaded)?;
     let strays = loaded.session.strays();
     let (rows, silent) = runtime()?.block_on(async {
@@ -162,7 +163,9 @@ fn snapshots(gc: &Gc, loaded: &Loaded) -> Result<bool, CliError> {
 
 /// The clusters of which nothing but a record is left.
 fn records<'a>(loaded: &'a Loaded, strays: &'a Strays) -> impl Iterator<Item = &'a str> {
-    let kept = ClusterRecord::names(&loaded.session.project().kitchen());
+    let kitchen = loaded.session.project().kitchen();
+    let mut kept = ClusterRecord::names(&kitchen);
+    kept.retain(|name| ClusterRecord::check_format(&kitchen, name).is_ok());
     let clusters = strays.clusters.iter().filter(|it| it.members.is_empty());
     let names = clusters.map(|it| it.name.as_str());
     names.filter(move |name| kept.iter().any(|it| it == name))

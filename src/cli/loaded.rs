@@ -13,6 +13,7 @@ use super::error::{CliError, print};
 use super::exit::Exit;
 use super::foreseen::Foresight;
 use super::mask;
+use super::newer_files;
 use super::unknown::{hooks, unknown_keys};
 
 /// So many names of instances are listed.
@@ -83,6 +84,7 @@ impl Loaded {
     fn with_warnings_printed(self) -> Self {
         self.warnings()
             .for_each(|warning| print(warning, self.colour));
+        newer_files::note_plugin_cache(&self.session);
         self
     }
 
@@ -178,6 +180,7 @@ impl Loaded {
 
     /// What the names select, and what the configuration does not have any more.
     fn choose_to_destroy(&self, names: &Names) -> Result<Selection, CliError> {
+        newer_files::note_unconfigured_states(&self.session);
         let strays = self.session.strays();
         if strays.is_empty() {
             return self.choose(names);

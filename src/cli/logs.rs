@@ -169,7 +169,11 @@ fn session(
         return Ok(session.clone());
     }
     let state = loaded.session.project().state_file(&instance.name).read();
-    let current = state.ok().and_then(|state| {
+    let state = match state {
+        Err(error) if error.is_newer_format() => return Err(error.into()),
+        state => state.ok(),
+    };
+    let current = state.and_then(|state| {
         let session = state.get("instance_session_id")?.as_str()?;
         Some(session.to_owned())
     });

@@ -28,6 +28,7 @@ mod man;
 mod mask;
 mod migrate;
 mod mutate;
+mod newer_files;
 mod package;
 mod partition;
 mod places;

@@ -179,9 +179,15 @@ pub fn subjects(loaded: &Loaded, names: &Names) -> Result<Vec<String>, CliError>
 
 /// The same, as far as they have the snapshot `name`. At least one must.
 fn having(loaded: &Loaded, names: &Names, name: &str) -> Result<Vec<String>, CliError> {
-    let mut all = subjects(loaded, names)?;
-    all.retain(|subject| loaded.session.snapshots().named(subject, name).is_ok());
+    let (store, chosen) = (loaded.session.snapshots(), subjects(loaded, names)?);
+    let mut all = chosen.clone();
+    all.retain(|subject| store.named(subject, name).is_ok());
     if all.is_empty() {
+        for subject in &chosen {
+            if let Some(refusal) = store.refusals(subject).first() {
+                return Err(plugin(subject, refusal));
+            }
+        }
         return Err(CliError::usage(
             format!("there is no snapshot {name}"),
             ["`kitchen snapshot list` shows those that there are."],
@@ -253,6 +259,7 @@ fn save(
 fn list(loaded: &Loaded, names: &Names, json: bool) -> Result<(), CliError> {
     let all = subjects(loaded, names)?
         .into_iter()
+        .inspect(|it| super::newer_files::note_snapshots(&loaded.session, it))
         .flat_map(|it| loaded.session.snapshots().of(&it))
         .filter(Saved::is_complete);
     if json {

@@ -24,6 +24,17 @@ const LOCK_LIMIT: Duration = Duration::from_secs(120);
 /// after its last change.
 const ABANDONED_LIMIT: Duration = Duration::from_secs(7 * 24 * 3600);
 
+/// The version of a lease's file. A file without one has format 1.
+const FORMAT: u64 = 1;
+
+/// A lease as it is stored.
+#[derive(Serialize)]
+struct VersionedLease<'a> {
+    format: u64,
+    #[serde(flatten)]
+    lease: &'a Lease,
+}
+
 /// The addresses of one cluster.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Lease {
@@ -86,19 +97,35 @@ impl Leases {
     pub fn save(&self, name: &str, lease: &Lease) -> Result<()> {
         let path = file(&self.directory, name);
         let temporary = path.with_extension("new");
-        serde_json::to_vec(lease)
-            .map_err(io::Error::other)
-            .and_then(|bytes| fs::write(&temporary, bytes))
-            .and_then(|()| fs::rename(&temporary, &path))
-            .map_err(|error| failure(&self.directory, &error))
+        serde_json::to_vec(&VersionedLease {
+            format: FORMAT,
+            lease,
+        })
+        .map_err(io::Error::other)
+        .and_then(|bytes| fs::write(&temporary, bytes))
+        .and_then(|()| fs::rename(&temporary, &path))
+        .map_err(|error| failure(&self.directory, &error))
     }
 
     fn read(&self, path: &Path) -> Result<Option<Lease>> {
         match fs::read(path) {
-            Ok(bytes) => Ok(serde_json::from_slice(&bytes).ok()),
+            Ok(bytes) => parse(path, &bytes),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(failure(path, &error)),
         }
+    }
+}
+
+/// None if the file is damaged. Fails if its format is newer, because its addresses may be in use.
+fn parse(path: &Path, bytes: &[u8]) -> Result<Option<Lease>> {
+    let json: serde_json::Value = serde_json::from_slice(bytes).unwrap_or_default();
+    match json["format"].as_u64().filter(|it| *it > FORMAT) {
+        Some(format) => Err(Error::machine(format!(
+            "read {}: it has format {format}, and the newest format that this kitchen knows is {FORMAT}",
+            path.display()
+        ))
+        .hint("A newer version of the kitchen wrote this file. Use that version.")),
+        None => Ok(serde_json::from_value(json).ok()),
     }
 }
 
@@ -112,6 +139,7 @@ pub fn release(cx: &Context, network: &Network) -> Result<()> {
     if !path.exists() {
         return Ok(());
     }
+    parse(&path, &fs::read(&path).unwrap_or_default())?;
     fs::remove_file(&path).map_err(|error| failure(&path, &error))
 }
 
@@ -176,4 +204,25 @@ fn failure(path: &Path, error: &io::Error) -> Error {
     let path = path.display();
     Error::machine(format!("use the leases of addresses at {path}: {error}"))
         .hint("Set `lease_directory` to a directory that you can read and write.")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_newer_lease_is_refused() {
+        let read = |text: &str| parse(Path::new("web.json"), text.as_bytes());
+        assert!(
+            read(r#"{"environment":"/e","addresses":[]}"#)
+                .unwrap()
+                .is_some()
+        );
+        assert!(read("{").unwrap().is_none());
+        let error = read(r#"{"format":2}"#).unwrap_err();
+        assert!(
+            error.to_string().contains("web.json: it has format 2"),
+            "{error}"
+        );
+    }
 }

@@ -86,6 +86,15 @@ impl fmt::Display for Class {
     }
 }
 
+/// The files that have a newer format.
+#[derive(Debug, Default)]
+struct NewerFiles {
+    /// Whether that of the project's name has.
+    project: bool,
+    instances: BTreeSet<String>,
+    clusters: BTreeSet<String>,
+}
+
 /// What is known of a project, to compare with.
 #[derive(Debug, Default)]
 pub struct Facts {
@@ -98,6 +107,7 @@ pub struct Facts {
     /// Names of the instances and clusters of other configurations, as `KITCHEN_YAML` chose them, that
     /// are still there.
     elsewhere: BTreeSet<String>,
+    newer: NewerFiles,
 }
 
 impl Facts {
@@ -116,6 +126,7 @@ impl Facts {
             clusters: clusters.collect(),
             states: BTreeMap::new(),
             elsewhere: BTreeSet::new(),
+            newer: NewerFiles::default(),
         }
     }
 
@@ -134,7 +145,31 @@ impl Facts {
             is_anothers.then(|| [Some(name.clone()), maker.cluster])
         });
         self.elsewhere = makers.flatten().flatten().collect();
+        self.newer = NewerFiles {
+            project: project.check_format().is_err(),
+            instances: project.newer_states().into_keys().collect(),
+            clusters: project.newer_clusters().into_keys().collect(),
+        };
         Ok(())
+    }
+
+    /// Whether a file of a newer format may describe or need the things of `identity`.
+    fn may_belong_to_newer_version(&self, identity: &Identity) -> bool {
+        let NewerFiles {
+            project,
+            instances,
+            clusters,
+        } = &self.newer;
+        let is_shared_with_newer = match &identity.cluster {
+            Some(cluster) => {
+                // Any instance may be a member of a cluster that the configuration does not have.
+                let members = self.clusters.get(cluster);
+                let may_be_member = |name| members.is_none_or(|it| it.contains(name));
+                clusters.contains(cluster) || instances.iter().any(may_be_member)
+            }
+            None => identity.instance.is_empty() && !instances.is_empty(),
+        };
+        *project || instances.contains(&identity.instance) || is_shared_with_newer
     }
 
     /// The locks under which something of `identity` is worked on: by the labels, and by the
@@ -168,6 +203,9 @@ impl Facts {
     /// How `orphan` stands; `killed` are the last holders of its locks that were killed.
     pub fn classify(&self, orphan: &Orphan, killed: &[Holder]) -> Class {
         let identity = &orphan.identity;
+        if self.may_belong_to_newer_version(identity) {
+            return Class::Unreadable;
+        }
         let mut states = self.states.values().flatten();
         let noted = states.any(|state| orphan.is_noted_in(state));
         let shared = identity.instance.is_empty();
@@ -286,6 +324,7 @@ mod tests {
             clusters: [("app-host".into(), vec!["a-host".into(), "b-host".into()])].into(),
             states: states.collect(),
             elsewhere: BTreeSet::new(),
+            newer: NewerFiles::default(),
         }
     }
 
@@ -431,5 +470,23 @@ mod tests {
         assert_eq!(locks(None, "a-host"), ["a-host", "app-host"]);
         assert_eq!(locks(Some("app-host"), ""), ["app-host"]);
         assert_eq!(locks(None, "old-host"), ["old-host"]);
+    }
+
+    #[test]
+    fn machines_of_newer_files_are_never_left_behind() {
+        let mut facts = facts(json!({}));
+        let is_left = |facts: &Facts, cluster, instance| {
+            facts
+                .classify(&orphan(cluster, instance), &[])
+                .is_left(true)
+        };
+        facts.newer.instances.insert("gone-host".into());
+        assert!(!is_left(&facts, None, "gone-host"));
+        assert!(!is_left(&facts, Some("former-host"), ""));
+        assert!(!is_left(&facts, None, ""));
+        assert!(is_left(&facts, Some("app-host"), "a-host"));
+        facts.newer.clusters.insert("app-host".into());
+        assert!(!is_left(&facts, Some("app-host"), "a-host"));
+        assert!(is_left(&facts, None, "c-host"));
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use banquet_sdk::Section;
 
 use crate::matrix::{Cluster, Instance, Matrix, PluginUse, Plugins, SelectError, Selection};
-use crate::state::{ClusterRecord, Maker, Project, is_state};
+use crate::state::{ClusterRecord, Error, Maker, Project, is_state};
 
 /// What there is a state or a record of and the configuration does not have.
 #[derive(Clone, Debug, Default)]
@@ -92,7 +92,12 @@ impl Strays {
             }
         }
         for (name, file) in project.state_files().unwrap_or_default() {
-            let Some(values) = file.read().ok().filter(is_state) else {
+            let read = file.read();
+            // The cluster of a newer state is unknown, so no cluster is known to be empty.
+            if read.as_ref().is_err_and(Error::is_newer_format) {
+                anothers.extend(gone.keys().cloned());
+            }
+            let Some(values) = read.ok().filter(is_state) else {
                 continue;
             };
             let maker = Maker::of(&values);

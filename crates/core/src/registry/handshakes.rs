@@ -10,7 +10,7 @@ use banquet_sdk_wire::message::{Initialized, PROTOCOL, PluginKind};
 use banquet_sdk_wire::{Plugin, Processes};
 use serde::{Deserialize, Serialize};
 
-use crate::state::write_atomically;
+use crate::state::{Format, write_atomically};
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Kept {
@@ -90,7 +90,7 @@ impl Handshakes {
 
     /// It is no loss where it cannot be kept: then it is asked again.
     fn keep(&self, key: &str, file: &File, hello: &Initialized) {
-        if !is_project(&self.root) {
+        if !is_project(&self.root) || Format::PLUGINS.check_file(&self.file()).is_err() {
             return;
         }
         let text = self.with(|kept| {
@@ -99,7 +99,7 @@ impl Handshakes {
                 hello: hello.clone(),
             };
             kept.plugins.insert(key.to_owned(), said);
-            serde_json::to_vec_pretty(kept)
+            Format::PLUGINS.to_json(kept)
         });
         if let Ok(text) = text {
             let _ = write_atomically(&self.file(), &text);
@@ -114,7 +114,7 @@ impl Handshakes {
     fn read(&self) -> Kept {
         let text = std::fs::read(self.file()).unwrap_or_default();
         let kept: Kept = serde_json::from_slice(&text).unwrap_or_default();
-        if kept.protocol == PROTOCOL {
+        if kept.protocol == PROTOCOL && Format::PLUGINS.check_json(&text).is_ok() {
             kept
         } else {
             Kept {

@@ -72,6 +72,7 @@ impl Assessment {
                 snapshot: None,
             });
         let saved = store.of(name).into_iter().filter(Snapshot::is_complete);
+        let saved = saved.filter(|it| it.check_format().is_ok());
         let saved = saved.filter_map(|it| {
             Some(Start {
                 point: Point::read(&Point::file_of(&it))?,

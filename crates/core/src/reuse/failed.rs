@@ -10,8 +10,9 @@ use serde::{Deserialize, Serialize};
 
 use super::inputs::Inputs;
 use super::point::Marks;
+use crate::state::Format;
 
-const FORMAT: u32 = 1;
+const FORMAT: u32 = Format::REUSE.version;
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct FailedRun {
@@ -29,7 +30,7 @@ impl FailedRun {
     }
 
     pub fn path(marks: &Marks) -> PathBuf {
-        marks.current.with_extension("failed")
+        marks.failed()
     }
 
     pub fn read(marks: &Marks) -> Option<Self> {

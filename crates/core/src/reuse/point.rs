@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::inputs::Inputs;
 use crate::snapshots::Snapshot;
+use crate::state::{Error, Format};
 
 /// The first stages of a test, which have all passed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -87,16 +88,18 @@ impl Point {
 
     /// Where the point of a checkpoint is.
     pub fn file_of(snapshot: &Snapshot) -> PathBuf {
-        snapshot.directory.join("point.json")
+        snapshot.point_file()
     }
 
-    /// None also if the file is of another version.
+    /// None also if the file is damaged or has a newer format.
     pub fn read(file: &Path) -> Option<Self> {
-        serde_json::from_slice(&std::fs::read(file).ok()?).ok()
+        let json = std::fs::read(file).ok()?;
+        Format::REUSE.check_json(&json).ok()?;
+        serde_json::from_slice(&json).ok()
     }
 
     pub fn write(&self, file: &Path) -> io::Result<()> {
-        private::replace(file, &serde_json::to_vec(self)?)
+        private::replace(file, &Format::REUSE.to_json(self)?)
     }
 }
 
@@ -119,8 +122,21 @@ impl Marks {
         }
     }
 
+    /// The file with the inputs of the last test that failed.
+    pub(super) fn failed(&self) -> PathBuf {
+        self.current.with_extension("failed")
+    }
+
+    /// Fails if a file has a newer format. The machines must not change then, because the file would
+    /// still vouch for them.
+    pub fn check_format(&self) -> Result<(), Error> {
+        Format::REUSE.check_file(&self.current)?;
+        Format::REUSE.check_file(&self.failed())
+    }
+
     /// Call it before anything changes the machines that no input accounts for.
     pub fn touch(&self) -> io::Result<()> {
+        self.check_format().map_err(io::Error::other)?;
         Self::remove(&self.building).and_then(|()| Self::remove(&self.current))
     }
 

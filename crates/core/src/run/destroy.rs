@@ -16,7 +16,7 @@ use super::scope::Scope;
 use super::work::Work;
 use super::workstation;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Instance, Kind, limits};
+use crate::matrix::{Action, Instance, Kind, instance_name, limits};
 use crate::plan::Command;
 use crate::state::{ClusterRecord, Maker, StateFile};
 
@@ -109,16 +109,40 @@ async fn destroying(
 
 /// Whether there is a state of any member of `cluster`, which the configuration does not have any more.
 fn has_members(job: &Job<'_>, cluster: &str) -> bool {
-    let states = job.run.kitchen.project.state_files().unwrap_or_default();
+    let project = &job.run.kitchen.project;
+    // The cluster of a newer state is unknown, so it may be this one.
+    if !project.newer_states().is_empty() {
+        return true;
+    }
+    let states = project.state_files().unwrap_or_default();
     let of = |state: StateFile| Maker::of(&state.read().ok()?)?.cluster;
     states
         .into_values()
         .any(|state| of(state).as_deref() == Some(cluster))
 }
 
+/// Whether a state of a newer format may be of a member that the job's cluster had in an earlier
+/// configuration. Only its name is known, which ends with its platform.
+fn may_have_newer_member(job: &Job<'_>) -> bool {
+    let (Some(cluster), kitchen) = (&job.task.cluster, &job.run.kitchen) else {
+        return false;
+    };
+    let suffix = instance_name("", &cluster.platform);
+    let is_stray = !kitchen
+        .matrix
+        .clusters
+        .iter()
+        .any(|it| it.name == cluster.name);
+    let is_configured = |name: &String| kitchen.matrix.instances.iter().any(|it| it.name == *name);
+    let newer = kitchen.project.newer_states();
+    newer
+        .keys()
+        .any(|name| name.ends_with(&suffix) && (is_stray || !is_configured(name)))
+}
+
 /// Removes what the members shared, once none of them is left.
 pub(super) async fn dissolve(job: &Job<'_>, scope: &Scope) -> Result<(), Failure> {
-    if job.members.iter().any(Member::is_known) {
+    if job.members.iter().any(Member::is_known) || may_have_newer_member(job) {
         return Ok(());
     }
     // By cluster and driver: what there is may have been made by others than are configured.

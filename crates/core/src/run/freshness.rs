@@ -12,6 +12,7 @@ use crate::event::{Cause, Failure};
 use crate::matrix::{Cluster, StepNode};
 use crate::plan::{Item, Subject};
 use crate::reuse::{FailedRun, Files, Marks, Stage, stages};
+use crate::state::{ClusterRecord, Format};
 use crate::verdict::rules::Fact;
 
 /// The hashes of the inputs of each numbered step that has passed on the machines that are kept.
@@ -22,18 +23,11 @@ struct ResumeInputs {
     steps: BTreeMap<usize, BTreeMap<String, String>>,
 }
 
-const FORMAT: u32 = 1;
+const FORMAT: u32 = Format::RESUME_INPUTS.version;
 
 impl ResumeInputs {
-    /// The directory goes with the cluster's machines.
     fn path(job: &Job<'_>, cluster: &Cluster) -> PathBuf {
-        job.run
-            .kitchen
-            .project
-            .kitchen()
-            .join("clusters")
-            .join(&cluster.name)
-            .join("resume.inputs")
+        ClusterRecord::resume_inputs_path(&job.run.kitchen.project.kitchen(), &cluster.name)
     }
 
     fn read(job: &Job<'_>, cluster: &Cluster) -> Option<Self> {

@@ -24,7 +24,7 @@ use crate::expression::Names;
 use crate::matrix::{Action, Instance, Step, StepNode};
 use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
 use crate::reuse::Marks;
-use crate::state::{Damage, Error, Lock};
+use crate::state::{ClusterRecord, Damage, Error, Lock, Project};
 
 /// Why something was ended that did not fail itself.
 pub(super) const BESIDE: &str = "ended with what ran beside it";
@@ -82,6 +82,16 @@ fn everybody(task: &Task) -> (Vec<&Arc<Instance>>, Vec<Arc<Instance>>) {
     (all, strays)
 }
 
+/// Refuses the task before it changes anything, if a newer version wrote one of its files.
+fn check_formats(project: &Project, task: &Task) -> Result<(), Error> {
+    let kitchen = project.kitchen();
+    project.check_format()?;
+    if let Some(cluster) = &task.cluster {
+        ClusterRecord::check_format(&kitchen, &cluster.name)?;
+    }
+    Marks::of(&kitchen, task.subject.lock()).check_format()
+}
+
 impl<'a> Job<'a> {
     /// Reads the states. One that cannot be read is moved aside where the work begins with
     /// destroying, which finds the machine by its labels.
@@ -94,6 +104,7 @@ impl<'a> Job<'a> {
                 ..
             })
         );
+        check_formats(project, task)?;
         let (all, strays) = everybody(task);
         let worked_on = task.subject.members().iter().chain(&strays);
         let worked_on: HashSet<&str> = worked_on.map(|it| it.name.as_str()).collect();
@@ -104,7 +115,7 @@ impl<'a> Job<'a> {
             let ours = worked_on.contains(instance.name.as_str());
             let values = match file.read() {
                 Ok(values) => values,
-                Err(_) if !ours => Default::default(),
+                Err(error) if !ours && !error.is_newer_format() => Default::default(),
                 Err(error @ Error::Broken { .. }) if destroys => {
                     let aside = file.set_aside()?;
                     let message = format!("{error}; moved to {}", aside.display());

@@ -55,6 +55,7 @@ impl Store<'_> {
             .and_then(|it| unpack_all(BufReader::new(it), unpacked.path(), Rules::HOME))
             .map_err(|it| wrong(it.to_string()))?;
         let found = Snapshot::read(unpacked.path().into());
+        found.check_format()?;
         let names: HashSet<_> = found.members.iter().map(|it| &it.peer.instance).collect();
         let has_disks = found.members.iter().all(|it| {
             found

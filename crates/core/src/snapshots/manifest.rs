@@ -10,14 +10,14 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::plan::Subject;
-use crate::state::Ended;
+use crate::state::{Ended, Format, NewerFormat};
 
 pub(super) const MANIFEST: &str = "snapshot.json";
 
 /// It is written last, and removed first. Without it a snapshot is only good for removal.
 const COMPLETE: &str = "complete";
 
-const FORMAT: u32 = 1;
+const FORMAT: u32 = Format::SNAPSHOT.version;
 const LARGEST: u64 = 256 << 20;
 
 /// The disks of a cluster or an instance at one moment.
@@ -39,6 +39,9 @@ pub struct Snapshot {
     /// Its name is the id.
     #[serde(skip)]
     pub directory: PathBuf,
+    /// The message that refuses it, if a newer version wrote it.
+    #[serde(skip)]
+    refusal: Option<String>,
 }
 
 /// A member as it was.
@@ -90,12 +93,31 @@ impl Snapshot {
                 && it.knowledge.shared.keys().all(is_below)
         };
         let text = outside::file::read(&directory.join(MANIFEST), LARGEST).unwrap_or_default();
-        Self {
+        let mut snapshot = Self {
             directory,
             ..serde_json::from_slice(&text)
                 .ok()
                 .filter(is_sound)
                 .unwrap_or_default()
+        };
+        let checked = Format::SNAPSHOT
+            .check_json(&text)
+            .map_err(|newer| newer.in_file(&snapshot.directory.join(MANIFEST)))
+            .and_then(|()| Format::REUSE.check_file(&snapshot.point_file()));
+        snapshot.refusal = checked.err().map(|error| error.to_string());
+        snapshot
+    }
+
+    /// Where a checkpoint has its reuse point.
+    pub(crate) fn point_file(&self) -> PathBuf {
+        self.directory.join("point.json")
+    }
+
+    /// Fails if a newer version wrote it. Such a snapshot is never restored, replaced or removed.
+    pub fn check_format(&self) -> Result<()> {
+        match &self.refusal {
+            Some(message) => Err(Error::machine(message.clone()).hint(NewerFormat::HINT)),
+            None => Ok(()),
         }
     }
 
@@ -151,8 +173,9 @@ impl Snapshot {
                     .hint("Create it again."),
             )
         };
+        self.check_format()?;
         if self.format != FORMAT {
-            return refuse("is of another version of the kitchen");
+            return refuse("has a manifest that cannot be read");
         }
         let drivers: BTreeMap<_, _> = subject
             .members()

@@ -56,13 +56,25 @@ impl Store<'_> {
         })
     }
 
-    /// The snapshots of `subject`, also incomplete ones, the newest first.
+    /// The snapshots of `subject`, also incomplete ones, the newest first. Those of a newer format
+    /// are left out, so that nothing restores or removes them.
     pub fn of(&self, subject: &str) -> Vec<Snapshot> {
-        let mut all: Vec<_> = directories(&self.directory().join(subject))
-            .map(Snapshot::read)
-            .collect();
+        let known = self
+            .read_all(subject)
+            .filter(|it| it.check_format().is_ok());
+        let mut all: Vec<_> = known.collect();
         all.sort_by_key(|it| std::cmp::Reverse(it.saved));
         all
+    }
+
+    /// The refusal of each snapshot of `subject` that has a newer format.
+    pub fn refusals(&self, subject: &str) -> Vec<Error> {
+        let all = self.read_all(subject);
+        all.filter_map(|it| it.check_format().err()).collect()
+    }
+
+    fn read_all(&self, subject: &str) -> impl Iterator<Item = Snapshot> + use<> {
+        directories(&self.directory().join(subject)).map(Snapshot::read)
     }
 
     /// The complete snapshot `name`. The error lists the others.
@@ -80,11 +92,9 @@ impl Store<'_> {
             names => format!("It has: {names}."),
         };
         all.into_iter().find(|it| it.name == name).ok_or_else(|| {
-            Error::new(
-                ErrorKind::Config,
-                format!("{subject} has no snapshot {name}"),
-            )
-            .hint(hint)
+            let missing = format!("{subject} has no snapshot {name}");
+            let refusal = self.refusals(subject).pop();
+            refusal.unwrap_or_else(|| Error::new(ErrorKind::Config, missing).hint(hint))
         })
     }
 

@@ -1,6 +1,6 @@
 //! What can be wrong with `.kitchen/`.
 
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -41,6 +41,39 @@ pub enum Error {
     },
 }
 
+/// A file has a format that this program does not know.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("it has format {found}, and the newest format that this kitchen knows is {known}")]
+pub struct NewerFormat {
+    pub(super) found: String,
+    pub(super) known: u32,
+}
+
+impl NewerFormat {
+    /// What the user can do about it.
+    pub const HINT: &str =
+        "A newer version of the kitchen wrote this file, so it is left as it is. Use that version.";
+
+    /// The error of reading the file at `path`.
+    pub fn in_file(self, path: &Path) -> Error {
+        Error::Unreadable {
+            path: path.into(),
+            source: self.into(),
+        }
+    }
+
+    /// Whether `error` was made from a `NewerFormat`.
+    pub fn is_cause_of(error: &io::Error) -> bool {
+        error.get_ref().is_some_and(|cause| cause.is::<Self>())
+    }
+}
+
+impl From<NewerFormat> for io::Error {
+    fn from(newer: NewerFormat) -> Self {
+        Self::new(io::ErrorKind::Unsupported, newer)
+    }
+}
+
 fn who(holder: Option<&Holder>) -> String {
     holder.map_or("another process".into(), Holder::to_string)
 }
@@ -71,9 +104,15 @@ impl Error {
             if matches!(source.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded))
     }
 
+    /// Whether a newer version wrote the file. It is not damaged, and must be left as it is.
+    pub fn is_newer_format(&self) -> bool {
+        matches!(self, Self::Unreadable { source, .. } if NewerFormat::is_cause_of(source))
+    }
+
     /// What to do, each a sentence.
     pub fn hints(&self) -> Vec<String> {
         let hint = match self {
+            _ if self.is_newer_format() => NewerFormat::HINT.into(),
             Self::Broken { path, .. } => format!(
                 "Mend {} by hand, or run `kitchen destroy`: it finds the machine by its labels and \
                  moves the file aside.",

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Map, Value};
 
-use super::{Error, read_if_there, remove_if_there, write_atomically};
+use super::{Error, Format, NewerFormat, read_if_there, remove_if_there, write_atomically};
 
 /// The state file of one instance.
 #[derive(Clone, Debug)]
@@ -26,7 +26,8 @@ impl StateFile {
     }
 
     /// Its keys and values; empty where the file is missing or empty, as in Test Kitchen. Keys
-    /// that old versions wrote as Ruby symbols (`:hostname`) lose their colon.
+    /// that old versions wrote as Ruby symbols (`:hostname`) lose their colon. The version of the
+    /// format is checked, and is not among the keys.
     pub fn read(&self) -> Result<Map<String, Value>, Error> {
         let broken = |reason: String| Error::Broken {
             path: self.path.clone(),
@@ -41,23 +42,33 @@ impl StateFile {
         let Some(text) = text else {
             return Ok(Map::new());
         };
-        match serde_saphyr::from_str(&text) {
-            Ok(Value::Object(map)) => Ok(map
+        let refused = |newer: NewerFormat| newer.in_file(&self.path);
+        Format::STATE.check_text(&text).map_err(refused)?;
+        let mut values: Map<String, Value> = match serde_saphyr::from_str(&text) {
+            Ok(Value::Object(map)) => map
                 .into_iter()
                 .map(|(key, value)| (key.trim_start_matches(':').to_owned(), value))
-                .collect()),
-            Ok(_) => Err(broken("it holds no keys".into())),
-            Err(error) => Err(broken(first_line(&error.to_string()))),
-        }
+                .collect(),
+            Ok(_) => return Err(broken("it holds no keys".into())),
+            Err(error) => return Err(broken(first_line(&error.to_string()))),
+        };
+        let version = values.shift_remove(Format::STATE.key);
+        Format::STATE.check(version.as_ref()).map_err(refused)?;
+        Ok(values)
     }
 
-    /// Puts `values` in its place.
+    /// Puts `values` in its place, with the version of the format. An empty state stays empty.
     pub fn write(&self, values: &Map<String, Value>) -> Result<(), Error> {
-        write_atomically(&self.path, yaml(values, &self.path)?.as_bytes())
+        let mut values = values.clone();
+        if !values.is_empty() {
+            values.insert(Format::STATE.key.into(), Format::STATE.version.into());
+        }
+        write_atomically(&self.path, yaml(&values, &self.path)?.as_bytes())
     }
 
-    /// Removes it; gone already is success.
+    /// Removes it; gone already is success. Fails if it has a newer format.
     pub fn remove(&self) -> Result<(), Error> {
+        Format::STATE.check_file(&self.path)?;
         remove_if_there(&self.path)
     }
 
@@ -117,6 +128,34 @@ mod tests {
         file.remove().unwrap();
         file.remove().unwrap();
         assert_eq!(file.read().unwrap(), Map::new());
+    }
+
+    #[test]
+    fn version_is_stored_but_is_not_part_of_the_state() {
+        let (_directory, file) = file();
+        let text = || std::fs::read_to_string(file.path()).unwrap();
+        let values = json!({"hostname": "web"});
+        file.write(values.as_object().unwrap()).unwrap();
+        assert_eq!(text(), "---\nhostname: web\nbanquet_format: 1\n");
+        assert_eq!(Value::Object(file.read().unwrap()), values);
+        file.write(&Map::new()).unwrap();
+        assert!(!text().contains("banquet_format"), "{}", text());
+    }
+
+    #[test]
+    fn newer_state_is_refused_and_is_not_called_broken() {
+        let (_directory, file) = file();
+        file.write(&Map::new()).unwrap();
+        for text in [
+            "---\nbanquet_format: 2\nhostname: [new",
+            "{banquet_format: 2}",
+        ] {
+            std::fs::write(file.path(), text).unwrap();
+            let error = file.read().unwrap_err();
+            assert!(error.is_newer_format(), "{error}");
+            let message = "web1-centos-7.yml: it has format 2, and the newest format that this kitchen knows is 1";
+            assert!(error.to_string().ends_with(message), "{error}");
+        }
     }
 
     #[test]

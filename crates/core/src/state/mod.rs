@@ -4,13 +4,15 @@
 
 mod error;
 mod file;
+mod format;
 mod lock;
 mod maker;
 mod project;
 mod record;
 
-pub use error::{Error, Holder};
+pub use error::{Error, Holder, NewerFormat};
 pub use file::StateFile;
+pub use format::Format;
 pub use lock::{Found, Lock};
 pub use maker::{Maker, is_state};
 pub use project::{Project, project_id, unique_id};

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use banquet_erb::Environment;
 
+use super::{ClusterRecord, Error, Format};
+
 /// A project: one directory with a configuration.
 #[derive(Clone, Debug)]
 pub struct Project {
@@ -59,9 +61,33 @@ impl Project {
             mark(&root)
         );
         let path = self.kitchen().join(KEPT);
-        if std::fs::read_to_string(&path).ok().as_ref() != Some(&text) {
+        let is_current = std::fs::read_to_string(&path).ok().as_ref() == Some(&text);
+        if !is_current && self.check_format().is_ok() {
             let _ = super::write_atomically(&path, text.as_bytes());
         }
+    }
+
+    /// Fails if the file with the project's name has a newer format.
+    pub fn check_format(&self) -> Result<(), Error> {
+        Format::PROJECT.check_file(&self.kitchen().join(KEPT))
+    }
+
+    /// The instances whose states have a newer format, each with its refusal.
+    pub fn newer_states(&self) -> BTreeMap<String, Error> {
+        let files = self.state_files().unwrap_or_default().into_iter();
+        let errors = files.filter_map(|(name, file)| Some((name, file.read().err()?)));
+        errors.filter(|(_, it)| it.is_newer_format()).collect()
+    }
+
+    /// The clusters whose records have a newer format, each with its refusal.
+    pub fn newer_clusters(&self) -> BTreeMap<String, Error> {
+        let kitchen = self.kitchen();
+        let refusal = |name: String| {
+            let error = ClusterRecord::check_format(&kitchen, &name).err()?;
+            Some((name, error))
+        };
+        let names = ClusterRecord::names(&kitchen).into_iter();
+        names.filter_map(refusal).collect()
     }
 
     /// The directory of which `.kitchen` is a copy, if that is still there: the machines in the states
@@ -75,15 +101,19 @@ impl Project {
         (copied && original.id == kept.id && kept.id != self.id).then_some(kept.directory)
     }
 
-    /// Takes the states of [`Project::copied_from`] out of sight: they go to `.kitchen/copied`.
+    /// Takes the states of [`Project::copied_from`] out of sight: they go to `.kitchen/copied`. Those
+    /// of a newer format stay, because no command uses them.
     pub fn disown(&self) -> std::io::Result<()> {
         let aside = self.kitchen().join("copied");
         std::fs::create_dir_all(&aside)?;
+        let newer = self.newer_states();
         for (name, state) in self.state_files().unwrap_or_default() {
-            std::fs::rename(state.path(), aside.join(format!("{name}.yml")))?;
+            if !newer.contains_key(&name) {
+                std::fs::rename(state.path(), aside.join(format!("{name}.yml")))?;
+            }
         }
-        for cluster in super::ClusterRecord::names(&self.kitchen()) {
-            let _ = super::ClusterRecord::remove(&self.kitchen(), &cluster);
+        for cluster in ClusterRecord::names(&self.kitchen()) {
+            let _ = ClusterRecord::remove(&self.kitchen(), &cluster);
         }
         // Plugins name machines and processes in their own directories too.
         for entry in std::fs::read_dir(self.kitchen())?.flatten() {
@@ -103,13 +133,13 @@ impl Project {
     }
 
     /// Every state file, by the name of its instance; the configuration need not know of it.
-    pub fn state_files(&self) -> Result<BTreeMap<String, super::StateFile>, super::Error> {
+    pub fn state_files(&self) -> Result<BTreeMap<String, super::StateFile>, Error> {
         let kitchen = self.kitchen();
         let entries = match std::fs::read_dir(&kitchen) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
                 return Ok(BTreeMap::new());
             }
-            entries => entries.map_err(|source| super::Error::Unreadable {
+            entries => entries.map_err(|source| Error::Unreadable {
                 path: kitchen.clone(),
                 source,
             })?,
@@ -185,9 +215,10 @@ struct Kept {
 impl Kept {
     fn read(root: &Path) -> Option<Self> {
         let text = std::fs::read_to_string(root.join(".kitchen").join(KEPT)).ok()?;
-        let (id, rest) = text.split_once('\n')?;
-        // A name of a directory may have line breaks.
-        let (directory, mark) = rest.strip_suffix('\n')?.rsplit_once('\n')?;
+        Format::PROJECT.check_text(&text).ok()?;
+        let (id, rest) = text.strip_suffix('\n')?.split_once('\n')?;
+        // A name of a directory may have line breaks. Release 20f5c1f wrote no mark.
+        let (directory, mark) = rest.rsplit_once('\n').unwrap_or((rest, ""));
         Some(Self {
             id: id.into(),
             directory: directory.into(),
@@ -269,6 +300,16 @@ mod tests {
         std::os::unix::fs::symlink(&real, &link).unwrap();
         assert_eq!(id(&real), id(&link));
         assert_ne!(id(&real), id(directory.path()));
+    }
+
+    #[test]
+    fn name_kept_by_the_first_release_stays() {
+        let directory = tempfile::tempdir().unwrap();
+        let root = directory.path().canonicalize().unwrap();
+        std::fs::create_dir(root.join(".kitchen")).unwrap();
+        let text = format!("old-name\n{}\n", root.display());
+        std::fs::write(root.join(".kitchen").join(KEPT), text).unwrap();
+        assert_eq!(id(&root), "old-name");
     }
 
     #[test]

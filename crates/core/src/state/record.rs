@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::file::yaml;
-use super::{Error, append, read_if_there, remove_if_there, write_atomically};
+use super::{Error, Format, append, read_if_there, remove_if_there, write_atomically};
 
 /// What is remembered of a cluster between commands.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -162,6 +162,7 @@ pub struct Ended {
     /// Whether the run went on.
     pub passed: bool,
     /// Hash of what decided how it ended: its settings, and those of the plugins that it used.
+    /// Empty in the records of release 20f5c1f.
     #[serde(default)]
     pub inputs: String,
     /// Why it failed; none: it passed.
@@ -185,6 +186,17 @@ impl ClusterRecord {
         kitchen.join("clusters").join(format!("{cluster}.yml"))
     }
 
+    /// The file with the inputs of the steps that passed, in the directory that goes with the machines.
+    pub(crate) fn resume_inputs_path(kitchen: &Path, cluster: &str) -> PathBuf {
+        kitchen.join("clusters").join(cluster).join("resume.inputs")
+    }
+
+    /// Fails if a file of `cluster` has a newer format.
+    pub fn check_format(kitchen: &Path, cluster: &str) -> Result<(), Error> {
+        Format::CLUSTER.check_file(&Self::path(kitchen, cluster))?;
+        Format::RESUME_INPUTS.check_file(&Self::resume_inputs_path(kitchen, cluster))
+    }
+
     /// The clusters that have a record in directory `kitchen` (`.kitchen`), by name.
     pub fn names(kitchen: &Path) -> Vec<String> {
         let entries = std::fs::read_dir(kitchen.join("clusters"));
@@ -202,10 +214,14 @@ impl ClusterRecord {
     pub fn read(kitchen: &Path, cluster: &str) -> Result<Self, Error> {
         let path = Self::path(kitchen, cluster);
         match read_if_there(&path)?.filter(|text| !text.trim().is_empty()) {
-            Some(text) => serde_saphyr::from_str(&text).map_err(|error| Error::Broken {
-                reason: error.to_string(),
-                path,
-            }),
+            Some(text) => {
+                let checked = Format::CLUSTER.check_text(&text);
+                checked.map_err(|newer| newer.in_file(&path))?;
+                serde_saphyr::from_str(&text).map_err(|error| Error::Broken {
+                    reason: error.to_string(),
+                    path,
+                })
+            }
             None => Ok(Self::default()),
         }
     }
@@ -214,7 +230,8 @@ impl ClusterRecord {
     pub fn write(&self, kitchen: &Path, cluster: &str) -> Result<(), Error> {
         let path = Self::path(kitchen, cluster);
         let mut text = yaml(self, &path)?;
-        text.push_str("steps:\n");
+        let Format { key, version } = Format::CLUSTER;
+        text.push_str(&format!("{key}: {version}\nsteps:\n"));
         for step in &self.steps {
             text.push_str(&step.line(&path)?);
         }
@@ -232,11 +249,14 @@ impl ClusterRecord {
 
     /// Removes it, with the directory that the members' plugins shared; gone already is success.
     /// Only what the directory of clusters lists under this very name is removed: the name may come
-    /// from a label, and a label may hold a path.
+    /// from a label, and a label may hold a path. Fails if a file has a newer format.
     pub fn remove(kitchen: &Path, cluster: &str) -> Result<(), Error> {
         let (file, clusters) = (format!("{cluster}.yml"), kitchen.join("clusters"));
         for entry in super::listed(&clusters)? {
             let (name, path) = (entry.file_name(), entry.path());
+            if name == cluster || name == file.as_str() {
+                Self::check_format(kitchen, cluster)?;
+            }
             // A link is no directory, and nothing behind it is touched.
             let is_directory = entry.file_type().is_ok_and(|kind| kind.is_dir());
             if name == cluster && is_directory {
@@ -303,6 +323,26 @@ mod tests {
         }
         assert!(victim.is_dir() && directory.path().join("victim.yml").is_file());
         assert!(kitchen.join("clusters").is_dir());
+    }
+
+    #[test]
+    fn newer_record_is_neither_read_nor_removed() {
+        let kitchen = tempfile::tempdir().unwrap();
+        let (kitchen, path) = (kitchen.path(), ClusterRecord::path(kitchen.path(), "web"));
+        ClusterRecord::default().write(kitchen, "web").unwrap();
+        let text = std::fs::read_to_string(&path).unwrap();
+        std::fs::write(&path, text.replace("format: 1", "format: 2")).unwrap();
+        assert!(
+            ClusterRecord::read(kitchen, "web")
+                .unwrap_err()
+                .is_newer_format()
+        );
+        assert!(
+            ClusterRecord::remove(kitchen, "web")
+                .unwrap_err()
+                .is_newer_format()
+        );
+        assert!(path.exists());
     }
 
     #[test]

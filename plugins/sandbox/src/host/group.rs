@@ -35,8 +35,13 @@ impl Keeper {
     }
 }
 
+/// The version of a group's file. A file without one has format 1.
+const FORMAT: u64 = 1;
+
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Record {
+    #[serde(default)]
+    format: u64,
     /// First two numbers of the network.
     network: Option<[u8; 2]>,
     keeper: Option<Keeper>,
@@ -46,6 +51,23 @@ struct Record {
     gate: Option<Keeper>,
     /// Last two numbers of each member's address, by instance.
     members: BTreeMap<String, u16>,
+}
+
+impl Record {
+    /// Fails if the format is newer. A file that a crash cut off knows nothing; what it knew is found
+    /// by labels.
+    fn parse(text: &str) -> std::io::Result<Self> {
+        let json: serde_json::Value = serde_json::from_str(text).unwrap_or_default();
+        if let Some(format) = json["format"].as_u64().filter(|it| *it > FORMAT) {
+            return Err(std::io::Error::other(format!(
+                "it has format {format}, and the newest format that this kitchen knows is {FORMAT}"
+            )));
+        }
+        Ok(Self {
+            format: FORMAT,
+            ..serde_json::from_value(json).unwrap_or_default()
+        })
+    }
 }
 
 /// The file of a group, locked until it is dropped.
@@ -83,8 +105,7 @@ impl Group {
             file.lock()?;
             let mut text = String::new();
             file.read_to_string(&mut text)?;
-            // A file that a crash cut off knows nothing; what it knew is found by labels.
-            let record = serde_json::from_str(&text).unwrap_or_default();
+            let record = Record::parse(&text)?;
             Ok(Self { file, record })
         });
         let waiting = async {
@@ -288,6 +309,15 @@ fn free_number(members: &BTreeMap<String, u16>) -> Option<u16> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_newer_file_is_refused() {
+        for text in ["", "{\"members\":", "{\"members\":{}}"] {
+            assert_eq!(Record::parse(text).unwrap().format, FORMAT, "{text}");
+        }
+        let error = Record::parse(r#"{"format":2,"members":[]}"#).unwrap_err();
+        assert!(error.to_string().contains("format 2"), "{error}");
+    }
 
     #[test]
     fn a_network_that_the_workstation_uses_is_avoided() {
