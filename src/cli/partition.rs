@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use banquet_core::matrix::Selection;
+use banquet_core::state::Format;
+use banquet_sdk_tools::text;
 use clap::Args;
 use clap::ValueHint;
+use serde::Deserialize;
 
 use super::error::CliError;
 use super::exit::Exit;
-use crate::report::verdict::Verdict;
 
 /// Which part of what is selected.
 #[derive(Args, Clone, Debug, Default)]
@@ -73,6 +75,18 @@ impl Split {
     }
 }
 
+/// The part of a report in JSON that is needed here. The reports of all releases have it.
+#[derive(Deserialize)]
+struct TimedReport {
+    subjects: Vec<TimedSubject>,
+}
+
+#[derive(Deserialize)]
+struct TimedSubject {
+    name: String,
+    seconds: f64,
+}
+
 /// How long each subject took in an earlier run, in seconds.
 fn times(path: &Path) -> Result<HashMap<String, f64>, CliError> {
     let wrong = |error: String| {
@@ -80,10 +94,13 @@ fn times(path: &Path) -> Result<HashMap<String, f64>, CliError> {
         let hint = "It must be what `kitchen report --format json` printed.";
         CliError::new(Exit::Usage, message, [hint])
     };
-    let text = std::fs::read(path).map_err(|error| wrong(error.to_string()))?;
-    let verdict: Verdict =
-        serde_json::from_slice(&text).map_err(|error| wrong(error.to_string()))?;
-    let subjects = verdict.subjects.into_iter();
+    let bytes = std::fs::read(path).map_err(|error| wrong(error.to_string()))?;
+    let json = text::decode_lossy(&bytes);
+    let checked = Format::RECORD.check_json(json.as_bytes());
+    checked.map_err(|newer| wrong(newer.to_string()))?;
+    let report: TimedReport =
+        serde_json::from_str(&json).map_err(|error| wrong(error.to_string()))?;
+    let subjects = report.subjects.into_iter();
     Ok(subjects.map(|it| (it.name, it.seconds)).collect())
 }
 

@@ -8,7 +8,7 @@ use super::planner::Planner;
 use super::request::DestroyPolicy;
 use super::request::{Command, Error, Options};
 use super::task::{Item, Subject, Task};
-use super::title::title;
+use super::title::{legacy_title, title};
 use super::{Obstacle, fault};
 use crate::matrix::actions::Effect;
 use crate::matrix::{Action, Block, Cluster, Instance, Part, Step, StepNode, each};
@@ -261,6 +261,8 @@ impl Planner<'_> {
             let ended = ended.get(&number);
             match ended.filter(|ended| ended.passed) {
                 None => return Ok(number),
+                // Release 20f5c1f stored no inputs, and compared only its own titles.
+                Some(ended) if ended.inputs.is_empty() && ended.title == legacy_title(node) => {}
                 Some(ended) if ended.title != is => {
                     return Err(Error::Changed {
                         cluster: cluster.name.clone(),

@@ -24,24 +24,39 @@ pub fn title(node: &StepNode) -> String {
             (Some(name), _) => name.clone(),
             (None, Some(part)) => part.title.clone(),
             (None, None) if block.options.group.is_some() => describe_group(block, TITLE),
-            (None, None) => {
-                let (word, steps): (_, Vec<_>) = match &block.shape {
-                    Shape::Concurrent(steps) => ("concurrent".into(), steps.iter().collect()),
-                    Shape::Sequence(steps) => ("steps".into(), steps.iter().collect()),
-                    Shape::During { beside, steps } => {
-                        let beside: Vec<_> = beside.iter().map(title).collect();
-                        let word = format!("during {}", beside.join(", "));
-                        (word, steps.iter().collect())
-                    }
-                    Shape::Rolling { turns, .. } => ("rolling".into(), turns.iter().collect()),
-                };
-                let first: Vec<_> = steps.iter().take(SHOWN).map(|node| title(node)).collect();
-                match steps.len() - first.len() {
-                    0 => format!("{word}: {}", first.join(", ")),
-                    more => format!("{word}: {} and {more} more", first.join(", ")),
-                }
-            }
+            (None, None) => describe_block(block, title),
         },
+    }
+}
+
+/// The title that release 20f5c1f stored for `--resume`.
+pub(super) fn legacy_title(node: &StepNode) -> String {
+    match (node, &node.options().name) {
+        (StepNode::Step(step), Some(name)) if step.action == Action::Verify => {
+            format!("{} ({name})", step.text)
+        }
+        (_, Some(name)) => name.clone(),
+        (StepNode::Step(step), None) => step.text.clone(),
+        (StepNode::Block(block), None) => describe_block(block, legacy_title),
+    }
+}
+
+/// A block by its kind and the titles of its first steps.
+fn describe_block(block: &Block, title: fn(&StepNode) -> String) -> String {
+    let (word, steps): (_, Vec<_>) = match &block.shape {
+        Shape::Concurrent(steps) => ("concurrent".into(), steps.iter().collect()),
+        Shape::Sequence(steps) => ("steps".into(), steps.iter().collect()),
+        Shape::During { beside, steps } => {
+            let beside: Vec<_> = beside.iter().map(title).collect();
+            let word = format!("during {}", beside.join(", "));
+            (word, steps.iter().collect())
+        }
+        Shape::Rolling { turns, .. } => ("rolling".into(), turns.iter().collect()),
+    };
+    let first: Vec<_> = steps.iter().take(SHOWN).copied().map(title).collect();
+    match steps.len() - first.len() {
+        0 => format!("{word}: {}", first.join(", ")),
+        more => format!("{word}: {} and {more} more", first.join(", ")),
     }
 }
 

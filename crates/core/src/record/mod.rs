@@ -4,6 +4,7 @@
 
 pub mod growing;
 mod joined;
+mod legacy;
 pub mod parts;
 mod printed;
 mod reader;
@@ -18,13 +19,15 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use reader::{Ending, read};
+use crate::state::Format;
+
+pub use reader::{Ending, check_format, read};
 pub use store::{Entry, Keep, NoRun, Runs};
 pub use writer::{Writer, line};
 
 /// Version of the form of a record. It changes when an old reader would misunderstand a new
 /// record; new kinds of events and new fields do not change it.
-pub const VERSION: u32 = 1;
+pub const VERSION: u32 = Format::RECORD.version;
 
 /// Name of the record in its run's directory.
 pub const EVENTS: &str = "events.ndjson";

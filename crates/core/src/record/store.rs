@@ -11,8 +11,9 @@ use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 
 use super::parts;
-use super::reader::{files, first};
+use super::reader::{check_format, files, first, is_legacy};
 use super::{EVENTS, Header, VERDICT, Writer};
+use crate::state::{Error, Format};
 
 /// Longest first line that is looked at, in bytes.
 const HEADER: u64 = 4096;
@@ -115,10 +116,12 @@ impl Runs {
     }
 
     /// Removes what need not stay, and compresses what stays. What cannot be removed stays: the next
-    /// run tries again.
+    /// run tries again. Records of a newer format are left as they are, and do not count.
     pub fn prune(&self, keep: &Keep, now: SystemTime) {
         let mut bytes = 0;
-        for (index, entry) in self.list().iter().enumerate() {
+        let mut entries = self.list();
+        entries.retain(|entry| entry.check_format().is_ok());
+        for (index, entry) in entries.iter().enumerate() {
             bytes += size(&entry.dir);
             if index == 0 {
                 continue;
@@ -175,6 +178,10 @@ impl Entry {
 
     /// Compresses what is large. What cannot be stays as it is.
     fn compress(&self) {
+        // The release that wrote it cannot read compressed records.
+        if is_legacy(&self.events()) {
+            return;
+        }
         for file in files(&self.events()) {
             let packed = file.extension().is_some_and(|end| end == "gz");
             let large = std::fs::metadata(&file).is_ok_and(|it| it.len() > SMALL);
@@ -189,8 +196,21 @@ impl Entry {
         self.dir.join(EVENTS)
     }
 
-    /// The verdict that was put beside it when the run ended.
+    /// Fails, with the path of the file, if the record or its verdict has a newer format.
+    pub fn check_format(&self) -> Result<(), Error> {
+        let events = self.events();
+        check_format(&events).map_err(|newer| newer.in_file(&first(&events)))?;
+        // The version is the first key, and a verdict can have many megabytes.
+        let verdict = self.dir.join(VERDICT);
+        let mut beginning = Vec::new();
+        let _ = File::open(&verdict).and_then(|it| it.take(HEADER).read_to_end(&mut beginning));
+        let checked = Format::RECORD.check_json(&beginning);
+        checked.map_err(|newer| newer.in_file(&verdict))
+    }
+
+    /// The verdict that was put beside it when the run ended; none if it is not of today's format.
     pub fn verdict<V: DeserializeOwned>(&self) -> Option<V> {
+        self.check_format().ok()?;
         let bytes = std::fs::read(self.dir.join(VERDICT)).ok()?;
         serde_json::from_slice(&bytes).ok()
     }

@@ -164,6 +164,24 @@ fn what_is_not_understood_is_counted_and_passed_over() {
 }
 
 #[test]
+fn pruning_leaves_newer_records_alone() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let runs = Runs::new(dir.path());
+    for (second, run) in (0..).zip(["header", "verdict", "old", "new"]) {
+        let writer = runs.begin(&id(run), "0.1.0", at(second), &keep(9, 9));
+        drop(writer.expect("begun"));
+    }
+    for file in ["header/events.ndjson", "verdict/verdict.json"] {
+        let path = dir.path().join("runs").join(file);
+        fs::write(path, r#"{"record":2,"run":{}}"#).expect("a file");
+    }
+    runs.prune(&keep(1, 9), SystemTime::now());
+    let mut left: Vec<String> = runs.list().into_iter().map(|entry| entry.run).collect();
+    left.sort();
+    assert_eq!(left, ["header", "new", "verdict"]);
+}
+
+#[test]
 fn old_records_go_and_open_ones_stay() {
     let dir = tempfile::tempdir().expect("a directory");
     let runs = Runs::new(dir.path());
