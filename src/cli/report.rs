@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use banquet_core::record::{Entry, Runs};
 use banquet_core::run::Cause;
+use banquet_core::verdict::progress::Progress;
 use clap::Args;
 use clap_complete::engine::ArgValueCompleter;
 use serde_json::{Value, json};
@@ -56,7 +57,10 @@ pub fn report(report: &Report) -> Result<Exit, CliError> {
     let entry = runs()?.find(report.run.as_deref()).map_err(|error| {
         CliError::usage(error.to_string(), ["`kitchen runs` lists what there is."])
     })?;
-    let mut replay = read(&entry)?;
+    let mut replay = read(&entry).map_err(|message| {
+        let hint = "If a newer version of the kitchen wrote this record, use that version.";
+        CliError::new(Exit::Infrastructure, message, [hint])
+    })?;
     replay.program = program(report.directory.as_deref());
     replay.link_from(report.format, report.output.as_deref());
     remark(&entry, &replay);
@@ -82,25 +86,20 @@ pub fn report(report: &Report) -> Result<Exit, CliError> {
     Ok(Exit::Success)
 }
 
-fn read(entry: &Entry) -> Result<Replay, CliError> {
-    Replay::read(&entry.events()).map_err(|error| {
-        let message = format!("read {}: {error}", entry.events().display());
-        CliError::new(Exit::Infrastructure, message, None::<String>)
-    })
+/// The error is a message that names the file.
+fn read(entry: &Entry) -> Result<Replay, String> {
+    entry.check_format().map_err(|error| error.to_string())?;
+    let events = entry.events();
+    Replay::read(&events).map_err(|error| format!("read {}: {error}", events.display()))
 }
 
 /// What a reader of the report must know of the record.
 fn remark(entry: &Entry, replay: &Replay) {
     let ending = &replay.ending;
-    if ending.newer() {
-        streams::say(
-            "$$$$$$ A newer version wrote this record: it is shown as far as it is understood.",
-        );
-    }
-    if ending.unknown > 0 {
-        let count = ending.unknown;
+    let count = ending.unreadable_lines();
+    if count > 0 {
         streams::say(format_args!(
-            "$$$$$$ {count} events are of kinds that this version does not know."
+            "$$$$$$ This report is incomplete. Lines of the record that are damaged or of an unknown kind: {count}."
         ));
     }
     match (ending.finished, entry.is_open()) {
@@ -125,13 +124,18 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
     for entry in &entries {
         let running = entry.is_open();
         let verdict = match entry.verdict() {
-            Some(verdict) => verdict,
-            None => read(entry)?.verdict,
+            Some(verdict) => Ok(verdict),
+            None => read(entry).map(|replay| replay.verdict),
         };
-        if list.json {
-            values.push(value(entry, &verdict, running));
-        } else {
-            rows.push(row(entry, &verdict, running));
+        match verdict {
+            Ok(verdict) if list.json => values.push(value(entry, &verdict, running)),
+            Ok(verdict) => rows.push(row(entry, &verdict, running)),
+            // One record must not hide the others.
+            Err(error) => {
+                streams::say(format_args!("$$$$$$ {error}"));
+                values.push(unreadable_value(entry, &error, running));
+                rows.push(unreadable_row(entry));
+            }
         }
     }
     if list.json {
@@ -174,6 +178,27 @@ fn row(entry: &Entry, verdict: &Verdict, running: bool) -> Vec<Cell> {
         (minutes(took), WHITE),
         (cut(&result, RESULT), colour),
     ]
+}
+
+/// The result of a run whose record is damaged or has a newer format.
+const UNREADABLE: &str = "unreadable";
+
+fn unreadable_row(entry: &Entry) -> Vec<Cell> {
+    let mut cells = vec![
+        (entry.run.chars().take(SHORT).collect(), WHITE),
+        (entry.at.strftime("%m-%d %H:%M").to_string(), WHITE),
+    ];
+    cells.resize(5, (String::new(), WHITE));
+    cells.push((UNREADABLE.into(), RED));
+    cells
+}
+
+/// It has all keys of [`value`].
+fn unreadable_value(entry: &Entry, error: &str, running: bool) -> Value {
+    let mut value = value(entry, &Verdict::of(&Progress::default()), running);
+    value["result"] = UNREADABLE.into();
+    value["error"] = error.into();
+    value
 }
 
 /// `failed: 2 wait web`: with the step, else the action, that failed first; where there is none,

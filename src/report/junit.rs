@@ -28,6 +28,16 @@ pub fn junit(verdict: &Verdict, outputs: &Outputs, link_base: &Path) -> io::Resu
     for (index, subject) in verdict.subjects.iter().enumerate() {
         report.add_test_suite(suite(verdict, subject, index, outputs, link_base));
     }
+    // A record can end between two subjects, where no case is unfinished.
+    if verdict.result == Ended::Unfinished && report.failures + report.errors == 0 {
+        let mut case = TestCase::new("run", unfinished());
+        case.set_classname("kitchen");
+        let mut suite = TestSuite::new("kitchen");
+        suite
+            .set_time(std::time::Duration::ZERO)
+            .add_test_case(case);
+        report.add_test_suite(suite);
+    }
     let text = report.to_string().map_err(io::Error::other)?;
     Ok(as_jenkins_takes_it(&text, &report))
 }

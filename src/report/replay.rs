@@ -3,9 +3,10 @@
 use std::io::{self};
 use std::path::{Path, PathBuf};
 
+use banquet_core::event::EventKind;
 use banquet_core::record::{self, Ending};
-use banquet_core::verdict::Verdict;
 use banquet_core::verdict::progress::Progress;
+use banquet_core::verdict::{Ended, Verdict};
 
 use super::outputs::Outputs;
 
@@ -27,11 +28,17 @@ pub struct Replay {
 }
 
 impl Replay {
-    /// Reads the record at `path`.
+    /// Reads the record at `path`. Fails if it has a newer format, or if it is damaged and the rest
+    /// shows no failure: the failure may be in what was lost.
     pub fn read(path: &Path) -> io::Result<Self> {
+        record::check_format(path)?;
+        let mut has_ended_as_failed = false;
         let mut progress = Progress::default();
         let mut outputs = Outputs::default();
         let ending = record::read(path, |event| {
+            if let EventKind::RunFinished { verdict, .. } = &event.kind {
+                has_ended_as_failed = !verdict.failed.is_empty();
+            }
             progress.event(&event);
             outputs.event(&progress, &event);
         })?;
@@ -42,9 +49,13 @@ impl Replay {
             progress.run.version.clone_from(&header.version);
             progress.run.started = Some(header.at);
         }
+        let verdict = Verdict::of(&progress);
+        if let Some(damage) = concealing_damage(&verdict, &ending, has_ended_as_failed) {
+            return Err(io::Error::new(io::ErrorKind::InvalidData, damage));
+        }
         Ok(Self {
             path: Some(path.into()),
-            verdict: Verdict::of(&progress),
+            verdict,
             progress,
             outputs,
             ending,
@@ -52,4 +63,28 @@ impl Replay {
             link_base: std::env::current_dir().unwrap_or_default(),
         })
     }
+}
+
+/// Describes the damage of a record, if a report of it could wrongly be without failures.
+fn concealing_damage(
+    verdict: &Verdict,
+    ending: &Ending,
+    has_ended_as_failed: bool,
+) -> Option<String> {
+    let mut cases = verdict.subjects.iter().flat_map(|it| &it.cases);
+    let shows_failure =
+        verdict.result != Ended::Passed && cases.any(|it| it.result >= Ended::Stopped);
+    if shows_failure {
+        return None;
+    }
+    let mut subjects = verdict.subjects.iter();
+    let lacks_events = verdict.result == Ended::Passed
+        && (has_ended_as_failed || subjects.any(|it| it.result == Ended::Unfinished));
+    let damage = match ending.unreadable_lines() {
+        0 if lacks_events => "events are missing".into(),
+        0 => return None,
+        1 => "1 line is damaged or of an unknown kind".into(),
+        count => format!("{count} lines are damaged or of an unknown kind"),
+    };
+    Some(format!("{damage}, so a report could hide a failure"))
 }
