@@ -40,6 +40,7 @@ impl SandboxDriver {
 
     /// Starts the instance's init; its layer and its address are those that it had, if any.
     async fn boot(&self, cx: &Context, state: &mut State, disk: Option<&Disk>) -> Result<()> {
+        check_version(state)?;
         let cx = &placed(cx, state);
         let config: Config = cx.config()?;
         let rootfs = image::lower(cx, &config.rootfs).await?;
@@ -80,7 +81,7 @@ impl SandboxDriver {
         state.set("address", address.to_string());
         state.set("hostname", address.to_string());
         let hostname = host_name(config.hostname.as_ref().unwrap_or(&cx.identity.instance));
-        state.set("host_name", hostname.as_str());
+        state.set(keys::HOST_NAME, hostname.as_str());
         state.checkpoint()?;
         let explain = |error| Limits::explain_boot(limits.as_ref(), error);
         if let Some(disk) = disk {
@@ -251,6 +252,7 @@ impl Driver for SandboxDriver {
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
         if let Some(init) = live_init(state) {
+            check_version(state)?;
             return in_network_of(cx, init);
         }
         let left = || Residue::Resources(vec![format!("sandbox {}", cx.identity.instance)]);
@@ -287,7 +289,7 @@ impl Driver for SandboxDriver {
             keys::ID,
             "address",
             "hostname",
-            "host_name",
+            keys::HOST_NAME,
         ] {
             state.remove(key);
         }
@@ -320,6 +322,7 @@ impl Driver for SandboxDriver {
             if self.status(cx, state).await? == Status::Absent {
                 return Err(Error::machine("there is no sandbox").hint("Create it first."));
             }
+            check_version(state)?;
             match power {
                 Power::Stop => self.stop(cx, state).await,
                 Power::Kill => self.cut(cx, state).await,
@@ -478,8 +481,22 @@ fn in_network_of(cx: &Context, init: Target) -> Result<()> {
     }
 }
 
+/// Refuses a sandbox that release 20f5c1f left behind. It has no user namespace of its own, so it
+/// cannot be entered, only destroyed. That release did not store the host name.
+fn check_version(state: &State) -> Result<()> {
+    let is_old = state.get(keys::INIT).is_some() && state.get(keys::HOST_NAME).is_none();
+    if is_old && keeper_of(state).is_some_and(|keeper| keeper.lives()) {
+        let message =
+            "an older version of the kitchen made this sandbox, and this version cannot use it";
+        return Err(Error::machine(message)
+            .hint("Destroy and create it again: `kitchen destroy`, then `kitchen create`."));
+    }
+    Ok(())
+}
+
 /// As [`live_init`]; an error where it does not.
 pub fn running(state: &State) -> Result<Target> {
+    check_version(state)?;
     live_init(state).ok_or_else(|| {
         Error::machine("the sandbox is not running").hint("`kitchen create` makes or starts it.")
     })
@@ -487,6 +504,7 @@ pub fn running(state: &State) -> Result<Target> {
 
 /// The living keeper, and the name of the instance's layer in its store.
 fn layer_of(state: &State) -> Result<(Target, String)> {
+    check_version(state)?;
     let found = keeper_of(state)
         .filter(Keeper::lives)
         .zip(state.str(keys::ID));

@@ -32,6 +32,8 @@ mod keys {
     pub const CLUSTER: &str = "sandbox_cluster";
     /// Key of the state with the id of the keeper.
     pub const KEEPER_ID: &str = "sandbox_keeper_id";
+    /// The instance's host name.
+    pub const HOST_NAME: &str = "host_name";
     /// The limits of an ordinary user's instance.
     pub const LIMITS: &str = "sandbox_limits";
 }
