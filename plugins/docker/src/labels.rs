@@ -52,11 +52,21 @@ pub fn of_container(identity: &Identity, name: &str) -> HashMap<String, String> 
 /// Whether a container with these names, as engines list them, has its labels from this program and not
 /// from an image.
 pub fn are_own(labels: Option<&HashMap<String, String>>, names: Option<&[String]>) -> bool {
-    let name = labels.and_then(|labels| labels.get(NAME));
+    let own_names = labels.map(own_names).unwrap_or_default();
     let names = names.unwrap_or_default();
     // One that is being removed may have lost its name.
     let is_own = |own: &String| names.iter().any(|name| name.trim_start_matches('/') == own);
-    names.is_empty() || name.is_some_and(is_own)
+    names.is_empty() || own_names.iter().any(is_own)
+}
+
+/// The names that this program may have given to a container with these labels. Release 20f5c1f did
+/// not put the name into a label, so its containers are known only by their default names.
+fn own_names(labels: &HashMap<String, String>) -> Vec<String> {
+    if let Some(name) = labels.get(NAME) {
+        return vec![name.clone()];
+    }
+    let default = identity(labels).map(|identity| container_name(&identity));
+    default.map_or_else(Vec::new, |name| vec![format!("{name}-chef"), name])
 }
 
 /// Labels of what all members of a cluster share.
@@ -389,5 +399,15 @@ mod tests {
             "/bin/sh -c #(nop)  LABEL org.banquet.image.source=1393e42085bf78c4"
         ));
         assert!(!is_of_our_build("/bin/sh -c make install"));
+    }
+
+    #[test]
+    fn container_of_the_first_release_is_known_by_its_default_name() {
+        let owner = someone();
+        let labels = of_instance(&owner);
+        let is_own = |name: &str| are_own(Some(&labels), Some(&[format!("/{name}")]));
+        assert!(is_own(&container_name(&owner)));
+        assert!(is_own(&format!("{}-chef", container_name(&owner))));
+        assert!(!is_own("made-from-a-saved-container"));
     }
 }
