@@ -74,6 +74,7 @@ mod silent;
 mod small_plugins;
 mod snapshots;
 mod ssh_logins;
+mod stored_data;
 mod support;
 mod terminal;
 mod tools;
