@@ -9,7 +9,7 @@ use banquet_sdk::names::RunId;
 use banquet_sdk_tools::Secrets;
 use tokio_util::sync::CancellationToken;
 
-use super::sink::Sink;
+use super::events::sink::Sink;
 use crate::matrix::{Matrix, TimeLimit};
 use crate::plan::{Command, Task};
 use crate::registry::Registry;

@@ -14,13 +14,13 @@ use futures::future::join_all;
 use super::rules::{Host, Presence, involves};
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Kind, TimeLimit};
-use crate::run::address_book::Addresses;
-use crate::run::connect::connect;
-use crate::run::context::context;
-use crate::run::job::Job;
-use crate::run::member::Member;
-use crate::run::scope::Scope;
-use crate::run::work::Work;
+use crate::run::engine::context::context;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::engine::work::Work;
+use crate::run::fault::address_book::Addresses;
+use crate::run::members::connect::connect;
+use crate::run::members::member::Member;
 use crate::state::{Broken, Damage};
 
 /// How long a member may take to list its addresses.

@@ -8,10 +8,10 @@ use super::set::for_a_time;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Chaos, Fault, Step};
 use crate::plan::{Strike, strikes};
-use crate::run::job::Job;
-use crate::run::member::Member;
-use crate::run::scope::{Scope, sleep};
-use crate::run::service::at_least;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::{Scope, sleep};
+use crate::run::members::member::Member;
+use crate::run::members::service::at_least;
 
 /// Fault after fault. One waits where an earlier one takes longer to undo than planned and too
 /// few members would be left in service.

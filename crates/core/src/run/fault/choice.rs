@@ -7,10 +7,10 @@ use futures::future::{BoxFuture, join_all};
 
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Choice, Step};
-use crate::run::job::Job;
-use crate::run::member::Member;
-use crate::run::runner::Runner;
-use crate::run::scope::Scope;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::members::member::Member;
+use crate::run::members::runner::Runner;
 
 /// A member that takes longer does not have the role.
 const ANSWER: Duration = Duration::from_secs(30);

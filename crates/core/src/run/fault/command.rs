@@ -9,14 +9,14 @@ use tokio::time::Instant;
 use super::report::{report_healed, report_set};
 use crate::event::{Cause, Failure};
 use crate::matrix::{Inside, Instance, OwnFault, TimeLimit};
-use crate::run::job::Job;
-use crate::run::ledger::left;
-use crate::run::member::{Member, names};
-use crate::run::ports::access::{Access, LocalCommand};
-use crate::run::ports::table::placeholder_ports;
-use crate::run::runner::Runner;
-use crate::run::scope::Scope;
-use crate::run::service;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::fault::ledger::left;
+use crate::run::members::member::{Member, names};
+use crate::run::members::ports::access::{Access, LocalCommand};
+use crate::run::members::ports::table::placeholder_ports;
+use crate::run::members::runner::Runner;
+use crate::run::members::service;
 use crate::state::{Broken, Damage, Site};
 
 /// The commands of one fault on one member.

@@ -7,10 +7,10 @@ use super::power::undo_power;
 use super::rules::Rules;
 use crate::event::Failure;
 use crate::matrix::TimeLimit;
-use crate::run::connect::network_of;
-use crate::run::job::Job;
-use crate::run::member::Member;
-use crate::run::scope::Scope;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::members::connect::network_of;
+use crate::run::members::member::Member;
 use crate::state::Damage;
 
 /// How long a member that is about to be destroyed may take to mend its links.

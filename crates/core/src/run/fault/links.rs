@@ -14,11 +14,11 @@ use super::report::{report_healed, report_set};
 use super::rules::{Network, Rules};
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Kind};
-use crate::run::context::context;
-use crate::run::job::Job;
-use crate::run::member::{Member, names};
-use crate::run::scope::Scope;
-use crate::run::work::Work;
+use crate::run::engine::context::context;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::engine::work::Work;
+use crate::run::members::member::{Member, names};
 use crate::state::{Broken, Damage};
 
 /// Breaks links; gives the number of what is broken by it.

@@ -1,11 +1,13 @@
-//! Faults: what steps break on purpose. A fault is noted in the [ledger](super::ledger) before it is
+//! Faults: what steps break on purpose. A fault is noted in the [ledger](super::fault::ledger) before it is
 //! set, and undone at the end of the run or by the next command.
 
+pub(crate) mod address_book;
 mod addresses;
 mod chaos;
 mod choice;
 mod command;
 mod destroyed;
+pub(crate) mod ledger;
 mod links;
 mod power;
 mod report;

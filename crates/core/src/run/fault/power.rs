@@ -8,15 +8,15 @@ use super::links::{relink, relink_all};
 use super::report::{report_healed, report_set};
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Fault, Kind};
-use crate::run::connect::connect;
-use crate::run::context::context;
-use crate::run::gossip::{late_gossip, remind};
-use crate::run::job::Job;
-use crate::run::log_marking::mark_before_restart;
-use crate::run::member::{Member, names};
-use crate::run::scope::Scope;
-use crate::run::service;
-use crate::run::work::Work;
+use crate::run::actions::gossip::{late_gossip, remind};
+use crate::run::engine::context::context;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::engine::work::Work;
+use crate::run::members::connect::connect;
+use crate::run::members::member::{Member, names};
+use crate::run::members::service;
+use crate::run::observers::log_marking::mark_before_restart;
 use crate::state::{Broken, Damage, Site};
 
 /// Switches a member; gives the number of what is broken by it.

@@ -3,8 +3,8 @@
 use tokio::time::Instant;
 
 use crate::event::{EventKind, Place};
-use crate::run::job::Job;
-use crate::run::scope::Scope;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
 use crate::state::Broken;
 
 pub(super) async fn report_set(job: &Job<'_>, broken: &Broken, started: Instant, scope: &Scope) {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use banquet_sdk::{Delay, Error, Filter, Links};
 
 use crate::matrix::Packets;
-use crate::run::address_book::Addresses;
+use crate::run::fault::address_book::Addresses;
 use crate::state::{Broken, Damage};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

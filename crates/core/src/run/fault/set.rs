@@ -11,10 +11,10 @@ use super::power::switch;
 use super::undo::undo;
 use crate::event::Failure;
 use crate::matrix::{Fault, Inside, Step};
-use crate::run::job::Job;
-use crate::run::log_marking::mark_before_restart;
-use crate::run::member::Member;
-use crate::run::scope::{Scope, sleep};
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::{Scope, sleep};
+use crate::run::members::member::Member;
+use crate::run::observers::log_marking::mark_before_restart;
 use crate::state::Damage;
 
 /// A step that breaks or switches something; one with a duration ends once it is undone.

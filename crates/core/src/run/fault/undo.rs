@@ -10,11 +10,11 @@ use super::{choice, command};
 use crate::event::Failure;
 use crate::matrix::Step;
 use crate::plan::Subject;
-use crate::run::job::Job;
-use crate::run::ledger::left;
-use crate::run::member::Member;
-use crate::run::scope::Scope;
-use crate::run::service::ready;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::fault::ledger::left;
+use crate::run::members::member::Member;
+use crate::run::members::service::ready;
 use crate::state::{Broken, Site};
 
 impl Failure {

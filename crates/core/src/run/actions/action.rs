@@ -1,0 +1,228 @@
+//! One action on one instance: hooks around it, its plugin, what the state says afterwards.
+
+use std::sync::atomic::Ordering;
+
+use banquet_sdk::State;
+use futures::FutureExt;
+use tokio::time::Instant;
+
+use super::converge::converge;
+use super::create::create;
+use super::destroy::destroy;
+use super::hooks;
+use super::verify::run_tests;
+use crate::event::{Cause, EventKind, Failure, Outcome};
+use crate::matrix::Action;
+use crate::run::engine::infrastructure::blame_infrastructure;
+use crate::run::engine::job::{BESIDE, Job};
+use crate::run::engine::scope::Scope;
+use crate::run::engine::work::Work;
+use crate::run::members::member::Member;
+use crate::run::members::ports::access::Access;
+use crate::run::members::ports::plugins::local_tool;
+use crate::run::observers::observe::blame_timeout;
+use crate::state::unique_id;
+
+/// Does `work`, one action at a time on each member.
+pub(crate) async fn action(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let what = work.action.kind().word();
+    let busy = scope.limit(what, async { Ok(member.busy.lock().await) });
+    let _busy = busy.await?;
+    if work.action == Action::Verify && !is_set_up(member) {
+        let setup = Work {
+            action: Action::Setup,
+            instance: work.instance.clone(),
+            overrides: work.overrides.clone(),
+            tests: work.tests.clone(),
+            idempotent: false,
+            files_except: None,
+            rolling: work.rolling,
+        };
+        with_events(job, member, &setup, scope).await?;
+    }
+    with_events(job, member, work, scope).await
+}
+
+/// The action between its two events.
+async fn with_events(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let (place, action) = (job.place(&work.instance, scope), work.action.kind());
+    let started = Instant::now();
+    let attempt = Attempt::on(member);
+    job.send(EventKind::Attempted {
+        place: place.clone(),
+        suite: work.instance.suite.clone(),
+        platform: work.instance.platform.clone(),
+        action,
+        action_id: attempt.id.clone(),
+        session: attempt.session.clone(),
+    })
+    .await;
+    job.send(EventKind::ActionStarted {
+        place: place.clone(),
+        action,
+    })
+    .await;
+    let ended = hooked(job, member, work, &attempt, scope).await;
+    let outcome = match &ended {
+        Ok(()) => Outcome::Passed,
+        Err(failure) => job.failed(failure.clone()),
+    };
+    job.send(EventKind::ActionFinished {
+        place,
+        action,
+        outcome,
+        duration: started.elapsed(),
+    })
+    .await;
+    ended
+}
+
+/// The action between its hooks; `finally_` hooks run whatever happened
+/// (lib/kitchen/lifecycle_hooks.rb).
+async fn hooked(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    attempt: &Attempt,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let mut state = member.state();
+    let mut access = None;
+    let mut ended = scope
+        .limit(work.action.kind().word(), async {
+            hooks::run(job, member, work, "pre", scope).boxed().await?;
+            if let Some(opening) =
+                local_tool(job, work).map(|it| Access::open(job, it, scope).boxed())
+            {
+                access = Some(Box::new(opening.await?));
+            }
+            let scope = access.as_ref().map_or(scope, |it| &it.scope);
+            let is_destroy = work.action == Action::Destroy;
+            member
+                .is_being_destroyed
+                .store(is_destroy, Ordering::Relaxed);
+            perform(job, member, work, &mut state, scope).await
+        })
+        .await;
+    if let Some(access) = access {
+        ended = access.close(job, ended).boxed().await;
+    }
+    let mut ended = ended.map_err(|mut failure| {
+        if job.ended_with_others(&failure) {
+            failure.message = BESIDE.into();
+        }
+        blame_timeout(failure, &work.action, Some(member))
+    });
+    if work.action != Action::Destroy {
+        ended = blame_infrastructure(job, Some(member), ended).await;
+    }
+    let ended = match ended {
+        Ok(()) if work.action == Action::Destroy => member.forget(),
+        ended => note(
+            &mut state,
+            work.action.kind().word(),
+            attempt,
+            &job.run.id,
+            ended,
+            |text| job.run.sink.secrets.mask(text).into_owned(),
+        ),
+    };
+    member.is_being_destroyed.store(false, Ordering::Relaxed);
+    // In a phase all learn together, at its end.
+    let alone = !scope.step.is_empty() || job.task.subject.members().len() == 1;
+    if alone && matches!(work.action, Action::Create | Action::Destroy) {
+        job.look_around();
+    }
+    let ended = match ended {
+        Ok(()) => {
+            let hooks = hooks::run(job, member, work, "post", scope).boxed();
+            scope.limit("the hooks", hooks).await
+        }
+        failed => failed,
+    };
+    let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
+    let hooks = hooks::run(job, member, work, "finally", &last).boxed();
+    ended.and(last.limit("the hooks", hooks).await)
+}
+
+async fn perform(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    state: &mut State,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    match work.action {
+        Action::Create => create(job, member, work, state, scope).boxed().await,
+        Action::Converge => converge(job, member, work, state, scope).boxed().await,
+        Action::Setup | Action::Verify => run_tests(job, member, work, state, scope).boxed().await,
+        Action::Destroy => destroy(job, member, work, state, scope).boxed().await,
+        _ => Err(Failure::new(
+            Cause::Internal,
+            format!("{} is no action of an instance", work.action.kind().word()),
+        )),
+    }
+}
+
+/// Whether the last thing that was done needs no further preparation for tests.
+fn is_set_up(member: &Member) -> bool {
+    member
+        .last_action()
+        .is_some_and(|last| last == "setup" || last == "verify")
+}
+
+/// Ids of an attempt at an action; the session is the instance's until it is destroyed.
+struct Attempt {
+    id: String,
+    session: String,
+}
+
+impl Attempt {
+    fn on(member: &Member) -> Self {
+        let state = member.state();
+        let session = state.str("instance_session_id").map(str::to_owned);
+        Self {
+            id: unique_id(),
+            session: session.unwrap_or_else(unique_id),
+        }
+    }
+}
+
+/// Notes how an action ended (lib/kitchen/instance.rb, `synchronize_or_call`), on disk.
+fn note(
+    state: &mut State,
+    action: &str,
+    attempt: &Attempt,
+    run: &str,
+    ended: Result<(), Failure>,
+    mask: impl Fn(&str) -> String,
+) -> Result<(), Failure> {
+    state.set("instance_session_id", attempt.session.as_str());
+    state.set("last_attempted_action", action);
+    state.set("last_action_id", attempt.id.as_str());
+    state.set("last_kitchen_run_id", run);
+    match &ended {
+        Ok(()) => {
+            state.set("last_action", action);
+            state.set("last_error", serde_json::Value::Null);
+        }
+        Err(failure) => {
+            let first = failure.message.lines().next().unwrap_or_default();
+            state.set("last_error", mask(first));
+        }
+    }
+    let saved = state
+        .checkpoint()
+        .map_err(|error| Failure::of(Cause::Infrastructure, error));
+    ended.and(saved)
+}

@@ -1,0 +1,151 @@
+//! Brings files of members to the workstation: the step `fetch`, and `collect` of a suite.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use banquet_sdk::Discard;
+use banquet_sdk_tools::private;
+use banquet_sdk_tools::shell::Commands;
+use futures::StreamExt;
+
+use crate::event::{Cause, EventKind, Failure, Place};
+use crate::matrix::{Action, TimeLimit};
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::engine::work::Work;
+use crate::run::members::connect::connect;
+use crate::run::members::member::Member;
+
+/// Reports link so many files of one path. For more, they link the directory.
+const LINKED: usize = 20;
+
+/// Makes the directory `below` in the files of this run.
+pub(crate) fn directory(job: &Job<'_>, below: impl AsRef<Path>) -> Result<PathBuf, Failure> {
+    let kitchen = job.run.kitchen.project.kitchen();
+    let run = if job.run.options.is_recorded {
+        kitchen.join("runs").join(job.run.id.as_str())
+    } else {
+        kitchen.join("logs")
+    };
+    let directory = run.join("files").join(below);
+    private::directory(&directory).map_err(|error| {
+        Failure::new(
+            Cause::Infrastructure,
+            format!("make {}: {error}", directory.display()),
+        )
+    })?;
+    Ok(directory)
+}
+
+pub(crate) async fn report(job: &Job<'_>, place: &Place, path: &Path) {
+    job.send(EventKind::Collected {
+        place: place.clone(),
+        path: path.display().to_string(),
+    })
+    .await;
+}
+
+/// Copies each of `paths` to the same path below the directory of the member.
+pub(crate) async fn fetch(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    paths: &[String],
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let connection = connect(job, member, work, &member.state(), scope).await?;
+    for path in paths {
+        let mut names: Vec<_> = path
+            .split(['/', '\\', ':'])
+            .filter(|it| !matches!(*it, "" | "." | ".."))
+            .collect();
+        let name = names.pop().unwrap_or_default();
+        let parent = directory(job, Path::new(&member.instance.name).join(names.join("/")))?;
+        if let Err(error) = connection.download(&[path], &parent).await {
+            // A file that the service never wrote is no fault of the infrastructure.
+            let exists = connection
+                .exec(&member.instance.shell().exists(path), &Discard)
+                .await;
+            let is_missing = exists.is_ok_and(|status| status.0 == 1);
+            let failure = Failure::of(Cause::Infrastructure, error);
+            return Err(if is_missing {
+                Failure {
+                    cause: Cause::Verify,
+                    ..failure
+                }
+            } else {
+                failure
+            });
+        }
+        let mut files = Vec::new();
+        list(&parent.join(name), &mut files);
+        if files.len() > LINKED {
+            files = vec![parent.join(name)];
+        }
+        files.sort();
+        for file in files {
+            report(job, &job.place(&member.instance, scope), &file).await;
+        }
+    }
+    Ok(())
+}
+
+/// The plain files at `path`, until there are too many. Links are not followed.
+fn list(path: &Path, files: &mut Vec<PathBuf>) {
+    match path.symlink_metadata() {
+        Ok(it) if it.is_file() => files.push(path.into()),
+        Ok(it) if it.is_dir() && files.len() <= LINKED => path
+            .read_dir()
+            .into_iter()
+            .flatten()
+            .flatten()
+            .for_each(|it| list(&it.path(), files)),
+        _ => {}
+    }
+}
+
+/// The members whose `collect` applies to a run that has `passed` or not.
+pub(crate) fn sources<'a>(job: &'a Job<'_>, passed: bool) -> Vec<&'a Member> {
+    let wanted = job
+        .task
+        .subject
+        .members()
+        .iter()
+        .filter(|it| !it.service.collect.is_empty() && (it.service.collects_always || !passed));
+    wanted
+        .filter_map(|it| job.members.named(&it.name))
+        .filter(|it| it.lives())
+        .collect()
+}
+
+/// A path that cannot be copied gives a warning.
+pub(crate) async fn collect(job: &Job<'_>, members: Vec<&Member>) {
+    let work: Vec<_> = members
+        .into_iter()
+        .map(|member| collect_one(job, member))
+        .collect();
+    futures::stream::iter(work)
+        .buffer_unordered(job.run.options.members.max(1))
+        .count()
+        .await;
+}
+
+async fn collect_one(job: &Job<'_>, member: &Member) {
+    let scope = Scope::new(&job.run.stop.soon).within(Some(&TimeLimit::new(
+        Duration::from_secs(120),
+        "that of `collect`",
+    )));
+    let work = Work::of(Action::Create, &member.instance, job.task);
+    for path in member.instance.service.collect.chunks(1) {
+        if let Err(failure) = scope
+            .limit(&path[0], fetch(job, member, &work, path, &scope))
+            .await
+        {
+            job.warn(&format!(
+                "`collect` of {}: {}",
+                member.instance.name, failure.message
+            ))
+            .await;
+        }
+    }
+}

@@ -1,0 +1,356 @@
+//! Saves the disks of all members at one moment, and brings them back.
+
+use std::path::PathBuf;
+
+use banquet_sdk::{DiskAction, Power, Snapshots, Status};
+use banquet_sdk_tools::{lookup, private};
+use futures::StreamExt;
+use futures::future::join_all;
+
+use super::destroy::{destroy, dissolve};
+use super::gossip::{as_phase, gossip, late_gossip};
+use crate::event::{Cause, Failure};
+use crate::matrix::{Action, ActionKind, Kind};
+use crate::run::engine::context::context;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::engine::work::Work;
+use crate::run::fault::{abandon, none_outlives, powered, status};
+use crate::run::members::member::{Member, names};
+use crate::run::members::service;
+use crate::run::observers::log_marking::mark_for_snapshot;
+use crate::snapshots::{Knowledge, SavedMember, Snapshot};
+use crate::state::{Damage, Ended};
+
+/// A snapshot of the same name stays until this one is complete.
+pub(crate) async fn save(job: &Job<'_>, name: &str, scope: &Scope) -> Result<Snapshot, Failure> {
+    let (store, subject) = (job.run.kitchen.snapshots(), job.task.subject.name());
+    let living: Vec<_> = job.members.living().collect();
+    if living.is_empty() {
+        return Err(
+            Failure::new(Cause::Config, format!("{subject} was never created"))
+                .hint("Run `kitchen converge` before."),
+        );
+    }
+    job.note(scope, format!("saving snapshot {name}")).await;
+    mark_for_snapshot(job, name, scope).await;
+    let mut snapshot = store.begin(subject, name);
+    snapshot.members = living
+        .iter()
+        .map(|it| SavedMember {
+            peer: it.peer(),
+            last_action: it.last_action().unwrap_or_default(),
+        })
+        .collect();
+    snapshot.knowledge = knowledge(job)?;
+    let saving = async {
+        snapshot.write()?;
+        while_paused(
+            job,
+            &living,
+            scope,
+            on_all(job, &living, |member| {
+                disk(job, member, &snapshot, DiskAction::Save, scope)
+            }),
+        )
+        .await?;
+        Ok(store.finish(&mut snapshot).await?)
+    };
+    if let Err(failure) = saving.await {
+        // What stays is removed by the next command.
+        let _ = recover(job).await;
+        return Err(failure);
+    }
+    let mut spared = job.snapshots.lock().await;
+    spared.push(name.into());
+    for old in store.surplus(subject, &spared) {
+        job.note(
+            scope,
+            format!(
+                "removing snapshot {}, which is over the limits of `snapshots`",
+                old.name
+            ),
+        )
+        .await;
+        store.remove(&old).await?;
+    }
+    Ok(snapshot)
+}
+
+async fn while_paused(
+    job: &Job<'_>,
+    living: &[&Member],
+    scope: &Scope,
+    work: impl Future<Output = Result<(), Failure>>,
+) -> Result<(), Failure> {
+    let mut running = Vec::new();
+    for member in living {
+        let can_pause = job
+            .driver_of(member)?
+            .capabilities()
+            .power
+            .contains(&Power::Pause);
+        if can_pause && status(job, member, scope).await? == Status::Running {
+            running.push(*member);
+        }
+    }
+    let paused = job.ledger.note(
+        "snapshot",
+        Damage::Frozen,
+        names(std::slice::from_ref(&running)),
+    )?;
+    let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
+    let ended = match on_all(job, &running, |member| {
+        powered(job, member, Power::Pause, &last)
+    })
+    .await
+    {
+        Ok(()) => work.await,
+        failed => failed,
+    };
+    let resumed = on_all(job, &running, |member| {
+        powered(job, member, Power::Resume, &last)
+    })
+    .await;
+    ended.and(resumed.and_then(|()| Ok(job.ledger.strike_off(&[paused.id])?)))
+}
+
+/// Removes the half snapshots of killed commands. An instance has no ledger that would resume it.
+pub(crate) async fn recover(job: &Job<'_>) -> Result<(), Failure> {
+    let (store, scope) = (job.run.kitchen.snapshots(), Scope::new(&job.run.stop.now));
+    for half in store
+        .of(job.task.subject.name())
+        .iter()
+        .filter(|it| !it.is_complete())
+    {
+        for member in job.members.living().filter(|_| job.task.cluster.is_none()) {
+            if status(job, member, &scope).await? == Status::Paused {
+                powered(job, member, Power::Resume, &scope).await?;
+            }
+        }
+        store.remove(half).await?;
+    }
+    Ok(())
+}
+
+/// The step and the command `restore`. Within a test, the steps that have run stay on the record.
+pub(crate) async fn restore_step(job: &Job<'_>, name: &str, scope: &Scope) -> Result<(), Failure> {
+    let store = job.run.kitchen.snapshots();
+    let snapshot = store.named(job.task.subject.name(), name)?;
+    snapshot.check(&job.task.subject)?;
+    store.size(&snapshot).await?;
+    let steps = if scope.step.is_empty() {
+        snapshot.knowledge.steps.clone()
+    } else {
+        job.ledger.steps()
+    };
+    restore(job, &snapshot, steps, scope).await?;
+    start_all(job, scope).await
+}
+
+/// Replaces the machines, and gives each its peers. No hook runs.
+pub(crate) async fn restore(
+    job: &Job<'_>,
+    snapshot: &Snapshot,
+    steps: Vec<Ended>,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    job.note(
+        scope,
+        format!(
+            "restoring snapshot {} of {:.0}",
+            snapshot.name, snapshot.saved
+        ),
+    )
+    .await;
+    job.snapshots.lock().await.push(snapshot.name.clone());
+    job.log_marks.restore_snapshot(&snapshot.name);
+    for member in job.members.iter() {
+        abandon(job, member, scope).await;
+        none_outlives(job, std::slice::from_ref(&member.instance))?;
+    }
+    let mut saved: Vec<_> = snapshot.members.iter().collect();
+    // Drivers hand out addresses in order.
+    saved.sort_by_key(|it| {
+        it.peer
+            .address
+            .as_ref()
+            .and_then(|it| it.parse::<std::net::IpAddr>().ok())
+    });
+    let members: Vec<_> = saved
+        .iter()
+        .filter_map(|it| job.members.named(&it.peer.instance))
+        .collect();
+
+    job.ledger.begin_with(Some(1))?;
+    on_all(job, &Vec::from_iter(job.members.iter()), |member| {
+        make_room(job, member, snapshot, scope)
+    })
+    .await?;
+    dissolve(job, scope).await?;
+    job.ledger.go_back(Vec::new())?;
+    job.look_around();
+    if job.task.cluster.is_some() {
+        gossip(
+            job,
+            &Vec::from_iter(members.iter().map(|it| it.instance.clone())),
+            scope,
+        )
+        .await?;
+    }
+    on_all(job, &members, |member| {
+        disk(job, member, snapshot, DiskAction::Restore, scope)
+    })
+    .await?;
+    for (member, saved) in members.iter().zip(saved) {
+        let mut state = member.state();
+        state.set("last_action", &*saved.last_action);
+        state.set("last_error", serde_json::Value::Null);
+        state.checkpoint()?;
+    }
+    job.look_around();
+    if job.task.cluster.is_none() {
+        return Ok(());
+    }
+    for (path, text) in &snapshot.knowledge.shared {
+        let file = shared_directory(job).join(path);
+        private::directory(&file.with_file_name(""))?;
+        private::replace(&file, text.as_bytes())?;
+    }
+    job.ledger.go_back(steps)?;
+    late_gossip(job, scope).await
+}
+
+/// All start at once, as after a power cut: one may need the others to become `ready`.
+pub(crate) async fn start_all(job: &Job<'_>, scope: &Scope) -> Result<(), Failure> {
+    let living: Vec<_> = job.members.living().collect();
+    join_all(
+        living
+            .iter()
+            .map(|member| service::start(job, member, scope)),
+    )
+    .await
+    .into_iter()
+    .collect::<Result<(), _>>()?;
+    on_all(job, &living, |member| service::ready(job, member, scope)).await
+}
+
+/// Destroys the machine, unless it holds its own saved disk.
+async fn make_room(
+    job: &Job<'_>,
+    member: &Member,
+    snapshot: &Snapshot,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let made = member
+        .as_made(&job.run.kitchen.registry)
+        .unwrap_or_else(|| member.instance.clone());
+    let holds_disks = job
+        .run
+        .kitchen
+        .registry
+        .driver(&made.driver.name)?
+        .capabilities()
+        .snapshots
+        == Snapshots::InMachine;
+    if holds_disks
+        && snapshot
+            .members
+            .iter()
+            .any(|it| it.peer.instance == made.name && it.peer.driver == made.driver.name)
+    {
+        member.connection.forget().await;
+        return Ok(());
+    }
+    let work = Work::of(Action::Destroy, &made, job.task);
+    scope
+        .limit(
+            "the restore",
+            destroy(job, member, &work, &mut member.state(), scope),
+        )
+        .await?;
+    member.forget()
+}
+
+async fn disk(
+    job: &Job<'_>,
+    member: &Member,
+    snapshot: &Snapshot,
+    action: DiskAction,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let phase = async {
+        let (mut state, work) = (
+            member.state(),
+            Work::of(Action::Create, &member.instance, job.task),
+        );
+        let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+        let done = job
+            .driver_of(member)?
+            .snapshot(
+                &cx,
+                &mut state,
+                &snapshot.disk(&member.instance.name),
+                action,
+            )
+            .await;
+        done.and_then(|_| state.checkpoint())
+            .map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+    };
+    // A checkpoint that fails does not fail the test, so it is no action on the record.
+    if snapshot.is_checkpoint() {
+        return scope.limit("the checkpoint", phase).await;
+    }
+    let kind = if action == DiskAction::Save {
+        ActionKind::Snapshot
+    } else {
+        ActionKind::Restore
+    };
+    as_phase(job, kind, &member.instance, scope, phase).await
+}
+
+/// All get their turn, as many at once as the run allows.
+async fn on_all<'m, F>(
+    job: &Job<'_>,
+    members: &[&'m Member],
+    work: impl Fn(&'m Member) -> F,
+) -> Result<(), Failure>
+where
+    F: Future<Output = Result<(), Failure>>,
+{
+    let work: Vec<_> = members
+        .iter()
+        .map(|member| Box::pin(work(member)))
+        .collect();
+    let ended: Vec<_> = futures::stream::iter(work)
+        .buffer_unordered(job.run.options.members.max(1))
+        .collect()
+        .await;
+    ended.into_iter().collect()
+}
+
+fn shared_directory(job: &Job<'_>) -> PathBuf {
+    job.run
+        .kitchen
+        .project
+        .kitchen()
+        .join("clusters")
+        .join(job.task.subject.name())
+}
+
+fn knowledge(job: &Job<'_>) -> Result<Knowledge, Failure> {
+    let (directory, mut knowledge) = (
+        shared_directory(job),
+        Knowledge {
+            steps: job.ledger.steps(),
+            ..Knowledge::default()
+        },
+    );
+    for file in lookup::files_in(&directory, |name| name.ends_with(".json"))? {
+        knowledge.shared.insert(
+            lookup::shown(&file, &directory).into(),
+            std::fs::read_to_string(&file)?,
+        );
+    }
+    Ok(knowledge)
+}

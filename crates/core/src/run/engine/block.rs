@@ -1,0 +1,365 @@
+//! Blocks: steps at once, in turn, beside each other, member after member.
+
+use futures::StreamExt;
+use futures::future::join_all;
+use futures::stream::FuturesOrdered;
+use tokio_util::sync::CancellationToken;
+
+use super::node::RunNode;
+use super::rollout::rolling;
+use super::scope::{Enough, Scope};
+use crate::event::{Cause, Failure, Outcome};
+use crate::matrix::{Action, Block, Shape, Step, StepNode};
+use crate::plan::title;
+
+/// The steps of a block, each under the number that it has in the block as it is written.
+pub(crate) async fn run_block(
+    run: &impl RunNode,
+    block: &Block,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let children = block.shape.children().enumerate();
+    let scopes: Vec<Scope> = children
+        .map(|(index, _)| scope.at(block.number(index)))
+        .collect();
+    match &block.shape {
+        Shape::Concurrent(steps) => {
+            let steps = steps.iter().zip(&scopes);
+            let steps: Vec<_> = steps
+                .map(|(node, scope)| async move { run.node(node, scope).await })
+                .collect();
+            concurrent(run, steps).await
+        }
+        Shape::Sequence(steps) => sequence(run, steps, &scopes, scope).await,
+        Shape::During { beside, steps } => {
+            let (aside, main) = scopes.split_at(beside.len());
+            during(run, (beside, aside), (steps, main), scope).await
+        }
+        Shape::Rolling { turns, back, rules } => rolling(run, turns, back, rules, &scopes).await,
+    }
+}
+
+/// No step waits for another one. But it begins only when its events have room: thousands of steps
+/// that wait for a slow reader would need memory, and gain nothing.
+pub(crate) async fn concurrent(
+    run: &impl RunNode,
+    steps: Vec<impl Future<Output = Outcome>>,
+) -> Result<(), Failure> {
+    let (mut running, mut ended) = (FuturesOrdered::new(), Vec::new());
+    for step in steps {
+        running.push_back(step);
+        let mut room = run.room();
+        loop {
+            tokio::select! {
+                biased;
+                Some(outcome) = running.next() => ended.push(outcome),
+                () = &mut room => break,
+            }
+        }
+    }
+    ended.extend(running.collect::<Vec<_>>().await);
+    first_failure(ended)
+}
+
+/// One after another, each within its own of `scopes`, until `whole` is cancelled.
+async fn sequence(
+    run: &impl RunNode,
+    steps: &[StepNode],
+    scopes: &[Scope],
+    whole: &Scope,
+) -> Result<(), Failure> {
+    for (node, scope) in steps.iter().zip(scopes) {
+        if let Outcome::Failed(failure) = run.node(node, scope).await {
+            return Err(failure);
+        }
+        if whole.cancel.is_cancelled() {
+            return Err(Failure::interrupted());
+        }
+    }
+    Ok(())
+}
+
+/// `beside` runs until the steps have ended; where it fails, they are ended too. The steps begin once
+/// the faults beside them are in force.
+async fn during(
+    run: &impl RunNode,
+    (beside, aside): (&[StepNode], &[Scope]),
+    (steps, scopes): (&[StepNode], &[Scope]),
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let enough = Enough::default();
+    let mut main = scope.clone();
+    main.cancel = scope.cancel.child_token();
+    let stop: &CancellationToken = &main.cancel;
+    let scopes: Vec<Scope> = scopes
+        .iter()
+        .map(|scope| Scope {
+            cancel: stop.clone(),
+            ..scope.clone()
+        })
+        .collect();
+    let sides: Vec<Side<'_>> = beside.iter().map(Side::new).collect();
+    let side_scopes = aside;
+    let aside = sides.iter().zip(aside).map(|(side, scope)| {
+        let inner = Scope {
+            enough: Some(enough.clone()),
+            in_force: Some(side.in_force.clone()),
+            ..scope.clone()
+        };
+        async move {
+            let ended = run.node(side.node, &inner).await;
+            side.in_force.cancel();
+            if matches!(ended, Outcome::Failed(_)) {
+                stop.cancel();
+            }
+            ended
+        }
+    });
+    let aside: Vec<_> = aside.collect();
+    let steps = async {
+        for side in sides.iter().filter(|side| is_awaited(side.node)) {
+            side.in_force.cancelled().await;
+            // This block may run beside steps itself.
+            if side.node.has(&sets_fault) {
+                scope.fault_is_set();
+            }
+        }
+        let ended = sequence(run, steps, &scopes, &main).await;
+        let mut ended = ended.and_then(|()| sides.iter().try_for_each(Side::was_in_time));
+        // Heartbeats and workloads must see the recovery, so the faults end before they do.
+        if ended.is_ok() && beside.iter().any(|node| node.has(&is_watcher)) {
+            ended = run.end_faults(side_scopes, scope).await;
+        }
+        if ended.is_err() {
+            enough.failed.cancel();
+        }
+        enough.over.cancel();
+        ended
+    };
+    let (aside, steps) = tokio::join!(join_all(aside), steps);
+    let undone = run.end_faults(side_scopes, scope).await;
+    match (first_failure(aside), steps) {
+        // The steps were ended because the other side had failed.
+        (Err(failure), Err(ended)) if ended.cause == Cause::Interrupted => Err(failure),
+        (Err(aside), Err(steps)) => Err(steps.or_worse(aside)),
+        (aside, steps) => steps.and(aside).and(undone),
+    }
+}
+
+/// A step or block in `during`.
+struct Side<'a> {
+    node: &'a StepNode,
+    /// Cancelled when its first fault is set, or when it has ended.
+    in_force: CancellationToken,
+}
+
+impl<'a> Side<'a> {
+    fn new(node: &'a StepNode) -> Self {
+        Self {
+            node,
+            in_force: CancellationToken::new(),
+        }
+    }
+
+    /// Fails where it has faults and has set none so far.
+    fn was_in_time(&self) -> Result<(), Failure> {
+        if self.in_force.is_cancelled() || !self.node.has(&sets_fault) {
+            return Ok(());
+        }
+        let message = format!("the steps ended before `{}` set a fault", title(self.node));
+        Err(Failure::new(Cause::Verify, message)
+            .hint("Let the steps take longer, or put the fault first: the steps then wait for it."))
+    }
+}
+
+fn is_watcher(step: &Step) -> bool {
+    matches!(step.action, Action::Heartbeat(_) | Action::Workload(_))
+}
+
+fn sets_fault(step: &Step) -> bool {
+    matches!(step.action, Action::Fault { .. } | Action::Chaos(_))
+}
+
+/// Whether it begins with a fault or a workload.
+fn is_awaited(node: &StepNode) -> bool {
+    match node {
+        StepNode::Step(step) => sets_fault(step) || matches!(step.action, Action::Workload(_)),
+        StepNode::Block(block) => match &block.shape {
+            Shape::Concurrent(steps) => steps.iter().any(is_awaited),
+            shape => shape.children().next().is_some_and(is_awaited),
+        },
+    }
+}
+
+fn first_failure(ended: Vec<Outcome>) -> Result<(), Failure> {
+    let failed = ended.into_iter().filter_map(|outcome| match outcome {
+        Outcome::Failed(failure) => Some(failure),
+        _ => None,
+    });
+    failed.reduce(Failure::or_worse).map_or(Ok(()), Err)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Mutex;
+
+    use futures::FutureExt;
+
+    use futures::future::BoxFuture;
+
+    use super::*;
+    use crate::matrix::{Matrix, NoPlugins};
+
+    /// Runs steps that do nothing but end: one of them with a failure, one only when it is cancelled,
+    /// and those beside others when these have ended.
+    #[derive(Default)]
+    struct Fake {
+        fails: &'static str,
+        endless: &'static str,
+        /// Whether the reader of events has room only while no step runs.
+        is_read_slowly: bool,
+        /// What began, and how many steps ran at once at most.
+        began: Mutex<Vec<String>>,
+        running: Mutex<(usize, usize)>,
+    }
+
+    impl RunNode for Fake {
+        fn end_faults<'a>(
+            &'a self,
+            _: &'a [Scope],
+            _: &'a Scope,
+        ) -> BoxFuture<'a, Result<(), Failure>> {
+            Box::pin(async { Ok(()) })
+        }
+
+        fn room(&self) -> BoxFuture<'_, ()> {
+            Box::pin(async {
+                while self.is_read_slowly && self.running.lock().unwrap().0 > 0 {
+                    tokio::task::yield_now().await;
+                }
+            })
+        }
+
+        fn in_service<'a>(
+            &'a self,
+            _: &'a [String],
+            _: usize,
+            _: &'a Scope,
+        ) -> BoxFuture<'a, Result<(), Failure>> {
+            Box::pin(async { Ok(()) })
+        }
+
+        fn node<'a>(&'a self, node: &'a StepNode, scope: &'a Scope) -> BoxFuture<'a, Outcome> {
+            async move {
+                let title = title(node);
+                self.began.lock().unwrap().push(title.clone());
+                {
+                    let (now, most) = &mut *self.running.lock().unwrap();
+                    *now += 1;
+                    *most = (*most).max(*now);
+                }
+                tokio::task::yield_now().await;
+                let outcome = if title == self.fails {
+                    Outcome::Failed(Failure::verdict(Cause::Verify, "no"))
+                } else if title == self.endless {
+                    scope.cancel.cancelled().await;
+                    Outcome::Failed(Failure::interrupted())
+                } else {
+                    if let Some(enough) = &scope.enough {
+                        enough.over.cancelled().await;
+                    }
+                    Outcome::Passed
+                };
+                self.running.lock().unwrap().0 -= 1;
+                outcome
+            }
+            .boxed()
+        }
+    }
+
+    /// Runs the block that is written as `text`; gives how it ended and what began.
+    async fn run(text: &str, fake: Fake) -> (Result<(), String>, Vec<String>, usize) {
+        let text = format!(
+            "platforms: [{{name: host}}]\nsuites: [{{name: a}}, {{name: b}}, {{name: c}}]\n\
+             multisuites: [{{name: all, steps: [{text}, converge a, converge b, converge c]}}]\n"
+        );
+        let config = crate::matrix::tests::load(&text).unwrap();
+        let matrix = Matrix::build(&config, &NoPlugins).unwrap();
+        let StepNode::Block(block) = &matrix.clusters[0].steps[0] else {
+            panic!("{text} has no block");
+        };
+        let ended = run_block(&fake, block, &Scope::new(&CancellationToken::new())).await;
+        let (_, most) = *fake.running.lock().unwrap();
+        let ended = ended.map_err(|failure| failure.message);
+        (ended, fake.began.into_inner().unwrap(), most)
+    }
+
+    fn failing(fails: &'static str) -> Fake {
+        Fake {
+            fails,
+            ..Fake::default()
+        }
+    }
+
+    #[tokio::test]
+    async fn steps_at_once_all_run_though_one_fails() {
+        let text = "{concurrent: [converge a, converge b, converge c]}";
+        let (ended, began, at_once) = run(text, failing("converge a")).await;
+        assert_eq!(ended, Err("no".into()));
+        assert_eq!((began.len(), at_once), (3, 3));
+    }
+
+    #[tokio::test]
+    async fn steps_do_not_pile_up_before_a_slow_reader() {
+        let text = "{concurrent: [converge a, converge b, converge c]}";
+        let fake = Fake {
+            is_read_slowly: true,
+            ..Fake::default()
+        };
+        let (ended, began, at_once) = run(text, fake).await;
+        assert_eq!((ended, began.len(), at_once), (Ok(()), 3, 1));
+    }
+
+    #[tokio::test]
+    async fn a_sequence_ends_with_its_first_failure() {
+        let text = "{steps: [converge a, converge b, converge c]}";
+        let (ended, began, at_once) = run(text, failing("converge b")).await;
+        assert_eq!(ended, Err("no".into()));
+        assert_eq!(
+            (began, at_once),
+            (vec!["converge a".into(), "converge b".into()], 1)
+        );
+    }
+
+    #[tokio::test]
+    async fn what_runs_beside_steps_ends_with_them() {
+        let text = "{during: converge a, steps: [converge b, converge c]}";
+        let (ended, began, _) = run(text, Fake::default()).await;
+        assert_eq!((ended, began.len()), (Ok(()), 3));
+    }
+
+    #[tokio::test]
+    async fn steps_are_cancelled_where_what_runs_beside_them_fails() {
+        let text = "{during: converge a, steps: [converge b, converge c]}";
+        let fake = Fake {
+            endless: "converge b",
+            ..failing("converge a")
+        };
+        let (ended, began, _) = run(text, fake).await;
+        assert_eq!(ended, Err("no".into()), "and not that it was interrupted");
+        assert_eq!(began, ["converge a", "converge b"]);
+    }
+
+    #[tokio::test]
+    async fn rolling_begins_no_turn_after_one_has_failed() {
+        // Each turn is a block with the name of its suite.
+        let text = "{rolling: {step: 'converge *', max_unavailable: 1}}";
+        let (ended, began, at_once) = run(text, failing("b")).await;
+        let message = "b: no; not begun any more: c";
+        assert_eq!(ended, Err(message.into()));
+        assert_eq!((began.len(), at_once), (2, 1));
+        let text = "{rolling: {step: 'converge *', max_unavailable: 2}}";
+        let (ended, began, at_once) = run(text, Fake::default()).await;
+        assert_eq!((ended, began.len(), at_once), (Ok(()), 3, 2));
+    }
+}

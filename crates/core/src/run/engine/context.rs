@@ -1,0 +1,162 @@
+//! What the kitchen passes to a plugin, and to the user's commands, with every call.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use banquet_sdk::{Context, Environment, Section, State};
+use banquet_sdk_tools::shell::Commands;
+use banquet_sdk_tools::shell::GATE_VARIABLE;
+
+use super::expression::has_expressions;
+use super::job::Job;
+use super::scope::Scope;
+use super::work::Work;
+use crate::event::{Cause, Failure};
+use crate::matrix::{Instance, Kind};
+use crate::plan;
+use crate::run::events::sink::Printed;
+use crate::run::members::workstation;
+
+/// The variable in which the user's commands find the name of the test directory.
+pub(crate) const TESTS_NAME: &str = "KITCHEN_TESTS_NAME";
+
+/// What a plugin of the instance is given.
+pub(crate) async fn context(
+    job: &Job<'_>,
+    work: &Work,
+    kind: Kind,
+    state: &State,
+    scope: &Scope,
+) -> Result<Context, Failure> {
+    let (instance, kitchen) = (&*work.instance, job.run.kitchen);
+    let known = job.members.known();
+    let section = section(job, work, kind, scope)?;
+    let mut cx = plan::context(&kitchen.project, instance, section, &job.run.id);
+    cx.after_crash = job.after_crash;
+    cx.debug = job.run.options.debug;
+    cx.peers = known.peers.clone();
+    cx.targets = known.targets.clone();
+    cx.tests_names.clone_from(&work.tests.names);
+    cx.take_first_directory();
+    cx.secrets = Arc::new(job.run.sink.secrets.clone());
+    let place = job.place(instance, scope);
+    cx.output = Arc::new(Printed::new(&job.run.sink, place, scope));
+    cx.deadline = scope.deadline;
+    cx.cancel = scope.cancel.clone();
+    if kind != Kind::Driver {
+        // Drivers run none of the user's code that asks for peers.
+        cx.environment.share(known.environment.clone());
+        scope.set_port_variables(&mut cx.environment);
+    }
+    cx.environment.insert(TESTS_NAME, cx.tests_name.as_str());
+    if job.run.options.gate {
+        cx.environment.insert(GATE_VARIABLE, "1");
+    }
+    let user = instance
+        .transport
+        .section
+        .values
+        .get("username")
+        .and_then(|it| it.as_str());
+    for (name, value) in [
+        ("KITCHEN_INSTANCE_HOSTNAME", state.str("hostname")),
+        ("KITCHEN_USERNAME", state.str("username").or(user)),
+    ] {
+        if let Some(value) = value {
+            cx.environment.insert(name, value);
+        }
+    }
+    if kind != Kind::Transport {
+        let transport = kitchen.registry.transport(&instance.transport.name).ok();
+        cx.transport = transport.map(|it| (it.clone(), instance.transport.section.shared()));
+    }
+    if kind == Kind::Driver {
+        cx.environment.extend(known.hosts_variable());
+        return Ok(cx);
+    }
+    if kind != Kind::Transport {
+        name_peers_file(job, instance, &mut cx);
+    }
+    if let Ok(driver) = kitchen.registry.driver(&instance.driver.name) {
+        if instance.is_workstation(&*driver) {
+            keep_apart(job, &mut cx, kind, instance)?;
+        }
+        let own = plan::context(
+            &kitchen.project,
+            instance,
+            instance.driver.section.shared(),
+            &job.run.id,
+        );
+        cx.local_prefix = match driver.local_prefix(&own, state).await {
+            Ok(prefix) => prefix,
+            // Where the machine is not there yet, nothing leads to it.
+            Err(_) if state.str("last_action").is_none() => Vec::new(),
+            Err(error) => return Err(Failure::of(Cause::Infrastructure, error)),
+        };
+    }
+    Ok(cx)
+}
+
+/// Keeps files of the plugin apart from those of other users of the workstation.
+fn keep_apart(
+    job: &Job<'_>,
+    cx: &mut Context,
+    kind: Kind,
+    instance: &Instance,
+) -> Result<(), Failure> {
+    let (registry, name) = (&job.run.kitchen.registry, &instance.plugin(kind).name);
+    let plugin = match kind {
+        Kind::Provisioner => registry.provisioner(name).map(|it| it.info()),
+        Kind::Verifier => registry.verifier(name).map(|it| it.info()),
+        _ => return Ok(()),
+    };
+    match plugin {
+        Ok(plugin) => workstation::place(cx, kind, &plugin, &job.run.kitchen.environment),
+        // Whoever uses it says so.
+        Err(_) => Ok(()),
+    }
+}
+
+fn section(job: &Job<'_>, work: &Work, kind: Kind, scope: &Scope) -> Result<Arc<Section>, Failure> {
+    let section: &Arc<Section> = &work.instance.plugin(kind).section;
+    let user_code = matches!(kind, Kind::Provisioner | Kind::Verifier);
+    // A project without clusters has no expressions, unless an instance names one of its ports.
+    let is_enabled = job.run.kitchen.expressions || !job.members.named_ports.0.is_empty();
+    if !is_enabled || !user_code || !has_expressions(section) {
+        return Ok(section.clone());
+    }
+    job.expressions(Some(&work.instance), work.rolling)
+        .with_ports(scope)
+        .section(section, &work.overrides)
+}
+
+/// What a command on the member of `work` is given: `exec`, `wait` and heartbeats give it the
+/// variables of this context.
+pub(crate) async fn on_member(
+    job: &Job<'_>,
+    work: &Work,
+    state: &State,
+    scope: &Scope,
+) -> Result<Context, Failure> {
+    let mut cx = context(job, work, Kind::Transport, state, scope).await?;
+    name_peers_file(job, &work.instance, &mut cx);
+    Ok(cx)
+}
+
+/// Says where the list of peers is on the member.
+pub(crate) fn name_peers_file(job: &Job<'_>, instance: &Instance, cx: &mut Context) {
+    if !job.is_workstation(instance) {
+        cx.environment
+            .insert("KITCHEN_PEERS_FILE", cx.shell().peers_file());
+    }
+}
+
+/// The variables of a command of the workstation that is no member's.
+pub(crate) fn on_workstation(job: &Job<'_>) -> Environment {
+    let cluster = job.task.subject.name().to_owned();
+    let mut own = BTreeMap::from([("KITCHEN_CLUSTER".to_owned(), cluster)]);
+    if job.run.options.gate {
+        own.insert(GATE_VARIABLE.into(), "1".into());
+    }
+    Environment::new(job.members.known().environment.clone(), own)
+}

@@ -1,0 +1,380 @@
+//! What is done next on one subject: item after item, then the cleanup.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use futures::{FutureExt, StreamExt};
+use tokio::time::Instant;
+
+use super::infrastructure::{blame_infrastructure, check_infrastructure};
+use super::job::Job;
+use super::node::RunNode;
+use super::scope::Scope;
+use super::work::Work;
+use crate::event::{Cause, Failure, Outcome};
+use crate::matrix::{Action, Instance, StepNode};
+use crate::plan::{Command, DestroyPolicy, Item, Subject, inputs, title};
+use crate::run::actions::action::action;
+use crate::run::actions::collect;
+use crate::run::actions::destroy::dissolve;
+use crate::run::actions::gossip::{gossip, late_gossip};
+use crate::run::actions::snapshot;
+use crate::run::events::summary::StepSummary;
+use crate::run::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier};
+use crate::run::reuse::freshness;
+use crate::run::reuse::stages::{Reuse, replay};
+use crate::state::Ended;
+use crate::verdict::rules;
+
+/// Does the work of one job.
+pub(crate) struct Executor<'a> {
+    job: Arc<Job<'a>>,
+    /// Those that have ended, in order.
+    steps: Vec<StepSummary>,
+    /// The index of the item of the task that began last.
+    last_item: usize,
+}
+
+impl<'a> Executor<'a> {
+    pub fn new(job: Arc<Job<'a>>) -> Self {
+        Self {
+            job,
+            steps: Vec::new(),
+            last_item: 0,
+        }
+    }
+
+    /// What an earlier run broke is undone, then all items are done, then what they broke is
+    /// undone, or all is destroyed.
+    pub async fn run(mut self) -> (Outcome, Vec<StepSummary>) {
+        let (run, task) = (self.job.run, self.job.task);
+        if let Err(failure) = snapshot::recover(&self.job).await {
+            self.job
+                .warn(&format!("half a snapshot stays: {}", failure.message))
+                .await;
+        }
+        let undone = if task.begins_anew() || run.command == Command::Restore {
+            Ok(false)
+        } else {
+            undo_earlier(&self.job).await
+        };
+        let heals = undone.is_ok();
+        let mut ended = match undone {
+            Ok(_) if self.needs_test() && !task.checks() => Err(self.no_test()),
+            Ok(undone) => self.items(&Scope::new(&run.stop.soon), undone).await,
+            Err(failure) => Err(failure),
+        };
+        // Steps can pass because a machine is gone, so a pass needs intact infrastructure too.
+        ended = match ended {
+            _ if run.command == Command::Destroy => ended,
+            Ok(()) => check_infrastructure(&self.job, None).boxed().await,
+            failed => blame_infrastructure(&self.job, None, failed).await,
+        };
+        if ended.is_ok() && self.lacks_verdict() {
+            ended = self.without_test().await;
+        }
+        if ended.is_ok() {
+            ended = self.judge().await;
+        }
+        self.remember_inputs(&ended).await;
+        let ended = self.clean_up(ended, heals).await;
+        let outcome = match ended {
+            Ok(()) => Outcome::Passed,
+            Err(failure) => Outcome::Failed(failure),
+        };
+        (outcome, self.steps)
+    }
+
+    /// Reports the weak passes that the observations show. In a gate they fail the task.
+    async fn judge(&self) -> Result<(), Failure> {
+        let (job, run) = (&self.job, self.job.run);
+        let judgement = rules::judge(job.task, &job.recorder.take_evidence(), run.options.gate);
+        run.sink
+            .report_weak_passes(job.task.subject.name(), &judgement.warnings)
+            .await;
+        judgement.failure.map_or(Ok(()), Err)
+    }
+
+    /// Stores what a later `--resume` or `--reuse` must know about this test.
+    async fn remember_inputs(&self, ended: &Result<(), Failure>) {
+        let job = &self.job;
+        let Some(cleanup) = job
+            .task
+            .cleanup
+            .filter(|_| !job.run.stop.now.is_cancelled())
+        else {
+            return;
+        };
+        let keeps_machines = cleanup == DestroyPolicy::Never
+            || (cleanup == DestroyPolicy::Passing && ended.is_err());
+        let passed = self.steps.iter().filter(|it| {
+            keeps_machines && !matches!(it.outcome, Outcome::Failed(_) | Outcome::Partly(_))
+        });
+        let passed: Vec<_> = passed.map(|it| it.number).collect();
+        let stored = freshness::store_resume_inputs(job, &passed)
+            .and_then(|()| freshness::store_result_for_reuse(job, ended, self.last_item));
+        if let Err(error) = stored {
+            job.warn(&format!(
+                "the inputs of the steps are not stored for the next run: {error}"
+            ))
+            .await;
+        }
+    }
+
+    /// Undoes faults, collects files, and destroys, each as far as it is asked for.
+    async fn clean_up(&self, mut ended: Result<(), Failure>, heals: bool) -> Result<(), Failure> {
+        let (job, run) = (&self.job, self.job.run);
+        let destroys = |passed| {
+            job.task.cleanup.is_some_and(|it| {
+                it == DestroyPolicy::Always || (it == DestroyPolicy::Passing && passed)
+            })
+        };
+        let collects = matches!(
+            run.command,
+            Command::Test | Command::Converge | Command::Verify
+        ) && !run.stop.soon.is_cancelled();
+        let sources = if collects {
+            collect::sources(job, ended.is_ok())
+        } else {
+            Vec::new()
+        };
+        // What a command has broken may outlive `destroy`, and a member that is off gives no files.
+        let has_commands = job
+            .ledger
+            .broken()
+            .iter()
+            .any(|it| it.what.site().is_some());
+        if heals && (!destroys(ended.is_ok()) || has_commands || !sources.is_empty()) {
+            let undone = undo_all(job).await;
+            if let (Err(_), Err(failure)) = (&ended, &undone) {
+                job.warn(&format!("{}. {}", failure.message, failure.hints.join(" ")))
+                    .await;
+            }
+            ended = ended.and(undone);
+        }
+        collect::collect(job, sources).boxed().await;
+        if destroys(ended.is_ok()) {
+            ended = ended.and(job.marks().touch().map_err(Failure::from));
+            ended = ended.and(
+                all(
+                    job,
+                    &Action::Destroy,
+                    job.task.subject.members(),
+                    &Scope::new(&run.stop.now),
+                )
+                .await,
+            );
+        }
+        ended
+    }
+
+    /// Whether the command asks for a verdict and nothing has given one.
+    fn lacks_verdict(&self) -> bool {
+        let asks = matches!(self.job.run.command, Command::Test | Command::Verify);
+        asks && !self.job.has_tested()
+    }
+
+    /// Whether a run without a test fails.
+    fn needs_test(&self) -> bool {
+        self.lacks_verdict() && self.job.run.options.require_tests
+    }
+
+    /// A run that tested nothing: a failure where a test is required, else a warning, which each
+    /// verify that ran no test has given by itself.
+    async fn without_test(&self) -> Result<(), Failure> {
+        if self.needs_test() {
+            return Err(self.no_test());
+        }
+        // A plan of `verify` warns of it beforehand.
+        if !self.job.task.checks() && self.job.run.command == Command::Test {
+            self.job.warn(&self.no_test().message).await;
+        }
+        Ok(())
+    }
+
+    fn no_test(&self) -> Failure {
+        let why = if self.job.task.checks() {
+            "every one was skipped"
+        } else {
+            "nothing that it does verifies, runs a command, waits or asks a heartbeat"
+        };
+        let name = self.job.task.subject.name();
+        Failure::new(Cause::Verify, format!("{name}: no test was run: {why}"))
+            .hint("`kitchen plan` shows its steps; a test is required by `--require-tests`.")
+    }
+
+    /// All items; `undone`: something was broken, and is not any more.
+    async fn items(&mut self, scope: &Scope, undone: bool) -> Result<(), Failure> {
+        let task = self.job.task;
+        let cluster = matches!(task.subject, Subject::Cluster(_));
+        if cluster && self.job.run.command == Command::Test {
+            let first = task.items.iter().find_map(|item| match item {
+                Item::Step { number, .. } => Some(*number),
+                _ => None,
+            });
+            if task.resumes {
+                freshness::find_changed_inputs(&self.job, first.unwrap_or(usize::MAX));
+            }
+            self.job.ledger.begin_with(first)?;
+        }
+        if task.reuse {
+            return self.reusing(scope).boxed().await;
+        }
+        let looks = matches!(self.job.run.command, Command::Heal | Command::Snapshot);
+        if !looks {
+            self.job.marks().touch()?;
+        }
+        self.each(0..task.items.len(), scope, undone).await
+    }
+
+    /// Reports the stages that are still valid, and runs the others.
+    async fn reusing(&mut self, scope: &Scope) -> Result<(), Failure> {
+        let (task, mut reuse) = (self.job.task, Reuse::begin(&self.job, scope).await?);
+        for (index, stage) in reuse.stages.clone().into_iter().enumerate() {
+            let items = &task.items[stage.items.clone()];
+            let Some(done) = reuse.point.stages.get(index) else {
+                reuse.before(&self.job, index).await?;
+                self.each(stage.items, scope, false).await?;
+                reuse.after(&self.job, index, scope).await?;
+                continue;
+            };
+            if let [Item::Step { number, node }] = items {
+                let duration = replay(&self.job, node, done, &scope.at(*number)).await;
+                self.ended(*number, node, Outcome::Reused(done.at), duration)?;
+            } else if let Some(node) = &stage.node {
+                replay(&self.job, node, done, scope).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn each(
+        &mut self,
+        items: Range<usize>,
+        scope: &Scope,
+        undone: bool,
+    ) -> Result<(), Failure> {
+        for index in items {
+            let item = &self.job.task.items[index];
+            self.last_item = index;
+            if scope.cancel.is_cancelled() {
+                return Err(Failure::interrupted());
+            }
+            match item {
+                Item::Gossip(members) => gossip(&self.job, members, scope).await?,
+                Item::All { action, members } => all(&self.job, action, members, scope).await?,
+                Item::LateGossip => late_gossip(&self.job, scope).await?,
+                Item::Snapshot(name) => drop(snapshot::save(&self.job, name, scope).boxed().await?),
+                Item::Restore(name) => {
+                    snapshot::restore_step(&self.job, name, scope)
+                        .boxed()
+                        .await?;
+                }
+                Item::Heal if undone => {}
+                Item::Heal => nothing_to_heal(&self.job).await,
+                Item::Step { number, node } => self.step(*number, node, scope).await?,
+            }
+        }
+        Ok(())
+    }
+
+    /// A numbered step, and a note of how it ended.
+    async fn step(&mut self, number: usize, node: &StepNode, scope: &Scope) -> Result<(), Failure> {
+        let started = Instant::now();
+        let outcome = self.job.node(node, &scope.at(number)).await;
+        self.ended(number, node, outcome, started.elapsed())
+    }
+
+    fn ended(
+        &mut self,
+        number: usize,
+        node: &StepNode,
+        outcome: Outcome,
+        duration: std::time::Duration,
+    ) -> Result<(), Failure> {
+        self.steps.push(StepSummary {
+            number,
+            title: title(node),
+            outcome: outcome.clone(),
+            duration,
+        });
+        self.note(number, node, &outcome)?;
+        match outcome {
+            Outcome::Failed(failure) => Err(failure),
+            _ => Ok(()),
+        }
+    }
+
+    /// Notes how a step ended, for `--resume`. A step that ran in part has not passed by that, and
+    /// what was known of it before still holds.
+    fn note(&self, number: usize, node: &StepNode, outcome: &Outcome) -> Result<(), Failure> {
+        let secrets = &self.job.run.sink.secrets;
+        let error = match outcome {
+            Outcome::Partly(_) => return Ok(()),
+            Outcome::Failed(failure) => Some(secrets.mask(&failure.message).into_owned()),
+            _ => None,
+        };
+        let cluster = self.job.task.cluster.as_ref();
+        Ok(self.job.ledger.step_ended(Ended {
+            number,
+            title: title(node),
+            passed: error.is_none(),
+            inputs: cluster.map(|it| inputs(node, it)).unwrap_or_default(),
+            error,
+        })?)
+    }
+}
+
+/// One action on several members at once, up to the limit; all get their turn.
+async fn all(
+    job: &Job<'_>,
+    what: &Action,
+    members: &[Arc<Instance>],
+    scope: &Scope,
+) -> Result<(), Failure> {
+    if matches!(what, Action::Create | Action::Destroy) {
+        let noted = job.ledger.set_all_heard(false);
+        // What is removed needs no note; a full disk must not keep it.
+        if *what == Action::Create {
+            noted?;
+        }
+    }
+    let work = members
+        .iter()
+        .enumerate()
+        .map(|(index, instance)| async move {
+            let ended = match job.members.member(instance) {
+                Ok(member) => {
+                    // A machine goes as it came.
+                    let made = member.as_made(&job.run.kitchen.registry);
+                    let made = made.filter(|_| *what == Action::Destroy);
+                    let instance = made.as_ref().unwrap_or(instance);
+                    let work = Work::of(what.clone(), instance, job.task);
+                    // Boxed, so that a member that waits for its turn needs little memory.
+                    Box::pin(action(job, member, &work, scope)).await
+                }
+                Err(failure) => Err(failure),
+            };
+            (index, ended)
+        });
+    let work: Vec<_> = work.collect();
+    let mut failures = Vec::new();
+    let at_once = job.run.options.members.max(1);
+    let mut running = futures::stream::iter(work).buffer_unordered(at_once);
+    while let Some((index, ended)) = running.next().await {
+        if let Err(failure) = ended {
+            failures.push((index, failure));
+        }
+    }
+    drop(running);
+    failures.sort_by_key(|(index, _)| *index);
+    job.look_around();
+    match failures.into_iter().next() {
+        Some((_, failure)) => Err(failure),
+        None if *what == Action::Destroy => {
+            dissolve(job, scope).await?;
+            none_outlives(job, members)
+        }
+        None => Ok(()),
+    }
+}

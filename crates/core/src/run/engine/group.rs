@@ -1,0 +1,168 @@
+//! Runs a step with several members: chooses them, runs them at the same time, and collects those
+//! whose plugin works on all of them at once into batches.
+
+use std::collections::{BTreeMap, HashSet};
+use std::time::Duration;
+
+use banquet_sdk_tools::cleanup;
+use futures::future::{BoxFuture, join_all};
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use tokio::sync::mpsc;
+
+use super::block::concurrent;
+use super::job::Job;
+use super::node::RunNode;
+use super::scope::Scope;
+use super::seat::{Message, ReplySender, Request, Seat};
+use crate::event::{EventKind, Failure, Outcome};
+use crate::matrix::{Block, Step, StepGroup, StepNode};
+use crate::plan::title;
+use crate::run::actions::batch::run_batch;
+use crate::run::fault::choose_groups;
+
+/// Runs `block`, which has one step for each member of `group`.
+pub(crate) async fn run_group(
+    job: &Job<'_>,
+    block: &Block,
+    group: &StepGroup,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let chosen = choose_suites(job, block, group, scope).await?;
+    let (sender, receiver) = mpsc::unbounded_channel();
+    let mut children = Vec::new();
+    for (index, node) in block.shape.children().enumerate() {
+        let mut inner = scope.at(block.number(index));
+        let suite = step_of(node).and_then(|step| step.suite.as_ref());
+        if chosen
+            .as_ref()
+            .zip(suite)
+            .is_some_and(|(all, suite)| !all.contains(suite))
+        {
+            report_skipped(job, node, &inner).await;
+            continue;
+        }
+        let (index, sender) = (children.len(), sender.clone());
+        inner.seat = Some(Seat { index, sender });
+        children.push((node, inner));
+    }
+    let members = children.iter().map(|(node, inner)| {
+        async move {
+            let outcome = job.node(node, inner).await;
+            inner.leave_batch();
+            outcome
+        }
+        .boxed()
+    });
+    let members: Vec<BoxFuture<'_, Outcome>> = members.collect();
+    let result = tokio::select! {
+        result = concurrent(job, members) => result,
+        () = collect_batches(job, children.len(), receiver, scope) => Err(Failure::interrupted()),
+    };
+    // A batch that was dropped may still be ending its commands.
+    cleanup::settled().await;
+    result
+}
+
+fn step_of(node: &StepNode) -> Option<&Step> {
+    match node {
+        StepNode::Step(step) => Some(step),
+        StepNode::Block(_) => None,
+    }
+}
+
+/// The suites that a choice at run time takes; `None` if the step has no such choice.
+async fn choose_suites(
+    job: &Job<'_>,
+    block: &Block,
+    group: &StepGroup,
+    scope: &Scope,
+) -> Result<Option<HashSet<String>>, Failure> {
+    let first = block.shape.children().find_map(step_of);
+    let Some(first) = first.filter(|_| !group.choices.is_empty()) else {
+        return Ok(None);
+    };
+    let whole = Step {
+        text: group.text.clone(),
+        choices: vec![group.choices.clone()],
+        ..first.clone()
+    };
+    let members = choose_groups(job, &whole, scope).await?.concat();
+    Ok(Some(
+        members.iter().map(|it| it.instance.suite.clone()).collect(),
+    ))
+}
+
+async fn report_skipped(job: &Job<'_>, node: &StepNode, scope: &Scope) {
+    let place = job.place_of_node(node, scope);
+    job.send(EventKind::StepStarted {
+        place: place.clone(),
+        title: title(node),
+        attempt: 1,
+    })
+    .await;
+    job.send(EventKind::StepFinished {
+        place,
+        title: title(node),
+        attempts: 1,
+        outcome: Outcome::Skipped("the member was not chosen".into()),
+        duration: Duration::ZERO,
+    })
+    .await;
+}
+
+/// Starts the batches whenever all members that have not left are ready.
+async fn collect_batches(
+    job: &Job<'_>,
+    count: usize,
+    mut receiver: mpsc::UnboundedReceiver<(usize, Message)>,
+    scope: &Scope,
+) {
+    let mut expected: HashSet<usize> = (0..count).collect();
+    let mut ready: BTreeMap<usize, (Request, ReplySender)> = BTreeMap::new();
+    let mut running = FuturesUnordered::new();
+    loop {
+        let received = tokio::select! {
+            received = receiver.recv() => received,
+            Some(()) = running.next() => continue,
+        };
+        match received {
+            None => return,
+            Some((index, Message::Left)) => drop(expected.remove(&index)),
+            Some((index, Message::Ready(request, reply))) => {
+                expected.insert(index);
+                ready.insert(index, (*request, reply));
+            }
+        }
+        ready.retain(|_, (_, reply)| !reply.is_closed());
+        if ready.len() < expected.len() {
+            continue;
+        }
+        let mut by_plugin: BTreeMap<String, Vec<_>> = BTreeMap::new();
+        for (request, reply) in std::mem::take(&mut ready).into_values() {
+            let name = request.instance.plugin(request.kind).name.clone();
+            by_plugin.entry(name).or_default().push((request, reply));
+        }
+        for batch in by_plugin.into_values() {
+            running.push(answer_batch(job, batch, scope));
+        }
+    }
+}
+
+/// Runs one batch, unless all of its members stop waiting first.
+async fn answer_batch(job: &Job<'_>, batch: Vec<(Request, ReplySender)>, scope: &Scope) {
+    let (requests, mut senders): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
+    let abandoned: Vec<_> = senders.iter_mut().map(ReplySender::closed).collect();
+    let result = tokio::select! {
+        result = run_batch(job, requests, scope) => result,
+        _ = join_all(abandoned) => return,
+    };
+    let replies: Vec<_> = match result {
+        Ok(replies) => replies.into_iter().map(Ok).collect(),
+        Err(failure) => senders.iter().map(|_| Err(failure.clone())).collect(),
+    };
+    for (sender, reply) in senders.into_iter().zip(replies) {
+        // The member may have reached its time limit.
+        let _ = sender.send(reply);
+    }
+}

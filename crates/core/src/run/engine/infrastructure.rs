@@ -1,0 +1,97 @@
+//! Asks the drivers whether their infrastructure broke, before a result is attributed to the test.
+
+use std::collections::HashSet;
+use std::time::Duration;
+
+use banquet_sdk::ErrorKind;
+
+use super::job::Job;
+use crate::event::{Cause, Failure};
+use crate::plan;
+use crate::run::members::member::Member;
+
+const WATCH_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Fails if the infrastructure of `member` was interrupted. Without a member, it asks for one
+/// member of each driver, so the cost does not grow with the cluster.
+pub(crate) async fn check_infrastructure(
+    job: &Job<'_>,
+    member: Option<&Member>,
+) -> Result<(), Failure> {
+    if let Some(member) = member {
+        return check_member(job, member).await;
+    }
+    let mut drivers = HashSet::new();
+    for member in job.members.iter() {
+        let driver = member.instance.driver.name.as_str();
+        if !drivers.contains(driver) && member.is_known() {
+            drivers.insert(driver);
+            check_member(job, member).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn check_member(job: &Job<'_>, member: &Member) -> Result<(), Failure> {
+    let Ok(driver) = job.driver_of(member) else {
+        return Ok(());
+    };
+    let (project, instance) = (&job.run.kitchen.project, &member.instance);
+    let section = instance.driver.section.shared();
+    let mut cx = plan::context(project, instance, section, &job.run.id);
+    cx.cancel = job.run.stop.soon.clone();
+    match driver.check_infrastructure(&cx, &member.state()).await {
+        Err(error) if error.kind != ErrorKind::Cancelled => Err(error.into()),
+        _ => Ok(()),
+    }
+}
+
+/// Replaces a failure by the interruption of the infrastructure, if there was one. That is never a
+/// verdict, so `expect_failure` does not accept it.
+pub(crate) async fn blame_infrastructure(
+    job: &Job<'_>,
+    member: Option<&Member>,
+    result: Result<(), Failure>,
+) -> Result<(), Failure> {
+    let failure = match result {
+        Err(failure) if failure.may_pass() => failure,
+        other => return other,
+    };
+    // Boxed, because every running step has room for this future.
+    let Err(interruption) = Box::pin(check_infrastructure(job, member)).await else {
+        return Err(failure);
+    };
+    Err(match failure.cause {
+        Cause::Infrastructure if failure.message.contains(&interruption.message) => {
+            failure.with_verdict(false)
+        }
+        Cause::Infrastructure | Cause::Timeout => {
+            interruption.hint(format!("The failure was: {}", failure.message))
+        }
+        _ => interruption,
+    })
+}
+
+/// Ends `work` early if the infrastructure is interrupted. For steps that would otherwise go on
+/// until their time limit.
+pub(crate) async fn until_interruption(
+    job: &Job<'_>,
+    member: Option<&Member>,
+    work: impl Future<Output = Result<(), Failure>>,
+) -> Result<(), Failure> {
+    let watching = async {
+        loop {
+            tokio::time::sleep(WATCH_INTERVAL).await;
+            if let Err(interruption) = Box::pin(check_infrastructure(job, member)).await {
+                return interruption;
+            }
+        }
+    };
+    let interruption = tokio::select! {
+        biased;
+        result = work => return result,
+        interruption = watching => interruption,
+    };
+    banquet_sdk_tools::cleanup::settled().await;
+    Err(interruption)
+}

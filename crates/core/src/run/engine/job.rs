@@ -1,0 +1,336 @@
+//! What the work on one subject has at hand: its members, their faults, and the way out for events.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use banquet_sdk::{Driver, Target};
+
+use super::expression::{Expressions, Own};
+use super::scope::Scope;
+use crate::event::{Cause, EventKind, Failure, Outcome, Place};
+use crate::expression::Names;
+use crate::matrix::{Action, Instance, Step, StepNode};
+use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
+use crate::reuse::Marks;
+use crate::run::actions::baselines::Baselines;
+use crate::run::fault::address_book::AddressBook;
+use crate::run::fault::ledger::Ledger;
+use crate::run::kitchen::Run;
+use crate::run::members::member::Member;
+use crate::run::members::ports::table::PortTable;
+use crate::run::members::roster::Members;
+use crate::run::observers::clock::Clock;
+use crate::run::observers::log_marks::LogMarks;
+use crate::run::observers::recorder::Recorder;
+use crate::run::reuse::journal::Journal;
+use crate::state::{ClusterRecord, Damage, Error, Lock, Project};
+
+/// Why something was ended that did not fail itself.
+pub(crate) const BESIDE: &str = "ended with what ran beside it";
+
+/// The work on one subject.
+pub(crate) struct Job<'a> {
+    pub run: &'a Run<'a>,
+    pub task: &'a Task,
+    /// Whether the last command on the subject was killed.
+    pub after_crash: bool,
+    /// Whether `.kitchen` knows of no earlier command on the subject.
+    pub is_first: bool,
+    /// Machines of the subject's cluster, else the instance alone.
+    pub members: Members,
+    /// Those whose machines were not made as the configuration has them now, as they were made.
+    pub made_otherwise: Vec<Arc<Instance>>,
+    pub ledger: Ledger,
+    pub addresses: AddressBook,
+    pub journal: Journal,
+    pub clock: Clock,
+    pub recorder: Recorder,
+    pub log_marks: LogMarks,
+    pub baselines: Baselines,
+    pub ports: PortTable,
+    /// Names of the snapshots that this run has saved or restored. No limit removes them now.
+    pub snapshots: tokio::sync::Mutex<Vec<String>>,
+    /// Steps that create or destroy a member share it. Telling the members about each other takes
+    /// it alone, so that it neither reaches a member that is going nor writes an outdated list.
+    pub membership: tokio::sync::RwLock<()>,
+    /// Whether anything has given a verdict.
+    tested: AtomicBool,
+}
+
+/// The machines of a task's cluster, else its instance alone; and with them those that it destroys
+/// and the configuration does not have any more, which are given apart as well.
+fn everybody(task: &Task) -> (Vec<&Arc<Instance>>, Vec<Arc<Instance>>) {
+    let configured = match &task.cluster {
+        Some(cluster) => &cluster.members,
+        None => task.subject.members(),
+    };
+    let mut all: Vec<&Arc<Instance>> = configured.iter().collect();
+    let mut known: HashSet<&str> = all.iter().map(|it| it.name.as_str()).collect();
+    let mut strays = Vec::new();
+    for item in &task.items {
+        let Item::All { members, .. } = item else {
+            continue;
+        };
+        for member in members {
+            if known.insert(&member.name) {
+                all.push(member);
+                strays.push(member.clone());
+            }
+        }
+    }
+    (all, strays)
+}
+
+/// Refuses the task before it changes anything, if a newer version wrote one of its files.
+fn check_formats(project: &Project, task: &Task) -> Result<(), Error> {
+    let kitchen = project.kitchen();
+    project.check_format()?;
+    if let Some(cluster) = &task.cluster {
+        ClusterRecord::check_format(&kitchen, &cluster.name)?;
+    }
+    Marks::of(&kitchen, task.subject.lock()).check_format()
+}
+
+impl<'a> Job<'a> {
+    /// Reads the states. One that cannot be read is moved aside where the work begins with
+    /// destroying, which finds the machine by its labels.
+    pub async fn open(run: &'a Run<'a>, task: &'a Task, lock: &Lock) -> Result<Self, Failure> {
+        let project = &run.kitchen.project;
+        let destroys = matches!(
+            task.items.first(),
+            Some(Item::All {
+                action: Action::Destroy,
+                ..
+            })
+        );
+        check_formats(project, task)?;
+        let (all, strays) = everybody(task);
+        let worked_on = task.subject.members().iter().chain(&strays);
+        let worked_on: HashSet<&str> = worked_on.map(|it| it.name.as_str()).collect();
+        let mut members = Vec::with_capacity(all.len());
+        let mut otherwise = Vec::new();
+        for instance in all {
+            let file = project.state_file(&instance.name);
+            let ours = worked_on.contains(instance.name.as_str());
+            let values = match file.read() {
+                Ok(values) => values,
+                Err(error) if !ours && !error.is_newer_format() => Default::default(),
+                Err(error @ Error::Broken { .. }) if destroys => {
+                    let aside = file.set_aside()?;
+                    let message = format!("{error}; moved to {}", aside.display());
+                    run.sink.warn(task.subject.name(), &message).await;
+                    Default::default()
+                }
+                Err(error) => return Err(error.into()),
+            };
+            let configuration = project.file.as_deref();
+            let member = Member::new(instance, file, values, &run.sink.secrets, configuration);
+            if let Some(made) = member.as_made(&run.kitchen.registry) {
+                if ours && !destroys {
+                    let (message, hints) = made_otherwise(instance, &made);
+                    let failure = Failure::new(Cause::Config, message);
+                    return Err(hints.into_iter().fold(failure, Failure::hint));
+                }
+                otherwise.push(made);
+            }
+            members.push(member);
+        }
+        let cluster = task.cluster.as_ref().map(|it| it.name.as_str());
+        let mut members = Members::new(members, cluster.is_some());
+        if let Some(cluster) = &task.cluster {
+            members.named_ports = NamedPorts::find(cluster);
+        } else if let [instance] = task.subject.members() {
+            members.named_ports = NamedPorts::of_instance(instance);
+        }
+        let clock = Clock::start();
+        let job = Self {
+            run,
+            task,
+            after_crash: lock.killed.is_some(),
+            is_first: lock.is_new,
+            members,
+            made_otherwise: otherwise,
+            ledger: Ledger::open(&project.kitchen(), cluster, &run.id, destroys, clock)?,
+            addresses: AddressBook::default(),
+            clock,
+            recorder: Recorder::new(clock),
+            log_marks: LogMarks::default(),
+            baselines: Baselines::default(),
+            ports: PortTable::default(),
+            journal: Journal::default(),
+            snapshots: Default::default(),
+            membership: Default::default(),
+            tested: AtomicBool::new(false),
+        };
+        job.look_around();
+        Ok(job)
+    }
+
+    /// Something has given a verdict.
+    pub fn tested(&self) {
+        self.tested.store(true, Ordering::Relaxed);
+    }
+
+    pub fn has_tested(&self) -> bool {
+        self.tested.load(Ordering::Relaxed)
+    }
+
+    /// The members learn who of them lives, and where.
+    pub fn look_around(&self) {
+        self.members.look_around(|member| self.target(member));
+    }
+
+    /// Where a member is, for tools that connect by themselves; none where the transport cannot know.
+    fn target(&self, member: &Member) -> Option<Target> {
+        let (kitchen, used) = (self.run.kitchen, &member.instance.transport);
+        let transport = kitchen.registry.transport(&used.name).ok()?;
+        let section = used.section.shared();
+        let cx = plan::context(&kitchen.project, &member.instance, section, &self.run.id);
+        transport.target(&cx, &member.state()).ok()
+    }
+
+    /// The driver that a member's configuration names.
+    pub fn driver_of(&self, member: &Member) -> Result<Arc<dyn Driver>, Failure> {
+        let name = &member.instance.driver.name;
+        Ok(self.run.kitchen.registry.driver(name)?)
+    }
+
+    /// Whether the machine is the workstation itself, which is never written to unasked.
+    pub fn is_workstation(&self, instance: &Instance) -> bool {
+        let driver = self.run.kitchen.registry.driver(&instance.driver.name);
+        driver.is_ok_and(|driver| instance.is_workstation(&*driver))
+    }
+
+    /// What values of `instance`, else of the workstation, may name now.
+    pub fn expressions(&self, instance: Option<&Instance>, rolling: bool) -> Expressions {
+        let known = self.members.known();
+        let own = instance.map(|instance| {
+            let living = known.peer(&instance.suite).cloned();
+            let peer = living.or_else(|| Some(self.members.member(instance).ok()?.peer()));
+            Own::of(instance, peer.unwrap_or_default())
+        });
+        let (cluster, peers) = (self.task.cluster.clone(), known.peers.clone());
+        let names = Names::of(cluster.as_deref(), instance, rolling);
+        Expressions::new(names, cluster, peers, own)
+    }
+
+    /// The member that a step names.
+    pub fn of_step(&self, step: &Step) -> Result<&Member, Failure> {
+        let found = step.suite.as_deref();
+        let found = found.and_then(|it| self.members.of_suite(it));
+        found.ok_or_else(|| {
+            let message = format!("{}: no member of that name", step.text);
+            Failure::new(Cause::Internal, message)
+        })
+    }
+
+    /// The member that a step names, where its machine exists and can answer.
+    pub fn living(&self, step: &Step) -> Result<&Member, Failure> {
+        let member = self.of_step(step)?;
+        member.must_live(&step.text)?;
+        // What is waited for may be that it is on again.
+        let waits = matches!(step.action, Action::Wait { .. });
+        let silenced = self.ledger.silenced(&member.instance.name);
+        match silenced.filter(|_| !waits) {
+            None => Ok(member),
+            Some(broken) => {
+                let how = match broken.what {
+                    Damage::Frozen => "paused",
+                    _ => "off",
+                };
+                let (name, since) = (&member.instance.name, &broken.step);
+                let message = format!("{}: {name} is {how} since `{since}`", step.text);
+                Err(Failure::new(Cause::Verify, message))
+            }
+        }
+    }
+
+    /// The members of each group of a step; a member that does not exist is an error.
+    pub fn groups(&self, step: &Step) -> Result<Vec<Vec<&Member>>, Failure> {
+        let member = |suite: &String| {
+            let member = self.members.of_suite(suite).ok_or_else(|| {
+                Failure::new(Cause::Internal, format!("{}: no member {suite}", step.text))
+            })?;
+            member.must_live(&step.text).map(|()| member)
+        };
+        let group = |group: &Vec<String>| group.iter().map(member).collect();
+        step.groups.iter().map(group).collect()
+    }
+
+    /// Where something is done to `instance`.
+    pub fn place(&self, instance: &Instance, scope: &Scope) -> Place {
+        Place {
+            instance: Some(instance.name.clone()),
+            ..self.place_of_subject(scope)
+        }
+    }
+
+    /// The member that `node` names, if it is a step that has one.
+    pub fn member_of(&self, node: &StepNode) -> Option<&Member> {
+        match node {
+            StepNode::Step(step) => self.of_step(step).ok(),
+            StepNode::Block(_) => None,
+        }
+    }
+
+    /// The place of a step's member, or that of the subject for a block or a step without a member.
+    pub fn place_of_node(&self, node: &StepNode, scope: &Scope) -> Place {
+        match self.member_of(node) {
+            Some(member) => self.place(&member.instance, scope),
+            None => self.place_of_subject(scope),
+        }
+    }
+
+    /// Where something is done to the subject as a whole.
+    pub fn place_of_subject(&self, scope: &Scope) -> Place {
+        Place {
+            subject: self.task.subject.name().into(),
+            instance: None,
+            step: scope.step.clone(),
+        }
+    }
+
+    pub async fn send(&self, kind: EventKind) {
+        self.journal.see(&kind, &self.run.sink.secrets);
+        self.run.sink.send(kind).await;
+    }
+
+    /// Says what is done to the subject as a whole.
+    pub async fn note(&self, scope: &Scope, text: String) {
+        let (place, stream) = (self.place_of_subject(scope), banquet_sdk::Stream::Note);
+        self.send(EventKind::Printed {
+            place,
+            stream,
+            text,
+        })
+        .await;
+    }
+
+    pub fn marks(&self) -> Marks {
+        Marks::of(
+            &self.run.kitchen.project.kitchen(),
+            self.task.subject.lock(),
+        )
+    }
+
+    pub async fn warn(&self, message: &str) {
+        self.run.sink.warn(self.task.subject.name(), message).await;
+    }
+
+    /// Whether it was ended by what ran beside it, and not by a person.
+    pub fn ended_with_others(&self, failure: &Failure) -> bool {
+        let stop = self.run.stop;
+        let stopped = stop.soon.is_cancelled() || stop.now.is_cancelled();
+        failure.cause == Cause::Interrupted && !stopped
+    }
+
+    /// What was ended because something beside it had failed did not fail itself.
+    pub fn failed(&self, failure: Failure) -> Outcome {
+        if self.ended_with_others(&failure) {
+            Outcome::Skipped(BESIDE.into())
+        } else {
+            Outcome::Failed(failure)
+        }
+    }
+}

@@ -1,0 +1,17 @@
+//! Decides what runs next: one executor for each cluster or instance, with its blocks, attempts and limits.
+
+pub(crate) mod attempts;
+pub(crate) mod block;
+pub(crate) mod context;
+pub(crate) mod dispatcher;
+pub(crate) mod executor;
+pub(crate) mod expression;
+pub(crate) mod group;
+pub(crate) mod infrastructure;
+pub(crate) mod job;
+pub(crate) mod node;
+pub(crate) mod rollout;
+pub(crate) mod scope;
+pub(crate) mod seat;
+pub(crate) mod step;
+pub(crate) mod work;

@@ -1,0 +1,30 @@
+//! What a block needs from whoever runs its steps.
+
+use futures::future::BoxFuture;
+
+use super::scope::Scope;
+use crate::event::{Failure, Outcome};
+use crate::matrix::StepNode;
+
+/// Runs a step or a block, with all its attempts.
+pub(crate) trait RunNode: Sync {
+    fn node<'a>(&'a self, node: &'a StepNode, scope: &'a Scope) -> BoxFuture<'a, Outcome>;
+
+    /// Waits until the reader of the events can take another one.
+    fn room(&self) -> BoxFuture<'_, ()>;
+
+    /// Undoes the faults without `for` that the steps with these scopes have set.
+    fn end_faults<'a>(
+        &'a self,
+        steps: &'a [Scope],
+        scope: &'a Scope,
+    ) -> BoxFuture<'a, Result<(), Failure>>;
+
+    /// Waits until `least` of these suites are in service.
+    fn in_service<'a>(
+        &'a self,
+        suites: &'a [String],
+        least: usize,
+        scope: &'a Scope,
+    ) -> BoxFuture<'a, Result<(), Failure>>;
+}

@@ -1,0 +1,52 @@
+//! An action on one instance, with the settings that hold for it.
+
+use std::sync::Arc;
+
+use banquet_sdk::Section;
+
+use crate::matrix::{Action, Instance, Step};
+use crate::plan::{Sought, Task};
+
+/// An action, and the instance with the settings that hold for it.
+pub(crate) struct Work {
+    pub action: Action,
+    pub instance: Arc<Instance>,
+    /// The settings that the step itself has. `instance` includes them.
+    pub overrides: Arc<Section>,
+    /// Where tests are looked for.
+    pub tests: Sought,
+    pub idempotent: bool,
+    /// Where files are compared: the paths that may change.
+    pub files_except: Option<Vec<String>>,
+    /// Whether it is part of a turn of `rolling`.
+    pub rolling: bool,
+}
+
+impl Work {
+    /// An action with the instance's own settings.
+    pub fn of(action: Action, instance: &Arc<Instance>, task: &Task) -> Self {
+        Self {
+            action,
+            instance: instance.clone(),
+            overrides: Arc::default(),
+            tests: Sought::of(task, instance, None),
+            idempotent: false,
+            files_except: None,
+            rolling: false,
+        }
+    }
+
+    /// The action of a step, with the settings that the step brings.
+    pub fn step(step: &Step, instance: &Arc<Instance>, task: &Task) -> Self {
+        let mut work = Self::of(step.action.clone(), instance, task);
+        if !step.overrides.values.is_empty() {
+            work.instance = Arc::new(instance.for_step(step));
+            work.overrides = step.overrides.clone();
+        }
+        work.tests = Sought::of(task, instance, Some(step));
+        work.idempotent = step.options.idempotent;
+        work.files_except.clone_from(&step.options.files_except);
+        work.rolling = step.rolling;
+        work
+    }
+}

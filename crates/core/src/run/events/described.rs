@@ -1,0 +1,89 @@
+//! A task as events report it before anything happens: its members, its steps, what its plan has.
+
+use std::collections::HashMap;
+
+use crate::event::{EventKind, Planned};
+use crate::matrix::{ActionKind, Cluster, StepNode};
+use crate::plan::{Item, Subject, Task, case, title};
+
+/// Name of the platform that a subject is on.
+pub(crate) fn platform(subject: &Subject) -> &str {
+    match subject {
+        Subject::Instance(instance) => &instance.platform,
+        Subject::Cluster(cluster) => &cluster.platform,
+    }
+}
+
+/// Work on the subject of `task` begins, by the command `command`.
+pub(crate) fn subject(task: &Task, command: &str) -> EventKind {
+    let members = || task.subject.members().iter();
+    let (cluster, suite, steps) = match &task.subject {
+        Subject::Cluster(cluster) => (true, &cluster.multisuite, planned(cluster)),
+        Subject::Instance(instance) => (false, &instance.suite, Vec::new()),
+    };
+    EventKind::SubjectStarted {
+        subject: task.subject.name().into(),
+        command: command.into(),
+        members: members().map(|member| member.name.clone()).collect(),
+        suites: members().map(|member| member.suite.clone()).collect(),
+        cluster,
+        suite: suite.clone(),
+        platform: platform(&task.subject).into(),
+        steps,
+        items: task.items.iter().map(item).collect(),
+    }
+}
+
+fn item(item: &Item) -> String {
+    match item {
+        Item::Gossip(_) => ActionKind::Gossip.word().into(),
+        Item::All { action, .. } => action.kind().word().into(),
+        Item::LateGossip => ActionKind::LateGossip.word().into(),
+        Item::Snapshot(_) => ActionKind::Snapshot.word().into(),
+        Item::Restore(_) => ActionKind::Restore.word().into(),
+        Item::Heal => ActionKind::Heal.word().into(),
+        Item::Step { number, .. } => number.to_string(),
+    }
+}
+
+/// All steps of a cluster, each block before the steps in it.
+fn planned(cluster: &Cluster) -> Vec<Planned> {
+    let mut all = Vec::new();
+    for (index, node) in cluster.steps.iter().enumerate() {
+        add(cluster, node, &[index + 1], &mut all);
+    }
+    let mut known = HashMap::new();
+    for planned in &mut all {
+        let (member, name) = (planned.instance.clone(), planned.case.clone());
+        let equal: &mut usize = known.entry((member, name)).or_default();
+        *equal += 1;
+        if *equal > 1 {
+            planned.case = format!("{} ({equal})", planned.case);
+        }
+    }
+    all
+}
+
+fn add(cluster: &Cluster, node: &StepNode, step: &[usize], all: &mut Vec<Planned>) {
+    let (action, suite, checks) = match node {
+        StepNode::Step(step) => (step.action.kind(), step.suite.as_ref(), step.checks()),
+        StepNode::Block(block) => (block.shape.kind(), None, block.options.expect_failure),
+    };
+    let member = suite.and_then(|suite| cluster.member(suite));
+    all.push(Planned {
+        step: step.to_vec(),
+        title: title(node),
+        case: case(node),
+        action,
+        checks,
+        expects_failure: node.options().expect_failure,
+        instance: member.map(|member| member.name.clone()),
+    });
+    if let StepNode::Block(block) = node {
+        for (index, inner) in block.shape.children().enumerate() {
+            let mut path = step.to_vec();
+            path.push(index + 1);
+            add(cluster, inner, &path, all);
+        }
+    }
+}

@@ -1,0 +1,159 @@
+//! How errors of plugins, of the state and of names become failures.
+
+use banquet_sdk::{Context, Error, ErrorKind, Residue, wording};
+
+use crate::event::{Cause, Failure};
+use crate::matrix::{Kind, Step};
+
+impl Failure {
+    pub(crate) fn new(cause: Cause, message: impl Into<String>) -> Self {
+        Self {
+            cause,
+            message: wording::without_os_codes(&message.into()).into_owned(),
+            hints: Vec::new(),
+            verdict: false,
+        }
+    }
+
+    /// A step's own answer, which is no.
+    pub(crate) fn verdict(cause: Cause, message: impl Into<String>) -> Self {
+        Self::new(cause, message).with_verdict(true)
+    }
+
+    pub(crate) fn with_verdict(self, verdict: bool) -> Self {
+        Self { verdict, ..self }
+    }
+
+    pub(crate) fn interrupted() -> Self {
+        Self::new(Cause::Interrupted, "interrupted")
+    }
+
+    /// The failure that `error` is, where the user's own code has cause `action`.
+    pub(crate) fn of(action: Cause, error: Error) -> Self {
+        let cause = match error.kind {
+            ErrorKind::Config | ErrorKind::Unsupported => Cause::Config,
+            ErrorKind::Machine => Cause::Infrastructure,
+            ErrorKind::Action => action,
+            ErrorKind::Timeout => Cause::Timeout,
+            ErrorKind::Cancelled => Cause::Interrupted,
+            ErrorKind::Internal => Cause::Internal,
+        };
+        let left = match error.residue {
+            Residue::Nothing => None,
+            Residue::Resources(resources) => Some(resources.join(", ")),
+            Residue::Unknown => Some("whatever the plugin had begun".into()),
+        };
+        let left = left
+            .filter(|_| cause != Cause::Interrupted)
+            .map(|left| format!("Until the instance is destroyed, this may remain: {left}."));
+        Self {
+            cause,
+            message: error.message,
+            hints: error.hints.into_iter().chain(left).collect(),
+            verdict: false,
+        }
+    }
+
+    /// Of a step that asks the driver for something. A refusal is the step's answer only where the
+    /// step itself must fail: a block that must fail expects that of its checks.
+    pub(crate) fn of_driver(self, step: &Step) -> Self {
+        let verdict = matches!(self.cause, Cause::Infrastructure | Cause::Verify)
+            && step.options.expect_failure;
+        self.with_verdict(verdict)
+    }
+
+    /// Of two failures the first, unless `expect_failure` or `allow_failure` would hide the other
+    /// behind it.
+    pub(crate) fn or_worse(self, other: Self) -> Self {
+        let weight = |it: &Self| {
+            (
+                matches!(it.cause, Cause::Config | Cause::Internal),
+                !it.verdict && it.cause != Cause::Interrupted,
+            )
+        };
+        if weight(&other) > weight(&self) {
+            other
+        } else {
+            self
+        }
+    }
+
+    pub(crate) fn hint(mut self, hint: impl Into<String>) -> Self {
+        self.hints.push(hint.into());
+        self
+    }
+
+    /// Whether another attempt may do better, and `allow_failure` lets it pass.
+    pub(crate) fn may_pass(&self) -> bool {
+        !matches!(
+            self.cause,
+            Cause::Interrupted | Cause::Config | Cause::Internal
+        )
+    }
+
+    /// A plugin's error; one about a key says where the key is written.
+    pub(crate) fn plugin(
+        action: Cause,
+        error: banquet_sdk::Error,
+        cx: &Context,
+        kind: Kind,
+    ) -> Self {
+        let key = error.key.clone();
+        let mut failure = Self::of(action, error);
+        if let Some(key) = key {
+            let name = key.trim_start_matches('/').replace('/', ".");
+            let place = cx
+                .section
+                .origin(&key)
+                .map(|at| format!(" ({at})"))
+                .unwrap_or_default();
+            failure.message = format!("{} `{name}`{place}: {}", kind.key(), failure.message);
+        }
+        failure
+    }
+}
+
+impl From<crate::state::Error> for Failure {
+    fn from(error: crate::state::Error) -> Self {
+        Self {
+            cause: Cause::Infrastructure,
+            message: error.to_string(),
+            hints: error.hints(),
+            verdict: false,
+        }
+    }
+}
+
+impl From<crate::registry::Unknown> for Failure {
+    fn from(unknown: crate::registry::Unknown) -> Self {
+        Self::new(Cause::Config, unknown.to_string()).hint(unknown.hint())
+    }
+}
+
+impl From<banquet_sdk::Error> for Failure {
+    fn from(error: banquet_sdk::Error) -> Self {
+        Self::of(Cause::Infrastructure, error)
+    }
+}
+
+impl From<std::io::Error> for Failure {
+    fn from(error: std::io::Error) -> Self {
+        banquet_sdk::Error::from(error).into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_names_what_the_plugin_left_behind() {
+        let hints =
+            |residue| Failure::of(Cause::Verify, Error::machine("no").residue(residue)).hints;
+        assert_eq!(hints(Residue::Nothing), [""; 0]);
+        assert_eq!(
+            hints(Residue::Resources(vec!["machine i-1".into()])),
+            ["Until the instance is destroyed, this may remain: machine i-1."]
+        );
+    }
+}

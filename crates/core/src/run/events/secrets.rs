@@ -1,0 +1,64 @@
+//! What a run must not show: it is looked for in all that the run knows of.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use banquet_sdk::Section;
+use banquet_sdk_tools::{Gather, Secrets};
+use serde_json::{Map, Value};
+
+use crate::matrix::{Instance, Kind, StepNode};
+use crate::plan::Plan;
+use crate::run::kitchen::Kitchen;
+
+/// What must not be shown: what the caller knows, and what the settings of all that is worked on
+/// and the workstation's environment hold under names of secrets.
+pub(crate) fn secrets(plan: &Plan, kitchen: &Kitchen) -> Secrets {
+    let mut found = Gather::default();
+    let mut seen = HashSet::new();
+    let mut add = |section: &Arc<Section>, found: &mut Gather| {
+        if seen.insert(Arc::as_ptr(section)) {
+            found.tree(&Value::Object(section.values.clone()));
+        }
+    };
+    for task in &plan.tasks {
+        let others = task.cluster.iter().flat_map(|cluster| &cluster.members);
+        for member in task.subject.members().iter().chain(others) {
+            sections(member).for_each(|section| add(section, &mut found));
+        }
+        for node in task.cluster.iter().flat_map(|cluster| &cluster.steps) {
+            overrides(node, &mut |section| add(section, &mut found));
+        }
+    }
+    for (name, value) in &kitchen.environment.variables {
+        found.variable(name, value);
+    }
+    kitchen.secrets.learn(found);
+    kitchen.secrets.clone()
+}
+
+/// Masks from now on also the secrets in the state of an instance.
+pub(crate) fn learn_state(secrets: &Secrets, state: &Map<String, Value>) {
+    let mut found = Gather::default();
+    found.tree(&Value::Object(state.clone()));
+    secrets.learn(found);
+}
+
+fn sections(member: &Instance) -> impl Iterator<Item = &Arc<Section>> {
+    [
+        Kind::Driver,
+        Kind::Transport,
+        Kind::Provisioner,
+        Kind::Verifier,
+    ]
+    .into_iter()
+    .map(|kind| &*member.plugin(kind).section)
+    .chain([&member.lifecycle])
+}
+
+fn overrides(node: &StepNode, add: &mut impl FnMut(&Arc<Section>)) {
+    match node {
+        StepNode::Step(step) => add(&step.overrides),
+        StepNode::Block(block) => block.shape.children().for_each(|it| overrides(it, add)),
+    }
+}

@@ -1,0 +1,234 @@
+//! The one way out for events: in order, with back-pressure, secrets masked.
+
+use std::sync::Arc;
+
+use banquet_sdk::{Line, Output, Stream, TestCase, async_trait};
+use banquet_sdk_tools::{Seams, Secrets};
+use jiff::Timestamp;
+use tokio::sync::mpsc;
+
+use crate::event::{Event, EventKind, Failure, Outcome, Place};
+use crate::matrix::WeakPass;
+use crate::run::engine::scope::Scope;
+use crate::run::observers::expected_failure::Captured;
+use crate::run::observers::mistake::Mistake;
+
+/// Takes what happened. Cheap to clone.
+#[derive(Clone, Debug)]
+pub(crate) struct Sink {
+    events: mpsc::Sender<Event>,
+    pub secrets: Secrets,
+    /// Whether it takes lines of [`Stream::Debug`].
+    log_debug: bool,
+}
+
+impl Sink {
+    pub fn new(events: mpsc::Sender<Event>, secrets: Secrets, log_debug: bool) -> Self {
+        Self {
+            events,
+            secrets,
+            log_debug,
+        }
+    }
+
+    /// Says what happened; waits until there is room.
+    pub async fn send(&self, mut kind: EventKind) {
+        self.mask(&mut kind);
+        let event = Event {
+            at: Timestamp::now(),
+            kind,
+        };
+        // Where nobody listens the work goes on.
+        let _ = self.events.send(event).await;
+    }
+
+    /// Waits until there is room for an event, behind all who wait to send one.
+    pub async fn room(&self) {
+        // Where nobody listens there is always room.
+        let _ = self.events.reserve().await;
+    }
+
+    pub async fn warn(&self, subject: &str, message: &str) {
+        self.send(EventKind::Warned {
+            place: Place {
+                subject: subject.into(),
+                ..Place::default()
+            },
+            message: message.into(),
+        })
+        .await;
+    }
+
+    pub async fn report_weak_passes(&self, subject: &str, warnings: &[WeakPass]) {
+        for warning in warnings {
+            self.send(EventKind::PassedWeakly {
+                subject: subject.into(),
+                warning: warning.clone(),
+            })
+            .await;
+        }
+    }
+
+    /// Masks all text that a configuration, a tool or a machine had a part in; names of subjects and
+    /// instances, by which events belong together, are none.
+    fn mask(&self, kind: &mut EventKind) {
+        match kind {
+            EventKind::Printed { text, .. }
+            | EventKind::Collected { path: text, .. }
+            | EventKind::Warned { message: text, .. } => {
+                self.mask_text(text);
+            }
+            EventKind::SubjectStarted { steps, .. } => {
+                let texts = steps
+                    .iter_mut()
+                    .flat_map(|it| [&mut it.title, &mut it.case]);
+                texts.for_each(|text| self.mask_text(text));
+            }
+            EventKind::PassedWeakly { warning, .. } => {
+                self.mask_text(&mut warning.message);
+                self.mask_text(&mut warning.help);
+            }
+            EventKind::StepStarted { title, .. } => self.mask_text(title),
+            EventKind::HeartbeatSampled { samples, .. } => {
+                let errors = samples.iter_mut().filter_map(|it| it.error.as_mut());
+                errors.for_each(|text| self.mask_text(text));
+            }
+            EventKind::HeartbeatFinished { summary, .. } => {
+                for outage in &mut summary.outages {
+                    self.mask_text(&mut outage.error);
+                    outage
+                        .follows
+                        .iter_mut()
+                        .for_each(|text| self.mask_text(text));
+                }
+            }
+            EventKind::TestFinished { case, .. } => self.mask_case(case),
+            EventKind::StepRetried { title, failure, .. }
+            | EventKind::RoundFailed { title, failure, .. } => {
+                self.mask_text(title);
+                self.mask_failure(failure);
+            }
+            EventKind::ActionRetried {
+                remedy, failure, ..
+            } => {
+                self.mask_text(remedy);
+                self.mask_failure(failure);
+            }
+            EventKind::StepFinished { title, outcome, .. } => {
+                self.mask_text(title);
+                self.mask_outcome(outcome);
+            }
+            EventKind::ActionFinished { outcome, .. }
+            | EventKind::SubjectFinished { outcome, .. } => self.mask_outcome(outcome),
+            EventKind::FaultSet { what, .. } | EventKind::FaultHealed { what, .. } => {
+                self.mask_text(what);
+            }
+            EventKind::RunStarted { .. }
+            | EventKind::Attempted { .. }
+            | EventKind::ActionStarted { .. }
+            | EventKind::Interrupted
+            | EventKind::RunFinished { .. } => {}
+        }
+    }
+
+    fn mask_case(&self, case: &mut TestCase) {
+        self.mask_text(&mut case.name);
+        let message = case.message.iter_mut();
+        message.for_each(|text| self.mask_text(text));
+    }
+
+    fn mask_outcome(&self, outcome: &mut Outcome) {
+        match outcome {
+            Outcome::Failed(failure) | Outcome::Allowed(failure) => self.mask_failure(failure),
+            Outcome::Skipped(reason) => self.mask_text(reason),
+            Outcome::Partly(left) => left.iter_mut().for_each(|step| self.mask_text(step)),
+            Outcome::Passed | Outcome::Reused(_) => {}
+        }
+    }
+
+    fn mask_failure(&self, failure: &mut Failure) {
+        self.mask_text(&mut failure.message);
+        failure
+            .hints
+            .iter_mut()
+            .for_each(|text| self.mask_text(text));
+    }
+
+    fn mask_text(&self, text: &mut String) {
+        if let std::borrow::Cow::Owned(masked) = self.secrets.mask(text) {
+            *text = masked;
+        }
+    }
+}
+
+/// The output of one action.
+#[derive(Clone, Debug)]
+pub(crate) struct Printed {
+    pub sink: Sink,
+    pub place: Place,
+    seams: Arc<Seams>,
+    mistake: Option<Mistake>,
+    captured: Option<Captured>,
+}
+
+impl Printed {
+    pub fn new(sink: &Sink, place: Place, scope: &Scope) -> Self {
+        Self {
+            sink: sink.clone(),
+            place,
+            seams: Arc::default(),
+            mistake: scope.mistake.clone(),
+            captured: scope.captured.clone(),
+        }
+    }
+}
+
+impl Drop for Printed {
+    fn drop(&mut self) {
+        let Some(seams) = Arc::get_mut(&mut self.seams) else {
+            return;
+        };
+        for Line { stream, text } in seams.rest() {
+            let text = self.sink.secrets.mask(&text).into_owned();
+            let place = self.place.clone();
+            let kind = EventKind::Printed {
+                place,
+                stream,
+                text,
+            };
+            // The end of a line of 64 KiB; it is lost where a thousand events wait to be reported.
+            let _ = self.sink.events.try_send(Event {
+                at: Timestamp::now(),
+                kind,
+            });
+        }
+    }
+}
+
+#[async_trait]
+impl Output for Printed {
+    fn shows_debug(&self) -> bool {
+        self.sink.log_debug
+    }
+
+    async fn line(&self, line: Line) {
+        if line.stream == Stream::Debug {
+            if !self.shows_debug() {
+                return;
+            }
+        } else if let Some(mistake) = &self.mistake {
+            mistake.look_at(&line.text);
+        }
+        if let (Some(captured), Stream::Out | Stream::Err) = (&self.captured, line.stream) {
+            captured.add_line(&line.text);
+        }
+        let line = self.seams.line(&self.sink.secrets, line);
+        self.sink
+            .send(EventKind::Printed {
+                place: self.place.clone(),
+                stream: line.stream,
+                text: line.text,
+            })
+            .await;
+    }
+}

@@ -1,0 +1,48 @@
+//! The addresses of members as they were last listed. Network faults fill and read it.
+
+use std::collections::HashMap;
+use std::net::IpAddr;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// The addresses of one member.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Addresses {
+    /// The `address` of its state, or all records of that name.
+    pub primary: Vec<IpAddr>,
+    /// All that its driver and its kernel list, sorted.
+    pub listed: Vec<IpAddr>,
+    /// The address from which it sees the kitchen's connection.
+    pub kitchen: Option<IpAddr>,
+    /// Whether its transport only pretends to run commands, so that it has no real network.
+    pub is_pretended: bool,
+}
+
+/// Lives for one job only: after a crash all faults are undone, which needs no addresses.
+#[derive(Debug, Default)]
+pub(crate) struct AddressBook(Mutex<HashMap<String, Addresses>>);
+
+impl AddressBook {
+    fn entries(&self) -> MutexGuard<'_, HashMap<String, Addresses>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Empty if the instance was never asked.
+    pub fn get(&self, instance: &str) -> Addresses {
+        self.entries().get(instance).cloned().unwrap_or_default()
+    }
+
+    /// Returns whether the entry has changed.
+    pub fn update(&self, instance: &str, addresses: &Addresses) -> bool {
+        let before = self.entries().insert(instance.into(), addresses.clone());
+        before.as_ref() != Some(addresses)
+    }
+
+    /// The instance that has the address `host`, if there is exactly one.
+    pub fn owner_of(&self, host: &str) -> Option<String> {
+        let address: IpAddr = host.trim_matches(['[', ']']).parse().ok()?;
+        let entries = self.entries();
+        let mut owners = entries.iter().filter(|it| it.1.listed.contains(&address));
+        let (name, _) = owners.next()?;
+        owners.next().is_none().then(|| name.clone())
+    }
+}

@@ -1,0 +1,405 @@
+//! The faults of a cluster: what is broken, until it is undone. A fault is on disk before it is set,
+//! so that the next command undoes what a killed one left. The file is the cluster's record, which
+//! also says how its steps ended and whether its members know each other.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use jiff::Timestamp;
+
+use crate::run::observers::clock::Clock;
+use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, Site};
+pub(super) use crate::verdict::rules::statistics::Begun;
+
+/// What is broken in one cluster. An instance without a cluster has an empty ledger, which is never
+/// written.
+pub(crate) struct Ledger {
+    /// `.kitchen`, and the name of the cluster.
+    place: Option<(PathBuf, String)>,
+    /// Id of this run.
+    run: String,
+    clock: Clock,
+    record: Mutex<ClusterRecord>,
+    /// The faults of this run, in the order in which they were set.
+    begun: Mutex<Vec<Begun>>,
+    /// Numbers of the faults that are being undone.
+    undoing: Mutex<Vec<u64>>,
+    /// What was broken from each moment on, in microseconds since 1970.
+    timeline: Mutex<Vec<(u64, Vec<String>)>>,
+}
+
+/// Faults that are being undone, until it is dropped.
+pub(crate) struct Undoing<'a> {
+    all: &'a Mutex<Vec<u64>>,
+    these: Vec<u64>,
+}
+
+impl Drop for Undoing<'_> {
+    fn drop(&mut self) {
+        locked(self.all).retain(|id| !self.these.contains(id));
+    }
+}
+
+pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn named(broken: &Broken) -> String {
+    format!("`{}` on {}", broken.step, broken.members())
+}
+
+/// What is still in force, in a sentence; none where nothing is.
+pub(crate) fn left(broken: &[Broken]) -> Option<String> {
+    let all: Vec<String> = broken.iter().map(named).collect();
+    (!all.is_empty()).then(|| format!("Still in force: {}.", all.join("; ")))
+}
+
+impl Ledger {
+    /// That of `cluster` in directory `kitchen` (`.kitchen`), for run `run`. `anew`: all members are
+    /// destroyed first, so that a file that cannot be read says nothing that matters.
+    pub fn open(
+        kitchen: &Path,
+        cluster: Option<&str>,
+        run: &str,
+        anew: bool,
+        clock: Clock,
+    ) -> Result<Self, Error> {
+        let record = match cluster.map(|name| ClusterRecord::read(kitchen, name)) {
+            None => ClusterRecord::default(),
+            Some(Err(Error::Broken { .. })) if anew => ClusterRecord::default(),
+            Some(record) => record?,
+        };
+        Ok(Self {
+            place: cluster.map(|name| (kitchen.into(), name.into())),
+            run: run.into(),
+            clock,
+            record: Mutex::new(record),
+            begun: Mutex::default(),
+            undoing: Mutex::default(),
+            timeline: Mutex::default(),
+        })
+    }
+
+    /// Changes the record, and puts it on disk.
+    fn change(&self, change: impl FnOnce(&mut ClusterRecord)) -> Result<(), Error> {
+        let Some((kitchen, cluster)) = &self.place else {
+            return Ok(());
+        };
+        let mut record = locked(&self.record);
+        let before = record.broken.len();
+        change(&mut record);
+        if record.broken.len() != before {
+            locked(&self.timeline).push((
+                self.clock.now(),
+                record.broken.iter().take(8).map(named).collect(),
+            ));
+        }
+        record.run.clone_from(&self.run);
+        record.write(kitchen, cluster)
+    }
+
+    /// The seed for a random choice: `own`, or if the run `resumes`, that of the run before.
+    pub fn choose_seed(&self, own: u32, resumes: bool) -> Result<u32, Error> {
+        let stored = locked(&self.record).seed;
+        let seed = stored.filter(|_| resumes).unwrap_or(own);
+        if stored != Some(seed) {
+            self.change(|record| record.seed = Some(seed))?;
+        }
+        Ok(seed)
+    }
+
+    /// Notes on disk what `step` is about to break. `groups` are names of instances.
+    pub fn note(
+        &self,
+        step: &str,
+        what: Damage,
+        groups: Vec<Vec<String>>,
+    ) -> Result<Broken, Error> {
+        let mut broken = Broken {
+            id: 0,
+            step: step.into(),
+            what,
+            groups,
+            since: Timestamp::now(),
+        };
+        self.change(|record| {
+            // No number is used twice in a run: a step with `for` may still hold that of a fault that has ended.
+            let highest = record.broken.iter().map(|it| it.id).max().unwrap_or(0);
+            broken.id = highest.max(locked(&self.begun).len() as u64) + 1;
+            record.broken.push(broken.clone());
+        })?;
+        self.begins(step);
+        Ok(broken)
+    }
+
+    /// Notes for heartbeats and workloads that `step` disturbs the cluster now.
+    pub fn begins(&self, step: &str) {
+        locked(&self.begun).push(Begun {
+            at: self.clock.now(),
+            what: step.into(),
+        });
+    }
+
+    /// What is broken, also what is being undone.
+    pub fn broken(&self) -> Vec<Broken> {
+        locked(&self.record).broken.clone()
+    }
+
+    /// What is broken and is to stay so.
+    pub fn in_force(&self) -> Vec<Broken> {
+        let undoing = locked(&self.undoing).clone();
+        let mut broken = self.broken();
+        broken.retain(|it| !undoing.contains(&it.id));
+        broken
+    }
+
+    /// All that keeps an instance from answering: it was switched off or frozen.
+    pub fn silences(&self, instance: &str) -> Vec<Broken> {
+        let mut broken = self.broken();
+        broken.retain(|it| it.what.is_of_power() && it.concerns(instance));
+        broken
+    }
+
+    /// The first of the [`silences`](Self::silences) of an instance.
+    pub fn silenced(&self, instance: &str) -> Option<Broken> {
+        self.silences(instance).into_iter().next()
+    }
+
+    /// The first faults that were in force at a moment of this run, in words.
+    pub fn at(&self, moment: u64) -> Vec<String> {
+        locked(&self.timeline)
+            .iter()
+            .rfind(|it| it.0 <= moment)
+            .map(|it| it.1.clone())
+            .unwrap_or_default()
+    }
+
+    /// The faults that this run has set.
+    pub fn begun(&self) -> Vec<Begun> {
+        locked(&self.begun).clone()
+    }
+
+    /// Notes that these faults are being undone: they stay on disk until they are, and are in force
+    /// no more.
+    pub fn undoing(&self, ids: &[u64]) -> Undoing<'_> {
+        locked(&self.undoing).extend(ids);
+        Undoing {
+            all: &self.undoing,
+            these: ids.into(),
+        }
+    }
+
+    /// This fault is to be undone as soon as its member is back.
+    pub fn defer(&self, id: u64) {
+        locked(&self.undoing).push(id);
+    }
+
+    /// The faults of `instance` that wait for it, the latest first.
+    pub fn deferred(&self, instance: &str) -> Vec<Broken> {
+        let ids = locked(&self.undoing).clone();
+        self.broken()
+            .into_iter()
+            .rev()
+            .filter(|it| ids.contains(&it.id) && it.what.site().is_some() && it.concerns(instance))
+            .collect()
+    }
+
+    /// Whether `instance` is off or paused, or its processes are.
+    pub fn is_down(&self, instance: &str) -> bool {
+        self.broken().iter().any(|it| {
+            it.concerns(instance)
+                && (it.what.is_of_power() || it.what.site() == Some(Site::Processes))
+        })
+    }
+
+    /// These faults are undone.
+    pub fn strike_off(&self, ids: &[u64]) -> Result<(), Error> {
+        locked(&self.undoing).retain(|id| !ids.contains(id));
+        self.change(|record| record.broken.retain(|it| !ids.contains(&it.id)))
+    }
+
+    /// `instance` is destroyed, and with it what was broken between it and others.
+    pub fn strike_off_instance(&self, instance: &str) -> Result<(), Error> {
+        self.change(|record| {
+            let all = std::mem::take(&mut record.broken).into_iter();
+            record.broken = all.filter_map(|it| it.without(instance)).collect();
+        })
+    }
+
+    /// Whether every living member has heard of all others.
+    pub fn all_heard(&self) -> bool {
+        locked(&self.record).gossiped
+    }
+
+    pub fn set_all_heard(&self, all_heard: bool) -> Result<(), Error> {
+        self.change(|record| record.gossiped = all_heard)
+    }
+
+    /// A new `test` begins with step `first`, or without any: how it and later steps once ended does
+    /// not count any more.
+    pub fn begin_with(&self, first: Option<usize>) -> Result<(), Error> {
+        self.change(|record| {
+            let before = |it: &Ended| first.is_none_or(|first| it.number < first);
+            record.steps.retain(before);
+        })
+    }
+
+    /// The steps that have ended.
+    pub fn steps(&self) -> Vec<Ended> {
+        locked(&self.record).steps.clone()
+    }
+
+    /// The cluster is back at a snapshot after `steps`, and nothing is broken.
+    pub fn go_back(&self, steps: Vec<Ended>) -> Result<(), Error> {
+        self.change(|record| {
+            *record = ClusterRecord {
+                steps,
+                ..ClusterRecord::default()
+            }
+        })
+    }
+
+    /// Notes how a step ended, for `--resume`.
+    pub fn step_ended(&self, ended: Ended) -> Result<(), Error> {
+        if let Some((kitchen, cluster)) = &self.place {
+            let mut record = locked(&self.record);
+            let last = record.last().is_none_or(|last| last.number < ended.number);
+            // What is on disk is what this run wrote: numbers grow with every step.
+            if last && record.run == self.run && record.add(&ended, kitchen, cluster).is_ok() {
+                return Ok(());
+            }
+        }
+        self.change(|record| {
+            record.steps.retain(|it| it.number != ended.number);
+            record.steps.push(ended);
+        })
+    }
+
+    /// No member is left, and neither is the record, except for the faults that outlive them.
+    pub fn remove(&self) -> Result<(), Error> {
+        let Some((kitchen, cluster)) = &self.place else {
+            return Ok(());
+        };
+        let mut record = locked(&self.record);
+        let mut broken = std::mem::take(&mut *record).broken;
+        broken.retain(Broken::outlives_members);
+        if broken.is_empty() {
+            return ClusterRecord::remove(kitchen, cluster);
+        }
+        record.broken = broken;
+        record.write(kitchen, cluster)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::slice::from_ref;
+
+    use super::*;
+
+    fn open(kitchen: &Path) -> Ledger {
+        Ledger::open(kitchen, Some("shop"), "run", false, Clock::start()).unwrap()
+    }
+
+    fn on_disk(kitchen: &Path) -> ClusterRecord {
+        ClusterRecord::read(kitchen, "shop").unwrap()
+    }
+
+    fn names(groups: &[&[&str]]) -> Vec<Vec<String>> {
+        let group = |group: &&[&str]| group.iter().map(|it| (*it).to_owned()).collect();
+        groups.iter().map(group).collect()
+    }
+
+    #[test]
+    fn a_fault_is_on_disk_from_before_it_is_set_until_it_is_undone() {
+        let kitchen = tempfile::tempdir().unwrap();
+        let ledger = open(kitchen.path());
+        let off = ledger.note("stop web", Damage::Off, names(&[&["web"]]));
+        let cut = ledger.note(
+            "partition web | db",
+            Damage::Cut,
+            names(&[&["web"], &["db"]]),
+        );
+        let (off, cut) = (off.unwrap(), cut.unwrap());
+        assert_ne!(off.id, cut.id);
+        assert_eq!(on_disk(kitchen.path()).broken, [off.clone(), cut.clone()]);
+        let begun: Vec<String> = ledger.begun().into_iter().map(|it| it.what).collect();
+        assert_eq!(begun, ["stop web", "partition web | db"]);
+        let undoing = ledger.undoing(&[cut.id]);
+        assert_eq!(ledger.in_force(), from_ref(&off));
+        assert_eq!(
+            on_disk(kitchen.path()).broken.len(),
+            2,
+            "it is not undone yet"
+        );
+        drop(undoing);
+        assert_eq!(ledger.in_force().len(), 2, "it could not be undone");
+        ledger.strike_off(&[cut.id]).unwrap();
+        assert_eq!(on_disk(kitchen.path()).broken, from_ref(&off));
+        // The next command finds it.
+        assert_eq!(open(kitchen.path()).silenced("web"), Some(off));
+        assert_eq!(ledger.silenced("db"), None);
+    }
+
+    #[test]
+    fn what_was_between_a_destroyed_instance_and_others_is_broken_no_more() {
+        let kitchen = tempfile::tempdir().unwrap();
+        let ledger = open(kitchen.path());
+        ledger
+            .note("cut", Damage::Cut, names(&[&["web"], &["db", "lb"]]))
+            .unwrap();
+        ledger.strike_off_instance("db").unwrap();
+        assert_eq!(ledger.broken()[0].groups, names(&[&["web"], &["lb"]]));
+        ledger.strike_off_instance("web").unwrap();
+        assert_eq!(on_disk(kitchen.path()).broken, []);
+    }
+
+    #[test]
+    fn steps_are_kept_by_number_and_forgotten_where_a_test_begins_anew() {
+        let ended = |number, passed| Ended {
+            inputs: String::new(),
+            number,
+            title: format!("step {number}"),
+            passed,
+            error: None,
+        };
+        let kitchen = tempfile::tempdir().unwrap();
+        let ledger = open(kitchen.path());
+        for (number, passed) in [(1, true), (2, false), (3, true), (2, true)] {
+            ledger.step_ended(ended(number, passed)).unwrap();
+        }
+        let steps = [ended(1, true), ended(3, true), ended(2, true)];
+        assert_eq!(on_disk(kitchen.path()).steps, steps);
+        open(kitchen.path()).begin_with(Some(3)).unwrap();
+        let before = [ended(1, true), ended(2, true)];
+        assert_eq!(on_disk(kitchen.path()).steps, before);
+    }
+
+    #[test]
+    fn an_instance_without_a_cluster_has_no_file() {
+        let kitchen = tempfile::tempdir().unwrap();
+        let ledger = Ledger::open(kitchen.path(), None, "run", false, Clock::start()).unwrap();
+        ledger.set_all_heard(true).unwrap();
+        ledger.remove().unwrap();
+        assert!(!ledger.all_heard());
+        assert_eq!(std::fs::read_dir(kitchen.path()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn a_file_that_cannot_be_read_stops_all_but_a_new_beginning() {
+        let kitchen = tempfile::tempdir().unwrap();
+        std::fs::create_dir(kitchen.path().join("clusters")).unwrap();
+        std::fs::write(kitchen.path().join("clusters/shop.yml"), "broken: [").unwrap();
+        let open = |anew| {
+            Ledger::open(
+                kitchen.path(),
+                Some("shop"),
+                "run",
+                anew,
+                crate::run::observers::clock::Clock::start(),
+            )
+        };
+        assert!(open(false).is_err());
+        assert!(open(true).unwrap().broken().is_empty());
+    }
+}

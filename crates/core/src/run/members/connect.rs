@@ -1,0 +1,129 @@
+//! Ways to machines: connections, and words that lead commands of the workstation into the members'
+//! network.
+
+use std::sync::Arc;
+
+use banquet_sdk::{Connection, Relay, RelayPlace, State};
+
+use super::logged::Logged;
+use super::member::Member;
+use super::proxy_bypass::ProxyBypass;
+use crate::event::{Cause, Failure};
+use crate::matrix::{Action, Kind};
+use crate::run::engine::context::context;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::engine::work::Work;
+use crate::run::events::sink::Printed;
+use crate::state::Damage;
+
+/// The connection to a member: the one that is open, or a new one. A step that has settings of its
+/// own for the transport gets one for itself.
+pub(crate) async fn connect(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    state: &State,
+    scope: &Scope,
+) -> Result<Arc<dyn Connection>, Failure> {
+    let (asked, usual) = (&work.instance.transport, &member.instance.transport);
+    let opening = open(job, work, state, scope);
+    let connection = if Arc::ptr_eq(&asked.section, &usual.section) {
+        member.connection.get(opening).await?
+    } else {
+        opening.await?
+    };
+    if !job.run.options.log_debug {
+        return Ok(connection);
+    }
+    let place = job.place(&work.instance, scope);
+    let log = Box::new(Printed::new(&job.run.sink, place, scope));
+    Ok(Arc::new(Logged { connection, log }))
+}
+
+async fn open(
+    job: &Job<'_>,
+    work: &Work,
+    state: &State,
+    scope: &Scope,
+) -> Result<Arc<dyn Connection>, Failure> {
+    let registry = &job.run.kitchen.registry;
+    let transport = registry.transport(&work.instance.transport.name)?;
+    let mut cx = context(job, work, Kind::Transport, state, scope).await?;
+    // The connection outlives this step and its limits, which hold for the call alone.
+    cx.deadline = None;
+    cx.cancel = job.run.stop.now.clone();
+    let (name, host) = (
+        &cx.plugins.transport,
+        state.str("hostname").unwrap_or("the machine"),
+    );
+    cx.output
+        .debug(|| format!("transport {name} connects to {host}"))
+        .await;
+    let opened = transport.connect(&cx, state).await;
+    let opened = opened
+        .map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Transport))?;
+    Ok(Arc::new(ProxyBypass(opened)))
+}
+
+/// The way into the members' network: that of the first living member which has one.
+pub(crate) async fn local_prefix(job: &Job<'_>, scope: &Scope) -> Result<Vec<String>, Failure> {
+    for member in job.members.living() {
+        let work = Work::of(Action::Verify, &member.instance, job.task);
+        let cx = context(job, &work, Kind::Transport, &member.state(), scope).await?;
+        if !cx.local_prefix.is_empty() {
+            return Ok(cx.local_prefix);
+        }
+    }
+    Ok(Vec::new())
+}
+
+/// Words that lead into the network of a member itself; none where no words do.
+pub(crate) async fn network_of(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Result<Option<Vec<String>>, Failure> {
+    let driver = job.driver_of(member)?;
+    if member.instance.is_workstation(&*driver) {
+        return Ok(Some(Vec::new()));
+    }
+    let work = Work::of(Action::Create, &member.instance, job.task);
+    let state = member.state();
+    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    let found = driver.network_prefix(&cx, &state).await;
+    found.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+}
+
+/// The driver's relay at `place` of `member`, if it has one.
+pub(crate) async fn relay_of(
+    job: &Job<'_>,
+    member: &Member,
+    place: RelayPlace,
+    scope: &Scope,
+) -> Result<Option<Arc<dyn Relay>>, Failure> {
+    let work = Work::of(Action::Create, &member.instance, job.task);
+    let state = member.state();
+    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    let found = job.driver_of(member)?.relay(&cx, &state, place).await;
+    found.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+}
+
+/// The relay by which the workstation reaches `target`. None if it needs none.
+pub(crate) async fn relay_to(
+    job: &Job<'_>,
+    target: &Member,
+    scope: &Scope,
+) -> Result<Option<Arc<dyn Relay>>, Failure> {
+    let is_on = |member: &&Member| {
+        let fault = job.ledger.silenced(&member.instance.name);
+        member.lives() && fault.is_none_or(|it| it.what != Damage::Off)
+    };
+    // A member that is off has no network, so another one of its driver stands in for it.
+    let others = job.members.iter();
+    let others = others.filter(|it| it.instance.driver.name == target.instance.driver.name);
+    match std::iter::once(target).chain(others).find(is_on) {
+        Some(member) => relay_of(job, member, RelayPlace::Network, scope).await,
+        None => Ok(None),
+    }
+}

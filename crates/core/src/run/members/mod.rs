@@ -1,0 +1,15 @@
+//! The machines of a job: their states, the connections to them, and how they find each other.
+
+pub(crate) mod connect;
+pub(crate) mod connection;
+pub(crate) mod logged;
+pub(crate) mod member;
+pub(crate) mod no_machine;
+pub(crate) mod own;
+pub(crate) mod peer_files;
+pub(crate) mod ports;
+pub(crate) mod proxy_bypass;
+pub(crate) mod roster;
+pub(crate) mod runner;
+pub(crate) mod service;
+pub(crate) mod workstation;

@@ -1,0 +1,186 @@
+//! Forwards ports before a local command runs, and checks the forwards afterwards.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use futures::future::join_all;
+
+use super::address::{Unreachable, find_unreachable};
+use super::forward::Lease;
+use super::route::route;
+use super::serve::check_transport;
+use super::table::{Forwarded, Route};
+use crate::event::{Cause, EventKind, Failure};
+use crate::matrix::{Action, Condition, Instance, Probe, Step};
+use crate::plan::{MemberPort, texts};
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+
+/// A command waits this long for the probes of its ports. Slower probes go on beside it.
+const REFRESH_LIMIT: Duration = Duration::from_secs(15);
+
+/// A command or tool that is about to run on the workstation.
+#[derive(Default)]
+pub(in crate::run) struct LocalCommand<'a> {
+    /// The texts in which an unreachable address is a mistake, before their expressions are replaced.
+    pub texts: Vec<&'a str>,
+    /// The member that `instance` means in them.
+    pub own: Option<&'a Instance>,
+    /// The working directory, relative to the project.
+    pub cwd: Option<&'a str>,
+    /// Ports of a command that does not run behind the driver's `local_prefix`.
+    pub unprefixed_ports: BTreeSet<MemberPort>,
+    /// See [`Forwarded::is_for_variables_only`].
+    pub is_for_variables_only: bool,
+}
+
+impl<'a> LocalCommand<'a> {
+    /// The command of `step`, if it runs on the workstation. The kitchen's own requests are none:
+    /// they go to the member itself.
+    pub fn of_step(job: &'a Job<'_>, step: &'a Step) -> Option<Self> {
+        let own = job.of_step(step).ok().map(|member| &*member.instance);
+        let (texts, cwd) = match &step.action {
+            Action::Run { cwd, .. } => (texts(&step.action), cwd.as_deref()),
+            Action::Workload(workload) => (vec![workload.command.as_str()], None),
+            Action::Heartbeat(beat) if matches!(beat.probe, Probe::Exec(_)) => {
+                (texts(&step.action), None)
+            }
+            Action::Exec { .. }
+            | Action::Wait {
+                condition: Condition::Command(_),
+                ..
+            } => (texts(&step.action), None),
+            _ => return None,
+        };
+        own.is_none_or(|it| job.is_workstation(it)).then(|| Self {
+            texts,
+            own,
+            cwd,
+            ..Self::default()
+        })
+    }
+}
+
+/// The forwards and findings of one command.
+pub(in crate::run) struct Access {
+    /// The scope for the command, with its forwarded ports.
+    pub scope: Scope,
+    leases: Vec<(MemberPort, Lease)>,
+    unreachable: Option<Unreachable>,
+}
+
+impl Access {
+    /// Forwards the ports that have no route, and warns of an address that has none.
+    pub async fn open(
+        job: &Job<'_>,
+        command: LocalCommand<'_>,
+        scope: &Scope,
+    ) -> Result<Self, Failure> {
+        let opening = Self::prepare(job, &command, scope).boxed();
+        scope.limit("the way to the members", opening).await
+    }
+
+    async fn prepare(
+        job: &Job<'_>,
+        command: &LocalCommand<'_>,
+        scope: &Scope,
+    ) -> Result<Self, Failure> {
+        let root = &job.run.kitchen.project.root;
+        let directory = root.join(command.cwd.unwrap_or_default());
+        let unreachable =
+            find_unreachable(job, &command.texts, command.own, &directory, scope).await;
+        if let Some(Unreachable { problem, advice }) = &unreachable {
+            let (place, message) = (job.place_of_subject(scope), format!("{problem}. {advice}"));
+            job.send(EventKind::Warned { place, message }).await;
+        }
+        let leases = lease_ports(job, command, scope).await?;
+        let refreshed = join_all(leases.iter().map(|(_, lease)| lease.forward.refresh()));
+        let _ = tokio::time::timeout(REFRESH_LIMIT, refreshed).await;
+        let mut scope = scope.clone();
+        let addresses = leases.iter();
+        scope.forwarded = Some(Arc::new(Forwarded {
+            addresses: addresses
+                .map(|(port, lease)| (port.clone(), lease.forward.address))
+                .collect(),
+            is_for_variables_only: command.is_for_variables_only,
+        }));
+        Ok(Self {
+            scope,
+            leases,
+            unreachable,
+        })
+    }
+
+    /// Corrects the result of the command if the way to a member decided it, and not the member.
+    pub async fn close<T>(self, job: &Job<'_>, result: Result<T, Failure>) -> Result<T, Failure> {
+        let cause = result.as_ref().err().map(|failure| failure.cause);
+        let is_blamed = matches!(
+            cause,
+            Some(Cause::Verify | Cause::Converge | Cause::Timeout)
+        );
+        if cause.is_some() && !is_blamed {
+            return result;
+        }
+        for (port, lease) in &self.leases {
+            let mut failure = lease.failure();
+            if failure.is_none() && is_blamed && lease.had_clients() {
+                // A stream that breaks does not say why.
+                failure = check_transport(job, port).boxed().await.err();
+            }
+            if let Some(failure) = failure {
+                return Err(forward_failed(port, failure));
+            }
+        }
+        match (result, self.unreachable) {
+            (Err(failure), Some(Unreachable { problem, advice })) => {
+                let message = format!("{}; {problem}", failure.message);
+                Err(Failure::new(Cause::Config, message).hint(advice))
+            }
+            (result, _) => result,
+        }
+    }
+}
+
+async fn lease_ports(
+    job: &Job<'_>,
+    command: &LocalCommand<'_>,
+    scope: &Scope,
+) -> Result<Vec<(MemberPort, Lease)>, Failure> {
+    let mut candidates = Vec::new();
+    for port in job.members.named_ports.0.union(&command.unprefixed_ports) {
+        if let Some(member) = job.members.of_suite(&port.0).filter(|it| it.lives()) {
+            candidates.push((port, member));
+        }
+    }
+    let mut leases = Vec::new();
+    for chunk in candidates.chunks(job.run.options.members.max(1)) {
+        let mut routes = Vec::new();
+        for (_, member) in chunk {
+            routes.push(route(job, member, scope));
+        }
+        for ((port, _), route) in chunk.iter().zip(join_all(routes).await) {
+            let needs_forward = match route {
+                Route::Direct => false,
+                Route::Prefixed => command.unprefixed_ports.contains(*port),
+                Route::Missing | Route::Unknown => true,
+            };
+            if needs_forward {
+                let forward = job.ports.forward(port);
+                let forward = forward.map_err(|error| forward_failed(port, error.into()))?;
+                leases.push(((*port).clone(), Lease::new(forward)));
+            }
+        }
+    }
+    Ok(leases)
+}
+
+fn forward_failed((suite, port): &MemberPort, failure: Failure) -> Failure {
+    Failure {
+        cause: Cause::Infrastructure,
+        message: format!("forward port {port} of {suite}: {}", failure.message),
+        verdict: false,
+        ..failure
+    }
+}

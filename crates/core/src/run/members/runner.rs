@@ -1,0 +1,116 @@
+//! Runs the user's commands on a member or on the workstation, with the variables of `exec` and `run`.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::Shell;
+use banquet_sdk::{Connection, Environment, Error, Exec, ExitStatus, Output, wording};
+use banquet_sdk_tools::process::{self, Collect};
+use banquet_sdk_tools::script::Host;
+use banquet_sdk_tools::shell::stop_on_error_in_gate;
+
+use super::connect::{connect, local_prefix};
+use super::member::Member;
+use crate::event::Failure;
+use crate::matrix::Action;
+use crate::run::engine::context::{on_member, on_workstation};
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::engine::work::Work;
+use crate::run::observers::probe::Seen;
+
+#[derive(Clone)]
+pub(crate) struct Runner {
+    place: Place,
+    host: Host,
+    environment: Environment,
+}
+
+#[derive(Clone)]
+enum Place {
+    Member(Arc<dyn Connection>),
+    Workstation {
+        prefix: Vec<String>,
+        directory: PathBuf,
+    },
+}
+
+impl Runner {
+    /// On `member`. Without one, on the workstation, in the network of the members.
+    pub async fn new(
+        job: &Job<'_>,
+        member: Option<&Member>,
+        scope: &Scope,
+    ) -> Result<Self, Failure> {
+        let Some(member) = member else {
+            return Ok(Self::local(job, local_prefix(job, scope).await?, scope));
+        };
+        let (work, state) = (
+            Work::of(Action::Create, &member.instance, job.task),
+            member.state(),
+        );
+        let cx = on_member(job, &work, &state, scope).await?;
+        Ok(Self {
+            host: Host::instance(&cx),
+            environment: cx.environment,
+            place: Place::Member(connect(job, member, &work, &state, scope).await?),
+        })
+    }
+
+    /// On the workstation, behind the words of `prefix`.
+    pub fn local(job: &Job<'_>, prefix: Vec<String>, scope: &Scope) -> Self {
+        let mut environment = on_workstation(job);
+        scope.set_port_variables(&mut environment);
+        let project = &job.run.kitchen.project;
+        Self {
+            host: Host::workstation(&project.kitchen(), &project.root),
+            place: Place::Workstation {
+                prefix,
+                directory: project.root.clone(),
+            },
+            environment,
+        }
+    }
+
+    /// The line to run in place of a user's, whose scripts may have been saved on Windows.
+    pub fn prepare(&self, line: &str) -> Result<String, Error> {
+        self.host.prepare(line)
+    }
+
+    pub async fn exec(&self, exec: Exec, output: &dyn Output) -> Result<ExitStatus, Error> {
+        match &self.place {
+            Place::Member(connection) => {
+                connection.exec(&exec.env(&self.environment), output).await
+            }
+            Place::Workstation { prefix, directory } => {
+                let mut command = process::shell(prefix, &exec.command);
+                command
+                    .current_dir(directory)
+                    .envs(&self.environment)
+                    .envs(&exec.environment);
+                process::run(command, &exec.stdin, output).await
+            }
+        }
+    }
+
+    /// The command of a check, which ends at its first error in a gate.
+    pub fn check_command(&self, line: &str, shell: Shell) -> Exec {
+        Exec::new(stop_on_error_in_gate(line, shell, &self.environment))
+    }
+
+    /// The standard output of a command that succeeds within `timeout`.
+    pub async fn ask(&self, exec: Exec, timeout: Duration) -> Result<String, Seen> {
+        let said = Collect::default();
+        let ended = tokio::time::timeout(timeout, self.exec(exec, &said)).await;
+        let ended =
+            ended.map_err(|_| Seen::no(format!("no answer within {}", wording::time(timeout))))?;
+        let status = ended.map_err(|error| Seen::no(error.message))?;
+        let (out, err) = said.into_parts();
+        if status.success() {
+            Ok(out)
+        } else {
+            Err(Seen::exit(status, &out, &err))
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! `expect_failure`: keeps the output of a step that must fail, and compares it with the reason.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use super::http::pattern;
+use crate::event::{Cause, Failure};
+use crate::matrix::FailureReason;
+use crate::verdict::rules::FailureOutput;
+
+/// Bytes at the end of the output in which a reason is searched, and that the evidence keeps.
+const SEARCHED_BYTES: usize = 1 << 20;
+const EVIDENCE_BYTES: usize = 4 << 10;
+
+/// Both output streams and the exit code of one attempt. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Captured(Arc<Mutex<FailureOutput>>);
+
+impl Captured {
+    fn output(&self) -> MutexGuard<'_, FailureOutput> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub fn add_line(&self, line: &str) {
+        let text = &mut self.output().text;
+        text.extend([line, "\n"]);
+        if text.len() > 2 * SEARCHED_BYTES {
+            *text = tail(text, SEARCHED_BYTES).to_owned();
+        }
+    }
+
+    pub fn set_exit_code(&self, code: Option<i32>) {
+        self.output().exit_code = code;
+    }
+
+    /// Takes over the output of a failed step inside of this block.
+    pub fn absorb(&self, inner: &Self) {
+        let inner = std::mem::take(&mut *inner.output());
+        self.add_line(&inner.text);
+        self.set_exit_code(inner.exit_code);
+    }
+
+    pub fn summary(&self) -> FailureOutput {
+        let output = self.output();
+        FailureOutput {
+            exit_code: output.exit_code,
+            text: tail(&output.text, EVIDENCE_BYTES).to_owned(),
+        }
+    }
+
+    /// Describes how the failure differs from `reason`, whose expressions are already replaced.
+    pub fn find_mismatch(&self, reason: &FailureReason) -> Result<Option<String>, Failure> {
+        let output = self.output();
+        if let Some(wanted) = reason.exit_code.filter(|it| output.exit_code != Some(*it)) {
+            return Ok(Some(match output.exit_code {
+                Some(code) => format!("its exit code is {code}, not {wanted}"),
+                None => format!("it has no exit code to compare with {wanted}"),
+            }));
+        }
+        if let Some(wanted) = reason
+            .contains
+            .as_ref()
+            .filter(|it| !output.text.contains(*it))
+        {
+            return Ok(Some(format!("its output does not contain {wanted:?}")));
+        }
+        let Some(wanted) = &reason.matches else {
+            return Ok(None);
+        };
+        let regex = pattern(wanted)
+            .map_err(|error| Failure::new(Cause::Config, format!("{wanted:?}: {error}")))?;
+        Ok(
+            (!regex.is_match(&output.text))
+                .then(|| format!("its output does not match {wanted:?}")),
+        )
+    }
+}
+
+fn tail(text: &str, bytes: usize) -> &str {
+    &text[text.ceil_char_boundary(text.len().saturating_sub(bytes))..]
+}

@@ -1,0 +1,497 @@
+//! Heartbeats: questions at fixed moments, whatever becomes of the answers. `asker` asks over the
+//! network, `relay` through a driver, `command` by commands. The rules of the verdict count and judge the answers.
+
+mod asker;
+mod command;
+mod pace;
+mod prepare;
+mod record;
+mod relay;
+mod restart;
+
+use std::ffi::OsString;
+use std::net::{IpAddr, SocketAddr};
+use std::path::Path;
+use std::process::Stdio;
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::{Exec, Peers, Relay, RelayPlace, wording};
+use banquet_sdk_tools::process;
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::process::{Child, Command};
+
+pub(super) use asker::Http;
+pub use asker::asker_main;
+use asker::{ASKER, Task};
+use command::ask_by_command;
+pub(super) use prepare::prepare_relays;
+use relay::RelayedRequest;
+use restart::Period;
+
+pub(super) use record::{OFTEN, Record};
+
+use super::http::{self, Question, Target};
+use crate::run::engine::expression::living;
+use crate::run::engine::infrastructure::check_infrastructure;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::members::connect::{local_prefix, network_of, relay_of, relay_to};
+use crate::run::members::member::Member;
+
+use super::observe::{observe, target_member};
+use super::probe::Seen;
+use crate::event::{Cause, EventKind, Failure, Sample};
+use crate::matrix::{Heartbeat, Probe, Step};
+use crate::run::engine::scope::Enough;
+use crate::run::members::ports::published::check_published;
+use crate::run::members::runner::Runner;
+use crate::verdict::rules::heartbeat::{can_still_pass, demands};
+use crate::verdict::rules::statistics::Statistics;
+use crate::verdict::rules::{Fact, Timing, Viewpoint};
+
+/// How long a name may take to resolve.
+const NAME: Duration = Duration::from_secs(5);
+
+/// Asks until all is asked, or the steps beside it have ended and the service has answered after them;
+/// then gives the verdict.
+pub(crate) async fn heartbeat(
+    job: &Job<'_>,
+    step: &Step,
+    beat: &Heartbeat,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let from = step.suite.as_ref().map(|_| job.living(step)).transpose()?;
+    let place = from.map_or_else(
+        || job.place_of_subject(scope),
+        |member| job.place(&member.instance, scope),
+    );
+    let every = u64::try_from(beat.every.as_micros()).unwrap_or(u64::MAX);
+    let mut record = Record::new(
+        job,
+        place,
+        Statistics::new(every).with_max_outage(beat.max_outage),
+    );
+    let (began, outer) = (job.clock.now(), scope.enough.clone().unwrap_or_default());
+    let asking = ask_until_end(job, step, beat, from, &mut record, scope);
+    let mut asked = scope.limit(&step.text, asking).await;
+    if record.statistics.lost() > 0 {
+        asked = check_infrastructure(job, from).await.and(asked);
+    }
+    record.report().await;
+    let summary = record.statistics.summary(&job.ledger.begun());
+    // Requests that the infrastructure lost are not an outage of the service.
+    let is_broken = matches!(&asked, Err(it) if it.cause == Cause::Infrastructure);
+    if summary.sent > 0 && !is_broken {
+        let place = record.place.clone();
+        job.send(EventKind::HeartbeatFinished { place, summary })
+            .await;
+    }
+    // If the steps have failed, nobody waited for the service.
+    let is_back =
+        record.has_final_answer || !record.statistics.is_last_lost() || outer.failed.is_cancelled();
+    let result =
+        asked.and_then(|()| demands(beat, &record.statistics, &job.ledger.begun(), is_back));
+    if let Err(failure) = &result {
+        scope.capture(None, &failure.message);
+    } else if scope.enough.is_some() && !outer.over.is_cancelled() {
+        job.recorder.add_fact(
+            &scope.step,
+            Fact::EndedEarly {
+                observer: "heartbeat",
+            },
+        );
+    }
+    let timing = Timing::Continuous(record.met_faults);
+    observe(
+        job,
+        scope,
+        (viewpoint(job, step, beat, from), timing),
+        began,
+        &result,
+    );
+    result
+}
+
+fn viewpoint(job: &Job<'_>, step: &Step, beat: &Heartbeat, from: Option<&Member>) -> Viewpoint {
+    let url = match &beat.probe {
+        Probe::Http { url, .. } => Some(url.clone()),
+        Probe::Tcp(address) => Some(format!("http://{address}")),
+        Probe::Exec(_) => None,
+    };
+    let expressions = job.expressions(from.map(|it| &*it.instance), step.rolling);
+    let target = url.and_then(|url| http::target(&expressions.text(&url, None).ok()?).ok());
+    Viewpoint {
+        observer: from.map(|member| member.instance.name.clone()),
+        target: target.and_then(|target| target_member(job, target.host.as_deref(), from)),
+        only_connects: matches!(beat.probe, Probe::Tcp(_)),
+    }
+}
+
+/// Asks until `count`, the step's `timeout` or the end of the steps beside it. If the last request is
+/// lost, it goes on until the service answers or cannot pass any more.
+async fn ask_until_end(
+    job: &Job<'_>,
+    step: &Step,
+    beat: &Heartbeat,
+    from: Option<&Member>,
+    record: &mut Record<'_>,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let outer = scope.enough.clone().unwrap_or_default();
+    let own = Enough {
+        failed: outer.failed.clone(),
+        ..Enough::default()
+    };
+    let inner = Scope {
+        enough: Some(own.clone()),
+        ..scope.clone()
+    };
+    let signal_end = async {
+        tokio::select! {
+            () = outer.over.cancelled(), if beat.count.is_none() => {}
+            () = tokio::time::sleep(step.options.timeout.unwrap_or_default()), if step.options.timeout.is_some() => {}
+            else => std::future::pending().await,
+        }
+        own.over.cancel();
+        std::future::pending::<()>().await;
+    };
+    tokio::select! {
+        biased;
+        () = signal_end => {}
+        asked = asked(job, step, beat, from, record, &inner) => asked?,
+    }
+    let statistics = &record.statistics;
+    let is_down = statistics.is_last_lost()
+        && !record.has_final_answer
+        && statistics.lost() < statistics.sent();
+    if !is_down || !can_still_pass(beat, statistics) || outer.failed.is_cancelled() {
+        return Ok(());
+    }
+    record.over = Some(0);
+    asked(
+        job,
+        step,
+        &Heartbeat {
+            count: None,
+            ..beat.clone()
+        },
+        from,
+        record,
+        &inner,
+    )
+    .await
+}
+
+/// One GET from the network of `from`, for a `wait`. Returns what is wrong with the answer, if anything.
+pub(crate) async fn ask_once(
+    job: &Job<'_>,
+    from: &Member,
+    target: &Target,
+    http: Http,
+    timeout: Duration,
+    scope: &Scope,
+) -> Result<Option<Seen>, Failure> {
+    let Some((prefix, program)) = network_of(job, from, scope)
+        .await?
+        .zip(job.run.kitchen.program.as_ref())
+    else {
+        if let Some(relay) = relay_of(job, from, RelayPlace::Machine, scope).await? {
+            let address = resolved(target, Some(from), &job.members.known().peers).await?;
+            let request = RelayedRequest::new(address, Some(http), timeout)?;
+            return Ok(request.send(&*relay).await?.error.map(Seen::no));
+        }
+        let line = match from.instance.shell() {
+            banquet_sdk::Shell::Posix => command::asking(target, Some(&http), timeout),
+            banquet_sdk::Shell::PowerShell => command::asking_by_powershell(target, Some(&http)),
+        };
+        return Ok(Runner::new(job, Some(from), scope)
+            .await?
+            .ask(Exec::new(line), timeout)
+            .await
+            .err());
+    };
+    let task = Task {
+        target: resolved(target, Some(from), &job.members.known().peers).await?,
+        http: Some(http),
+        every: timeout,
+        count: Some(1),
+        concurrency: 1,
+        timeout,
+    };
+    let (mut child, _bond) = started(&prefix, program)?;
+    // The end of its input would end it before it has asked.
+    let mut input = child.stdin.take();
+    if let Some(input) = &mut input {
+        let line = serde_json::to_string(&task).map_err(std::io::Error::other)? + "\n";
+        // One that has ended already says why.
+        let _ = input.write_all(line.as_bytes()).await;
+    }
+    let output = child.wait_with_output().await?;
+    let sample: Sample = serde_json::from_slice(&output.stdout).map_err(|_| {
+        let reason = String::from_utf8_lossy(&output.stderr);
+        Failure::new(
+            Cause::Infrastructure,
+            format!("ask from {}: {}", from.instance.name, reason.trim()),
+        )
+    })?;
+    Ok(sample.error.map(Seen::no))
+}
+
+async fn asked(
+    job: &Job<'_>,
+    step: &Step,
+    beat: &Heartbeat,
+    from: Option<&Member>,
+    record: &mut Record<'_>,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let mut next = Some(Period::new(beat.clone(), record, scope));
+    while let Some(period) = next {
+        tokio::select! {
+            biased;
+            () = period.watch(from) => {}
+            asked = ask_for_period(job, step, &period.beat, from, record, &period.scope) => asked?,
+        }
+        next = period.next(record, scope);
+    }
+    Ok(())
+}
+
+async fn ask_for_period(
+    job: &Job<'_>,
+    step: &Step,
+    beat: &Heartbeat,
+    from: Option<&Member>,
+    record: &mut Record<'_>,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let known = job.members.known();
+    let instance = from.map(|member| &*member.instance);
+    let expressions = job.expressions(instance, step.rolling).with_ports(scope);
+    let text = |text: &str| expressions.text(text, step.origin.as_ref());
+    let (target, http) = match &beat.probe {
+        Probe::Exec(line) => {
+            let line = expressions.command(line, step.origin.as_ref())?;
+            return ask_by_command(job, beat, from, &line, record, scope).await;
+        }
+        Probe::Tcp(target) => (
+            http::target(&format!("http://{}", text(target)?))
+                .map_err(|error| Failure::of(Cause::Config, error))?,
+            None,
+        ),
+        Probe::Http {
+            url,
+            method,
+            status,
+            body,
+        } => {
+            let target =
+                http::target(&text(url)?).map_err(|error| Failure::of(Cause::Config, error))?;
+            let question = Question {
+                method: method.clone(),
+                host: target.host.clone().unwrap_or_else(|| "localhost".into()),
+                path: target.path.clone(),
+            };
+            let body = body.as_deref().map(text).transpose()?;
+            if let Some(body) = &body {
+                http::pattern(body).map_err(|error| {
+                    let message = format!("{}: {body:?}: {error}", step.text);
+                    Failure::new(Cause::Config, message)
+                })?;
+            }
+            let http = Http {
+                question,
+                status: *status,
+                body,
+            };
+            (target, Some(http))
+        }
+    };
+    if from.is_none() {
+        check_published(job, &target, scope).await?;
+    }
+    let prefix = match from {
+        None => Some(local_prefix(job, scope).await?),
+        Some(member) => network_of(job, member, scope).await?,
+    };
+    if let Some((relay, address)) = find_relay(job, &target, from, prefix.is_some(), scope).await? {
+        let request = RelayedRequest::new(address, http, beat.timeout)?;
+        return request.repeat(relay, beat, record, scope).await;
+    }
+    match prefix {
+        Some(prefix) => {
+            let task = Task {
+                target: resolved(&target, from, &known.peers).await?,
+                http,
+                every: beat.every,
+                count: beat.count,
+                concurrency: beat.concurrency,
+                timeout: beat.timeout,
+            };
+            ask_over_network(job, &prefix, &task, beat, record, scope).await
+        }
+        None => {
+            let line = match from.map(|it| it.instance.shell()).unwrap_or_default() {
+                banquet_sdk::Shell::Posix => command::asking(&target, http.as_ref(), beat.timeout),
+                banquet_sdk::Shell::PowerShell => {
+                    command::asking_by_powershell(&target, http.as_ref())
+                }
+            };
+            ask_by_command(job, beat, from, &line, record, scope).await
+        }
+    }
+}
+
+/// The relay and the address for requests that no process of the workstation can send.
+async fn find_relay(
+    job: &Job<'_>,
+    target: &Target,
+    from: Option<&Member>,
+    has_prefix: bool,
+    scope: &Scope,
+) -> Result<Option<(Arc<dyn Relay>, SocketAddr)>, Failure> {
+    let host = target.host.as_deref().map(|it| it.trim_matches(['[', ']']));
+    let member = host.and_then(|host| job.members.by_host(host));
+    let relay = match (from, member) {
+        (Some(from), _) if !has_prefix => {
+            // Only the member's own resolver knows names such as its aliases.
+            let is_known = host.is_none_or(|host| {
+                member.is_some() || host.parse::<IpAddr>().is_ok() || http::is_loopback(host)
+            });
+            if !is_known {
+                return Ok(None);
+            }
+            relay_of(job, from, RelayPlace::Machine, scope).await?
+        }
+        (None, Some(member)) if !host.is_some_and(http::is_loopback) => {
+            relay_to(job, member, scope).await?
+        }
+        _ => None,
+    };
+    let Some(relay) = relay else {
+        return Ok(None);
+    };
+    let address = resolved(target, from, &job.members.known().peers).await?;
+    Ok(Some((relay, address)))
+}
+
+async fn ask_over_network(
+    job: &Job<'_>,
+    prefix: &[String],
+    task: &Task,
+    beat: &Heartbeat,
+    record: &mut Record<'_>,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let failed = |what: &str, error: &dyn std::fmt::Display| {
+        Failure::new(Cause::Infrastructure, format!("heartbeat: {what}: {error}"))
+    };
+    let Some(program) = &job.run.kitchen.program else {
+        return Err(failed("start a process", &"there is no program that asks"));
+    };
+    let (mut child, _bond) =
+        started(prefix, program).map_err(|error| failed("start a process", &error))?;
+    let (Some(mut input), Some(output), Some(mut errors)) =
+        (child.stdin.take(), child.stdout.take(), child.stderr.take())
+    else {
+        return Err(failed("start a process", &"it has no pipes"));
+    };
+    let mut line = serde_json::to_vec(task).map_err(|error| failed("begin", &error))?;
+    line.push(b'\n');
+    // One that has ended already says why.
+    let _ = input.write_all(&line).await;
+    let mut input = Some(input);
+    let mut lines = BufReader::new(output).lines();
+    let mut often = tokio::time::interval(OFTEN);
+    let enough = scope.enough.clone().unwrap_or_default();
+    let (first_number, clock_offset) = (record.statistics.sent(), job.clock.offset_from_system());
+    loop {
+        let going = input.is_some();
+        tokio::select! {
+            biased;
+            () = enough.failed.cancelled(), if going => input = None,
+            () = enough.over.cancelled(), if record.over.is_none() => {
+                record.over = Some(job.clock.now());
+                if let Some(input) = &mut input {
+                    // One that has ended already says why.
+                    let _ = input.write_all(b"\n").await;
+                }
+            }
+            line = lines.next_line() => {
+                let Some(line) = line.map_err(|error| failed("read", &error))? else {
+                    break;
+                };
+                let mut sample: Sample =
+                    serde_json::from_str(&line).map_err(|error| failed("read", &error))?;
+                sample.number += first_number;
+                sample.planned = sample.planned.saturating_add_signed(clock_offset);
+                if record.add_and_check_end(sample, beat).await {
+                    input = None;
+                }
+            }
+            _ = often.tick() => record.report().await,
+        }
+    }
+    drop(input);
+    let mut said = String::new();
+    let (_, status) = tokio::join!(errors.read_to_string(&mut said), child.wait());
+    match status.map_err(|error| failed("wait", &error))? {
+        status if status.success() => Ok(()),
+        status => Err(failed(&status.to_string(), &said.trim())),
+    }
+}
+
+/// A process of `program` that asks, behind `prefix`.
+fn started(prefix: &[String], program: &Path) -> std::io::Result<(Child, process::Bond)> {
+    let prefix = prefix.iter().map(OsString::from);
+    let mut words = prefix.chain([program.into()]);
+    let mut command = Command::new(words.next().unwrap_or_default());
+    command
+        .args(words)
+        .arg(ASKER)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
+    process::spawn(command)
+}
+
+/// Where questions go: a member by any of its names, else whatever the workstation's names say.
+async fn resolved(
+    target: &Target,
+    from: Option<&Member>,
+    peers: &Peers,
+) -> Result<SocketAddr, Failure> {
+    let Some(host) = target.host.clone().or_else(|| from?.peer().address) else {
+        return Err(Failure::new(
+            Cause::Config,
+            format!("heartbeat: {} has no host", target.path),
+        )
+        .hint("Write `http://{{peers.SUITE.address}}/`."));
+    };
+    let named = peers
+        .0
+        .iter()
+        .find(|peer| peer.names().contains(&host.as_str()));
+    let address = named
+        .and_then(|peer| peer.address.clone())
+        .unwrap_or_else(|| host.clone());
+    let found = tokio::time::timeout(
+        NAME,
+        tokio::net::lookup_host((address.trim_matches(['[', ']']), target.port)),
+    );
+    let error = match found.await {
+        Ok(Ok(mut found)) => match found.next() {
+            Some(found) => return Ok(found),
+            None => "it has no address".into(),
+        },
+        Ok(Err(error)) => error.to_string(),
+        Err(_) => format!("no answer within {}", wording::time(NAME)),
+    };
+    let members: Vec<&str> = peers.0.iter().map(|peer| peer.suite.as_str()).collect();
+    Err(Failure::new(
+        Cause::Config,
+        format!("heartbeat: the name `{host}` does not resolve: {error}"),
+    )
+    .hint(living(&members)))
+}

@@ -1,0 +1,174 @@
+//! Collects the evidence of one job. The engine and the checks write here, and the verdict reads it.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use super::clock::Clock;
+use crate::event::Sample;
+use crate::matrix::Packets;
+use crate::state::{Broken, Damage};
+use crate::verdict::rules::{Evidence, Fact, FaultClass, FaultSpan, Observation, Timing};
+
+pub(crate) struct Recorder {
+    clock: Clock,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    evidence: Evidence,
+    /// The index in the evidence of each fault, by its number in the ledger.
+    spans: HashMap<u64, usize>,
+    /// The numbers of the faults without `for`, with the step that set them.
+    untimed: Vec<(Vec<usize>, u64)>,
+    /// When the last step that could lose data began or ended, and its text.
+    last_change: Option<(u64, String)>,
+}
+
+impl Recorder {
+    pub fn new(clock: Clock) -> Self {
+        Self {
+            clock,
+            state: Mutex::default(),
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub fn take_evidence(&self) -> Evidence {
+        let mut state = self.state();
+        state.spans.clear();
+        std::mem::take(&mut state.evidence)
+    }
+
+    pub fn fault_set(&self, broken: &Broken, step: &[usize]) {
+        let class = match &broken.what {
+            Damage::Packets {
+                fault: Packets::Dns,
+            } => FaultClass::Dns,
+            damage if damage.is_of_links() => FaultClass::Network,
+            _ => FaultClass::Machine,
+        };
+        let mut state = self.state();
+        let index = state.evidence.faults.len();
+        state.spans.insert(broken.id, index);
+        state.evidence.faults.push(FaultSpan {
+            step: step.to_vec(),
+            text: broken.step.clone(),
+            class,
+            groups: broken.groups.clone(),
+            from: self.clock.now(),
+            undo_began: None,
+            until: None,
+        });
+    }
+
+    /// Returns the index of the span, for [`Recorder::converge_ended`].
+    pub fn converge_began(&self, step: &[usize], text: &str) -> usize {
+        let faults = &mut self.state().evidence.faults;
+        faults.push(FaultSpan {
+            step: step.to_vec(),
+            text: text.into(),
+            class: FaultClass::Converge,
+            groups: Vec::new(),
+            from: self.clock.now(),
+            undo_began: None,
+            until: None,
+        });
+        faults.len() - 1
+    }
+
+    pub fn converge_ended(&self, index: usize) {
+        if let Some(span) = self.state().evidence.faults.get_mut(index) {
+            span.until = Some(self.clock.now());
+        }
+    }
+
+    pub fn has_waited_for(&self, instance: &str) -> bool {
+        self.state().evidence.observations.iter().any(|it| {
+            it.timing == Timing::LastProbe && it.viewpoint.observer.as_deref() == Some(instance)
+        })
+    }
+
+    pub fn undo_began(&self, faults: &[Broken]) {
+        for broken in faults {
+            self.update_span(broken, |span, now| {
+                span.undo_began = span.undo_began.or(Some(now));
+            });
+        }
+    }
+
+    pub fn fault_undone(&self, broken: &Broken) {
+        self.update_span(broken, |span, now| span.until = Some(now));
+    }
+
+    fn update_span(&self, broken: &Broken, update: impl FnOnce(&mut FaultSpan, u64)) {
+        let mut state = self.state();
+        if let Some(index) = state.spans.get(&broken.id).copied() {
+            update(&mut state.evidence.faults[index], self.clock.now());
+        }
+    }
+
+    pub fn add_untimed_faults(&self, step: &[usize], ids: &[u64]) {
+        self.state()
+            .untimed
+            .extend(ids.iter().map(|id| (step.to_vec(), *id)));
+    }
+
+    /// Forgets and returns the faults without `for` that were set in or below these steps.
+    pub fn take_untimed_faults(&self, steps: &[&[usize]]) -> Vec<u64> {
+        let mut state = self.state();
+        let taken = state.untimed.extract_if(.., |(path, _)| {
+            steps.iter().any(|step| path.starts_with(step))
+        });
+        taken.map(|(_, id)| id).collect()
+    }
+
+    /// Adds to `met` the indices of the faults that were in force during one of the requests.
+    pub fn find_overlapping_faults(&self, samples: &[Sample], met: &mut BTreeSet<usize>) {
+        let interval =
+            |sample: &Sample| (sample.planned + sample.late, sample.planned + sample.took);
+        let Some(whole) = samples
+            .iter()
+            .map(interval)
+            .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
+        else {
+            return;
+        };
+        for (index, span) in self.state().evidence.faults.iter().enumerate() {
+            let overlaps = |(began, ended)| span.overlaps(began, ended);
+            if overlaps(whole)
+                && !met.contains(&index)
+                && samples.iter().map(interval).any(overlaps)
+            {
+                met.insert(index);
+            }
+        }
+    }
+
+    pub fn observe(&self, observation: Observation) {
+        self.state().evidence.observations.push(observation);
+    }
+
+    pub fn add_fact(&self, step: &[usize], fact: Fact) {
+        self.state().evidence.facts.push((step.to_vec(), fact));
+    }
+
+    /// An attempt of `step` that began at `since` has failed and is repeated, so it proves nothing.
+    pub fn discard_attempt(&self, step: &[usize], since: u64) {
+        self.state()
+            .evidence
+            .observations
+            .retain(|it| it.began < since || !it.step.starts_with(step));
+    }
+
+    pub fn record_change(&self, text: &str) {
+        self.state().last_change = Some((self.clock.now(), text.into()));
+    }
+
+    pub fn last_change(&self) -> Option<(u64, String)> {
+        self.state().last_change.clone()
+    }
+}

@@ -1,0 +1,66 @@
+//! What has passed in a stage, so that a run which reuses the stage can report it.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+use banquet_sdk::TestCase;
+use banquet_sdk_tools::Secrets;
+
+use crate::event::{EventKind, Outcome};
+use crate::reuse::Passed;
+
+/// It is none once anything has not simply passed: an allowed failure runs again.
+#[derive(Default)]
+pub(crate) struct Journal(Mutex<Option<BTreeMap<Vec<usize>, Passed>>>);
+
+impl Journal {
+    pub fn begin(&self) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(BTreeMap::new());
+    }
+
+    pub fn see(&self, event: &EventKind, secrets: &Secrets) {
+        let mut journal = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(steps) = &mut *journal else { return };
+        match event {
+            EventKind::StepFinished {
+                place,
+                outcome: Outcome::Passed,
+                duration,
+                ..
+            }
+            | EventKind::ActionFinished {
+                place, duration, ..
+            } => steps.entry(place.step.clone()).or_default().duration = *duration,
+            EventKind::StepFinished { .. } => *journal = None,
+            EventKind::StepStarted { place, .. } => drop(steps.remove(&place.step)),
+            EventKind::TestFinished { place, case } => {
+                let case = TestCase {
+                    name: secrets.mask(&case.name).into(),
+                    message: None,
+                    ..case.clone()
+                };
+                steps
+                    .entry(place.step.clone())
+                    .or_default()
+                    .cases
+                    .push(case);
+            }
+            _ => {}
+        }
+    }
+
+    /// Sorted by their paths.
+    pub fn end(&self) -> Option<Vec<Passed>> {
+        let steps = self
+            .0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take()?;
+        Some(
+            steps
+                .into_iter()
+                .map(|(path, it)| Passed { path, ..it })
+                .collect(),
+        )
+    }
+}
