@@ -8,8 +8,8 @@ use banquet_core::plan::{self, DestroyPolicy};
 use clap::{Args, ValueEnum, ValueHint};
 use clap_complete::engine::ArgValueCompleter;
 
-use super::complete;
-use super::partition::Split;
+use super::commands::complete;
+use super::commands::partition::Split;
 use crate::report::Level;
 
 /// What `-c` without a number means: no limit. Test Kitchen's MAX_CONCURRENCY.

@@ -6,7 +6,7 @@ use clap::builder::styling::{AnsiColor, Styles};
 use clap::{Parser, Subcommand};
 
 use super::args::{Act, Named, Test, Verify, examples};
-use super::streams::Ci;
+use super::terminal::streams::Ci;
 
 const STYLES: Styles = Styles::styled()
     .header(AnsiColor::Green.on_default().bold())
@@ -101,10 +101,10 @@ pub enum Command {
     ///
     /// Lists the clusters if there are multisuites, otherwise the instances.
     #[command(visible_alias = "status", after_long_help = examples::LIST)]
-    List(super::list::List),
+    List(super::commands::list::List),
     /// Show the configuration with all its defaults, as YAML
     #[command(after_long_help = examples::DIAGNOSE)]
-    Diagnose(super::diagnose::Diagnose),
+    Diagnose(super::commands::diagnose::Diagnose),
     /// Create the machines
     ///
     /// The members of a cluster are created at the same time, and learn each other's addresses.
@@ -126,7 +126,7 @@ pub enum Command {
     Verify(Verify),
     /// Remove the machines and what was created for them
     #[command(after_long_help = examples::ACT)]
-    Destroy(super::destroy::Destroy),
+    Destroy(super::commands::destroy::Destroy),
     /// Destroy, create, run all steps, destroy again
     ///
     /// Stops at the first step that fails. `--destroy` says what happens then.
@@ -136,78 +136,78 @@ pub enum Command {
     ///
     /// Keys: enter runs again, `a` runs everything, `f` the failed step, `s` opens a shell on the failed
     /// member, `q` quits. The machines stay.
-    Watch(super::watch::Watch),
+    Watch(super::commands::watch::Watch),
     /// Save the disks of a cluster; list, remove, export and import such snapshots
     #[command(subcommand)]
-    Snapshot(super::snapshot::Snapshot),
+    Snapshot(super::commands::snapshot::Snapshot),
     /// Bring a cluster or an instance back to a snapshot, also after `destroy`
-    Restore(super::snapshot::Named),
+    Restore(super::commands::snapshot::Named),
     /// List what earlier runs of this project left behind; `--yes` removes it
     ///
     /// It finds machines, networks and images by their labels: those of a killed run, those that no
     /// state knows, and those that the configuration no longer has. It never touches what belongs
     /// to another project, or what another process uses.
     #[command(after_long_help = examples::GC)]
-    Gc(super::gc::Gc),
+    Gc(super::commands::gc::Gc),
     /// Undo the faults of an interrupted run: start and resume machines, and heal the network
     Heal(Act),
     /// Show what a command would do, step by step; change nothing
     #[command(after_long_help = examples::PLAN)]
-    Plan(super::plan::Plan),
+    Plan(super::commands::plan::Plan),
     /// List the plugins, check one, or write a new one
-    Plugin(super::plugin::Plugin),
+    Plugin(super::commands::plugin::Plugin),
     /// Open a shell on one instance
     #[command(after_long_help = examples::LOGIN)]
     Login(Named),
     /// Run a command on instances, or on every existing member of a cluster
     #[command(after_long_help = examples::EXEC)]
-    Exec(super::exec::Exec),
+    Exec(super::commands::exec::Exec),
     /// Save an instance as an image
     Package(Named),
     /// Check that the plugins have the tools and services that they need
     #[command(after_long_help = examples::DOCTOR)]
-    Doctor(super::doctor::Doctor),
+    Doctor(super::commands::doctor::Doctor),
     /// Print the version
     Version,
     /// Explain a command, a plugin, `steps` or `exit-codes`
-    Help(super::help::Help),
+    Help(super::commands::help::Help),
     /// Start a project here: write kitchen.yml; never overwrite a file
     #[command(after_long_help = examples::INIT)]
-    Init(super::init::Init),
+    Init(super::commands::init::Init),
     /// Find all mistakes in the configuration
     ///
     /// With `--strict`, warnings are errors as well.
     #[command(after_long_help = examples::VALIDATE)]
-    Validate(super::validate::Validate),
+    Validate(super::commands::validate::Validate),
     /// Show the output of instances, from their logs
     #[command(after_long_help = examples::LOGS)]
-    Logs(super::logs::Logs),
+    Logs(super::commands::logs::Logs),
     /// Propose improvements for a project of Test Kitchen; change nothing
     ///
     /// Prints the warnings about the configuration. If scripts of the project run suites in order,
     /// it proposes a multisuite for them.
     #[command(after_long_help = examples::MIGRATE)]
-    Migrate(super::migrate::Migrate),
+    Migrate(super::commands::migrate::Migrate),
     /// Open a prompt that runs the steps one by one
     #[command(after_long_help = examples::CONSOLE)]
-    Console(super::console::Console),
+    Console(super::commands::console::Console),
     /// Show an earlier run
     ///
     /// The report can be text, JUnit, JSON, TAP or HTML. It needs only the record of the run.
     #[command(after_long_help = examples::REPORT)]
-    Report(super::report::Report),
+    Report(super::commands::report::Report),
     /// List earlier runs
-    Runs(super::report::List),
+    Runs(super::commands::report::List),
     /// Print the script with which a shell completes commands, options and names
     ///
     /// bash: `source <(kitchen completions bash)` in ~/.bashrc; zsh: the same in ~/.zshrc; fish:
     /// `kitchen completions fish > ~/.config/fish/completions/kitchen.fish`; PowerShell:
     /// `kitchen completions powershell | Out-String | Invoke-Expression` in $PROFILE.
-    Completions(super::complete::Completions),
+    Completions(super::commands::complete::Completions),
     /// Write the manual pages
-    Man(super::man::Man),
+    Man(super::commands::man::Man),
     /// Print the JSON Schema of kitchen.yml, records, reports or the plugin protocol
-    Schema(super::schema::Print),
+    Schema(super::commands::schema::Print),
     /// Test Kitchen's joke.
     #[command(hide = true)]
     Sink,

@@ -10,8 +10,8 @@ use banquet_sdk::wording;
 use miette::{Diagnostic, GraphicalReportHandler, GraphicalTheme};
 
 use super::exit::Exit;
-use super::mask;
-use super::streams;
+use super::terminal::mask;
+use super::terminal::streams;
 
 /// An error of a command with its exit code.
 #[derive(Debug)]

@@ -14,7 +14,7 @@ use super::args::Common;
 use super::error::CliError;
 use super::foreseen::Foresight;
 use super::loaded::options;
-use super::mask;
+use super::terminal::mask;
 use super::unknown::{hooks, unknown_keys};
 
 /// The errors and warnings about the files of a project.

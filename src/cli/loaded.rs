@@ -12,8 +12,8 @@ use super::args::{Common, Names};
 use super::error::{CliError, print};
 use super::exit::Exit;
 use super::foreseen::Foresight;
-use super::mask;
 use super::newer_files;
+use super::terminal::mask;
 use super::unknown::{hooks, unknown_keys};
 
 /// So many names of instances are listed.

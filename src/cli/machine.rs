@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use super::error::{self, CliError};
 use super::exit::Exit;
 use super::loaded::Loaded;
-use super::mask;
+use super::terminal::mask;
 
 /// An instance, and what is remembered of it.
 pub struct Machine<'a> {

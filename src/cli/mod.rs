@@ -1,60 +1,25 @@
 //! Arguments to calls: one file a command. The front door is [`main`]; only `src/main.rs` calls.
 
-mod act;
 mod args;
 mod command;
-mod complete;
-mod console;
-mod destroy;
-mod diagnose;
-mod doctor;
-mod echo;
+mod commands;
 mod effective;
 mod error;
-mod exec;
 mod exit;
 mod findings;
 mod foreseen;
-mod gc;
-mod heal;
-mod help;
-mod init;
-mod list;
 mod loaded;
-mod login;
-mod logs;
 mod machine;
-mod man;
-mod mask;
-mod migrate;
-mod mutate;
 mod newer_files;
-mod package;
-mod partition;
-mod places;
-mod plan;
-mod plugin;
 mod prefixes;
 mod reference;
-mod report;
 mod rows;
 mod runtime;
-mod schema;
-mod show;
-mod shrink;
-mod signals;
-mod sink;
-mod snapshot;
 mod spelling;
 mod status;
-mod streams;
-mod table;
-#[cfg(unix)]
 mod terminal;
 mod trace;
 mod unknown;
-mod validate;
-mod watch;
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
@@ -71,13 +36,13 @@ use crate::report::ci::Server;
 
 /// Runs the command that the arguments (the program's name first) ask for.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    complete::answer(Arguments::command);
+    commands::complete::answer(Arguments::command);
     trace::start();
     call(arguments).into()
 }
 
 #[cfg(unix)]
-pub use terminal::session_main;
+pub use terminal::pty::session_main;
 
 /// As [`main`]; also for commands that run others.
 fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
@@ -92,9 +57,13 @@ fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
             };
             // A reader that went away has read enough.
             let _ = match error.use_stderr() {
-                true => write!(streams::stderr(), "{}", mask::secrets().mask(&text)),
-                false if streams::server() == Server::None => error.print(),
-                false => write!(streams::stdout(), "{}", error.render()),
+                true => write!(
+                    terminal::streams::stderr(),
+                    "{}",
+                    terminal::mask::secrets().mask(&text)
+                ),
+                false if terminal::streams::server() == Server::None => error.print(),
+                false => write!(terminal::streams::stdout(), "{}", error.render()),
             };
             return if error.use_stderr() {
                 Exit::Usage
@@ -110,9 +79,9 @@ fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
 }
 
 fn run(arguments: Arguments) -> Result<Exit, CliError> {
-    streams::choose(arguments.ci);
+    terminal::streams::choose(arguments.ci);
     if arguments.version {
-        return help::version();
+        return commands::help::version();
     }
     if let Some(directory) = &arguments.directory {
         std::env::set_current_dir(directory).map_err(|error| {
@@ -123,40 +92,42 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         })?;
     }
     match arguments.command {
-        None => help::help(&help::Help::default(), Arguments::command()),
-        Some(Command::Help(help)) => help::help(&help, Arguments::command()),
-        Some(Command::Version) => help::version(),
-        Some(Command::List(list)) => list::list(&list),
-        Some(Command::Diagnose(diagnose)) => diagnose::diagnose(&diagnose),
-        Some(Command::Create(args)) => act::act(Action::Create, &args),
-        Some(Command::Converge(args)) => act::act(Action::Converge, &args),
-        Some(Command::Setup(args)) => act::act(Action::Setup, &args),
-        Some(Command::Verify(args)) => act::verify(&args),
-        Some(Command::Destroy(args)) => destroy::destroy(&args),
-        Some(Command::Watch(args)) => watch::watch(&args),
-        Some(Command::Snapshot(args)) => snapshot::snapshot(&args),
-        Some(Command::Restore(args)) => snapshot::restore(&args),
-        Some(Command::Gc(args)) => gc::gc(&args),
-        Some(Command::Heal(args)) => act::act(Action::Heal, &args),
-        Some(Command::Test(test)) if test.shrink => shrink::shrink(&test),
-        Some(Command::Test(test)) if test.mutate => mutate::mutate(&test),
-        Some(Command::Test(test)) => act::test(&test),
-        Some(Command::Plan(plan)) => plan::plan(&plan),
-        Some(Command::Plugin(plugin)) => plugin::plugin(&plugin),
-        Some(Command::Login(login)) => login::login(&login),
-        Some(Command::Exec(exec)) => exec::exec(&exec),
-        Some(Command::Package(package)) => package::package(&package),
-        Some(Command::Doctor(doctor)) => doctor::doctor(&doctor),
-        Some(Command::Init(init)) => init::init(&init),
-        Some(Command::Logs(logs)) => logs::logs(&logs),
-        Some(Command::Validate(validate)) => validate::validate(&validate),
-        Some(Command::Migrate(migrate)) => migrate::migrate(&migrate),
-        Some(Command::Console(console)) => console::console(&console, Arguments::command(), call),
-        Some(Command::Report(args)) => report::report(&args),
-        Some(Command::Runs(args)) => report::list(&args),
-        Some(Command::Schema(args)) => schema::schema(&args),
-        Some(Command::Completions(args)) => complete::completions(&args),
-        Some(Command::Man(args)) => man::man(&args, Arguments::command()),
-        Some(Command::Sink) => sink::sink(),
+        None => commands::help::help(&commands::help::Help::default(), Arguments::command()),
+        Some(Command::Help(help)) => commands::help::help(&help, Arguments::command()),
+        Some(Command::Version) => commands::help::version(),
+        Some(Command::List(list)) => commands::list::list(&list),
+        Some(Command::Diagnose(diagnose)) => commands::diagnose::diagnose(&diagnose),
+        Some(Command::Create(args)) => commands::act::act(Action::Create, &args),
+        Some(Command::Converge(args)) => commands::act::act(Action::Converge, &args),
+        Some(Command::Setup(args)) => commands::act::act(Action::Setup, &args),
+        Some(Command::Verify(args)) => commands::act::verify(&args),
+        Some(Command::Destroy(args)) => commands::destroy::destroy(&args),
+        Some(Command::Watch(args)) => commands::watch::watch(&args),
+        Some(Command::Snapshot(args)) => commands::snapshot::snapshot(&args),
+        Some(Command::Restore(args)) => commands::snapshot::restore(&args),
+        Some(Command::Gc(args)) => commands::gc::gc(&args),
+        Some(Command::Heal(args)) => commands::act::act(Action::Heal, &args),
+        Some(Command::Test(test)) if test.shrink => commands::shrink::shrink(&test),
+        Some(Command::Test(test)) if test.mutate => commands::mutate::mutate(&test),
+        Some(Command::Test(test)) => commands::act::test(&test),
+        Some(Command::Plan(plan)) => commands::plan::plan(&plan),
+        Some(Command::Plugin(plugin)) => commands::plugin::plugin(&plugin),
+        Some(Command::Login(login)) => commands::login::login(&login),
+        Some(Command::Exec(exec)) => commands::exec::exec(&exec),
+        Some(Command::Package(package)) => commands::package::package(&package),
+        Some(Command::Doctor(doctor)) => commands::doctor::doctor(&doctor),
+        Some(Command::Init(init)) => commands::init::init(&init),
+        Some(Command::Logs(logs)) => commands::logs::logs(&logs),
+        Some(Command::Validate(validate)) => commands::validate::validate(&validate),
+        Some(Command::Migrate(migrate)) => commands::migrate::migrate(&migrate),
+        Some(Command::Console(console)) => {
+            commands::console::console(&console, Arguments::command(), call)
+        }
+        Some(Command::Report(args)) => commands::report::report(&args),
+        Some(Command::Runs(args)) => commands::report::list(&args),
+        Some(Command::Schema(args)) => commands::schema::schema(&args),
+        Some(Command::Completions(args)) => commands::complete::completions(&args),
+        Some(Command::Man(args)) => commands::man::man(&args, Arguments::command()),
+        Some(Command::Sink) => commands::sink::sink(),
     }
 }

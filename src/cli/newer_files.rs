@@ -4,7 +4,7 @@
 use banquet_core::Session;
 use banquet_core::state::{Format, NewerFormat};
 
-use super::mask;
+use super::terminal::mask;
 
 fn note(refusal: &impl std::fmt::Display) {
     mask::note(&format!("$$$$$$ {refusal}. {}", NewerFormat::HINT));

@@ -7,7 +7,7 @@ use banquet_core::state::{Broken, ClusterRecord, Error, Project, StateFile};
 use serde_json::{Map, Value, json};
 
 use super::status::{self, Status};
-use super::table::{Cell, RED, WHITE};
+use super::terminal::table::{Cell, RED, WHITE};
 use crate::report::capital;
 
 /// What is listed of an instance.
@@ -335,7 +335,7 @@ mod tests {
         let cells: Vec<_> = rows.iter().map(InstanceRow::cells).collect();
         let show = |colours| {
             let mut out = Vec::new();
-            super::super::table::print(&cells, colours, &mut out).expect("memory");
+            crate::cli::terminal::table::print(&cells, colours, &mut out).expect("memory");
             String::from_utf8(out).expect("text")
         };
         insta::assert_snapshot!(show(false));

@@ -11,7 +11,7 @@ use super::error::CliError;
 use super::loaded::Loaded;
 use super::machine::Machine;
 use super::runtime::runtime;
-use super::table::{Cell, GREEN, RED, WHITE};
+use super::terminal::table::{Cell, GREEN, RED, WHITE};
 
 /// What is known of one instance.
 pub struct Status {

@@ -19,7 +19,8 @@ pub fn start() {
         .as_deref()
         .and_then(filter)
     {
-        let printer = tracing_subscriber::fmt::layer().with_writer(super::streams::stderr);
+        let printer =
+            tracing_subscriber::fmt::layer().with_writer(super::terminal::streams::stderr);
         // A program that has a subscriber keeps it.
         let _ = tracing_subscriber::registry()
             .with(printer)

@@ -4,7 +4,7 @@ use banquet_core::matrix::actions::{ACTIONS, Form};
 use banquet_core::matrix::{OPTIONS, VERDICT_OPTIONS};
 
 use super::key::{self, Key};
-use crate::cli::schema;
+use crate::cli::commands::schema;
 
 /// A part of the reference.
 pub enum Part {

@@ -1,0 +1,96 @@
+//! `kitchen help` and `kitchen version`.
+
+use std::io::{self, Write};
+use std::path::PathBuf;
+
+use banquet_core::matrix::Kind;
+use clap::Args;
+
+use crate::TEST_KITCHEN;
+use crate::cli::error::CliError;
+use crate::cli::exit::Exit;
+use crate::cli::reference;
+use crate::cli::terminal::streams;
+
+#[derive(Args, Clone, Debug, Default)]
+pub struct Help {
+    /// A command, a plugin, `steps` or `exit-codes`
+    pub topic: Option<String>,
+    /// Write the pages of all plugins and of steps below DIR instead
+    #[arg(long, value_name = "DIR", hide = true, conflicts_with = "topic")]
+    pub markdown: Option<PathBuf>,
+}
+
+/// Prints help on a topic; without one on the program itself.
+pub fn help(help: &Help, mut command: clap::Command) -> Result<Exit, CliError> {
+    if let Some(directory) = &help.markdown {
+        reference::write(&crate::registry::builtin(), directory).map_err(|error| {
+            let message = format!("write pages to {}: {error}", directory.display());
+            CliError::usage(message, None::<String>)
+        })?;
+        return Ok(Exit::Success);
+    }
+    command.build();
+    let text = match help.topic.as_deref() {
+        None => command.render_long_help(),
+        Some("exit-codes") => return plain(&reference::Excerpts::embedded().exit_codes),
+        Some("steps") => return plain(&reference::steps()),
+        Some(topic) => match command.find_subcommand_mut(topic) {
+            Some(command) => command.render_long_help(),
+            None => return plugin(topic, &command),
+        },
+    };
+    let terminal = io::IsTerminal::is_terminal(&io::stdout()) && !crate::cli::error::no_colour();
+    if terminal {
+        write!(streams::stdout(), "{}", text.ansi())?;
+    } else {
+        write!(streams::stdout(), "{text}")?;
+    }
+    Ok(Exit::Success)
+}
+
+fn plain(text: &str) -> Result<Exit, CliError> {
+    streams::stdout().write_all(text.as_bytes())?;
+    Ok(Exit::Success)
+}
+
+/// The page of the plugin `topic`; where there is none, what was perhaps meant.
+fn plugin(topic: &str, command: &clap::Command) -> Result<Exit, CliError> {
+    let registry = crate::registry::of_project(&std::env::current_dir()?);
+    let mut broken: Vec<CliError> = Kind::ALL
+        .into_iter()
+        .filter_map(|kind| registry.outside(kind, topic).err())
+        .map(CliError::from)
+        .collect();
+    let page = reference::page(&registry, topic);
+    // A broken plugin fails the command only if no plugin of another kind has the name.
+    let fatal = broken.pop_if(|_| page.is_none());
+    for error in broken {
+        error.print(None);
+    }
+    if let Some(error) = fatal {
+        return Err(error);
+    }
+    if let Some(text) = page {
+        return plain(&text);
+    }
+    let plugins = reference::names(&registry);
+    let names = command.get_subcommands().map(clap::Command::get_name);
+    let names = names.chain(plugins.iter().map(String::as_str));
+    let near = banquet_core::config::nearest(topic, names.chain(["steps", "exit-codes"]));
+    let hint = near.map(|near| format!("Did you mean `{near}`?"));
+    Err(CliError::usage(
+        format!("there is no command or plugin `{topic}`"),
+        hint,
+    ))
+}
+
+/// Prints the version, in Test Kitchen's form.
+pub fn version() -> Result<Exit, CliError> {
+    let own = concat!(env!("CARGO_PKG_VERSION"), "+", env!("BANQUET_BUILD"));
+    writeln!(
+        streams::stdout(),
+        "Test Kitchen version {TEST_KITCHEN} (Banquet {own})"
+    )?;
+    Ok(Exit::Success)
+}

@@ -1,0 +1,95 @@
+//! `kitchen login`: a shell on one instance.
+
+use std::sync::Arc;
+
+use banquet_core::matrix::{Instance, Kind, Selection};
+
+use super::heal;
+use crate::cli::args;
+use crate::cli::error::CliError;
+use crate::cli::exit::Exit;
+use crate::cli::loaded::Loaded;
+use crate::cli::machine::Machine;
+use crate::cli::runtime::runtime;
+
+/// Gives the terminal to the transport's login command.
+pub fn login(login: &args::Named) -> Result<Exit, CliError> {
+    let loaded = Loaded::read(&login.common)?;
+    let selection = narrow_to_existing(&loaded, loaded.choose(&login.names)?, &login.names.names);
+    let instance = only(&selection, &login.names.names)?;
+    Machine::living(&loaded, instance)?;
+    // Whoever looks for what is wrong comes in all the same.
+    if let Err(error) = heal::first(&loaded, &login.common, &selection) {
+        error.print(login.common.color);
+    }
+    let machine = Machine::living(&loaded, instance)?;
+    let transport = loaded
+        .session
+        .registry()
+        .transport(&instance.transport.name)?;
+    let context = machine.context(Kind::Transport);
+    let mut command = runtime()?
+        .block_on(transport.login(&context, &machine.state))
+        .map_err(|error| machine.failed(&error))?;
+    let code = machine
+        .by_hand(|| hand_over(&mut command.0).map_err(|error| failed(&instance.name, &error)))?;
+    loaded.session.registry().end_processes();
+    std::process::exit(code)
+}
+
+/// If several instances have the name of this suite and only one of them exists, that one is meant.
+fn narrow_to_existing(loaded: &Loaded, selection: Selection, arguments: &[String]) -> Selection {
+    let is_named = |instance: &&Arc<Instance>| arguments == [instance.suite.as_str()];
+    let exists =
+        |instance: &&Arc<Instance>| Machine::read(loaded, instance).is_ok_and(|it| it.lives());
+    let existing: Vec<_> = loaded
+        .session
+        .matrix()
+        .instances
+        .iter()
+        .filter(is_named)
+        .filter(exists)
+        .cloned()
+        .collect();
+    match existing.len() {
+        1 => Selection {
+            instances: existing,
+            ..Selection::default()
+        },
+        _ => selection,
+    }
+}
+
+/// The one instance that is meant.
+fn only<'a>(selection: &'a Selection, arguments: &[String]) -> Result<&'a Arc<Instance>, CliError> {
+    if let Some(cluster) = selection.clusters.first() {
+        let members = cluster.members.iter();
+        return Err(CliError::usage(
+            format!(
+                "{} is a cluster: log in to one of its members",
+                cluster.name
+            ),
+            members.map(|member| format!("* {}", member.name)),
+        ));
+    }
+    match selection.instances.as_slice() {
+        [instance] => Ok(instance),
+        many => {
+            let names = many.iter().map(|instance| instance.name.as_str());
+            Err(CliError::several(arguments, names))
+        }
+    }
+}
+
+/// Runs the command on a terminal of its own, and returns its exit code.
+fn hand_over(command: &mut std::process::Command) -> std::io::Result<i32> {
+    #[cfg(unix)]
+    return crate::cli::terminal::pty::run(command);
+    #[cfg(not(unix))]
+    Ok(command.status()?.code().unwrap_or(1))
+}
+
+fn failed(whom: &str, error: &std::io::Error) -> CliError {
+    let message = format!("log in to {whom}: {error}");
+    CliError::new(Exit::Infrastructure, message, None::<String>)
+}

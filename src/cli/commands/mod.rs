@@ -1,0 +1,30 @@
+//! One file or folder for each command. It parses its arguments, calls the library, and prints.
+
+pub(crate) mod act;
+pub(crate) mod complete;
+pub(crate) mod console;
+pub(crate) mod destroy;
+pub(crate) mod diagnose;
+pub(crate) mod doctor;
+pub(crate) mod exec;
+pub(crate) mod gc;
+pub(crate) mod heal;
+pub(crate) mod help;
+pub(crate) mod init;
+pub(crate) mod list;
+pub(crate) mod login;
+pub(crate) mod logs;
+pub(crate) mod man;
+pub(crate) mod migrate;
+pub(crate) mod mutate;
+pub(crate) mod package;
+pub(crate) mod partition;
+pub(crate) mod plan;
+pub(crate) mod plugin;
+pub(crate) mod report;
+pub(crate) mod schema;
+pub(crate) mod shrink;
+pub(crate) mod sink;
+pub(crate) mod snapshot;
+pub(crate) mod validate;
+pub(crate) mod watch;

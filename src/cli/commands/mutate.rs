@@ -1,0 +1,294 @@
+//! `kitchen test --mutate`: repeats a passing test with one change at a time, and reports the changes
+//! that no check notices.
+
+use std::collections::VecDeque;
+use std::io::{self, Write};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, PoisonError};
+
+use banquet_core::Session;
+use banquet_core::plan::{Command, Mutation, Plan, Task};
+use banquet_core::run::{Cause, Options, Outcome, RunHandle, Stop};
+use banquet_core::verdict::rules::is_weak_pass;
+use serde::Serialize;
+
+use super::act::{load_for_test, obey, prepare_run, run_prepared, test_options};
+use crate::cli::args::{Shown, Test};
+use crate::cli::error::CliError;
+use crate::cli::exit::Exit;
+use crate::cli::runtime::runtime;
+use crate::cli::terminal::mask;
+use crate::cli::terminal::signals::Signals;
+use crate::report::verdict::text::{count_of, path};
+use crate::report::{Style, safe};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Finding {
+    /// The test failed, as it should.
+    Noticed,
+    /// The test passed.
+    Unnoticed,
+    /// The infrastructure failed, or the run was interrupted.
+    Undecided,
+    /// The driver cannot make this change.
+    Skipped,
+}
+
+#[derive(Debug, Serialize)]
+struct Report {
+    subject: String,
+    #[serde(flatten)]
+    mutation: Mutation,
+    result: Finding,
+    message: String,
+    #[serde(skip)]
+    cause: Option<Cause>,
+}
+
+pub fn mutate(test: &Test) -> Result<Exit, CliError> {
+    let loaded = load_for_test(test)?;
+    let (act, mut plan_options) = test_options(test, &loaded);
+    plan_options.reuse = Some(false);
+    let mut run = prepare_run(
+        &loaded,
+        Command::Test,
+        &act,
+        &plan_options,
+        test.require_tests,
+    )?;
+    let is_json = test.pace.reporting.format == Some(Shown::Json);
+    if is_json {
+        run.shown.report.style = Style::Lines;
+        run.shown.out = Box::new(io::stderr());
+    }
+    let tasks = run.plan.tasks.clone();
+
+    let options = Options {
+        is_recorded: false,
+        ..run.options.clone()
+    };
+    let first_run = run_prepared(&loaded, run)?;
+    let mut reports = Vec::new();
+    if first_run == Exit::Success {
+        reports = run_mutations(&loaded.session, &tasks, &options, test.pace.at_once())?;
+    } else {
+        mask::note("-----> The test must pass before it is mutated.");
+    }
+    if is_json {
+        let result =
+            serde_json::json!({"test_passed": first_run == Exit::Success, "mutations": reports});
+        writeln!(mask::json_out(), "{}", mask::json(result))?;
+    } else if first_run == Exit::Success {
+        print_summary(&reports)?;
+    }
+    let is_unnoticed = reports.iter().any(|it| it.result == Finding::Unnoticed);
+    let cause = reports
+        .iter()
+        .filter_map(|it| it.cause)
+        .chain(is_unnoticed.then_some(Cause::Verify))
+        .max();
+    Ok(cause.map_or(first_run, Exit::from))
+}
+
+/// The mutations of one task that no worker has taken, each with its index among all.
+type Queue = Mutex<VecDeque<(usize, Mutation)>>;
+
+/// Runs the changed tests. Each worker has its own names for the machines.
+struct Runner<'a> {
+    session: &'a Session,
+    options: &'a Options,
+    stop: Stop,
+    queues: Vec<(&'a Task, Queue)>,
+    done: AtomicUsize,
+    total: usize,
+}
+
+fn run_mutations(
+    session: &Session,
+    tasks: &[Task],
+    options: &Options,
+    concurrency: usize,
+) -> Result<Vec<Report>, CliError> {
+    let (mut queues, mut total) = (Vec::new(), 0);
+    for task in tasks {
+        let queue: VecDeque<_> = (total..).zip(Mutation::list(task)).collect();
+        total += queue.len();
+        queues.push((task, Mutex::new(queue)));
+    }
+    let runner = Runner {
+        session,
+        options,
+        stop: Stop::default(),
+        queues,
+        done: AtomicUsize::new(0),
+        total,
+    };
+    mask::note(&format!(
+        "-----> Testing {}",
+        count_of(runner.total, "change")
+    ));
+    let workers = (0..concurrency.min(runner.total)).map(|worker| runner.work(worker));
+    let runtime = runtime()?;
+    let signals = {
+        let _entered = runtime.enter();
+        Signals::take()
+    };
+    let mut reports = runtime.block_on(async {
+        tokio::select! {
+            reports = futures::future::join_all(workers) => reports.into_iter().flatten().collect(),
+            () = obey(signals, &runner.stop) => Vec::new(),
+        }
+    });
+    reports.sort_by_key(|(index, _)| *index);
+    Ok(reports.into_iter().map(|(_, report)| report).collect())
+}
+
+impl Runner<'_> {
+    async fn work(&self, worker: usize) -> Vec<(usize, Report)> {
+        let suffix = if worker == 0 {
+            String::new()
+        } else {
+            format!("-m{worker}")
+        };
+        let mut reports = Vec::new();
+        // Under other names or beside a twin, a test may fail without any change, for example because of
+        // a fixed port. That would count as noticed, so such a worker leaves the work to the first one.
+        for (task, queue) in &self.queues {
+            let next = || {
+                queue
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .pop_front()
+            };
+            let is_empty = queue.lock().is_ok_and(|it| it.is_empty());
+            if worker > 0 && (is_empty || !self.passes_unchanged(task, &suffix).await) {
+                continue;
+            }
+            while let Some((index, mutation)) = next() {
+                let report = self.try_mutation(task, mutation, &suffix).await;
+                let done = self.done.fetch_add(1, Ordering::Relaxed) + 1;
+                mask::note(&format!(
+                    "       [{done}/{}] {}",
+                    self.total,
+                    describe(&report)
+                ));
+                reports.push((index, report));
+            }
+        }
+        reports
+    }
+
+    async fn passes_unchanged(&self, task: &Task, suffix: &str) -> bool {
+        let mut twin = task.with_name_suffix(suffix);
+        twin.cleanup = Some(banquet_core::plan::DestroyPolicy::Always);
+        self.run(twin).await == Outcome::Passed
+    }
+
+    async fn try_mutation(&self, task: &Task, mutation: Mutation, suffix: &str) -> Report {
+        let suite = match &mutation {
+            Mutation::SkipConverge { suite, .. } | Mutation::SwitchOff { suite, .. } => suite,
+        };
+        let (result, message, cause) = match mutation.apply(task, self.session.registry()) {
+            Err(reason) => (Finding::Skipped, reason, None),
+            Ok(changed) => match self.run(changed.with_name_suffix(suffix)).await {
+                Outcome::Failed(failure)
+                    if !is_weak_pass(&failure)
+                        && matches!(failure.cause, Cause::Verify | Cause::Converge) =>
+                {
+                    (Finding::Noticed, failure.message, None)
+                }
+                Outcome::Failed(failure) if !is_weak_pass(&failure) => {
+                    (Finding::Undecided, failure.message, Some(failure.cause))
+                }
+                Outcome::Skipped(reason) => (Finding::Undecided, reason, Some(Cause::Interrupted)),
+                _ if matches!(mutation, Mutation::SwitchOff { .. }) => {
+                    (Finding::Unnoticed, format!("no check needs {suite}"), None)
+                }
+                _ => (
+                    Finding::Unnoticed,
+                    format!("no check needs this converge of {suite}"),
+                    None,
+                ),
+            },
+        };
+        Report {
+            subject: task.subject.name().into(),
+            mutation,
+            result,
+            message,
+            cause,
+        }
+    }
+
+    async fn run(&self, task: Task) -> Outcome {
+        if self.stop.soon.is_cancelled() {
+            return Outcome::Skipped("the run was interrupted".into());
+        }
+        let plan = Plan {
+            command: Command::Test,
+            tasks: vec![task],
+        };
+        let RunHandle { events, stop, run } = self.session.start(plan, self.options.clone());
+        drop(events);
+        let forward_signals = async {
+            self.stop.soon.cancelled().await;
+            stop.soon.cancel();
+            self.stop.now.cancelled().await;
+            stop.now.cancel();
+            std::future::pending().await
+        };
+        let mut summary = tokio::select! {
+            summary = run => summary,
+            never = forward_signals => never,
+        };
+        summary.subjects.remove(0).outcome
+    }
+}
+
+fn describe(report: &Report) -> String {
+    let change = match &report.mutation {
+        Mutation::SkipConverge { step, .. } if step.is_empty() => "without its converge".into(),
+        Mutation::SkipConverge { suite, step } => {
+            format!("without step {} (converge {suite})", path(step))
+        }
+        Mutation::SwitchOff { suite, before_step } => {
+            format!("with {suite} off before step {before_step}")
+        }
+    };
+    let result = match report.result {
+        Finding::Noticed => "noticed",
+        Finding::Unnoticed => "NOT NOTICED",
+        Finding::Undecided => "undecided",
+        Finding::Skipped => "skipped",
+    };
+    let reason = report.message.lines().next().unwrap_or_default();
+    safe(
+        &format!("{} {change}: {result}: {reason}", report.subject),
+        false,
+    )
+    .into_owned()
+}
+
+fn print_summary(reports: &[Report]) -> io::Result<()> {
+    let mut out = mask::out();
+    let noticed = reports
+        .iter()
+        .filter(|it| it.result == Finding::Noticed)
+        .count();
+    writeln!(
+        out,
+        "-----> The checks noticed {noticed} of {}",
+        count_of(reports.len(), "change")
+    )?;
+    for report in reports.iter().filter(|it| it.result != Finding::Noticed) {
+        writeln!(out, "       {}", describe(report))?;
+    }
+    if reports.iter().any(|it| it.result == Finding::Unnoticed) {
+        writeln!(
+            out,
+            "       Add a check that needs it, or write `mutate: false` on its suite or step."
+        )?;
+    }
+    Ok(())
+}

@@ -1,0 +1,133 @@
+//! `kitchen plan`: what a command would do.
+
+use std::io::Write;
+
+use banquet_core::plan::{self, Command, Task, render};
+use banquet_core::reuse::{Assessment, Files};
+use clap::{Args, ValueEnum};
+
+use crate::cli::args::{Common, Destroy, Names, Part};
+use crate::cli::error::CliError;
+use crate::cli::exit::Exit;
+use crate::cli::loaded::Loaded;
+use crate::cli::runtime::runtime;
+use crate::cli::terminal::mask;
+
+/// `plan`: takes what `test` takes, and the command to plan.
+#[derive(Args, Clone, Debug)]
+pub struct Plan {
+    #[command(flatten)]
+    pub names: Names,
+    /// The command that would run
+    #[arg(long = "for", value_name = "COMMAND", default_value = "test")]
+    pub command: Planned,
+    /// When `test` would destroy afterwards
+    #[arg(short, long, value_name = "WHEN", default_value = "passing")]
+    pub destroy: Destroy,
+    /// Only say why STEP runs again or is still valid, with all its inputs; implies `--reuse`
+    #[arg(long, value_name = "STEP", conflicts_with_all = ["no_reuse", "from", "resume", "no_recreate", "failed", "command"])]
+    pub why: Option<String>,
+    #[command(flatten)]
+    pub part: Part,
+    #[command(flatten)]
+    pub common: Common,
+}
+
+/// A command that can be planned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[allow(missing_docs, reason = "each is the command of its name")]
+pub enum Planned {
+    Create,
+    Converge,
+    Setup,
+    Verify,
+    Destroy,
+    Test,
+}
+
+/// Prints the plan, which changes nothing; one that could not run is an error all the same.
+pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
+    let loaded = match plan.command {
+        Planned::Test => Loaded::read_for_test(&plan.common, &plan.part)?,
+        _ => Loaded::read(&plan.common)?,
+    };
+    let command = match plan.command {
+        Planned::Create => Command::Create,
+        Planned::Converge => Command::Converge,
+        Planned::Setup => Command::Setup,
+        Planned::Verify => Command::Verify,
+        Planned::Destroy => Command::Destroy,
+        Planned::Test => Command::Test,
+    };
+    let selection = loaded.choose_for(command, &plan.names)?;
+    let (mut options, why) = (plan.part.options(plan.destroy), plan.why.as_deref());
+    options.reuse = options.reuse.or(why.map(|_| true));
+    options.gate = loaded.is_gate && why.is_none();
+    let plan = loaded.session.plan(&selection, command, &options)?;
+    if why.is_none() {
+        mask::out().write_all(render(&plan).as_bytes())?;
+    }
+    for task in plan.tasks.iter().filter(|it| it.reuse) {
+        reuse(&loaded, task, why)?;
+    }
+    loaded.refuse(command, &selection)?;
+    if plan.tasks.iter().all(|task| task.obstacles.is_empty()) {
+        Ok(Exit::Success)
+    } else {
+        Ok(Exit::Config)
+    }
+}
+
+/// Prints of each stage, or of the step `why`, whether it runs.
+fn reuse(loaded: &Loaded, task: &Task, why: Option<&str>) -> Result<(), CliError> {
+    let files = Files::new(
+        loaded
+            .session
+            .marks(&task.subject)
+            .key()
+            .unwrap_or_default(),
+    );
+    let found = runtime()?.block_on(Assessment::of(&mut loaded.session.inputs(task, files), ""));
+    let only = why
+        .map(|step| {
+            match (
+                found.stages.iter().position(|it| it.title == step),
+                &task.cluster,
+            ) {
+                (Some(index), _) => Ok(index),
+                (None, Some(cluster)) => plan::number(cluster, step),
+                (None, None) => Err(plan::Error::NotACluster(task.subject.name().into())),
+            }
+        })
+        .transpose()?;
+    let mut out = mask::out();
+    writeln!(out, "reuse of {}", task.subject.name())?;
+    for (index, stage) in found
+        .stages
+        .iter()
+        .enumerate()
+        .filter(|it| only.is_none_or(|only| only == it.0))
+    {
+        let kept = if stage.is_checkpoint {
+            "  (checkpoint)"
+        } else {
+            ""
+        };
+        writeln!(out, "  {}: {}{kept}", stage.title, found.reason(index))?;
+        if only.is_some() {
+            for name in found.changes.get(index).into_iter().flatten() {
+                writeln!(out, "    changed: {name}")?;
+            }
+            for name in found.inputs[index].hashes.keys() {
+                writeln!(out, "    input: {name}")?;
+            }
+        }
+    }
+    Ok(())
+}
+
+impl From<plan::Error> for CliError {
+    fn from(error: plan::Error) -> Self {
+        Self::usage(error.to_string(), None::<String>)
+    }
+}

@@ -1,0 +1,137 @@
+//! Shows a run while it happens: a report on a thread of its own, so that a slow terminal slows
+//! the run down only through the channel between them.
+
+use std::io::{self, IsTerminal, Write};
+use std::path::{Path, PathBuf};
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+use banquet_core::config;
+use banquet_core::run::{Cause, Event};
+use tokio::runtime::Handle;
+use tokio::sync::mpsc::Receiver;
+use tokio::time::MissedTickBehavior;
+
+use super::streams;
+use crate::cli::args::Common;
+use crate::cli::error::{dumb, no_colour};
+use crate::report::ci::{self, Server};
+use crate::report::{Options, Report, SETTLE, Style};
+
+/// How often the live view is drawn.
+const REDRAW: Duration = Duration::from_millis(100);
+
+/// Events that are handled before what was written is shown.
+const BATCH: usize = 256;
+
+/// How a run of up to `at_once` subjects is shown; log files go to `logs` in `kitchen`.
+pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
+    let terminal = io::stdout().is_terminal();
+    let server = streams::server();
+    let ci = server != Server::None;
+    let groups = matches!(server, Server::Github | Server::Gitlab);
+    let style = match (terminal && !dumb() && !groups, ci && at_once > 1) {
+        (true, _) => Style::Live,
+        (false, true) => Style::Blocks,
+        (false, false) => Style::Lines,
+    };
+    Options {
+        style,
+        level: common.level().0,
+        colours: common.color.unwrap_or(terminal && !no_colour()),
+        concurrent: at_once > 1,
+        logs: Some(kitchen.join("logs")),
+        log_bytes: config::Report::default().log_bytes(),
+        overwrite: common.log_overwrite.unwrap_or(true),
+        runs: None,
+        files: Vec::new(),
+        columns: terminal.then(|| usize::from(console::Term::stdout().size().1)),
+        program: program(common.directory.as_deref()),
+        ci: ci::Options {
+            server,
+            summary: summary(server),
+            ..ci::Options::default()
+        },
+    }
+}
+
+/// How the kitchen was called, with the directory that it works in (`kitchen -C web`): commands
+/// that are recommended work where this one was given.
+pub fn program(directory: Option<&Path>) -> String {
+    match directory {
+        Some(directory) => format!(
+            "kitchen -C {}",
+            shell_words::quote(&directory.to_string_lossy())
+        ),
+        None => "kitchen".into(),
+    }
+}
+
+/// The file of the job's summary.
+fn summary(server: Server) -> Option<PathBuf> {
+    let file = std::env::var_os("GITHUB_STEP_SUMMARY").filter(|file| !file.is_empty());
+    file.filter(|_| server == Server::Github).map(PathBuf::from)
+}
+
+/// Reports events on `out` until their sender is gone; gives the most important cause of what failed.
+pub fn show(
+    options: Options,
+    out: Box<dyn Write + Send>,
+    runtime: Handle,
+    mut events: Receiver<Event>,
+) -> JoinHandle<Option<Cause>> {
+    std::thread::spawn(move || {
+        let live = options.style == Style::Live;
+        let _quiet = live.then(super::echo::Quiet::new);
+        let mut report = Report::new(&options, out, Box::new(io::stderr()));
+        // Build servers merge the two streams.
+        report.has_separate_streams =
+            options.ci.server == crate::report::ci::Server::None && are_streams_separate();
+        runtime.block_on(async {
+            let mut redraw = tokio::time::interval(REDRAW);
+            let mut settle = tokio::time::interval(SETTLE);
+            settle.set_missed_tick_behavior(MissedTickBehavior::Delay);
+            loop {
+                tokio::select! {
+                    event = events.recv() => match event {
+                        Some(event) => report.event(&event),
+                        None => break,
+                    },
+                    _ = redraw.tick(), if live => {}
+                    _ = settle.tick() => report.settle(),
+                }
+                for _ in 1..BATCH {
+                    match events.try_recv() {
+                        Ok(event) => report.event(&event),
+                        Err(_) => break,
+                    }
+                }
+                report.flush();
+            }
+        });
+        report.flush();
+        report.settle();
+        report.cause()
+    })
+}
+
+/// Whether standard output and standard error end up in different places.
+#[cfg(unix)]
+fn are_streams_separate() -> bool {
+    use std::io::IsTerminal;
+
+    use rustix::fs::{FileType, fstat};
+
+    let (Ok(out), Ok(err)) = (fstat(io::stdout()), fstat(io::stderr())) else {
+        return false;
+    };
+    // With `| tee`, both reach the terminal.
+    let is_piped_to_terminal =
+        FileType::from_raw_mode(out.st_mode) == FileType::Fifo && io::stderr().is_terminal();
+    (out.st_dev, out.st_ino) != (err.st_dev, err.st_ino) && !is_piped_to_terminal
+}
+
+#[cfg(not(unix))]
+fn are_streams_separate() -> bool {
+    false
+}
