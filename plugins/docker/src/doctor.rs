@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use banquet_sdk::{Context, Discard, Result};
 
-use crate::engine::Engine;
+use crate::config::spec::Spec;
+use crate::containers::{container, labels};
+use crate::engine::client::Engine;
 use crate::helper::{self, Site};
-use crate::reach::{Path, Reach};
-use crate::spec::Spec;
-use crate::{container, labels, network};
+use crate::networks::network;
+use crate::networks::reach::{Path, Reach};
 
 /// Measures with a helper on a network like the instance's, and removes all that it has made.
 pub async fn report_path(engine: &Engine, cx: &Context, spec: &Spec) -> Result<()> {

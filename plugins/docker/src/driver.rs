@@ -12,23 +12,29 @@ use bollard::models::ContainerConfig;
 use bollard::query_parameters::CommitContainerOptionsBuilder;
 use serde_json::{Map, Value};
 
-use crate::create::Shared;
-use crate::each_key::EachKey;
-use crate::endpoint::Surroundings;
-use crate::engine::{self, Engine};
-use crate::find::{self, BUILT, ID, IMAGE, NAME, NETWORK};
-use crate::flavor::Flavor;
-use crate::power::switch;
-use crate::reach::Destination;
-use crate::settings::{Pull, Settings, Unneeded};
-use crate::spec::{MoreKeys, Spec};
-use crate::start::Starter;
-use crate::transport::DockerTransport;
-use crate::{
-    addresses, chef_container, cli, container, diff, doctor, dokken, helper, inside, labels, links,
-    namespace, network, orphans, peer_files, prepare, project_network, remove, shared_network,
-    snapshot, subnet, tls, warnings,
+use crate::access::peer_files;
+use crate::access::transport::DockerTransport;
+use crate::config::each_key::EachKey;
+use crate::config::flavor::Flavor;
+use crate::config::settings::{Pull, Settings, Unneeded};
+use crate::config::spec::{MoreKeys, Spec};
+use crate::config::{cli, dokken, warnings};
+use crate::containers::create::Shared;
+use crate::containers::find;
+use crate::containers::find::{BUILT, ID, IMAGE, NAME, NETWORK};
+use crate::containers::power::switch;
+use crate::containers::start::Starter;
+use crate::containers::{chef_container, container, diff, inside, labels, orphans, remove};
+use crate::engine::client as engine;
+use crate::engine::client::Engine;
+use crate::engine::endpoint::Surroundings;
+use crate::engine::tls;
+use crate::images::{prepare, snapshot};
+use crate::networks::reach::Destination;
+use crate::networks::{
+    addresses, links, namespace, network, project_network, shared_network, subnet,
 };
+use crate::{doctor, helper};
 
 /// Makes containers with Docker or Podman. What it keeps are connections and the knowledge of what
 /// this process has pulled or built; all else is in the instance's state and the engine's labels.
@@ -53,7 +59,7 @@ impl Driver for Docker {
             Flavor::Dokken => info.with::<dokken::Keys>(),
             Flavor::Cli => info.with::<cli::Keys>().with::<cli::UnneededKeys>(),
         };
-        info.weaker(&crate::weaker::WEAKER).paths([
+        info.weaker(&crate::config::weaker::WEAKER).paths([
             LocalPath::file("/dockerfile"),
             LocalPath::directory("/build_context"),
             LocalPath::file("/tls_cacert"),
@@ -102,7 +108,7 @@ impl Driver for Docker {
             state.set(NETWORK, labels::network_name(cluster, &cx.identity));
             state.checkpoint()?;
         }
-        crate::proxy_bypass::record_aliases(cx, &settings, state)?;
+        crate::networks::proxy_bypass::record_aliases(cx, &settings, state)?;
         subnet::record(
             cx,
             settings

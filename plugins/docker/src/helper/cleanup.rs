@@ -7,8 +7,8 @@ use banquet_sdk_tools::removal;
 use futures::future::try_join_all;
 
 use super::image;
-use crate::engine::{Engine, appearing};
-use crate::{find, labels, remove};
+use crate::containers::{find, labels, remove};
+use crate::engine::client::{Engine, appearing};
 
 const REMOVAL: Duration = Duration::from_secs(30);
 /// How long the engine may take to finish a request of a killed kitchen.

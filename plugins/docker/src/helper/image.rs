@@ -11,9 +11,11 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::program;
-use crate::engine::Engine;
-use crate::errors::{Cause, cause};
-use crate::{files, labels, snapshot};
+use crate::access::files;
+use crate::containers::labels;
+use crate::engine::client::Engine;
+use crate::engine::errors::{Cause, cause};
+use crate::images::snapshot;
 
 /// The first word of the name that `gc` shows.
 pub const KIND: &str = "helper-image";

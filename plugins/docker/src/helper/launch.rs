@@ -9,8 +9,9 @@ use bollard::query_parameters::{AttachContainerOptionsBuilder, CreateContainerOp
 
 use super::image;
 use super::session::{Interruption, Session};
-use crate::engine::Engine;
-use crate::{container, labels, network};
+use crate::containers::{container, labels};
+use crate::engine::client::Engine;
+use crate::networks::network;
 
 /// Where a helper runs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -8,7 +8,7 @@ use banquet_sdk::{Identity, Result};
 use super::image;
 use super::launch::{Site, launch};
 use super::session::{Interruption, Session};
-use crate::engine::{Engine, lock};
+use crate::engine::client::{Engine, lock};
 
 #[derive(Debug, Default)]
 pub struct Helpers {

@@ -21,8 +21,8 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio_util::io::StreamReader;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::engine::lock;
-use crate::exec::Frames;
+use crate::access::exec::Frames;
+use crate::engine::client::lock;
 
 /// How long a helper may take for an answer, beyond the time limit of the call itself.
 const GRACE: Duration = Duration::from_secs(20);

@@ -1,0 +1,53 @@
+//! The network stack of a container, entered from the workstation. That is quicker than a helper,
+//! and needs root on the machine of the engine.
+
+use std::fs;
+use std::path::Path;
+
+use bollard::models::ContainerInspectResponse;
+
+use crate::engine::endpoint::Endpoint;
+
+/// The bits of `CAP_NET_ADMIN` and `CAP_SYS_ADMIN`.
+const CAPABILITIES: u64 = 1 << 12 | 1 << 21;
+
+/// The id of the container's first process, if this process can see it.
+pub fn local_process(found: &ContainerInspectResponse) -> Option<i64> {
+    let pid = found.state.as_ref()?.pid.filter(|pid| *pid > 0)?;
+    // An engine in a virtual machine has numbers of its own.
+    let groups = fs::read_to_string(format!("/proc/{pid}/cgroup")).ok()?;
+    groups.contains(found.id.as_deref()?).then_some(pid)
+}
+
+/// Words before a command so that it runs in the container's network; none if that is impossible.
+pub fn prefix(endpoint: &Endpoint, found: &ContainerInspectResponse) -> Option<Vec<String>> {
+    let pid = local_process(found).filter(|_| may_enter(endpoint))?;
+    // The root of a user namespace has the capabilities, and may not open this.
+    fs::File::open(format!("/proc/{pid}/ns/net")).ok()?;
+    let words = ["nsenter", "--target", &pid.to_string(), "--net", "--"];
+    Some(words.map(String::from).to_vec())
+}
+
+/// Whether the kitchen could enter the containers, if the engine is on this machine.
+pub fn may_enter(endpoint: &Endpoint) -> bool {
+    endpoint.host.starts_with("unix://") && has_capabilities() && has_program("nsenter")
+}
+
+/// Whether the workstation has the programs that set and remove all network faults.
+pub fn has_fault_tools() -> bool {
+    ["nft", "tc", "ip"].into_iter().all(has_program)
+}
+
+fn has_program(name: &str) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let system = ["/usr/sbin", "/sbin"].map(|it| Path::new(it).to_owned());
+    let mut directories = std::env::split_paths(&path).chain(system);
+    directories.any(|directory| directory.join(name).is_file())
+}
+
+fn has_capabilities() -> bool {
+    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let effective = status.lines().find_map(|line| line.strip_prefix("CapEff:"));
+    let effective = effective.and_then(|bits| u64::from_str_radix(bits.trim(), 16).ok());
+    effective.is_some_and(|bits| bits & CAPABILITIES == CAPABILITIES)
+}

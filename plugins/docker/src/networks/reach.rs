@@ -1,0 +1,195 @@
+//! Measures whether the workstation reaches containers at their addresses, and connects to them.
+//!
+//! An answer from the address is no proof: another engine or a VPN may have the same subnet. The
+//! answer must come from the container's own network stack, or from a helper beside it.
+
+use std::collections::HashMap;
+use std::io::ErrorKind;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use banquet_sdk::{Error, Identity, PortStream, Result, Status, wording};
+use bollard::models::ContainerInspectResponse;
+use tokio::io::AsyncReadExt;
+use tokio::net::TcpStream;
+use tokio::sync::OnceCell;
+use tokio::time::timeout;
+
+use crate::containers::{container, find};
+use crate::engine::client::{Engine, lock};
+use crate::engine::errors::gone;
+use crate::helper::{Helpers, Session, Site};
+use crate::networks::namespace;
+
+/// How long the kernel of a container may take to refuse a connection.
+const PROBE: Duration = Duration::from_millis(400);
+/// How long the helper may take to send its greeting.
+const GREETING: Duration = Duration::from_secs(3);
+/// How long a container may take to accept a connection.
+const DIAL: Duration = Duration::from_secs(10);
+/// Nothing is expected to listen on this port.
+const CLOSED_PORT: u16 = 1;
+
+/// How the workstation reaches the containers of a network, with the evidence.
+#[derive(Clone, Debug)]
+pub enum Path {
+    Direct(String),
+    ThroughEngine(String),
+}
+
+/// The helpers of this process, and the path to each network that it has measured.
+#[derive(Debug, Default)]
+pub struct Reach {
+    pub helpers: Helpers,
+    /// By the id of the network, or of a container without an address.
+    paths: Mutex<HashMap<String, Arc<OnceCell<Path>>>>,
+}
+
+/// One container, as the workstation sees it now.
+pub struct Destination<'a> {
+    pub reach: &'a Reach,
+    pub engine: &'a Engine,
+    pub identity: &'a Identity,
+    pub container: ContainerInspectResponse,
+}
+
+impl Reach {
+    /// Addresses change when a container starts again, so the result is for immediate use.
+    pub async fn look_up<'a>(
+        &'a self,
+        engine: &'a Engine,
+        identity: &'a Identity,
+        id: &str,
+    ) -> Result<Destination<'a>> {
+        Ok(Destination {
+            reach: self,
+            engine,
+            identity,
+            container: find::inspect(engine, id).await?.ok_or_else(gone)?,
+        })
+    }
+}
+
+/// A container without an address is reached at the loopback address of its network stack.
+fn address(container: &ContainerInspectResponse) -> IpAddr {
+    let address = container::address(container, None).and_then(|it| it.parse().ok());
+    address.unwrap_or(Ipv4Addr::LOCALHOST.into())
+}
+
+impl Destination<'_> {
+    /// Whether the container has a network stack, which a paused one has too.
+    pub fn is_on(&self) -> bool {
+        let status = container::status(&self.container);
+        matches!(status, Status::Running | Status::Paused)
+    }
+
+    /// The path to the container's network. It is measured once, with a container that is on.
+    pub async fn path(&self) -> Result<Path> {
+        let key = container::network_id(&self.container).or_else(|| self.container.id.clone());
+        let cell = lock(&self.reach.paths)
+            .entry(key.unwrap_or_default())
+            .or_default()
+            .clone();
+        cell.get_or_try_init(|| self.measure()).await.cloned()
+    }
+
+    pub async fn is_direct(&self) -> Result<bool> {
+        Ok(matches!(self.path().await?, Path::Direct(_)))
+    }
+
+    /// The helper from which the container is reached without a route.
+    pub async fn helper_beside(&self) -> Result<Arc<Session>> {
+        self.helper(Site::beside(&self.container)).await
+    }
+
+    /// The helper in the container's own network stack.
+    pub async fn helper_inside(&self) -> Result<Arc<Session>> {
+        self.helper(Site::inside(&self.container)).await
+    }
+
+    async fn helper(&self, site: Site) -> Result<Arc<Session>> {
+        let helpers = &self.reach.helpers;
+        helpers.get(self.engine, self.identity, site).await
+    }
+
+    /// Opens a TCP stream to `port` of the container.
+    pub async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
+        let doing = format!("connect to port {port} of the container");
+        if !self.is_on() {
+            return Err(Error::machine(format!("{doing}: it is not running")));
+        }
+        let target = SocketAddr::new(address(&self.container), port);
+        let doing = format!("{doing} at {target}");
+        if !self.is_direct().await? {
+            let connected = self.helper_beside().await?.connect(target, DIAL).await?;
+            return connected.map_err(|reason| {
+                Error::machine(format!("{doing}: {}", wording::without_os_codes(&reason)))
+            });
+        }
+        match timeout(DIAL, TcpStream::connect(target)).await {
+            Ok(Ok(stream)) => Ok(Box::new(stream)),
+            Ok(Err(error)) => Err(Error::from(error).while_doing(doing)),
+            Err(_) => Err(Error::timeout(doing, DIAL)),
+        }
+    }
+
+    async fn measure(&self) -> Result<Path> {
+        if !self.is_on() {
+            return Err(Error::machine("reach the container: it is not running"));
+        }
+        let address = address(&self.container);
+        let process = namespace::local_process(&self.container);
+        let before = process.and_then(resets_sent);
+        let probe = timeout(PROBE, TcpStream::connect((address, CLOSED_PORT))).await;
+        let is_refused = |error: &std::io::Error| error.kind() == ErrorKind::ConnectionRefused;
+        match probe {
+            Ok(Err(error)) if is_refused(&error) && process.and_then(resets_sent) > before => {
+                Ok(Path::Direct(format!("the container at {address} answered")))
+            }
+            Ok(Err(error)) if !is_refused(&error) && process.is_none() => Ok(no_route(address)),
+            Ok(Err(error)) if error.kind() == ErrorKind::NetworkUnreachable => {
+                Ok(no_route(address))
+            }
+            Err(_) if process.is_none() => Ok(Path::ThroughEngine(format!(
+                "the container at {address} did not answer"
+            ))),
+            // Somebody else may have answered, or the container may have a firewall.
+            _ => self.measure_with_helper().await,
+        }
+    }
+
+    async fn measure_with_helper(&self) -> Result<Path> {
+        let helper = self.helper_beside().await?;
+        let found = find::inspect(self.engine, helper.container()).await?;
+        let address = address(&found.ok_or_else(gone)?);
+        let greeting: [u8; 16] = rand::random();
+        let port = helper.listen(&greeting).await?;
+        let read_greeting = async {
+            let connecting = timeout(PROBE, TcpStream::connect((address, port)));
+            let (mut stream, mut read) = (connecting.await.ok()?.ok()?, [0; 16]);
+            timeout(GREETING, stream.read_exact(&mut read))
+                .await
+                .ok()?
+                .ok()?;
+            Some(read)
+        };
+        Ok(if read_greeting.await == Some(greeting) {
+            Path::Direct(format!("the container at {address} answered"))
+        } else {
+            Path::ThroughEngine(format!("{address} does not lead to the container"))
+        })
+    }
+}
+
+fn no_route(address: IpAddr) -> Path {
+    Path::ThroughEngine(format!("the workstation has no route to {address}"))
+}
+
+/// The number of TCP resets that the network stack of a process has sent. Any user may read it.
+fn resets_sent(process: i64) -> Option<u64> {
+    let table = std::fs::read_to_string(format!("/proc/{process}/net/snmp")).ok()?;
+    let mut rows = table.lines().filter(|line| line.starts_with("Tcp:"));
+    let mut columns = rows.next()?.split(' ').zip(rows.next()?.split(' '));
+    columns.find(|(name, _)| *name == "OutRsts")?.1.parse().ok()
+}
