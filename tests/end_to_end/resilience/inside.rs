@@ -1,7 +1,7 @@
 //! Processes, disks, load and clocks.
 
 use super::trio::{SANDBOX, TEST, trio};
-use crate::snapshots::DOCKER;
+use crate::commands::snapshots::DOCKER;
 use crate::support::needs;
 
 const SERVICE: &str = "process: 'tail -f', start: 'tail -f /dev/null >/dev/null 2>&1 & echo $! >/pid', ready: {command: 'grep -q tail /proc/$(cat /pid)/comm'}";

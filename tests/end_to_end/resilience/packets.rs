@@ -1,7 +1,7 @@
 //! Faults of some packets.
 
 use super::trio::{TEST, trio};
-use crate::snapshots::DOCKER;
+use crate::commands::snapshots::DOCKER;
 use crate::support::needs;
 
 #[test]

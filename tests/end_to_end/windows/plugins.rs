@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::stand_in::StandIn;
 use super::{on, running};
-use crate::plugin_pages::blocks;
+use crate::plugins::pages::blocks;
 use crate::support::{Project, needs};
 
 #[test]

@@ -4,8 +4,8 @@
 use crate::support::{Project, needs};
 
 /// Stand-ins for programs that no package registry has.
-const GOSS: &str = include_str!("../../plugins/goss/tests/stand-in");
-const INSPEC: &str = include_str!("../../plugins/inspec/tests/stand-in");
+const GOSS: &str = include_str!("../../../plugins/goss/tests/stand-in");
+const INSPEC: &str = include_str!("../../../plugins/inspec/tests/stand-in");
 
 /// One cluster of two on the embedded driver, whose machines have the workstation's own tools.
 const SANDBOX: &str = "\

@@ -1,6 +1,6 @@
 //! Steps that are repeated, roll over members, or run beside others.
 
-use super::faults::dummies;
+use crate::faults::undoing::dummies;
 use crate::support::Project;
 
 /// What dummies' provisioners and verifiers did, in order.

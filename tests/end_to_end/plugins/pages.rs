@@ -10,7 +10,7 @@ use std::path::Path;
 
 use regex::Regex;
 
-use crate::docs::{pages, root, split, text};
+use crate::commands::docs::{pages, root, split, text};
 use crate::support::{Project, needs};
 
 /// Makes a test of each line `example: [needs] => exit code, output;`, and lists them in `RUN`.

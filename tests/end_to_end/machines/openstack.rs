@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, Weak};
 use banquet_chaos::OpenStack;
 use serde_json::{Value, json};
 
-use crate::plugin_pages::blocks;
+use crate::plugins::pages::blocks;
 use crate::support::{Project, needs, project_id};
 
 /// One cloud for the tests that run at the same time.
@@ -85,7 +85,7 @@ fn the_example_of_the_page_logs_in_with_an_application_credential() {
             &json!({"application_credential": {"name": "page", "secret": "SECRET"}}),
         )
         .unwrap();
-    let page = crate::docs::root().join("plugins/openstack/README.md");
+    let page = crate::commands::docs::root().join("plugins/openstack/README.md");
     let clouds = blocks(&page, "yaml openstack")[0]
         .replace("https://cloud.example.com:5000/v3", &cloud.url)
         .replace("ID", made["application_credential"]["id"].as_str().unwrap());

@@ -3,7 +3,7 @@
 
 use rand::seq::SliceRandom;
 
-use crate::snapshots::DOCKER;
+use crate::commands::snapshots::DOCKER;
 use crate::support::{Project, ask_docker, needs};
 
 /// Each step adds a line to `/log`, so the last one sees whether any was lost or done twice.

@@ -1,7 +1,7 @@
 //! Ways in which a run once passed although it had not tested what its file says.
 
 use crate::support::{Project, needs};
-use crate::verdict::{dummies, workstation};
+use crate::verdicts::verdict::{dummies, workstation};
 
 fn step(text: &str) -> Project {
     workstation("verifier: dummy", &format!("  - {text}\n"))

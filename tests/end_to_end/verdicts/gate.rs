@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::support::{Project, Ran, needs};
-use crate::verdict::{dummies, workstation};
+use crate::verdicts::verdict::{dummies, workstation};
 
 /// Nothing is checked while the partition is in force.
 const WEAK_STEPS: &str = "  - {step: partition a | b, for: 10ms}\n  - verify a\n";

@@ -1,7 +1,7 @@
 //! What the kitchen asks a driver in another process.
 #![cfg(unix)]
 
-use crate::plugins::says;
+use crate::plugins::processes::says;
 use crate::support::Project;
 
 /// A driver that writes down what it is asked, and has the processes of its host.

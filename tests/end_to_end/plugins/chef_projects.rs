@@ -3,9 +3,9 @@
 
 use crate::support::{Project, needs};
 
-const CLIENT: &str = include_str!("../../fixtures/chef-cluster/stand-in/chef-client");
-const CHEF_CLI: &str = include_str!("../../fixtures/stand-ins/chef-cli");
-const INSPEC: &str = include_str!("../../plugins/inspec/tests/stand-in");
+const CLIENT: &str = include_str!("../../../fixtures/chef-cluster/stand-in/chef-client");
+const CHEF_CLI: &str = include_str!("../../../fixtures/stand-ins/chef-cli");
+const INSPEC: &str = include_str!("../../../plugins/inspec/tests/stand-in");
 
 const MATRIX: &str = "platforms: [{name: here}]\nsuites: [{name: web, run_list: [app]}]\n";
 const POLICYFILE: &str = "name 'shop'\nrun_list 'app'\ncookbook 'app', path: 'cookbooks/app'\n";
@@ -206,7 +206,7 @@ fn a_hook_may_install_a_missing_tool() {
         "lifecycle: {pre_converge: 'cp bin/inspec bin/late-inspec && cp tool bin/berks'}\n",
     )
     .file("Berksfile", "cookbook 'app', path: 'cookbooks/app'\n")
-    .script("tool", include_str!("../../fixtures/stand-ins/berks"));
+    .script("tool", include_str!("../../../fixtures/stand-ins/berks"));
     project.kitchen("validate --strict").succeeds();
     let ran = project.kitchen("verify").succeeds();
     assert!(

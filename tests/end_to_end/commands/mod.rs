@@ -1,0 +1,13 @@
+//! Commands other than a plain run, and the terminal.
+
+pub(crate) mod compat;
+pub(crate) mod debug;
+pub(crate) mod docs;
+pub(crate) mod handover;
+pub(crate) mod hello;
+pub(crate) mod messages;
+pub(crate) mod reuse;
+pub(crate) mod shells;
+pub(crate) mod snapshots;
+pub(crate) mod terminal;
+pub(crate) mod watch;

@@ -1,0 +1,8 @@
+//! Faults, and the heartbeats that watch them.
+
+pub(crate) mod addresses;
+pub(crate) mod effects;
+pub(crate) mod heartbeat;
+pub(crate) mod left_in_force;
+pub(crate) mod over_ssh;
+pub(crate) mod undoing;

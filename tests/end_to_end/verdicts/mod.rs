@@ -1,0 +1,11 @@
+//! What passes, what fails, and how it is reported.
+
+pub(crate) mod bad_output;
+pub(crate) mod evidence;
+pub(crate) mod false_green;
+pub(crate) mod gate;
+pub(crate) mod html;
+pub(crate) mod identities;
+pub(crate) mod one_check;
+pub(crate) mod report;
+pub(crate) mod verdict;
