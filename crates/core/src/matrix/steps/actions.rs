@@ -1,6 +1,6 @@
 //! The one table of actions: who adds an action adds an entry here, and what [`Action`] needs of its
 //! settings. Reader, plan, run, reports and `kitchen help steps` go by the entry; only how the run
-//! does it stands in the run. What a key means is said where its schema is (`src/cli/schema`).
+//! does it stands in the run. What a key means is said where its schema is (`src/cli/commands/schema`).
 
 use banquet_sdk::Power;
 use schemars::JsonSchema;
