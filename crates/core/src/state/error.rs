@@ -64,7 +64,9 @@ impl NewerFormat {
 
     /// Whether `error` was made from a `NewerFormat`.
     pub fn is_cause_of(error: &io::Error) -> bool {
-        error.get_ref().is_some_and(|cause| cause.is::<Self>())
+        error
+            .get_ref()
+            .is_some_and(|cause| cause.downcast_ref::<Self>().is_some())
     }
 }
 
