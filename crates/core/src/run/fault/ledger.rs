@@ -9,7 +9,7 @@ use jiff::Timestamp;
 
 use crate::run::observers::clock::Clock;
 use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, Site};
-pub(super) use crate::verdict::rules::statistics::Begun;
+pub(in crate::run) use crate::verdict::rules::statistics::Begun;
 
 /// What is broken in one cluster. An instance without a cluster has an empty ledger, which is never
 /// written.

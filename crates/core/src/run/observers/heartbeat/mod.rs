@@ -21,15 +21,15 @@ use banquet_sdk_tools::process;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
 
-pub(super) use asker::Http;
+pub(in crate::run) use asker::Http;
 pub use asker::asker_main;
 use asker::{ASKER, Task};
 use command::ask_by_command;
-pub(super) use prepare::prepare_relays;
+pub(in crate::run) use prepare::prepare_relays;
 use relay::RelayedRequest;
 use restart::Period;
 
-pub(super) use record::{OFTEN, Record};
+pub(in crate::run) use record::{OFTEN, Record};
 
 use super::http::{self, Question, Target};
 use crate::run::engine::expression::living;
