@@ -116,3 +116,22 @@ fn prove_accepts_the_report_of_a_run_that_passed() {
     let output = prove.current_dir(project.path()).output().unwrap();
     assert!(output.status.success(), "{output:?}");
 }
+
+#[test]
+fn a_failing_script_that_another_program_starts_does_not_pass() {
+    if !needs("bash") {
+        return;
+    }
+    let command = "command: 'find t -type f | xargs -n1 bash'";
+    for (top, step) in [
+        ("", format!("{{step: run, {command}}}")),
+        ("", format!("{{step: exec a, {command}}}")),
+        ("verifier: shell", format!("{{step: verify a, {command}}}")),
+    ] {
+        project(&format!("driver: exec\nprovisioner: dummy\n{top}"), &step)
+            .file("t/x.sh", "set -e\r\nfalse\r\necho done\r\n")
+            .kitchen("test --destroy=always")
+            .exits(10)
+            .complains("cannot run the script t/x.sh");
+    }
+}

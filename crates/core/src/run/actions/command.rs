@@ -53,6 +53,7 @@ pub(crate) async fn exec(
     expect: &Expect,
     scope: &Scope,
 ) -> Result<(), Failure> {
+    let scope = &scope.for_check();
     let work = Work::step(step, &member.instance, job.task);
     let state = member.state();
     let expressions = job
@@ -85,6 +86,7 @@ pub(crate) async fn exec(
         .await
         .map_err(|error| Failure::of(Cause::Infrastructure, error))?;
     scope.capture(Some(status.0), "");
+    scope.misread.check()?;
     let Err(mut failure) = expected(expect, status, output, &expressions, step) else {
         return Ok(());
     };
@@ -104,6 +106,7 @@ pub(crate) async fn run_step(
     environment: &BTreeMap<String, String>,
     scope: &Scope,
 ) -> Result<(), Failure> {
+    let scope = &scope.for_check();
     forget_checkpoints(job, scope)?;
     let expressions = job.expressions(None, step.rolling).with_ports(scope);
     let text = |text: &str| expressions.text(text, step.origin.as_ref());
@@ -133,7 +136,8 @@ pub(crate) async fn run_step(
             let code = error.exit_code.map(ExitStatus);
             let ended = code.is_some_and(banquet_sdk::ExitStatus::is_own_code);
             Failure::of(Cause::Verify, error).with_verdict(ended)
-        })
+        })?;
+    scope.misread.check()
 }
 
 /// No snapshot brings back what an earlier run of this step wrote on the workstation.

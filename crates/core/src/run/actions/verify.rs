@@ -27,6 +27,7 @@ pub(crate) async fn run_tests(
     state: &mut State,
     scope: &Scope,
 ) -> Result<(), Failure> {
+    let scope = &scope.for_check();
     let used = &work.instance.verifier;
     let verifier = job.run.kitchen.registry.verifier(&used.name)?;
     let mut cx = context(job, work, Kind::Verifier, state, scope).await?;
@@ -82,6 +83,7 @@ pub(crate) async fn run_tests(
         let message = "no test was run on this member, only on others of the step";
         report_no_test(job, work, message.into(), scope).await;
     }
+    scope.misread.check()?;
     job.tested();
     capture_failures(&cases, scope);
     check_cases(&cases)

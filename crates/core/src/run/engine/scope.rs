@@ -13,6 +13,7 @@ use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
 use crate::run::members::ports::table::Forwarded;
 use crate::run::observers::expected_failure::Captured;
+use crate::run::observers::misread_script::MisreadScript;
 use crate::run::observers::mistake::Mistake;
 
 /// The limits of a piece of work, and its step.
@@ -34,6 +35,8 @@ pub(crate) struct Scope {
     pub mistake: Option<Mistake>,
     /// Where it must fail, or is in a block that must: keeps its output and its exit code.
     pub captured: Option<Captured>,
+    /// Looks at the output for a script that the shell has misread.
+    pub misread: MisreadScript,
     /// Set if it is one member's part of a step with several members.
     pub seat: Option<Seat>,
     /// Set if its command runs on the workstation.
@@ -62,8 +65,17 @@ impl Scope {
             in_force: None,
             mistake: None,
             captured: None,
+            misread: MisreadScript::default(),
             seat: None,
             forwarded: None,
+        }
+    }
+
+    /// A copy for one check, in which only the output of that check counts for `misread`.
+    pub fn for_check(&self) -> Self {
+        Self {
+            misread: MisreadScript::default(),
+            ..self.clone()
         }
     }
 

@@ -11,6 +11,7 @@ use crate::event::{Event, EventKind, Failure, Outcome, Place};
 use crate::matrix::WeakPass;
 use crate::run::engine::scope::Scope;
 use crate::run::observers::expected_failure::Captured;
+use crate::run::observers::misread_script::MisreadScript;
 use crate::run::observers::mistake::Mistake;
 
 /// Takes what happened. Cheap to clone.
@@ -168,6 +169,7 @@ pub(crate) struct Printed {
     pub place: Place,
     seams: Arc<Seams>,
     mistake: Option<Mistake>,
+    misread: MisreadScript,
     captured: Option<Captured>,
 }
 
@@ -178,6 +180,7 @@ impl Printed {
             place,
             seams: Arc::default(),
             mistake: scope.mistake.clone(),
+            misread: scope.misread.clone(),
             captured: scope.captured.clone(),
         }
     }
@@ -222,6 +225,7 @@ impl Output for Printed {
         if let (Some(captured), Stream::Out | Stream::Err) = (&self.captured, line.stream) {
             captured.add_line(&line.text);
         }
+        self.misread.inspect_line(&line.text);
         let line = self.seams.line(&self.sink.secrets, line);
         self.sink
             .send(EventKind::Printed {

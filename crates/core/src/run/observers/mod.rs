@@ -7,6 +7,7 @@ pub(crate) mod http;
 pub(crate) mod listeners;
 pub(crate) mod log_marking;
 pub(crate) mod log_marks;
+pub(crate) mod misread_script;
 pub(crate) mod mistake;
 pub(crate) mod observe;
 pub(crate) mod probe;

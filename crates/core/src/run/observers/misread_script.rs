@@ -1,0 +1,84 @@
+//! Notices that a shell has run a script with CRLF line ends or a byte order mark.
+//!
+//! The kitchen cleans the scripts that it finds in a command. Others, such as those that `find` or
+//! `make` start, can pass although they should fail: `set -e` with a carriage return sets nothing.
+
+use std::sync::{Arc, OnceLock};
+
+use crate::event::{Cause, Failure};
+
+/// The ends of a shell's messages about a word with a carriage return. Bash shows it as `$'…\r'`.
+const COMPLAINTS: [&str; 6] = [
+    "\\r': command not found",
+    "\r: command not found",
+    "\r: not found",
+    "\r: invalid option",
+    "\r: invalid option name",
+    "\r: numeric argument required",
+];
+
+/// The first script that a shell has misread, judging by the output of a check. Clones share it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MisreadScript(Arc<OnceLock<String>>);
+
+impl MisreadScript {
+    pub fn inspect_line(&self, line: &str) {
+        if let Some(script) = find_script(line) {
+            self.0.get_or_init(|| script.to_owned());
+        }
+    }
+
+    /// Fails if a script was misread. That is no verdict, so `expect_failure` does not accept it.
+    pub fn check(&self) -> Result<(), Failure> {
+        let Some(script) = self.0.get() else {
+            return Ok(());
+        };
+        let message =
+            format!("cannot run the script {script}: it has CRLF line ends or a byte order mark");
+        Err(Failure::new(Cause::Verify, message)
+            .hint("Save the script as UTF-8 without a byte order mark, with LF line ends."))
+    }
+}
+
+/// The script in a shell's message `SCRIPT: line 3: …`, if the message shows that it was misread.
+fn find_script(line: &str) -> Option<&str> {
+    let has_complaint = COMPLAINTS.iter().any(|end| line.ends_with(end));
+    if !has_complaint && !line.contains(": \u{FEFF}#!") {
+        return None;
+    }
+    let (script, rest) = line.split_once(": ")?;
+    let (number, _) = rest.trim_start_matches("line ").split_once(": ")?;
+    number.parse::<u32>().ok()?;
+    // A profile such as `.bashrc` is not a part of the check.
+    let name = script.rsplit('/').next()?;
+    (!name.starts_with('.') && !script.starts_with("/etc/profile")).then_some(script)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::find_script;
+
+    #[test]
+    fn messages_of_bash_and_dash_name_the_script() {
+        for message in [
+            "line 3: $'false\\r': command not found",
+            "line 2: set: -\r: invalid option",
+            "line 1: \u{FEFF}#!/bin/bash: No such file or directory",
+            "3: false\r: not found",
+        ] {
+            assert_eq!(find_script(&format!("t/x.sh: {message}")), Some("t/x.sh"));
+        }
+    }
+
+    #[test]
+    fn other_messages_are_ignored() {
+        for line in [
+            "t/x.sh: line 3: curl: command not found",
+            "t/x.sh: line 5: [: 200\r: integer expression expected",
+            "/root/.bashrc: line 1: $'\\r': command not found",
+            "GET /a\r: not found",
+        ] {
+            assert_eq!(find_script(line), None, "{line}");
+        }
+    }
+}
