@@ -1,7 +1,7 @@
 //! Lines to operations.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 use std::sync::Arc;
 
@@ -14,6 +14,9 @@ const BYTES: usize = 256 << 20;
 
 /// The key of operations that are printed as objects without one.
 const DEFAULT_KEY: &str = "-";
+
+/// How often `ok` is looked at in one line of output.
+const MAX_CANDIDATES: usize = 8;
 
 /// Messages leave out longer words, in bytes.
 const LONGEST_SHOWN_WORD: usize = 300;
@@ -119,6 +122,8 @@ pub struct History {
     pub(crate) operations: Vec<Operation>,
     /// The index of the operation that each process waits for.
     open: HashMap<String, usize>,
+    /// For operations that are still open, by index: a line of output that looks like their `ok`.
+    unread_results: BTreeMap<usize, String>,
     lines: usize,
     bytes: usize,
 }
@@ -145,6 +150,39 @@ impl History {
         self.open.get(&**process).is_some_and(|index| {
             !line.has_log_level || line.name.as_deref() == Some(self.operations[*index].name())
         })
+    }
+
+    /// Looks at a line of ordinary output for the `ok` of an open operation, behind other text or
+    /// with another process. Unless a proper line follows, the check is then undecided.
+    pub fn note_output(&mut self, line: &str) {
+        let is_ok = |pair: &[u8]| pair.eq_ignore_ascii_case(b"ok ");
+        let windows = line.as_bytes().windows(3).enumerate();
+        let starts = windows.filter_map(|(at, window)| is_ok(window).then_some(at));
+        for start in starts.take(MAX_CANDIDATES) {
+            let Some(result) = Line::parse(&line[start..]) else {
+                continue;
+            };
+            for (process, index) in &self.open {
+                let operation = &self.operations[*index];
+                let has_same_values =
+                    !result.values.is_empty() && result.values == operation.printed_values();
+                if result.name.as_deref() == Some(operation.name())
+                    && result.key.as_deref() == Some(operation.key())
+                    && (has_same_values || result.process.as_deref() == Some(process))
+                {
+                    self.unread_results.insert(*index, brief(line));
+                }
+            }
+        }
+    }
+
+    /// Why no check can decide: an acknowledged write that was not read would hide its own loss.
+    pub(crate) fn find_unread_result(&self) -> Option<String> {
+        let (index, line) = self.unread_results.first_key_value()?;
+        Some(format!(
+            "`invoke {}` has no result, and the line `{line}` cannot be read as one",
+            brief(&self.operations[*index].text)
+        ))
     }
 
     pub fn is_empty(&self) -> bool {
@@ -203,6 +241,7 @@ impl History {
         let begun = self
             .open
             .remove(&**process)
+            .inspect(|index| drop(self.unread_results.remove(index)))
             .map(|index| &mut self.operations[index]);
         let operation = begun
             .filter(|it| name.is_none_or(|name| it.name() == name))

@@ -45,7 +45,7 @@ pub(crate) struct Line<'a> {
     /// As they are printed. Only a check knows whether a list is one value or several.
     pub values: &'a str,
     pub is_object: bool,
-    /// Whether the type is spelled like the level of a log: `INFO` or `Info`.
+    /// Whether the type may be the level of a log: `INFO`, or `info` beside fields such as `message`.
     pub has_log_level: bool,
     /// Why the line cannot be an operation, as the end of a sentence.
     pub problem: Option<&'static str>,
@@ -105,6 +105,7 @@ impl<'a> Line<'a> {
                 other => has_unknown_field |= !IGNORED_FIELDS.contains(&other),
             }
         }
+        line.has_log_level = line.kind == Some(Kind::Info) && has_unknown_field;
         line.problem = if map.is_complete {
             line.find_missing_field(has_unknown_field)
         } else {

@@ -151,7 +151,7 @@ impl Check {
                 }
             }
         }
-        match (doubt, checked) {
+        match (doubt.or_else(|| history.find_unread_result()), checked) {
             (Some(why), _) => Verdict::Undecided(why),
             (None, 0) => Verdict::Undecided("no key was both written and read with `ok`".into()),
             (None, _) => Verdict::Holds(checked),

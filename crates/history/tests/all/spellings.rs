@@ -12,7 +12,9 @@ const CHECKS: [Check; 4] = [Check::Set, Check::Counter, Check::Queue, Check::Reg
 fn judge<T: AsRef<str>>(check: Check, lines: &[T]) -> String {
     let mut history = History::default();
     for line in lines.iter().map(AsRef::as_ref) {
-        if history.accepts(line) && history.add(line, 0).is_err() {
+        if !history.accepts(line) {
+            history.note_output(line);
+        } else if history.add(line, 0).is_err() {
             return "undecided".into();
         }
     }
@@ -348,4 +350,22 @@ fn deep_nesting_is_undecided() {
         "]".repeat(100_000)
     );
     assert_eq!(judge_after_two_adds(&[&line]), "undecided");
+}
+
+#[test]
+fn a_lost_write_with_a_garbled_result_does_not_pass() {
+    let judge_with = |lines: &[&str]| {
+        let read = ["invoke 3 read k", "ok 3 read k 1"];
+        let first = ["invoke 1 add k 1", "ok 1 add k 1", "invoke 2 add k 2"];
+        judge(Check::Set, &[&first[..], lines, &read].concat())
+    };
+    assert_eq!(judge_with(&["retrying... ok 2 add k 2"]), "undecided");
+    assert_eq!(judge_with(&["ok 7 add k 2"]), "undecided");
+    assert_eq!(
+        judge_with(&["DEBUG ok 2 add k 2", "ok 2 add k 2"]),
+        "broken"
+    );
+    let log = r#"{"type":"info","process":2,"message":"sending"}"#;
+    assert_eq!(judge_with(&[log, "ok 2 add k 2"]), "broken");
+    assert!(judge_with(&["connection ok for now"]).starts_with("holds"));
 }

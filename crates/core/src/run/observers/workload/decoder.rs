@@ -4,6 +4,7 @@
 //! preserves only ASCII: each character has a NUL beside it, and the mark becomes two U+FFFD.
 
 use banquet_history::History;
+use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::text::{self, Encoding};
 
 /// Transports cut long lines into pieces of at least so many bytes.
@@ -42,6 +43,12 @@ impl Decoder {
             self.decode_utf16(line)?;
         }
         line.drain(..line.len() - line.trim_start_matches('\u{FEFF}').len());
+        if line.contains('\x1b') {
+            let without_colours = escapes::shown(line);
+            if History::takes(&without_colours) {
+                *line = without_colours;
+            }
+        }
         Ok(())
     }
 

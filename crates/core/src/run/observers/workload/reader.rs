@@ -116,6 +116,7 @@ impl<'a> Reader<'a> {
                 // The type of an object may be in a later piece.
                 let is_long_object = !is_last_piece && line.text.trim_start().starts_with('{');
                 if begun.is_empty() && !begins && !is_long_object {
+                    self.history.note_output(&line.text);
                     others.line(line).await;
                     continue;
                 }
@@ -149,6 +150,7 @@ impl<'a> Reader<'a> {
             return Ok(());
         }
         if !self.history.accepts(line) {
+            self.history.note_output(line);
             show_in_pieces(line, others).await;
             line.clear();
             return Ok(());
