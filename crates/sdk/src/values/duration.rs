@@ -33,6 +33,16 @@ pub fn parse_duration(text: &str) -> Result<Duration, ParseError> {
 fn nanoseconds(text: &str) -> Result<u128, Reason> {
     let lowercase = text.to_lowercase();
     let mut rest = lowercase.strip_prefix("pt").unwrap_or(&lowercase);
+    // Many people write `1,500` for one and a half. Only small units are counted in thousands.
+    if let Ok((_, unit)) = Decimal::split(&lowercase)
+        && lowercase
+            .strip_suffix(unit)
+            .is_some_and(|it| it.contains(','))
+        && !unit_in_nanoseconds(unit).is_ok_and(|nanos| nanos < SECOND)
+    {
+        let reason = "a comma can mark thousands or a fraction, so write `1500` or `1.5`";
+        return Err(Some(reason.into()));
+    }
     match Decimal::split(text) {
         Ok((seconds, "")) => return seconds.times(SECOND),
         Ok((_, "M")) => {

@@ -29,13 +29,21 @@ pub fn parse_size(text: &str, base: SizeBase) -> Result<u64, ParseError> {
 
 /// Bytes a second: a size in powers of 1000, with or without `/s`.
 pub fn parse_rate(text: &str) -> Result<u64, ParseError> {
+    let expected = "a size such as `100KB`, for each second";
     let is_second = |it: &str| ["s", "sec", "second"].contains(&it.trim().to_lowercase().as_str());
     let size = match text.split_once('/') {
+        Some((size, _))
+            if ["Kb", "Mb", "Gb"]
+                .iter()
+                .any(|it| size.trim().ends_with(it)) =>
+        {
+            let reason = "it counts bytes, not bits, so divide by 8 and write `B`";
+            return Err(ParseError::new(text, expected, Some(reason.into())));
+        }
         Some((size, time)) if is_second(time) => size,
         _ => text,
     };
-    bytes(size, SizeBase::Decimal)
-        .map_err(|reason| ParseError::new(text, "a size such as `100KB`, for each second", reason))
+    bytes(size, SizeBase::Decimal).map_err(|reason| ParseError::new(text, expected, reason))
 }
 
 fn bytes(text: &str, base: SizeBase) -> Result<u64, Reason> {

@@ -45,6 +45,7 @@ fn refused_durations_name_the_cause() {
     for (text, cause) in [
         ("0:30", "colon"),
         ("1,5s", "`1.5`"),
+        ("1,500s", "thousands or a fraction"),
         ("1M", "minutes or months"),
         ("2 years", "number of days"),
         ("2x", "`x` is not one of the units"),
@@ -86,6 +87,12 @@ fn the_base_decides_only_for_units_without_an_i() {
         assert_eq!(parse_size(text, SizeBase::Binary), Ok(binary), "{text}");
     }
     assert_eq!(parse_rate("100 KB/s"), Ok(100_000));
+    assert!(
+        parse_rate("10Mb/s")
+            .unwrap_err()
+            .to_string()
+            .contains("not bits")
+    );
 }
 
 #[test]
