@@ -55,6 +55,7 @@ impl Matrix {
             &platforms,
             &mut problems,
         );
+        problems.list.extend(size::check_names(&matrix, config));
         misread::check(config, &matrix.instances, plugins, &mut problems);
         // A step is read once for each platform and member.
         problems.remove_duplicates();

@@ -3,6 +3,9 @@
 //! Suites and steps are multiplied by the platforms, so a small file can describe more than fits
 //! into memory.
 
+use banquet_sdk::names;
+
+use super::cluster::Matrix;
 use super::levels::Item;
 use super::names::Filter;
 use crate::config::{self, Config, Node, Problem};
@@ -63,6 +66,24 @@ pub(super) fn check(
     Ok(())
 }
 
+/// Refuses the first instance or cluster whose name is too long for the names of its files.
+pub(super) fn check_names(matrix: &Matrix, config: &Config) -> Option<Problem> {
+    let instances = matrix.instances.iter().map(|it| (&it.name, &it.origin));
+    let clusters = matrix.clusters.iter().map(|it| (&it.name, &it.origin));
+    let mut names = instances.chain(clusters);
+    let (name, origin) = names.find(|(name, _)| name.len() > names::LONGEST)?;
+    let problem = Problem::error(format!(
+        "the name of an instance or cluster has {} bytes, and the limit is {}",
+        name.len(),
+        names::LONGEST
+    ))
+    .help("Shorten the name of the suite, the multisuite or the platform.");
+    Some(match origin {
+        Some(origin) => problem.at_origin(&config.sources, origin, "here"),
+        None => problem,
+    })
+}
+
 /// The number of platforms that the filter of `node` accepts. An invalid filter is reported later.
 fn count_platforms(node: &Node, platforms: &[Item<'_>]) -> usize {
     Filter::of(node).map_or(0, |filter| {
@@ -113,6 +134,13 @@ mod tests {
         );
         let message = build(&list("s", 1500, ""), 1500, "").err().unwrap();
         assert!(message.contains("2250000 possible instances"), "{message}");
+    }
+
+    #[test]
+    fn a_name_too_long_for_a_file_is_refused() {
+        let with_length = |length| build(&list(&"s".repeat(length), 1, ""), 1, "").err();
+        assert_eq!(with_length(236), None);
+        assert!(with_length(237).unwrap().contains("241 bytes"));
     }
 
     #[test]
