@@ -219,7 +219,9 @@ impl Planner<'_> {
     }
 
     fn must_exist<'m>(&self, members: impl Iterator<Item = &'m Arc<Instance>>, task: &mut Task) {
-        for member in members.filter(|member| !self.facts.exists(&member.name)) {
+        // A state that cannot be read has its own obstacle.
+        let is_missing = |name| !self.facts.exists(name) && !self.facts.broken.contains_key(name);
+        for member in members.filter(|&member| is_missing(member.name.as_str())) {
             let cluster = task.subject.name();
             task.obstacles.push(Obstacle {
                 message: format!("{} was never created", member.name),
