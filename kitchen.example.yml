@@ -309,7 +309,7 @@ multisuites:
   - read_only db
   - heal                    # all but power; or heal SUITE
   - {step: fetch db, path: /etc/db}
-  - during:                 # docs/jepsen.md
+  - during:                 # docs/workloads.md
       workload: {command: /srv/writer, from: web2, grace: 10s, check_timeout: 60s}
       check: set            # counter, queue, register, or {command: …}
     steps:

@@ -1,4 +1,4 @@
-//! The RFC, semantic by semantic; docs/rfc.md has the numbers.
+//! The rules of the RFC that proposed multisuites for Test Kitchen, one test for each.
 
 use crate::support::Project;
 
