@@ -32,6 +32,7 @@ pub mod script;
 mod secrets;
 pub mod settings;
 pub mod shell;
+pub mod skeleton;
 pub mod systemd;
 pub mod text;
 pub mod tool;

@@ -9,7 +9,7 @@ use shell_words::quote;
 
 use crate::cases;
 use crate::script::{CleanFiles, Host};
-use crate::tool::{Base, Guest, Watch};
+use crate::tool::{Base, Guest, Watch, text_variables};
 
 /// Directory of the machine for tests and reports (`root_path`).
 pub const ROOT: &str = "/tmp/verifier";
@@ -32,10 +32,7 @@ impl<'a> Bench<'a> {
         variables: &BTreeMap<String, Text>,
     ) -> Self {
         let mut guest = Guest::new(cx, connection, base);
-        let variables = variables.iter();
-        guest
-            .environment
-            .extend(variables.map(|(name, value)| (name.clone(), value.0.clone())));
+        guest.environment.extend(text_variables(variables));
         Self(guest)
     }
 

@@ -1,4 +1,40 @@
-//! Text in generated Ruby.
+//! Text and values in generated Ruby.
+
+use serde_json::{Map, Value};
+
+/// How a generated file writes JSON values as Ruby. Each kind of file has its own escaping.
+#[derive(Clone, Copy, Debug)]
+pub struct Syntax {
+    /// Writes a string.
+    pub string: fn(&str) -> String,
+    /// Writes a key of a hash, with the `:` or `=>` after it.
+    pub key: fn(&str) -> String,
+    /// The text before and after the pairs of a hash.
+    pub braces: [&'static str; 2],
+}
+
+impl Syntax {
+    /// Writes `value` as an expression.
+    pub fn literal(&self, value: &Value) -> String {
+        match value {
+            Value::Null => "nil".into(),
+            Value::Bool(_) | Value::Number(_) => value.to_string(),
+            Value::String(text) => (self.string)(text),
+            Value::Array(items) => {
+                let items: Vec<_> = items.iter().map(|item| self.literal(item)).collect();
+                format!("[{}]", items.join(", "))
+            }
+            Value::Object(map) => self.braces.join(&self.pairs(map)),
+        }
+    }
+
+    /// Writes the pairs of `map` without braces.
+    pub fn pairs(&self, map: &Map<String, Value>) -> String {
+        let pair =
+            |(key, value): (&String, _)| format!("{} {}", (self.key)(key), self.literal(value));
+        Vec::from_iter(map.iter().map(pair)).join(", ")
+    }
+}
 
 /// `text` as a string literal in which nothing is interpolated.
 pub fn quote(text: &str) -> String {

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use banquet_sdk::{Changes, Context, Error, ExitStatus, Result};
-use banquet_sdk_tools::script::CLEAN_DOWNLOAD;
-use banquet_sdk_tools::tool::{self, Guest, Stage, Watch};
+use banquet_sdk::{Changes, Context, Error, ExitStatus, Result, async_trait};
+use banquet_sdk_tools::skeleton::{Steps, install_tool, snippets};
+use banquet_sdk_tools::tool::{self, Guest, Stage, Watch, file_name};
 use serde_json::{Map, json};
 use shell_words::quote;
 
@@ -33,7 +33,7 @@ const OLD: [&str; 10] = [
 ];
 
 /// Files for the instance, and where they will be below `root_path`.
-struct Files {
+pub struct Files {
     stage: Stage,
     playbook: String,
     inventory: Option<String>,
@@ -42,38 +42,50 @@ struct Files {
     configured: bool,
 }
 
-/// Converges; what it changed.
-pub async fn converge(cx: &Context, config: &Config, mut guest: Guest<'_>) -> Result<Changes> {
-    let files = stage(cx, config).await?;
-    let own = config.env_vars.iter();
-    let own = own.map(|(name, value)| (name.clone(), value.0.clone()));
-    guest.environment.extend(own);
-    guest.environment.insert("PYTHONUNBUFFERED", "1");
-    if let Some(code) = install::code(config) {
-        let code = format!("{}{CLEAN_DOWNLOAD}\n{code}", tool::PACKAGES);
-        guest.must("install Ansible", &code).await?;
+#[async_trait]
+impl Steps<Config> for Files {
+    async fn stage(guest: &mut Guest<'_>, config: &Config) -> Result<Self> {
+        let variables = tool::text_variables(&config.env_vars);
+        guest.environment.extend(variables);
+        guest.environment.insert("PYTHONUNBUFFERED", "1");
+        stage(guest.cx, config).await
     }
-    if config.ansible_playbook_command.is_none() {
-        find(&guest, config).await?;
+
+    async fn install(&self, guest: &Guest<'_>, config: &Config) -> Result<()> {
+        install_tool(guest, "Ansible", install::code(config).as_deref()).await?;
+        if config.ansible_playbook_command.is_none() {
+            find(guest, config).await?;
+        }
+        Ok(())
     }
-    guest.send(&files.stage, &OLD).await?;
-    let prepare = prepare(&guest, config, &files);
-    if !prepare.is_empty() {
-        guest.must("prepare the play", &prepare).await?;
+
+    async fn upload(&self, guest: &Guest<'_>, config: &Config) -> Result<()> {
+        guest.send(&self.stage, &OLD).await?;
+        match prepare(guest, config, self).as_str() {
+            "" => Ok(()),
+            code => guest.must("prepare the play", code).await,
+        }
     }
-    let changes = run(&guest, config, &files, false).await?;
-    if config.idempotency_test == Some(true) {
-        cx.note("idempotency_test: running the playbook a second time")
-            .await;
-        unchanged(cx, config, run(&guest, config, &files, true).await?).await?;
+
+    async fn run(&self, guest: &Guest<'_>, config: &Config) -> Result<Changes> {
+        play_and_repeat(guest.cx, config, |second| run(guest, config, self, second)).await
     }
-    Ok(changes)
 }
 
-/// Fails `idempotency_test` if the second run changed something.
-pub async fn unchanged(cx: &Context, config: &Config, changes: Changes) -> Result<()> {
-    let message = match changes {
-        Changes::Unchanged => return Ok(()),
+/// Calls `play(false)`. For `idempotency_test` it then calls `play(true)`, which must change nothing.
+pub async fn play_and_repeat<F: Future<Output = Result<Changes>>>(
+    cx: &Context,
+    config: &Config,
+    play: impl Fn(bool) -> F,
+) -> Result<Changes> {
+    let changes = play(false).await?;
+    if config.idempotency_test != Some(true) {
+        return Ok(changes);
+    }
+    cx.note("idempotency_test: running the playbook a second time")
+        .await;
+    let message = match play(true).await? {
+        Changes::Unchanged => return Ok(changes),
         Changes::Changed(tasks) => format!("the second run changed: {}", tasks.join("; ")),
         Changes::Unknown => "the second run did not report what it changed".into(),
     };
@@ -81,7 +93,7 @@ pub async fn unchanged(cx: &Context, config: &Config, changes: Changes) -> Resul
         return Err(Error::action(format!("idempotency_test: {message}")));
     }
     cx.note(format!("idempotency_test: {message}")).await;
-    Ok(())
+    Ok(changes)
 }
 
 async fn stage(cx: &Context, config: &Config) -> Result<Files> {
@@ -93,7 +105,7 @@ async fn stage(cx: &Context, config: &Config) -> Result<Files> {
         _ => file_name(&playbook),
     };
     stage.copy(&playbook, &name, &all)?;
-    roles(cx, config, &stage).await?;
+    roles(cx, config, &stage)?;
     directories(cx, config, &stage).await?;
     let cfg = play::ansible_cfg(cx, config);
     let configured = match cfg.filter(|_| !config.ignore_ansible_cfg) {
@@ -103,16 +115,8 @@ async fn stage(cx: &Context, config: &Config) -> Result<Files> {
             .map(|()| true)?,
         None => false,
     };
-    for (key, path) in [
-        ("requirements_path", &config.requirements_path),
-        (
-            "requirements_collection_path",
-            &config.requirements_collection_path,
-        ),
-    ] {
-        if let Some(path) = path {
-            stage.copy(&tool::required(cx, key, path)?, path, &all)?;
-        }
+    for file in play::requirements(config) {
+        stage.copy(&tool::required(cx, file.key, file.path)?, file.path, &all)?;
     }
     for key in &config.additional_ssh_private_keys.0 {
         let from = tool::required(cx, "additional_ssh_private_keys", key)?;
@@ -135,7 +139,7 @@ async fn stage(cx: &Context, config: &Config) -> Result<Files> {
 }
 
 /// Roles: those in `roles_path`, or `roles_path` itself where it is one role.
-async fn roles(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
+fn roles(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     stage.directory("roles")?;
     let keep = |path: &Path| {
         let name = file_name(path);
@@ -170,31 +174,19 @@ async fn roles(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
 }
 
 async fn directories(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
-    for (key, configured, name) in [
-        ("group_vars_path", &config.group_vars_path, "group_vars"),
-        ("host_vars_path", &config.host_vars_path, "host_vars"),
-        ("modules_path", &config.modules_path, "modules"),
-        (
-            "library_plugins_path",
-            &config.library_plugins_path,
-            "library",
-        ),
-        (
-            "callback_plugins_path",
-            &config.callback_plugins_path,
-            "callback_plugins",
-        ),
-        (
-            "filter_plugins_path",
-            &config.filter_plugins_path,
-            "filter_plugins",
-        ),
-        (
-            "lookup_plugins_path",
-            &config.lookup_plugins_path,
-            "lookup_plugins",
-        ),
+    for (key, configured) in [
+        ("group_vars_path", &config.group_vars_path),
+        ("host_vars_path", &config.host_vars_path),
+        ("modules_path", &config.modules_path),
+        ("library_plugins_path", &config.library_plugins_path),
+        ("callback_plugins_path", &config.callback_plugins_path),
+        ("filter_plugins_path", &config.filter_plugins_path),
+        ("lookup_plugins_path", &config.lookup_plugins_path),
     ] {
+        let name = match key {
+            "library_plugins_path" => "library",
+            key => key.trim_end_matches("_path"),
+        };
         let configured = configured.as_deref();
         if let Some(path) = tool::optional_directory(cx, TOOL, key, configured, name).await {
             stage.copy(&path, name, &|_| true)?;
@@ -236,11 +228,7 @@ fn variables(cx: &Context, config: &Config, stage: &Stage) -> Result<Vec<String>
 
 /// The name of the inventory below `root_path`; none where the Ansible configuration has its own.
 fn inventory(cx: &Context, config: &Config, stage: &Stage) -> Result<Option<String>> {
-    let configured = config
-        .ansible_inventory
-        .as_ref()
-        .or(config.ansible_inventory_file.as_ref());
-    match configured.map(String::as_str) {
+    match play::own_inventory(config) {
         Some("none") => Ok(None),
         Some(configured) => {
             let from = tool::required(cx, "ansible_inventory", configured)?;
@@ -301,12 +289,7 @@ fn prepare(guest: &Guest<'_>, config: &Config, files: &Files) -> String {
             "mkdir -p -m 700 ~/.ssh && cp -p {root}/ssh_private_keys/* ~/.ssh/ && chmod 600 ~/.ssh/*"
         ));
     }
-    if files
-        .inventory
-        .as_deref()
-        .is_some_and(|name| name != INVENTORY)
-    {
-        let inventory = files.inventory.as_deref().unwrap_or_default();
+    if let Some(inventory) = files.inventory.as_deref().filter(|it| *it != INVENTORY) {
         // What begins with #! makes the inventory when it runs.
         lines.push(format!(
             "find {root}/{} -type f | while IFS= read -r file; do \
@@ -316,25 +299,12 @@ fn prepare(guest: &Guest<'_>, config: &Config, files: &Files) -> String {
     }
     let galaxy = program(config).replace("ansible-playbook", "ansible-galaxy");
     let galaxy = quote(&galaxy);
-    let certs = if config.galaxy_ignore_certs {
-        " --ignore-certs"
-    } else {
-        ""
-    };
-    for (words, into, requirements) in [
-        ("install", "roles", &config.requirements_path),
-        (
-            "collection install",
-            "collections",
-            &config.requirements_collection_path,
-        ),
-    ] {
-        if let Some(requirements) = requirements {
-            lines.push(format!(
-                "{galaxy} {words} --force{certs} -p {root}/{into} -r {root}/{}",
-                quote(requirements)
-            ));
-        }
+    let options = play::galaxy_options(config);
+    for file in play::requirements(config) {
+        let (command, kind, path) = (file.command, file.kind, quote(file.path));
+        lines.push(format!(
+            "{galaxy} {command} {options} -p {root}/{kind} -r {root}/{path}"
+        ));
     }
     if lines.is_empty() {
         String::new()
@@ -408,14 +378,8 @@ async fn run(guest: &Guest<'_>, config: &Config, files: &Files, second: bool) ->
     let root = quote(guest.root()).into_owned();
     let play = match &config.ansible_playbook_command {
         Some(command) => command.clone(),
-        None => {
-            let root = if config.ansible_sudo == Some(false) {
-                ""
-            } else {
-                "as_root "
-            };
-            format!("{root}{}", command(guest, config, files, second)?)
-        }
+        None if config.ansible_sudo == Some(false) => command(guest, config, files, second)?,
+        None => format!("as_root {}", command(guest, config, files, second)?),
     };
     let secrets: Vec<String> = files
         .vaults
@@ -430,14 +394,11 @@ async fn run(guest: &Guest<'_>, config: &Config, files: &Files, second: bool) ->
     } else {
         format!("rm -f {}", secrets.join(" "))
     };
-    // In a shell of its own: the transport's code may have a trap as well.
-    let code = format!(
-        "(\ncd {root} || exit\n\
-         ended() {{ code=$?\n{}\n{remove}\nexit $code\n}}\ntrap ended EXIT\n{}\n{play}\n)",
-        config.custom_post_play_command.as_deref().unwrap_or(":"),
-        config.custom_pre_play_command.as_deref().unwrap_or(":"),
-    );
-    let watch: Watch<'_, Recap> = Watch::new(&*guest.cx.output, Recap::see);
+    let before = config.custom_pre_play_command.as_deref();
+    let after = config.custom_post_play_command.as_deref().unwrap_or(":");
+    let play = snippets::with_hooks(before, &play, &format!("{after}\n{remove}"));
+    let code = format!("(\ncd {root} || exit\n{play}\n)");
+    let watch = Watch::new(&*guest.cx.output, Recap::see);
     let status = guest.run(&code, &watch).await?;
     result_of(guest.cx, config, watch.seen(), status, &files.playbook).await
 }
@@ -470,9 +431,4 @@ pub async fn result_of(
         cx.note(format!("changed: {}", tasks.join("; "))).await;
     }
     Ok(changes)
-}
-
-fn file_name(path: &Path) -> String {
-    let name = path.file_name().unwrap_or_default();
-    name.to_string_lossy().into_owned()
 }

@@ -1,5 +1,6 @@
 //! Puts Ansible on an instance that has none.
 
+use banquet_sdk_tools::skeleton::snippets::{run_installer, update_packages};
 use shell_words::quote;
 
 use crate::settings::Config;
@@ -40,23 +41,11 @@ pub fn code(config: &Config) -> Option<String> {
     ))
 }
 
-fn update(config: &Config) -> &'static str {
-    if config.update_package_repos {
-        "packages_update"
-    } else {
-        "true"
-    }
-}
-
 fn omnibus(config: &Config, version: Option<&str>) -> String {
-    let version = version.map(|it| format!(" -v {}", quote(it)));
-    format!(
-        "[ -d {0} ] || {{ fetch {1} /tmp/ansible_install.sh && clean_download /tmp/ansible_install.sh {1} && \
-         as_root sh /tmp/ansible_install.sh{2}; }}",
-        quote(&config.ansible_omnibus_remote_path),
-        quote(&config.ansible_omnibus_url),
-        version.unwrap_or_default()
-    )
+    let script = "/tmp/ansible_install.sh";
+    let install = run_installer(&config.ansible_omnibus_url, script, version);
+    let directory = quote(&config.ansible_omnibus_remote_path);
+    format!("[ -d {directory} ] || {{ {install}; }}")
 }
 
 /// Into an environment of its own, linked into /usr/local/bin: a system's own Python no longer lets
@@ -69,7 +58,7 @@ elif have apk; then packages_install python3 py3-pip {more}
 else packages_install python3 python3-pip {more}; fi &&
 as_root python3 -m venv {HOME} && as_root {HOME}/bin/pip install -q {what} &&
 for program in {HOME}/bin/ansible*; do as_root ln -sf \"$program\" /usr/local/bin/; done",
-        update = update(config),
+        update = update_packages(config.update_package_repos),
         what = quote(what)
     )
 }
@@ -103,7 +92,7 @@ elif have zypper; then
 else
     packages_install {apt}
 fi",
-        update = update(config),
+        update = update_packages(config.update_package_repos),
         apt = versioned("="),
         rpm = versioned("-"),
         apt_repo = quote(apt_repo),

@@ -26,6 +26,17 @@ pub fn peers_variable(cx: &Context) -> Value {
     peers
 }
 
+/// Describes an instance that has no cluster.
+pub fn own_peer(cx: &Context) -> Peer {
+    Peer {
+        suite: cx.identity.suite.clone(),
+        instance: cx.identity.instance.clone(),
+        platform: cx.identity.platform.clone(),
+        driver: cx.plugins.driver.clone(),
+        ..Peer::default()
+    }
+}
+
 /// The instance, then its peers. The instance is called `own`, each peer by its instance's name;
 /// variables of connections come from `connection`.
 pub fn hosts(
@@ -35,13 +46,7 @@ pub fn hosts(
     connection: &dyn Fn(&Context, &str) -> Map<String, Value>,
 ) -> Vec<Host> {
     let suite = cx.identity.suite.as_str();
-    let alone = Peer {
-        suite: suite.into(),
-        instance: cx.identity.instance.clone(),
-        platform: cx.identity.platform.clone(),
-        driver: cx.plugins.driver.clone(),
-        ..Peer::default()
-    };
+    let alone = own_peer(cx);
     let me = cx.peers.suite(suite).unwrap_or(&alone);
     let others = cx.peers.0.iter().filter(|peer| peer.suite != suite);
     let mut hosts: Vec<Host> = std::iter::once(me)

@@ -32,19 +32,6 @@ pub fn playbook(cx: &Context, config: &Config) -> Result<PathBuf> {
     })
 }
 
-/// A file that is configured, which must be there, or one that is looked up.
-pub fn file(
-    cx: &Context,
-    key: &str,
-    configured: Option<&String>,
-    name: &str,
-) -> Result<Option<PathBuf>> {
-    match configured {
-        Some(configured) => tool::required(cx, key, configured).map(Some),
-        None => Ok(tool::lookup(cx, Some(TOOL), name, Path::is_file)),
-    }
-}
-
 /// The Ansible configuration. As in kitchen-ansible, a configured file may be missing.
 pub fn ansible_cfg(cx: &Context, config: &Config) -> Option<PathBuf> {
     match &config.ansible_cfg_path {
@@ -70,6 +57,52 @@ pub fn roles(cx: &Context, config: &Config) -> Result<(PathBuf, bool)> {
     Ok((roles, single))
 }
 
+/// The inventory that replaces the generated one, under either of its keys.
+pub fn own_inventory(config: &Config) -> Option<&str> {
+    let older = config.ansible_inventory_file.as_deref();
+    config.ansible_inventory.as_deref().or(older)
+}
+
+/// A file that lists what `ansible-galaxy` installs.
+pub struct Requirements<'a> {
+    pub key: &'static str,
+    pub path: &'a str,
+    /// The subcommand of `ansible-galaxy`.
+    pub command: &'static str,
+    /// `roles` or `collections`.
+    pub kind: &'static str,
+}
+
+/// The configured files of requirements: that of roles, then that of collections.
+pub fn requirements(config: &Config) -> Vec<Requirements<'_>> {
+    let roles = config
+        .requirements_path
+        .as_deref()
+        .map(|path| Requirements {
+            key: "requirements_path",
+            path,
+            command: "install",
+            kind: "roles",
+        });
+    let collections = config.requirements_collection_path.as_deref();
+    let collections = collections.map(|path| Requirements {
+        key: "requirements_collection_path",
+        path,
+        command: "collection install",
+        kind: "collections",
+    });
+    roles.into_iter().chain(collections).collect()
+}
+
+/// The options of `ansible-galaxy` besides its paths.
+pub fn galaxy_options(config: &Config) -> &'static str {
+    if config.galaxy_ignore_certs {
+        "--force --ignore-certs"
+    } else {
+        "--force"
+    }
+}
+
 /// Reports groups that Ansible does not make as the user means them.
 pub async fn warn_of_reserved_groups(cx: &Context, config: &Config) {
     for name in inventory::reserved(cx, &groups(config)) {
@@ -85,16 +118,19 @@ pub fn vault_files(cx: &Context, config: &Config) -> Result<Vec<PathBuf>> {
     if let Some(configured) = &config.vault_password_file {
         return Ok(vec![tool::required(cx, "vault_password_file", configured)?]);
     }
-    let key = "ansible_vault_password_file";
+    let (key, name) = ("ansible_vault_password_file", "ansible-vault-password");
     match &config.ansible_vault_password_file {
         Some(files) => files
             .0
             .iter()
             .map(|configured| tool::required(cx, key, configured))
             .collect(),
-        None => Ok(file(cx, key, None, "ansible-vault-password")?
-            .into_iter()
-            .collect()),
+        None => Ok(Vec::from_iter(tool::lookup(
+            cx,
+            Some(TOOL),
+            name,
+            Path::is_file,
+        ))),
     }
 }
 

@@ -7,11 +7,35 @@ use banquet_sdk_tools::tool;
 use serde_json::Value;
 
 use crate::play::{self, TOOL};
-use crate::settings::{Config, Place, WithoutEffect};
+use crate::settings::{Config, Place};
 use crate::workstation;
 
 /// Built-in transports for which Ansible has no connection plugin.
 const UNREACHABLE: [&str; 2] = ["kubernetes", "sandbox"];
+
+/// Keys without effect that deserve a warning, each with its message.
+const IGNORED: [(&str, &str); 7] = [
+    (
+        "ansiblefile_path",
+        "the roles of the Ansiblefile are not installed; list them in `requirements_path`",
+    ),
+    (
+        "kerberos_conf_file",
+        "the Kerberos configuration is not copied to /etc/krb5.conf; use `uploads` and \
+         `custom_pre_play_command`",
+    ),
+    (
+        "require_windows_support",
+        "pywinrm and Kerberos are not installed; use `custom_post_install_command`",
+    ),
+    (
+        "require_ruby_for_busser",
+        "Ruby is not installed; for Serverspec, the image must have Ruby and the gem",
+    ),
+    ("ask_vault_pass", "a converge cannot ask questions"),
+    ("ask_sudo_pass", "a converge cannot ask questions"),
+    ("step", "a converge cannot ask questions"),
+];
 
 /// Fails for settings that a converge would refuse. The kitchen checks the declared paths itself.
 pub fn check(cx: &Context, config: &Config, place: Place) -> Result<()> {
@@ -47,59 +71,22 @@ pub fn check(cx: &Context, config: &Config, place: Place) -> Result<()> {
 }
 
 /// Settings and files that have an effect in the Ruby plugins, and none here.
-pub fn warnings(cx: &Context, config: &Config, ignored: &WithoutEffect) -> Vec<Error> {
-    let is_set = |value: &Option<Value>| {
-        value
-            .as_ref()
-            .is_some_and(|it| lenient::as_bool(it) != Some(false))
-    };
+pub fn warnings(cx: &Context, config: &Config) -> Vec<Error> {
     let has_file = |name| tool::lookup(cx, Some(TOOL), name, Path::is_file).is_some();
-    let no_questions = "a converge cannot ask questions";
-    let missing_cfg = config.ansible_cfg_path.as_ref();
-    let missing_cfg = missing_cfg.is_some_and(|path| !cx.root.join(path).exists());
-    let conditions = [
-        (
-            "ansiblefile_path",
-            is_set(&ignored.ansiblefile_path) || has_file("Ansiblefile"),
-            "the roles of the Ansiblefile are not installed; list them in `requirements_path`",
-        ),
-        (
-            "kerberos_conf_file",
-            is_set(&ignored.kerberos_conf_file) || has_file("kerberos_conf"),
-            "the Kerberos configuration is not copied to /etc/krb5.conf; use `uploads` and \
-             `custom_pre_play_command`",
-        ),
-        (
-            "require_windows_support",
-            is_set(&ignored.require_windows_support),
-            "pywinrm and Kerberos are not installed; use `custom_post_install_command`",
-        ),
-        (
-            "require_ruby_for_busser",
-            is_set(&ignored.require_ruby_for_busser),
-            "Ruby is not installed; for Serverspec, the image must have Ruby and the gem",
-        ),
-        (
-            "ask_vault_pass",
-            is_set(&ignored.ask_vault_pass),
-            no_questions,
-        ),
-        (
-            "ask_sudo_pass",
-            is_set(&ignored.ask_sudo_pass),
-            no_questions,
-        ),
-        ("step", is_set(&ignored.step), no_questions),
-        (
-            "ansible_cfg_path",
-            missing_cfg && !config.ignore_ansible_cfg,
-            "the file does not exist, so Ansible runs without it",
-        ),
-    ];
-    let conditions = conditions.into_iter().filter(|(_, applies, _)| *applies);
-    let mut warnings: Vec<Error> = conditions
-        .map(|(key, _, message)| Error::config(format!("/{key}"), message))
-        .collect();
+    let is_on = |value: &Value| !value.is_null() && lenient::as_bool(value) != Some(false);
+    let applies = |key: &str| match key {
+        "ansiblefile_path" if has_file("Ansiblefile") => true,
+        "kerberos_conf_file" if has_file("kerberos_conf") => true,
+        key => cx.section.values.get(key).is_some_and(is_on),
+    };
+    let ignored = IGNORED.into_iter().filter(|(key, _)| applies(key));
+    let mut warnings =
+        Vec::from_iter(ignored.map(|(key, it)| Error::config(format!("/{key}"), it)));
+    let cfg = config.ansible_cfg_path.as_ref();
+    if !config.ignore_ansible_cfg && cfg.is_some_and(|path| !cx.root.join(path).exists()) {
+        let message = "the file does not exist, so Ansible runs without it";
+        warnings.push(Error::config("/ansible_cfg_path", message));
+    }
     for (name, value) in &config.env_vars {
         if value.0.contains(['$', '`']) {
             let message = "the value is passed as written; kitchen-ansible lets a shell expand it";

@@ -1,11 +1,12 @@
 //! The provisioner, under both of its names.
 
 use banquet_sdk::{
-    Alternative, Connection, Context, Converged, Error, Finding, LocalPath, PluginInfo,
-    Provisioner, Result, State, WeakSetting, async_trait,
+    Alternative, Changes, Context, Error, Finding, LocalPath, PluginInfo, Result, WeakSetting,
+    async_trait,
 };
+use banquet_sdk_tools::skeleton::{ToolProvisioner, run_steps};
 use banquet_sdk_tools::tool::{Base, Guest};
-use banquet_sdk_tools::weaker;
+use banquet_sdk_tools::{impl_provisioner, weaker};
 
 use crate::settings::{Config, Place, WithoutEffect};
 use crate::{guest, play, preflight, workstation};
@@ -61,9 +62,18 @@ const PATHS: [&str; 12] = [
     "/ansible_vault_password_file/*",
 ];
 
+const ALTERNATIVES: &[Alternative] = &[
+    Alternative::overriding("ansible_playbook_command", "playbook"),
+    Alternative::overriding("ansible_inventory", "ansible_inventory_file"),
+];
+
+impl_provisioner!(Ansible);
+
 #[async_trait]
-impl Provisioner for Ansible {
-    fn info(&self) -> PluginInfo {
+impl ToolProvisioner for Ansible {
+    type Config = Config;
+
+    fn describe(&self) -> PluginInfo {
         let info = if self.push {
             PluginInfo::of::<Config>("ansible_push", "an Ansible playbook, from here")
         } else {
@@ -73,72 +83,42 @@ impl Provisioner for Ansible {
             .paths(Base::paths())
             .with::<WithoutEffect>()
             .weaker(&WEAKER)
-            .alternatives(
-                const {
-                    &[
-                        Alternative::overriding("ansible_playbook_command", "playbook"),
-                        Alternative::overriding("ansible_inventory", "ansible_inventory_file"),
-                    ]
-                },
-            )
+            .alternatives(ALTERNATIVES)
             .paths(PATHS.map(LocalPath::any))
     }
 
-    fn check(&self, cx: &Context) -> Result<()> {
-        let config: Config = cx.config()?;
-        preflight::check(cx, &config, self.place(&config))
+    fn check_settings(&self, cx: &Context, config: &Config) -> Result<()> {
+        preflight::check(cx, config, self.place(config))
     }
 
-    fn warnings(&self, cx: &Context) -> Vec<Error> {
-        match (cx.config(), cx.config()) {
-            (Ok(config), Ok(ignored)) => preflight::warnings(cx, &config, &ignored),
-            // `check` reports invalid settings.
-            _ => Vec::new(),
-        }
+    fn ignored_settings(&self, cx: &Context, config: &Config) -> Vec<Error> {
+        preflight::warnings(cx, config)
     }
 
-    fn check_workstation(&self, cx: &Context) -> Result<()> {
-        match cx.config() {
-            Ok(config) if self.place(&config) == Place::Workstation => {
-                workstation::check_program(cx, &config)
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// The recap of Ansible lists the changes.
-    fn reports_changes(&self, _cx: &Context) -> Result<()> {
-        Ok(())
-    }
-
-    /// The tool can include any file.
-    fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
-        Ok(Some(vec![cx.root.clone()]))
-    }
-
-    async fn converge(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<Converged> {
-        let (config, base): (Config, Base) = (cx.config()?, Base::of(cx, "kitchen")?);
-        let instance = Guest::new(cx, connection, &base);
-        play::warn_of_reserved_groups(cx, &config).await;
-        let work = async {
-            match self.place(&config) {
-                Place::Instance => guest::converge(cx, &config, instance.clone()).await,
-                Place::Workstation => workstation::converge(cx, &config, &base, self.push).await,
-            }
-        };
-        instance.converge(work).await
-    }
-
-    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let config: Config = cx.config()?;
-        Ok(match self.place(&config) {
+    fn programs(&self, cx: &Context, config: &Config) -> Result<Vec<(String, String)>> {
+        Ok(match self.place(config) {
             Place::Instance => Vec::new(),
-            Place::Workstation => workstation::findings(cx, &config),
+            Place::Workstation => {
+                vec![(workstation::name(cx, config), workstation::INSTALL.into())]
+            }
         })
+    }
+
+    fn other_findings(&self, cx: &Context, config: &Config) -> Vec<Finding> {
+        match self.place(config) {
+            Place::Instance => Vec::new(),
+            Place::Workstation => workstation::missing_sshpass(cx),
+        }
+    }
+
+    async fn before_converge(&self, cx: &Context, config: &Config) {
+        play::warn_of_reserved_groups(cx, config).await;
+    }
+
+    async fn apply(&self, guest: Guest<'_>, config: &Config) -> Result<Changes> {
+        match self.place(config) {
+            Place::Instance => run_steps::<guest::Files, _>(guest, config).await,
+            Place::Workstation => workstation::converge(guest, config, self.push).await,
+        }
     }
 }

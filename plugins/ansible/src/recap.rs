@@ -1,11 +1,10 @@
 //! Reads what `ansible-playbook` prints: tasks that changed something, failures, the recap.
 
-use banquet_sdk::{Changes, Error};
+use banquet_sdk::{Changes, Error, ErrorKind};
+use banquet_sdk_tools::tool::{exit_error, indent_lines, shorten_line};
 
 /// Lines kept of an error that is no task's: a syntax error has its excerpt below it.
 const LINES_OF_ERROR: usize = 14;
-/// Longest line of a failure that goes into an error, in characters.
-const LONGEST: usize = 1500;
 
 /// What was seen of a run.
 #[derive(Debug, Default)]
@@ -39,12 +38,12 @@ impl Recap {
             self.plays_for_nobody += 1;
         } else if line.starts_with("ERROR!") || line.starts_with("[ERROR]:") {
             self.in_error = true;
-            self.failures.push(cut(line));
+            self.failures.push(shorten_line(line));
         } else if line.starts_with("changed: [") {
             self.changed.push(self.task.clone());
         } else if line.starts_with("fatal: [") || line.starts_with("failed: [") {
             self.failures
-                .push(format!("TASK [{}]: {}", self.task, cut(line)));
+                .push(format!("TASK [{}]: {}", self.task, shorten_line(line)));
         } else if line == "...ignoring" {
             self.failures.pop();
         } else if self.in_recap {
@@ -52,7 +51,7 @@ impl Recap {
                 *self.count.get_or_insert(0) += count;
             }
         } else if self.in_error && !line.is_empty() && self.failures.len() < LINES_OF_ERROR {
-            self.failures.push(cut(line));
+            self.failures.push(shorten_line(line));
         }
     }
 
@@ -81,19 +80,11 @@ impl Recap {
 
     /// The error of a run that ended with `code`, with Ansible's own lines.
     pub fn error(&self, what: &str, code: i32) -> Error {
-        let lines: String = self
-            .failures
-            .iter()
-            .map(|line| format!("\n    {line}"))
-            .collect();
-        let message = format!("{what}: exit code {code}{lines}");
-        let unreachable = lines.contains("UNREACHABLE!");
-        let mut error = if unreachable {
-            Error::machine(message)
-        } else {
-            Error::action(message)
-        };
-        error.exit_code = Some(code);
+        let lines = indent_lines(&self.failures);
+        let mut error = exit_error(what, code, &lines);
+        if lines.contains("UNREACHABLE!") {
+            error.kind = ErrorKind::Machine;
+        }
         if lines.contains("sshpass") {
             return error.hint("Install sshpass on the workstation, or use a key.");
         }
@@ -111,13 +102,6 @@ fn changed_of(line: &str) -> Option<u64> {
     }
     let mut words = line.split_whitespace();
     words.find_map(|word| word.strip_prefix("changed=")?.parse().ok())
-}
-
-fn cut(line: &str) -> String {
-    match line.char_indices().nth(LONGEST) {
-        Some((end, _)) => format!("{}…", &line[..end]),
-        None => line.to_owned(),
-    }
 }
 
 #[cfg(test)]

@@ -44,7 +44,7 @@ pub enum Verbosity {
 
 /// Settings of both provisioners.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
-#[serde(default)]
+#[serde(default = "defaults")]
 pub struct Config {
     /// Where `ansible-playbook` runs; default: on the instance (`ansible_playbook`) or on the
     /// workstation (`ansible_push`).
@@ -119,7 +119,6 @@ pub struct Config {
     /// Whether `ansible_cfg_path` is ignored.
     pub ignore_ansible_cfg: bool,
     /// Whether an empty configuration replaces that of the instance if the project has none.
-    #[serde(default = "yes")]
     pub ansible_cfg_overwrite: bool,
     /// Directory with variables of groups; default: `group_vars`, looked up as the playbook is.
     #[serde(deserialize_with = "or_false")]
@@ -150,7 +149,6 @@ pub struct Config {
     #[serde(deserialize_with = "or_false")]
     pub recursive_additional_copy_path: Option<List<String>>,
     /// Endings of files of roles that stay on the workstation.
-    #[serde(default = "compiled_python")]
     pub ignore_extensions_from_root: List<String>,
     /// Names of files and directories of roles that stay on the workstation, beside `.git` and
     /// `.kitchen`.
@@ -158,7 +156,6 @@ pub struct Config {
     /// Whether the playbook keeps its directory below `root_path`.
     pub keep_playbook_path: bool,
     /// Whether host keys are checked by connections from the instance.
-    #[serde(default = "yes")]
     pub ansible_host_key_checking: bool,
     /// Hosts whose keys the instance shall know.
     pub ssh_known_hosts: List<String>,
@@ -171,20 +168,16 @@ pub struct Config {
     /// workstation; default: true.
     pub ansible_sudo: Option<bool>,
     /// Whether a missing Ansible is installed from packages.
-    #[serde(default = "yes")]
     pub require_ansible_repo: bool,
     /// Whether Ansible is installed by a script.
     pub require_ansible_omnibus: bool,
     /// Address of the script that installs Ansible.
-    #[serde(default = "omnibus_url")]
     pub ansible_omnibus_url: String,
     /// Directory that the script creates. If it exists, nothing is installed.
-    #[serde(default = "omnibus_path")]
     pub ansible_omnibus_remote_path: String,
     /// Whether Ansible is installed from its sources.
     pub require_ansible_source: bool,
     /// Address of the sources of Ansible.
-    #[serde(default = "source_url")]
     pub ansible_source_url: String,
     /// Branch or tag of the sources.
     pub ansible_source_rev: Option<String>,
@@ -205,7 +198,6 @@ pub struct Config {
     /// Whether Red Hat's family gets the EPEL repository.
     pub enable_yum_epel: bool,
     /// Whether the lists of packages are updated before an installation.
-    #[serde(default = "yes")]
     pub update_package_repos: bool,
     /// Directory with `ansible-playbook`.
     #[serde(deserialize_with = "or_false")]
@@ -227,10 +219,8 @@ pub struct Config {
     /// Tags that the second run leaves out.
     pub idempotency_skip_tags: List<Text>,
     /// Whether changes in the second run are a failure.
-    #[serde(default = "yes")]
     pub fail_non_idempotent: bool,
     /// From the workstation: the program.
-    #[serde(default = "program")]
     pub ansible_playbook_bin: String,
     /// From the workstation: the Ansible configuration.
     pub ansible_config: Option<String>,
@@ -260,7 +250,6 @@ pub struct Config {
     /// From the workstation: name of the task to start at.
     pub start_at_task: List<Text>,
     /// From the workstation: whether an inventory is generated.
-    #[serde(default = "yes")]
     pub generate_inv: bool,
     /// From the workstation: more arguments for `ansible-playbook`.
     pub raw_arguments: List<Text>,
@@ -291,6 +280,24 @@ pub struct Config {
     pub environment_vars: BTreeMap<String, Text>,
     /// `extra_vars` and `tags` here win over the keys of these names.
     pub attributes: Map<String, Value>,
+}
+
+/// The values of keys that the file leaves out.
+fn defaults() -> Config {
+    Config {
+        ansible_cfg_overwrite: true,
+        ignore_extensions_from_root: List(vec![".pyc".into()]),
+        ansible_host_key_checking: true,
+        require_ansible_repo: true,
+        ansible_omnibus_url: "https://raw.githubusercontent.com/neillturner/omnibus-ansible/master/ansible_install.sh".into(),
+        ansible_omnibus_remote_path: "/opt/ansible".into(),
+        ansible_source_url: "https://github.com/ansible/ansible.git".into(),
+        update_package_repos: true,
+        fail_non_idempotent: true,
+        ansible_playbook_bin: "ansible-playbook".into(),
+        generate_inv: true,
+        ..Config::default()
+    }
 }
 
 /// Keys without effect here: nothing is installed for verifiers, platforms are detected on the instance,
@@ -344,30 +351,6 @@ impl Default for Verbosity {
     fn default() -> Self {
         Self::Level(1)
     }
-}
-
-fn yes() -> bool {
-    true
-}
-
-fn compiled_python() -> List<String> {
-    List(vec![".pyc".into()])
-}
-
-fn omnibus_url() -> String {
-    "https://raw.githubusercontent.com/neillturner/omnibus-ansible/master/ansible_install.sh".into()
-}
-
-fn omnibus_path() -> String {
-    "/opt/ansible".into()
-}
-
-fn source_url() -> String {
-    "https://github.com/ansible/ansible.git".into()
-}
-
-fn program() -> String {
-    "ansible-playbook".into()
 }
 
 /// A value, or none where it is `false`, as Ruby has it.

@@ -4,19 +4,20 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Changes, Context, Discard, Environment, Error, Finding, Result, Stdin, Target};
+use banquet_sdk_tools::lookup::shown;
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tool::{self, Base, Stage, Watch};
+use banquet_sdk_tools::tool::{self, Guest, Stage, Watch};
 use serde_json::json;
 use shell_words::{join, quote};
 
-use crate::guest::{result_of, unchanged};
+use crate::guest::{play_and_repeat, result_of};
 use crate::inventory;
 use crate::play::{self, TOOL};
 use crate::recap::Recap;
 use crate::settings::Config;
 
-const INSTALL: &str = "Install Ansible on the workstation (Debian: ansible-core; or \
+pub const INSTALL: &str = "Install Ansible on the workstation (Debian: ansible-core; or \
                        `pipx install ansible-core`), or say where it is with \
                        `ansible_playbook_bin` or `ansible_binary_path`.";
 
@@ -39,13 +40,8 @@ struct Run<'a> {
 }
 
 /// Converges; what it changed.
-pub async fn converge(cx: &Context, config: &Config, base: &Base, push: bool) -> Result<Changes> {
-    let proxies = [
-        ("http_proxy", &base.http_proxy),
-        ("https_proxy", &base.https_proxy),
-        ("ftp_proxy", &base.ftp_proxy),
-        ("no_proxy", &base.no_proxy),
-    ];
+pub async fn converge(guest: Guest<'_>, config: &Config, push: bool) -> Result<Changes> {
+    let cx = guest.cx;
     if generates_inventory(config) && cx.target() == Target::Other {
         return Err(unreachable_transport(cx));
     }
@@ -57,17 +53,17 @@ pub async fn converge(cx: &Context, config: &Config, base: &Base, push: bool) ->
         control: Scratch::for_sockets(&cx.kitchen_dir, CONTROL)?,
         program: tool::needs(&name(cx, config), INSTALL)?,
         playbook: play::playbook(cx, config)?,
-        environment: tool::variables(cx, proxies),
+        environment: guest.environment,
     };
     run.prepare().await?;
-    let ended = run.all().await;
+    let ended = play_and_repeat(cx, config, |second| run.play(second)).await;
     close_ssh_connections(cx, run.control.path()).await;
     ended
 }
 
 /// Whether the kitchen writes the inventory, and so must know how Ansible reaches the instance.
 pub fn generates_inventory(config: &Config) -> bool {
-    config.generate_inv && own_inventory(config).is_none()
+    config.generate_inv && play::own_inventory(config).is_none()
 }
 
 /// The error for a transport that Ansible has no connection plugin for.
@@ -78,33 +74,20 @@ pub fn unreachable_transport(cx: &Context) -> Error {
         .hint("Use the transport ssh, the provisioner `ansible`, or `run_from: instance`.")
 }
 
-/// Fails if the workstation has no `ansible-playbook`.
-pub fn check_program(cx: &Context, config: &Config) -> Result<()> {
-    let program = name(cx, config);
-    tool::needs(&program, INSTALL)
-        .map(drop)
-        .map_err(|mut error| {
-            // A hook may still create a program that is given by its path.
-            error.missing = program.contains('/');
-            error
-        })
-}
-
-/// What is missing on the workstation.
-pub fn findings(cx: &Context, config: &Config) -> Vec<Finding> {
-    let mut findings = tool::doctor(&name(cx, config), INSTALL);
+/// Reports that `sshpass` is missing, if the transport logs in with a password.
+pub fn missing_sshpass(cx: &Context) -> Vec<Finding> {
     let section = cx.transport.as_ref().map(|(_, section)| &section.values);
     let has = |key: &str| section.is_some_and(|values| values.contains_key(key));
-    if has("password") && !has("ssh_key") {
-        let advice = "Ansible wants it for the transport's password: install it, or use `ssh_key` \
-                      of the transport.";
-        findings.extend(tool::doctor("sshpass", advice));
+    if !has("password") || has("ssh_key") {
+        return Vec::new();
     }
-    findings
+    let advice = "Ansible wants it for the transport's password: install it, or use `ssh_key` \
+                  of the transport.";
+    tool::doctor("sshpass", advice)
 }
 
 /// The program, or the path of it.
-fn name(cx: &Context, config: &Config) -> String {
+pub fn name(cx: &Context, config: &Config) -> String {
     let name = match &config.ansible_binary_path {
         Some(directory) => format!("{directory}/ansible-playbook"),
         None => config.ansible_playbook_bin.clone(),
@@ -114,13 +97,6 @@ fn name(cx: &Context, config: &Config) -> String {
     } else {
         name
     }
-}
-
-fn own_inventory(config: &Config) -> Option<&String> {
-    config
-        .ansible_inventory
-        .as_ref()
-        .or(config.ansible_inventory_file.as_ref())
 }
 
 impl Run<'_> {
@@ -172,10 +148,8 @@ impl Run<'_> {
     }
 
     fn own_variables(&self) -> Vec<(String, String)> {
-        let all = self.config.env_vars.iter();
-        let all = all.chain(&self.config.environment_vars);
-        all.map(|(name, value)| (name.clone(), value.0.clone()))
-            .collect()
+        let more = tool::text_variables(&self.config.environment_vars);
+        Vec::from_iter(tool::text_variables(&self.config.env_vars).chain(more))
     }
 
     fn path(&self, name: &str) -> String {
@@ -277,32 +251,13 @@ impl Run<'_> {
         let config = self.config;
         let galaxy = self.program.with_file_name("ansible-galaxy");
         let galaxy = quote(&galaxy.to_string_lossy()).into_owned();
-        let certs = if config.galaxy_ignore_certs {
-            " --ignore-certs"
-        } else {
-            ""
-        };
-        for (key, configured, words, into) in [
-            (
-                "requirements_path",
-                &config.requirements_path,
-                "install",
-                "galaxy",
-            ),
-            (
-                "requirements_collection_path",
-                &config.requirements_collection_path,
-                "collection install",
-                "collections",
-            ),
-        ] {
-            let Some(configured) = configured else {
-                continue;
-            };
-            let file = tool::required(self.cx, key, configured)?;
-            let into_path = self.path(into);
+        let options = play::galaxy_options(config);
+        for requirements in play::requirements(config) {
+            let (words, is_roles) = (requirements.command, requirements.kind == "roles");
+            let file = tool::required(self.cx, requirements.key, requirements.path)?;
+            let into_path = self.path(if is_roles { "galaxy" } else { "collections" });
             let line = format!(
-                "{galaxy} {words} --force{certs} -p {} -r {}",
+                "{galaxy} {words} {options} -p {} -r {}",
                 quote(&into_path),
                 quote(&file.to_string_lossy())
             );
@@ -310,7 +265,7 @@ impl Run<'_> {
             if !status.success() {
                 return Err(recap.error(&format!("ansible-galaxy {words}"), status.0));
             }
-            if into == "collections" {
+            if !is_roles {
                 let path =
                     format!("{into_path}:~/.ansible/collections:/usr/share/ansible/collections");
                 for name in ["ANSIBLE_COLLECTIONS_PATH", "ANSIBLE_COLLECTIONS_PATHS"] {
@@ -326,7 +281,7 @@ impl Run<'_> {
         let (cx, config) = (self.cx, self.config);
         let mut words = Vec::new();
         let option = |name: &str, value: &str| format!("--{name}={value}");
-        match own_inventory(config).map(String::as_str) {
+        match play::own_inventory(config) {
             Some("none") => {}
             Some(configured) => {
                 let path = tool::required(cx, "ansible_inventory", configured)?;
@@ -388,17 +343,6 @@ impl Run<'_> {
         words
     }
 
-    /// The play, and what `idempotency_test` wants of a second one.
-    async fn all(&self) -> Result<Changes> {
-        let changes = self.play(false).await?;
-        if self.config.idempotency_test == Some(true) {
-            let text = "idempotency_test: running the playbook a second time";
-            self.cx.note(text).await;
-            unchanged(self.cx, self.config, self.play(true).await?).await?;
-        }
-        Ok(changes)
-    }
-
     async fn play(&self, second: bool) -> Result<Changes> {
         let line = match &self.config.ansible_playbook_command {
             Some(command) => command.clone(),
@@ -411,17 +355,14 @@ impl Run<'_> {
             ),
         };
         let (status, recap) = self.run(&line).await?;
-        let name = self
-            .playbook
-            .strip_prefix(&self.cx.root)
-            .unwrap_or(&self.playbook);
-        result_of(self.cx, self.config, recap, status, &name.to_string_lossy()).await
+        let name = shown(&self.playbook, &self.cx.root);
+        result_of(self.cx, self.config, recap, status, &name).await
     }
 
     async fn run(&self, line: &str) -> Result<(banquet_sdk::ExitStatus, Recap)> {
         let mut command = process::local_command(self.cx, line);
         command.envs(&self.environment);
-        let watch: Watch<'_, Recap> = Watch::new(&*self.cx.output, Recap::see);
+        let watch = Watch::new(&*self.cx.output, Recap::see);
         let status = process::run(command, &Stdin::Empty, &watch).await?;
         Ok((status, watch.seen()))
     }

@@ -1,15 +1,13 @@
 //! Scripts in a directory `bash`, as busser-bash has them: each is a test, its exit code is the result.
 
-use std::collections::BTreeMap;
 use std::time::Instant;
 
-use banquet_sdk::{
-    CaseStatus, Connection, Context, Finding, PluginInfo, Result, State, TestCase, Tests, Verifier,
-    async_trait,
-};
+use banquet_sdk::{CaseStatus, Context, PluginInfo, Result, State, TestCase, Tests, async_trait};
+use banquet_sdk_tools::impl_verifier;
 use banquet_sdk_tools::lookup::tests_in;
-use banquet_sdk_tools::on_machine::{Bench, base};
-use banquet_sdk_tools::tool::Base;
+use banquet_sdk_tools::on_machine::Bench;
+use banquet_sdk_tools::skeleton::{ToolVerifier, Verification};
+use banquet_sdk_tools::tool::{Base, file_name};
 use shell_words::quote;
 
 const BASH: &str = "bash";
@@ -24,42 +22,35 @@ fn is_test(path: &str) -> bool {
     !path.contains('/') && endings.iter().any(|ending| path.ends_with(ending))
 }
 
+impl_verifier!(Bash);
+
 #[async_trait]
-impl Verifier for Bash {
-    fn info(&self) -> PluginInfo {
+impl ToolVerifier for Bash {
+    type Config = Base;
+
+    fn describe(&self) -> PluginInfo {
         PluginInfo::of::<Base>(BASH, "scripts whose exit codes are the results")
             .paths(Base::paths())
     }
 
-    fn tests(&self, cx: &Context) -> Result<Tests> {
+    fn find_tests(&self, cx: &Context) -> Result<Tests> {
         tests_in(cx.tests().join(BASH), "*_test.sh", is_test)
     }
 
-    fn check(&self, cx: &Context) -> Result<()> {
+    fn check_settings(&self, cx: &Context) -> Result<()> {
         cx.needs_posix("a directory `bash` of tests")
     }
 
-    async fn verify(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<Vec<TestCase>> {
-        let base = base(cx)?;
-        let bench = Bench::new(cx, connection, &base, &BTreeMap::new());
-        let directory = cx.tests().join(BASH);
-        let tests = self.tests(cx)?;
-        let tests = tests.files();
-        if tests.is_empty() {
-            cx.note(format!("no tests (*_test.sh) in {}", directory.display()))
-                .await;
-            return Ok(Vec::new());
-        }
-        bench.needs(BASH, INSTALL).await?;
-        bench.send(BASH, &[directory]).await?;
+    async fn find_tool(&self, run: &Verification<'_, Base>) -> Result<()> {
+        run.bench.needs(BASH, INSTALL).await
+    }
+
+    async fn run(&self, run: Verification<'_, Base>, _: &State) -> Result<Vec<TestCase>> {
+        let (bench, tests) = (&run.bench, self.find_tests(run.cx)?);
+        bench.send(BASH, &[run.cx.tests().join(BASH)]).await?;
         let mut cases = Vec::new();
-        for test in tests {
-            let name = test.file_name().unwrap_or_default().to_string_lossy();
+        for test in tests.files() {
+            let name = file_name(test);
             // The first line may name options (`#!/bin/bash -e`) or another program.
             let code = format!(
                 "cd {}/bash && IFS= read -r first <{name}; \
@@ -68,19 +59,13 @@ impl Verifier for Bash {
                 quote(&bench.suites()),
                 name = quote(&name)
             );
-            cases.push(run(&bench, name.into_owned(), &code).await?);
+            cases.push(run_script(bench, name, &code).await?);
         }
         Ok(cases)
     }
-
-    async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
-        let base = base(cx)?;
-        let bench = Bench::new(cx, connection, &base, &BTreeMap::new());
-        bench.doctor(BASH, INSTALL).await
-    }
 }
 
-async fn run(bench: &Bench<'_>, name: String, code: &str) -> Result<TestCase> {
+async fn run_script(bench: &Bench<'_>, name: String, code: &str) -> Result<TestCase> {
     let started = Instant::now();
     let (status, out) = bench.run_and_keep(code).await?;
     let mut case = if status.success() {

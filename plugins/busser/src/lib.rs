@@ -14,8 +14,9 @@ use banquet_sdk::{
     Verifier, async_trait,
 };
 use banquet_sdk_tools::lookup::is_visible;
-use banquet_sdk_tools::on_machine::{ROOT, base};
-use banquet_sdk_tools::tool::Base;
+use banquet_sdk_tools::on_machine::base;
+use banquet_sdk_tools::skeleton::verifier_info;
+use banquet_sdk_tools::tool::{file_name, list_directory};
 use banquet_sdk_tools::{cases, settings};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -80,7 +81,7 @@ impl Busser {
     fn tools(&self, cx: &Context) -> Result<Vec<(&'static str, &Tool)>> {
         let tests = cx.tests();
         let mut found = Vec::new();
-        for name in directories(&tests)? {
+        for name in directories(&tests) {
             let Some((name, tool)) = self.tools.get_key_value(name.as_str()) else {
                 if provisioning::owns(cx, &name) {
                     continue;
@@ -107,24 +108,13 @@ impl Default for Busser {
 
 /// The directories in `tests` with something in them, sorted (verifier/busser.rb,
 /// `local_suite_files`). Names that begin with a dot count for nothing.
-fn directories(tests: &Path) -> Result<Vec<String>> {
-    let Ok(entries) = std::fs::read_dir(tests) else {
-        return Ok(Vec::new());
+fn directories(tests: &Path) -> Vec<String> {
+    let visible = |directory: &Path| {
+        let paths = list_directory(directory).unwrap_or_default().into_iter();
+        paths.filter(|path| path.file_name().is_some_and(is_visible))
     };
-    let mut found = Vec::new();
-    for entry in entries {
-        let entry = entry?;
-        let name = entry.file_name().to_string_lossy().into_owned();
-        let holds = |path: &Path| {
-            let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
-            entries.map(|it| it.file_name()).any(|it| is_visible(&it))
-        };
-        if is_visible(&entry.file_name()) && holds(&entry.path()) {
-            found.push(name);
-        }
-    }
-    found.sort();
-    Ok(found)
+    let filled = visible(tests).filter(|path| visible(path).next().is_some());
+    filled.map(|path| file_name(&path)).collect()
 }
 
 /// The context of `tool`: the settings are the common ones that it knows, and its own.
@@ -141,13 +131,8 @@ fn inner(cx: &Context, tool: &Tool) -> Context {
 #[async_trait]
 impl Verifier for Busser {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>(
-            "busser",
-            "the tests of a suite, by the names of their directories",
-        )
-        .with::<Base>()
-        .paths(Base::paths())
-        .default_of("root_path", ROOT)
+        let summary = "the tests of a suite, by the names of their directories";
+        verifier_info::<Config>("busser", summary)
     }
 
     fn tests(&self, cx: &Context) -> Result<Tests> {

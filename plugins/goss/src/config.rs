@@ -4,10 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use banquet_sdk::lenient::{Seconds, Text};
-use banquet_sdk::{Context, Error, Result};
+use banquet_sdk::{Error, Result};
 use banquet_sdk_tools::lookup::files_in;
-use banquet_sdk_tools::on_machine::base;
-use banquet_sdk_tools::tool::Base;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -57,13 +55,6 @@ impl Default for Config {
 }
 
 impl Config {
-    pub(crate) fn of(cx: &Context) -> Result<(Self, Base)> {
-        let config: Self = cx.config()?;
-        let mut base = base(cx)?;
-        base.sudo |= config.use_sudo;
-        Ok((config, base))
-    }
-
     /// The tests below `directory`, by their paths there; what holds variables is none.
     pub(crate) fn tests(&self, directory: &Path) -> Result<Vec<String>> {
         let vars = self.goss_var_path.as_deref();

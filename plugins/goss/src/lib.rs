@@ -4,13 +4,10 @@ mod code;
 mod config;
 mod report;
 
-use banquet_sdk::{
-    Connection, Context, Error, Finding, PluginInfo, Result, State, TestCase, Tests, Verifier,
-    async_trait, wording,
-};
-use banquet_sdk_tools::cases;
-use banquet_sdk_tools::on_machine::{Bench, ROOT};
-use banquet_sdk_tools::tool::Base;
+use banquet_sdk::{Context, PluginInfo, Result, State, TestCase, Tests, async_trait};
+use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
+use banquet_sdk_tools::tool::{self, Base};
+use banquet_sdk_tools::{cases, impl_verifier, on_machine};
 pub use config::Config;
 use config::GOSS;
 
@@ -21,19 +18,25 @@ const INSTALL: &str = "It is fetched from `goss_link` before the first tests; na
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Goss;
 
+impl_verifier!(Goss);
+
 #[async_trait]
-impl Verifier for Goss {
-    fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>(GOSS, "Goss on the instance")
-            .with::<Base>()
-            .paths(Base::paths())
-            .default_of("root_path", ROOT)
+impl ToolVerifier for Goss {
+    type Config = Config;
+
+    fn describe(&self) -> PluginInfo {
+        verifier_info::<Config>(GOSS, "Goss on the instance")
     }
 
-    fn tests(&self, cx: &Context) -> Result<Tests> {
-        let (config, _) = Config::of(cx)?;
+    fn settings(&self, cx: &Context) -> Result<(Config, Base)> {
+        let (config, mut base): (Config, _) = (cx.config()?, on_machine::base(cx)?);
+        base.sudo |= config.use_sudo;
+        Ok((config, base))
+    }
+
+    fn find_tests(&self, cx: &Context) -> Result<Tests> {
         let directory = cx.tests().join(GOSS);
-        let tests = config.tests(&directory)?.into_iter();
+        let tests = self.settings(cx)?.0.tests(&directory)?.into_iter();
         Ok(Tests::Directory {
             files: tests.map(|path| directory.join(path)).collect(),
             pattern: "*.yml".into(),
@@ -41,82 +44,49 @@ impl Verifier for Goss {
         })
     }
 
-    fn check(&self, cx: &Context) -> Result<()> {
+    fn check_settings(&self, cx: &Context) -> Result<()> {
         cx.needs_posix("verifier goss")?;
-        let (config, _) = Config::of(cx)?;
-        config.tests(&cx.tests().join(GOSS)).map(|_| ())
+        self.find_tests(cx).map(drop)
     }
 
-    /// Tests of several suites can share helpers.
-    fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
-        Ok(Some(vec![cx.test_dir.clone()]))
-    }
-
-    async fn setup(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<()> {
-        let (config, base) = Config::of(cx)?;
-        if config.tests(&cx.tests().join(GOSS))?.is_empty() {
+    async fn install(&self, run: &Verification<'_, Config>) -> Result<()> {
+        if self.find_tests(run.cx)?.files().is_empty() {
             return Ok(());
         }
-        let bench = Bench::new(cx, connection, &base, &config.env_vars);
-        match &config.custom_install_command {
-            Some(command) => bench.install(command).await,
-            None => {
-                let fetched = bench.must("fetch Goss", &code::fetch(&config)).await;
-                fetched.map_err(|error| error.hint(INSTALL))
-            }
+        if let Some(command) = &run.config.custom_install_command {
+            return run.bench.install(command).await;
         }
+        let fetched = run.bench.must("fetch Goss", &code::fetch(run.config)).await;
+        fetched.map_err(|error| error.hint(INSTALL))
     }
 
-    async fn verify(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<Vec<TestCase>> {
-        let (config, base) = Config::of(cx)?;
-        if !config.sleep.0.is_zero() {
-            cx.note(format!("waiting for {}", wording::time(config.sleep.0)))
-                .await;
-            tokio::time::sleep(config.sleep.0).await;
-        }
-        let directory = cx.tests().join(GOSS);
-        let tests = config.tests(&directory)?;
-        if tests.is_empty() {
-            cx.note(format!("no tests (*.yml) in {}", directory.display()))
-                .await;
-            return Ok(Vec::new());
-        }
-        let bench = Bench::new(cx, connection, &base, &config.env_vars);
-        bench.has(GOSS, &code::place(&config), INSTALL).await?;
+    async fn before_tests(&self, cx: &Context, config: &Config) -> Result<()> {
+        tool::pause(cx, &config.sleep).await;
+        Ok(())
+    }
+
+    async fn find_tool(&self, run: &Verification<'_, Config>) -> Result<()> {
+        run.bench.has(GOSS, &code::place(run.config), INSTALL).await
+    }
+
+    async fn run(&self, run: Verification<'_, Config>, _: &State) -> Result<Vec<TestCase>> {
+        let (bench, directory) = (&run.bench, run.cx.tests().join(GOSS));
+        let tests = run.config.tests(&directory)?;
         bench.send(GOSS, &[directory]).await?;
         let path = bench.report_path("goss.json");
         let mut all = Vec::new();
         for test in tests {
-            let code = code::validate(&config, &bench.suites(), &test, &path);
+            let code = code::validate(run.config, &bench.suites(), &test, &path);
             let status = bench.run(&code).await?;
-            let results = report::cases(&bench.report(&path).await?).map_err(|error| {
-                let mut error = if status.success() {
-                    error
-                } else {
-                    Error::action(format!("goss validate {test}: exit code {}", status.0))
-                };
-                error.exit_code = Some(status.0);
+            let results = report::cases(&bench.report(&path).await?).map_err(|mut error| {
+                if !status.success() {
+                    return tool::exit_error(&format!("goss validate {test}"), status.0, "");
+                }
+                error.exit_code = Some(0);
                 error
             })?;
             all.extend(cases::with_exit(results, &test, status));
         }
         Ok(cases::distinct(all))
-    }
-
-    async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
-        let (config, base) = Config::of(cx)?;
-        let bench = Bench::new(cx, connection, &base, &config.env_vars);
-        let found = bench.has(GOSS, &code::place(&config), INSTALL).await;
-        banquet_sdk_tools::on_machine::findings(found)
     }
 }

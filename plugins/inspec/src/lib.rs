@@ -11,8 +11,8 @@ mod reporters;
 mod target;
 
 use banquet_sdk::{
-    Connection, Context, Error, ErrorKind, ExitStatus, Finding, LocalPath, PluginInfo, Result,
-    State, Stdin, TestCase, Tests, Verifier, async_trait,
+    Connection, Context, Error, ExitStatus, Finding, LocalPath, PluginInfo, Result, State, Stdin,
+    TestCase, Tests, Verifier, async_trait,
 };
 use banquet_sdk_tools::on_machine::base;
 use banquet_sdk_tools::tool::{self, Base, Stage};
@@ -207,11 +207,7 @@ fn wrapper(stage: &Stage, depends: &[Map<String, Value>]) -> Result<String> {
 fn results(program: &str, status: ExitStatus, report: Result<String>) -> Result<Vec<TestCase>> {
     let finished = [0, FAILED, SKIPPED, PROFILE_NOT_LOADED].contains(&status.0);
     if !finished || report.is_err() {
-        let mut error = Error::new(
-            ErrorKind::Action,
-            format!("{program} exec: exit code {}", status.0),
-        );
-        error.exit_code = Some(status.0);
+        let error = tool::exit_error(&format!("{program} exec"), status.0, "");
         let hint = licence::hint(status.0);
         let hint = hint.unwrap_or("It ended before it had a result; what it said is above.");
         return Err(error.hint(hint));

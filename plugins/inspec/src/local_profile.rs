@@ -4,13 +4,12 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::Result;
 use banquet_sdk_tools::lookup::there;
+use banquet_sdk_tools::tool::local_path;
 
 /// The path that the setting at the pointer `at` names. It must exist; `~/` is the home directory.
 pub(crate) fn resolve(root: &Path, text: &str, at: &str) -> Result<PathBuf> {
-    let path = match text.strip_prefix("~/").zip(std::env::home_dir()) {
-        Some((rest, home)) => there(root, &home.join(rest).to_string_lossy(), at)?,
-        None => there(root, text, at)?,
-    };
+    let expanded = local_path(Path::new(""), text);
+    let path = there(root, &expanded.to_string_lossy(), at)?;
     Ok(path.components().collect())
 }
 

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::tool::Stage;
+use banquet_sdk_tools::tool::{Stage, read_json};
 use serde_json::{Map, Value, json};
 
 use crate::Config;
@@ -49,9 +49,7 @@ impl Options {
 
     fn read(path: &Path) -> Result<Self> {
         let failed = |error: String| Error::machine(format!("read {}: {error}", path.display()));
-        let text = std::fs::read(path).map_err(|error| failed(error.to_string()))?;
-        let file = serde_json::from_slice(&text).map_err(|error| failed(error.to_string()))?;
-        Ok(Self::from_file(file))
+        read_json(path).map(Self::from_file).map_err(failed)
     }
 
     fn from_file(mut sections: Map<String, Value>) -> Self {

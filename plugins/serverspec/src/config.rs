@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result, Tests};
 use banquet_sdk_tools::lookup::tests_in;
+use banquet_sdk_tools::tool::text_variables;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use shell_words::quote;
@@ -138,19 +139,15 @@ impl Config {
 
     /// Variables of the tests.
     pub fn variables(&self) -> BTreeMap<String, String> {
-        let variables = self.env_vars.iter();
-        variables
-            .map(|(name, value)| (name.clone(), value.0.clone()))
-            .collect()
+        text_variables(&self.env_vars).collect()
     }
 
     /// The words that run the files of `patterns` and write a report.
     pub fn command(&self, default_path: &str, patterns: &[String], report: &str) -> String {
         let mut line = format!(
-            "{} --format {} --format json --out {} --default-path {}",
+            "{} {} --default-path {}",
             quote(&self.rspec()),
-            quote(&self.format),
-            quote(report),
+            spec_opts(&self.format, report),
             quote(default_path)
         );
         if self.color {

@@ -6,11 +6,15 @@ mod local;
 mod remote;
 mod report;
 
+use std::path::PathBuf;
+
 use banquet_sdk::{
-    Alternative, Connection, Context, Finding, LocalPath, PluginInfo, Result, State, TestCase,
-    Tests, Verifier, async_trait, wording,
+    Alternative, Context, Finding, LocalPath, PluginInfo, Result, State, TestCase, Tests,
+    async_trait,
 };
-use banquet_sdk_tools::on_machine::{Bench, ROOT, base};
+use banquet_sdk_tools::impl_verifier;
+use banquet_sdk_tools::on_machine::base;
+use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
 use banquet_sdk_tools::tool::{self, Base};
 
 pub use config::Config;
@@ -44,29 +48,32 @@ const COMMANDS: [&str; 5] = [
     "/additional_install_command",
 ];
 
+const ALTERNATIVES: &[Alternative] = &[
+    Alternative::overriding("custom_serverspec_command", "serverspec_command"),
+    Alternative::overriding("custom_serverspec_command", "patterns"),
+    Alternative::overriding("serverspec_command", "patterns"),
+    Alternative::overriding("default_pattern", "patterns"),
+];
+
+impl_verifier!(Serverspec);
+
 #[async_trait]
-impl Verifier for Serverspec {
-    fn info(&self) -> PluginInfo {
+impl ToolVerifier for Serverspec {
+    type Config = Config;
+
+    fn describe(&self) -> PluginInfo {
         let summary = "Serverspec on the instance, or from the workstation";
-        PluginInfo::of::<Config>("serverspec", summary)
-            .with::<Base>()
-            .paths(Base::paths())
-            .default_of("root_path", ROOT)
-            .alternatives(
-                const {
-                    &[
-                        Alternative::overriding("custom_serverspec_command", "serverspec_command"),
-                        Alternative::overriding("custom_serverspec_command", "patterns"),
-                        Alternative::overriding("serverspec_command", "patterns"),
-                        Alternative::overriding("default_pattern", "patterns"),
-                    ]
-                },
-            )
+        verifier_info::<Config>("serverspec", summary)
+            .alternatives(ALTERNATIVES)
             .paths([LocalPath::file("/gemfile").when("/remote_exec", true, true)])
             .paths(COMMANDS.map(|at| LocalPath::command(at).when("/remote_exec", false, true)))
     }
 
-    fn tests(&self, cx: &Context) -> Result<Tests> {
+    fn settings(&self, cx: &Context) -> Result<(Config, Base)> {
+        Ok((Config::of(cx)?, base(cx)?))
+    }
+
+    fn find_tests(&self, cx: &Context) -> Result<Tests> {
         let config = Config::of(cx)?;
         if config.custom().is_none() && config.own_tests() {
             config::own(cx.tests().join(self.directory))
@@ -75,7 +82,7 @@ impl Verifier for Serverspec {
         }
     }
 
-    fn check(&self, cx: &Context) -> Result<()> {
+    fn check_settings(&self, cx: &Context) -> Result<()> {
         base(cx)?;
         if Config::of(cx)?.remote_exec {
             cx.needs_posix("verifier serverspec with `remote_exec: true`")?;
@@ -83,7 +90,7 @@ impl Verifier for Serverspec {
         Ok(())
     }
 
-    fn check_workstation(&self, cx: &Context) -> Result<()> {
+    fn check_programs(&self, cx: &Context) -> Result<()> {
         let config = Config::of(cx)?;
         let may_install = config.custom_install_command.is_some()
             || config.additional_install_command.is_some()
@@ -91,62 +98,13 @@ impl Verifier for Serverspec {
         if config.remote_exec || config.custom().is_some() || may_install {
             return Ok(());
         }
-        match self.tests(cx)? {
+        match self.find_tests(cx)? {
             Tests::Directory { files, .. } if files.is_empty() => Ok(()),
             _ => tool::needs(&config.rspec(), INSTALL).map(drop),
         }
     }
 
-    fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
-        Ok(Some(vec![
-            cx.test_dir.clone(),
-            cx.root.join("spec"),
-            cx.root.join(".rspec"),
-        ]))
-    }
-
-    async fn setup(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<()> {
-        let (config, base) = (Config::of(cx)?, base(cx)?);
-        if config.remote_exec {
-            remote::install(cx, connection, &base, &config).await
-        } else {
-            local::install(cx, &config).await
-        }
-    }
-
-    async fn verify(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        state: &mut State,
-    ) -> Result<Vec<TestCase>> {
-        let (config, base) = (Config::of(cx)?, base(cx)?);
-        if !config.sleep.0.is_zero() {
-            cx.note(format!("waiting for {}", wording::time(config.sleep.0)))
-                .await;
-            tokio::time::sleep(config.sleep.0).await;
-        }
-        let directory = cx.tests().join(self.directory);
-        if let Tests::Directory { files, .. } = self.tests(cx)?
-            && files.is_empty()
-        {
-            cx.note(format!("no tests (*_spec.rb) in {}", directory.display()))
-                .await;
-            return Ok(Vec::new());
-        }
-        if config.remote_exec {
-            remote::run(cx, connection, &base, &config, &directory).await
-        } else {
-            local::run(cx, &config, &directory, state).await
-        }
-    }
-
-    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
+    async fn workstation_findings(&self, cx: &Context) -> Result<Vec<Finding>> {
         let config = Config::of(cx)?;
         if config.remote_exec || config.custom().is_some() {
             return Ok(Vec::new());
@@ -154,13 +112,45 @@ impl Verifier for Serverspec {
         Ok(tool::doctor(&config.rspec(), INSTALL))
     }
 
-    async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
-        let (config, base) = (Config::of(cx)?, base(cx)?);
-        if !config.remote_exec || config.custom().is_some() {
-            return Ok(Vec::new());
+    fn input_paths(&self, cx: &Context) -> Vec<PathBuf> {
+        let (spec, options) = (cx.root.join("spec"), cx.root.join(".rspec"));
+        vec![cx.test_dir.clone(), spec, options]
+    }
+
+    async fn install(&self, run: &Verification<'_, Config>) -> Result<()> {
+        let config = run.config;
+        let commands = config.custom_install_command.iter();
+        for command in commands.chain(&config.additional_install_command) {
+            if config.remote_exec {
+                run.bench.install(command).await?;
+            } else {
+                local::shell(run.cx, command).await?;
+            }
         }
-        Bench::new(cx, connection, &base, &config.env_vars)
-            .doctor(&config.rspec(), INSTALL)
-            .await
+        match &config.gemfile {
+            Some(gemfile) if config.remote_exec => remote::install_gems(run, gemfile).await,
+            _ => Ok(()),
+        }
+    }
+
+    async fn before_tests(&self, cx: &Context, config: &Config) -> Result<()> {
+        tool::pause(cx, &config.sleep).await;
+        Ok(())
+    }
+
+    async fn find_tool(&self, run: &Verification<'_, Config>) -> Result<()> {
+        if !run.config.remote_exec || run.config.custom().is_some() {
+            return Ok(());
+        }
+        run.bench.needs(&run.config.rspec(), INSTALL).await
+    }
+
+    async fn run(&self, run: Verification<'_, Config>, state: &State) -> Result<Vec<TestCase>> {
+        let directory = run.cx.tests().join(self.directory);
+        if run.config.remote_exec {
+            remote::run(run.bench, run.config, &directory).await
+        } else {
+            local::run(run.cx, run.config, &directory, state).await
+        }
     }
 }

@@ -10,26 +10,10 @@ use shell_words::quote;
 use crate::config::{Config, INSTALL, own, spec_opts};
 use crate::report::results;
 
-/// Runs the commands that install.
-pub(crate) async fn install(cx: &Context, config: &Config) -> Result<()> {
-    let commands = [
-        &config.custom_install_command,
-        &config.additional_install_command,
-    ];
-    for command in commands.into_iter().flatten() {
-        shell(cx, command).await?;
-    }
-    Ok(())
-}
-
-async fn shell(cx: &Context, command: &str) -> Result<()> {
-    let status = process::run(
-        script::local_command(cx, command)?,
-        &Stdin::Empty,
-        &*cx.output,
-    )
-    .await?;
-    status.into_result(command.trim().lines().next().unwrap_or_default())
+/// Runs a user's command, which must succeed.
+pub(crate) async fn shell(cx: &Context, command: &str) -> Result<()> {
+    let first = command.trim().lines().next().unwrap_or_default();
+    tool::run_locally(cx, first, command).await
 }
 
 /// Runs the tests.
@@ -58,11 +42,7 @@ pub(crate) async fn run(
             };
             if config.own_tests() {
                 let files = own(directory.to_path_buf())?;
-                let files: Vec<String> = files
-                    .files()
-                    .iter()
-                    .map(|file| file.display().to_string())
-                    .collect();
+                let files = Vec::from_iter(files.files().iter().map(|it| it.display().to_string()));
                 let line = config.command(&looked_in(directory), &files, &shown);
                 // For `require 'spec_helper'`.
                 format!("{line} -I {}", quote(&directory.to_string_lossy()))
@@ -91,23 +71,21 @@ fn variables(cx: &Context, state: &State) -> Vec<(String, String)> {
     ] {
         all.push((name.into(), value.clone()));
     }
-    if let Target::Winrm(winrm) = cx.target() {
-        all.push(("KITCHEN_WINRM_ENDPOINT".into(), winrm.endpoint()));
-        all.push(("KITCHEN_HOSTNAME".into(), winrm.hostname));
-        all.push(("KITCHEN_PORT".into(), winrm.port.to_string()));
-        all.push(("KITCHEN_USERNAME".into(), winrm.username));
-        all.extend(winrm.password.map(|it| ("KITCHEN_PASSWORD".into(), it)));
-    }
-    if let Target::Ssh(ssh) = cx.target() {
-        all.push(("KITCHEN_HOSTNAME".into(), ssh.hostname));
-        all.push(("KITCHEN_PORT".into(), ssh.port.to_string()));
-        all.push(("KITCHEN_USERNAME".into(), ssh.username));
-        let key = ssh.keys.first().map(|key| key.display().to_string());
-        all.extend(key.map(|key| ("KITCHEN_SSH_KEY".into(), key)));
-        all.extend(
-            ssh.password
-                .map(|password| ("KITCHEN_PASSWORD".into(), password)),
-        );
-    }
+    let (hostname, port, username, password) = match cx.target() {
+        Target::Winrm(winrm) => {
+            all.push(("KITCHEN_WINRM_ENDPOINT".into(), winrm.endpoint()));
+            (winrm.hostname, winrm.port, winrm.username, winrm.password)
+        }
+        Target::Ssh(ssh) => {
+            let key = ssh.keys.first().map(|key| key.display().to_string());
+            all.extend(key.map(|key| ("KITCHEN_SSH_KEY".into(), key)));
+            (ssh.hostname, ssh.port, ssh.username, ssh.password)
+        }
+        _ => return all,
+    };
+    all.push(("KITCHEN_HOSTNAME".into(), hostname));
+    all.push(("KITCHEN_PORT".into(), port.to_string()));
+    all.push(("KITCHEN_USERNAME".into(), username));
+    all.extend(password.map(|it| ("KITCHEN_PASSWORD".into(), it)));
     all
 }

@@ -1,95 +1,52 @@
 //! RSpec on the instance.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use banquet_sdk::{Connection, Context, Error, Result, TestCase};
+use banquet_sdk::{Error, Result, TestCase};
 use banquet_sdk_tools::on_machine::Bench;
-use banquet_sdk_tools::tool::Base;
+use banquet_sdk_tools::skeleton::Verification;
+use banquet_sdk_tools::tool::file_name;
 use shell_words::quote;
 
-use crate::config::{Config, INSTALL, spec_opts};
+use crate::config::{Config, spec_opts};
 use crate::report::results;
 
-/// Runs the commands that install.
-pub(crate) async fn install(
-    cx: &Context,
-    connection: &dyn Connection,
-    base: &Base,
-    config: &Config,
-) -> Result<()> {
-    let bench = Bench::new(cx, connection, base, &config.env_vars);
-    let commands = [
-        &config.custom_install_command,
-        &config.additional_install_command,
-    ];
-    for command in commands.into_iter().flatten() {
-        bench.install(command).await?;
-    }
-    let Some(gemfile) = &config.gemfile else {
-        return Ok(());
-    };
-    let local = cx.root.join(gemfile);
+/// Sends `gemfile` to the instance, and has Bundler install its gems.
+pub(crate) async fn install_gems(run: &Verification<'_, Config>, gemfile: &str) -> Result<()> {
+    let (bench, local) = (&run.bench, run.cx.root.join(gemfile));
     if !local.is_file() {
-        return Err(Error::missing(
-            "/gemfile",
-            format!("{}: no such file", local.display()),
-        ));
+        let message = format!("{}: no such file", local.display());
+        return Err(Error::missing("/gemfile", message));
     }
-    bench.send("gemfile", std::slice::from_ref(&local)).await?;
-    let name = local.file_name().unwrap_or_default().to_string_lossy();
-    let gemfile = format!("{}/{name}", bench.suites());
-    bench
-        .install(&format!(
-            "{} install --gemfile={}",
-            quote(&config.bundle()),
-            quote(&gemfile)
-        ))
-        .await
+    let gemfile = format!("{}/{}", bench.suites(), file_name(&local));
+    bench.send("gemfile", &[local]).await?;
+    let bundle = run.config.bundle();
+    let command = format!("{} install --gemfile={}", quote(&bundle), quote(&gemfile));
+    bench.install(&command).await
 }
 
-/// Runs the tests.
+/// Runs the tests, after sending those of `directory` if they are wanted.
 pub(crate) async fn run(
-    cx: &Context,
-    connection: &dyn Connection,
-    base: &Base,
+    mut bench: Bench<'_>,
     config: &Config,
     directory: &Path,
 ) -> Result<Vec<TestCase>> {
-    let mut bench = Bench::new(cx, connection, base, &config.env_vars);
-    let path = bench.report_path("serverspec.json");
-    let work = match config.custom() {
-        Some(command) => {
-            bench.set("SPEC_OPTS", spec_opts(&config.format, &path));
-            command.to_owned()
-        }
-        None => {
-            bench.needs(&config.rspec(), INSTALL).await?;
-            prepared(&bench, config, directory, &path).await?
-        }
+    let report = bench.report_path("serverspec.json");
+    let work = if let Some(command) = config.custom() {
+        bench.set("SPEC_OPTS", spec_opts(&config.format, &report));
+        command.to_owned()
+    } else if config.own_tests() {
+        let name = file_name(directory);
+        bench.send(&name, &[directory.to_owned()]).await?;
+        let remote = format!("{}/{name}", bench.suites());
+        let patterns = [format!("{remote}/**/*_spec.rb")];
+        format!("as_root {}", config.command(&remote, &patterns, &report))
+    } else {
+        let line = config.command(&config.default_path, &config.patterns.0, &report);
+        format!("as_root {line}")
     };
-    let code = code(config, &work, &path);
-    let status = bench.run(&code).await?;
-    results(config, status, bench.report(&path).await)
-}
-
-/// Sends the tests where they are not there; the command line that runs them.
-async fn prepared(
-    bench: &Bench<'_>,
-    config: &Config,
-    directory: &Path,
-    report: &str,
-) -> Result<String> {
-    if !config.own_tests() {
-        let line = config.command(&config.default_path, &config.patterns.0, report);
-        return Ok(format!("as_root {line}"));
-    }
-    let name = directory.file_name().unwrap_or_default().to_string_lossy();
-    let sent: [PathBuf; 1] = [directory.to_path_buf()];
-    bench.send(&name, &sent).await?;
-    let there = format!("{}/{name}", bench.suites());
-    let patterns = [format!("{there}/**/*_spec.rb")];
-    let line = config.command(&there, &patterns, report);
-    Ok(format!("as_root {line}"))
+    let status = bench.run(&code(config, &work, &report)).await?;
+    results(config, status, bench.report(&report).await)
 }
 
 /// Shell code around `work`: its directory before, the report readable after.

@@ -1,7 +1,7 @@
 //! RSpec's JSON, read into cases.
 
 use banquet_sdk::{CaseStatus, Error, ExitStatus, Result, TestCase};
-use banquet_sdk_tools::cases;
+use banquet_sdk_tools::{cases, tool};
 use serde::Deserialize;
 
 use crate::config::Config;
@@ -122,11 +122,8 @@ pub(crate) fn results(
             }])
         }
         (Err(error), None) if status.success() => Err(error),
-        (Err(_), None) => {
-            let mut error = Error::action(format!("rspec: {exit}"));
-            error.exit_code = Some(status.0);
-            Err(error.hint("It ended before it wrote a report; what it said is above."))
-        }
+        (Err(_), None) => Err(tool::exit_error("rspec", status.0, "")
+            .hint("It ended before it wrote a report; what it said is above.")),
     }
 }
 

@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Shell};
-use banquet_sdk_tools::tool;
+use banquet_sdk_tools::{lookup, tool};
+use walkdir::WalkDir;
 
 pub fn default_script(cx: &Context) -> &'static str {
     match cx.shell() {
@@ -44,33 +45,19 @@ pub fn data(cx: &Context, configured: Option<&str>) -> Option<PathBuf> {
 /// (util.rb, `list_directory`); sorted.
 pub fn entries(directory: &Path) -> Result<Vec<PathBuf>> {
     let failed = |error| Error::config("/data_path", format!("{}: {error}", directory.display()));
-    let mut paths = Vec::new();
-    for entry in std::fs::read_dir(directory).map_err(failed)? {
-        let path = entry.map_err(failed)?.path();
-        let name = path.file_name().unwrap_or_default();
-        if !name.to_string_lossy().starts_with('.') {
-            paths.push(path);
-        }
-    }
-    paths.sort();
+    let mut paths = tool::list_directory(directory).map_err(failed)?;
+    paths.retain(|path| path.file_name().is_none_or(lookup::is_visible));
     Ok(paths)
 }
 
 /// Whether a link below `directory`, relative to its place, leads out of `root`, a real path: it would
 /// lead nowhere on the instance.
 pub fn leads_out(directory: &Path, root: &Path) -> std::io::Result<bool> {
-    for entry in std::fs::read_dir(directory)? {
-        let entry = entry?;
-        let path = entry.path();
-        let kind = entry.file_type()?;
-        let out = if kind.is_symlink() {
-            let is_relative = std::fs::read_link(&path)?.is_relative();
-            let target = path.canonicalize();
-            is_relative && target.is_ok_and(|target| !target.starts_with(root))
-        } else {
-            kind.is_dir() && leads_out(&path, root)?
-        };
-        if out {
+    for entry in WalkDir::new(directory).min_depth(1) {
+        let path = entry?.into_path();
+        if path.read_link().is_ok_and(|target| target.is_relative())
+            && path.canonicalize().is_ok_and(|it| !it.starts_with(root))
+        {
             return Ok(true);
         }
     }

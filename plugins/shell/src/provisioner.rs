@@ -11,7 +11,7 @@ use banquet_sdk::{
 use banquet_sdk_tools::first_line;
 use banquet_sdk_tools::script::{CleanFiles, Host};
 use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
-use banquet_sdk_tools::tool::{self, Stage, Sudo};
+use banquet_sdk_tools::tool::{self, Base, Guest, Stage, Sudo, exit_error, file_name};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -118,7 +118,7 @@ pub struct Shell;
 impl Provisioner for Shell {
     fn info(&self) -> PluginInfo {
         PluginInfo::of::<Config>("shell", "a script or command of your own")
-            .paths(tool::Base::paths())
+            .paths(Base::paths())
             .alternatives(const { &[Alternative::exclusive("command", "script")] })
     }
 
@@ -163,10 +163,11 @@ impl Provisioner for Shell {
         _state: &mut State,
     ) -> Result<Converged> {
         let config: Config = cx.config()?;
-        let root = tool::Base::of(cx, "kitchen")?
-            .root_path
-            .trim_end_matches('/')
-            .to_string();
+        let base = Base::of(cx, "kitchen")?;
+        let mut guest = Guest::new(cx, connection, &base);
+        let variables = tool::text_variables(&config.environment);
+        guest.environment.extend(variables);
+        let root = guest.root().to_owned();
         let code = Code {
             shell: cx.shell(),
             changes: format!("{root}/changes-{}", cx.identity.instance),
@@ -174,12 +175,13 @@ impl Provisioner for Shell {
             root,
         };
         let run = Run {
-            environment: variables(cx, &config),
+            environment: &guest.environment,
             code,
             cx,
             config,
             connection,
         };
+        guest.uploads().await?;
         let ended = match run.prepare().await? {
             Some(work) => run.run(&work).await,
             None => {
@@ -187,31 +189,16 @@ impl Provisioner for Shell {
                 Ok(Converged::default())
             }
         };
-        run.download().await;
+        guest.downloads().await;
         ended
     }
-}
-
-fn variables(cx: &Context, config: &Config) -> Environment {
-    let mut all = tool::variables(
-        cx,
-        [
-            ("http_proxy", &config.http_proxy),
-            ("https_proxy", &config.https_proxy),
-            ("ftp_proxy", &config.ftp_proxy),
-            ("no_proxy", &config.no_proxy),
-        ],
-    );
-    let configured = config.environment.iter();
-    all.extend(configured.map(|(name, value)| (name.clone(), value.0.clone())));
-    all
 }
 
 struct Run<'a> {
     cx: &'a Context,
     config: Config,
     connection: &'a dyn Connection,
-    environment: Environment,
+    environment: &'a Environment,
     code: Code,
 }
 
@@ -219,16 +206,12 @@ impl Run<'_> {
     fn exec(&self, code: String) -> Exec {
         let prefix = self.config.command_prefix.as_deref();
         Exec::new(tool::prefixed(self.code.shell, prefix, code))
-            .env(&self.environment)
+            .env(self.environment)
             .var("KITCHEN_CHANGES", &self.code.changes)
     }
 
     /// Puts everything on the instance; the code to run, if there is any.
     async fn prepare(&self) -> Result<Option<Work<'_>>> {
-        let way = format!("{}/upload-{}", self.code.root, self.cx.identity.instance);
-        for (local, remote) in &self.config.uploads {
-            tool::upload(self.cx, self.connection, (local, remote), &way).await?;
-        }
         if let Some(command) = &self.config.command {
             return Ok(Some(Work::Command(command)));
         }
@@ -254,9 +237,8 @@ impl Run<'_> {
             return Ok(None);
         };
         self.connection.upload(program, &self.code.root).await?;
-        let name = script.file_name().unwrap_or_default().to_string_lossy();
         Ok(Some(Work::Script {
-            name: name.into(),
+            name: file_name(&script),
             arguments: self.config.arguments.line(self.code.shell),
             clean,
         }))
@@ -339,13 +321,8 @@ impl Run<'_> {
 
     /// Why the user's code failed, where the first line of a file says it.
     async fn explained(&self, status: ExitStatus) -> Error {
-        let failed = |what| {
-            let mut error = Error::action(format!("{what}: exit code {}", status.0));
-            error.exit_code = Some(status.0);
-            error
-        };
         if self.code.shell == banquet_sdk::Shell::PowerShell {
-            return failed(self.name());
+            return exit_error(self.name(), status.0, "");
         }
         let command = match &self.config.command {
             Some(command) => command.clone(),
@@ -354,21 +331,19 @@ impl Run<'_> {
                 let Some(script) = script.ok().flatten() else {
                     return self.failed(status, self.name());
                 };
-                let name = script.file_name().unwrap_or_default().to_string_lossy();
-                format!("{}/{name}", self.code.root)
+                format!("{}/{}", self.code.root, file_name(&script))
             }
         };
         let why = first_line::on_machine(self.cx.shell(), &command, self.connection, status).await;
         if why.is_empty() {
             self.failed(status, self.name())
         } else {
-            failed(self.name()).with_hints(why)
+            exit_error(self.name(), status.0, "").with_hints(why)
         }
     }
 
     fn failed(&self, status: ExitStatus, what: &str) -> Error {
-        let mut error = Error::action(format!("{what}: exit code {}", status.0));
-        error.exit_code = Some(status.0);
+        let error = exit_error(what, status.0, "");
         let tried_sudo = !matches!(self.code.sudo, Sudo::No) && self.config.command.is_none();
         match status.0 {
             127 if tried_sudo => error
@@ -378,17 +353,6 @@ impl Run<'_> {
                 self.code.root
             )),
             _ => error,
-        }
-    }
-
-    /// Fetches what `downloads` names; what cannot be fetched is reported and fails nothing, as in Test
-    /// Kitchen (provisioner/base.rb).
-    async fn download(&self) {
-        for (remote, local) in &self.config.downloads {
-            let fetched = tool::download(self.cx, self.connection, (remote, local)).await;
-            if let Err(error) = fetched {
-                self.cx.note(format!("download {remote}: {error}")).await;
-            }
         }
     }
 }

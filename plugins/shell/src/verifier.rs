@@ -11,7 +11,7 @@ use banquet_sdk::{
 };
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
-use banquet_sdk_tools::tool::Watch;
+use banquet_sdk_tools::tool::{Watch, pause, text_variables};
 use banquet_sdk_tools::{cases, first_line, process};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -95,11 +95,7 @@ impl Verifier for Shell {
         let Some(name) = name_of(&config.command) else {
             return Ok(Vec::new());
         };
-        if !config.sleep.0.is_zero() {
-            cx.note(format!("waiting for {}", wording::time(config.sleep.0)))
-                .await;
-            tokio::time::sleep(config.sleep.0).await;
-        }
+        pause(cx, &config.sleep).await;
         let variables = variables(cx, &config, state);
         let reports = Reports {
             cx,
@@ -204,10 +200,7 @@ fn variables(cx: &Context, config: &Config, state: &State) -> Environment {
     all.extend(state.environment());
     let options = &config.shellout_opts;
     for more in [&options.environment, &options.env, &config.environment] {
-        all.extend(
-            more.iter()
-                .map(|(name, value)| (name.clone(), value.0.clone())),
-        );
+        all.extend(text_variables(more));
     }
     all
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Result, Tests};
 use banquet_sdk_tools::lookup::{hidden_in, named, tests_in};
+use banquet_sdk_tools::tool::file_name;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -83,10 +84,7 @@ pub fn ignored(
 
 /// What pytest collects by itself.
 fn is_test(path: &str) -> bool {
-    let name = Path::new(path)
-        .file_name()
-        .unwrap_or_default()
-        .to_string_lossy();
+    let name = file_name(Path::new(path));
     name.ends_with("_test.py") || (name.starts_with("test_") && name.ends_with(".py"))
 }
 

@@ -8,11 +8,10 @@ mod remote;
 mod report;
 
 use banquet_sdk::{
-    Connection, Context, Error, Finding, LocalPath, PluginInfo, Result, State, TestCase, Tests,
-    Verifier, async_trait,
+    Context, Error, Finding, LocalPath, PluginInfo, Result, State, TestCase, Tests, async_trait,
 };
-use banquet_sdk_tools::on_machine::{Bench, ROOT, base};
-use banquet_sdk_tools::tool::{self, Base};
+use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
+use banquet_sdk_tools::{impl_verifier, tool};
 
 pub use config::Config;
 use config::{INSTALL, TESTINFRA};
@@ -20,38 +19,34 @@ use config::{INSTALL, TESTINFRA};
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Testinfra;
 
+impl_verifier!(Testinfra);
+
 #[async_trait]
-impl Verifier for Testinfra {
-    fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>(
-            TESTINFRA,
-            "pytest with Testinfra, against the machines or on them",
-        )
-        .with::<Base>()
-        .paths(Base::paths())
-        .default_of("root_path", ROOT)
-        .paths(
-            ["/pytest", "/install_command"]
-                .map(|at| LocalPath::command(at).when("/remote_exec", false, false)),
-        )
+impl ToolVerifier for Testinfra {
+    type Config = Config;
+
+    fn describe(&self) -> PluginInfo {
+        let summary = "pytest with Testinfra, against the machines or on them";
+        let command = |at| LocalPath::command(at).when("/remote_exec", false, false);
+        verifier_info::<Config>(TESTINFRA, summary)
+            .paths(["/pytest", "/install_command"].map(command))
     }
 
-    fn tests(&self, cx: &Context) -> Result<Tests> {
+    fn find_tests(&self, cx: &Context) -> Result<Tests> {
         match cx.config::<Config>()?.tests.0[..] {
             [] => config::own(cx),
             _ => Ok(Tests::Settings),
         }
     }
 
-    fn check(&self, cx: &Context) -> Result<()> {
+    fn check_settings(&self, cx: &Context) -> Result<()> {
         if cx.config::<Config>()?.remote_exec {
             cx.needs_posix("verifier testinfra with `remote_exec: true`")?;
         }
-        base(cx)?;
-        cx.config::<Config>()?.tests(cx).map(|_| ())
+        self.settings(cx)?.0.tests(cx).map(drop)
     }
 
-    fn check_workstation(&self, cx: &Context) -> Result<()> {
+    fn check_programs(&self, cx: &Context) -> Result<()> {
         let config: Config = cx.config()?;
         // A program with a path is checked as a path of the settings.
         let runs_from_path = !config.remote_exec && !config.program().contains('/');
@@ -61,71 +56,47 @@ impl Verifier for Testinfra {
         Ok(())
     }
 
-    /// Tests of several suites can share helpers.
-    fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
-        Ok(Some(vec![cx.test_dir.clone()]))
+    async fn workstation_findings(&self, cx: &Context) -> Result<Vec<Finding>> {
+        let config: Config = cx.config()?;
+        if config.remote_exec {
+            return Ok(Vec::new());
+        }
+        local::doctor(cx, &config).await
     }
 
-    async fn setup(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<()> {
-        let (config, base) = (cx.config::<Config>()?, base(cx)?);
-        match (&config.install_command, config.remote_exec) {
-            (Some(command), true) => {
-                Bench::new(cx, connection, &base, &config.env_vars)
-                    .install(command)
-                    .await
+    async fn install(&self, run: &Verification<'_, Config>) -> Result<()> {
+        match &run.config.install_command {
+            Some(command) if run.config.remote_exec => run.bench.install(command).await,
+            Some(command) => {
+                let first = command.trim().lines().next().unwrap_or_default();
+                tool::run_locally(run.cx, &format!("install the test tool: {first}"), command).await
             }
-            (Some(command), false) => local::install(cx, command).await,
-            (None, _) => Ok(()),
+            None => Ok(()),
         }
     }
 
-    async fn verify(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        state: &mut State,
-    ) -> Result<Vec<TestCase>> {
-        let (config, base) = (cx.config::<Config>()?, base(cx)?);
+    async fn before_tests(&self, _: &Context, config: &Config) -> Result<()> {
         if config.remote_exec && !config.hosts.0.is_empty() {
             let message =
                 "`hosts` has no effect with `remote_exec`, which tests the instance itself";
             return Err(Error::config("/hosts", message));
         }
-        let tests = config.tests(cx)?;
-        if tests.is_empty() {
-            let place = cx.tests().join(TESTINFRA);
-            cx.note(format!("no tests (test_*.py) in {}", place.display()))
-                .await;
-            return Ok(Vec::new());
-        }
-        if config.remote_exec {
-            remote::run(cx, connection, &base, &config, &tests).await
-        } else {
-            local::run(cx, state, &base, &config, &tests).await
-        }
+        Ok(())
     }
 
-    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let config: Config = cx.config()?;
-        if config.remote_exec {
-            Ok(Vec::new())
-        } else {
-            local::doctor(cx, &config).await
+    async fn find_tool(&self, run: &Verification<'_, Config>) -> Result<()> {
+        if !run.config.remote_exec {
+            return Ok(());
         }
+        run.bench.needs(run.config.program(), INSTALL).await
     }
 
-    async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
-        let (config, base) = (cx.config::<Config>()?, base(cx)?);
-        if config.remote_exec {
-            let bench = Bench::new(cx, connection, &base, &config.env_vars);
-            bench.doctor(config.program(), INSTALL).await
+    async fn run(&self, run: Verification<'_, Config>, state: &State) -> Result<Vec<TestCase>> {
+        let tests = run.config.tests(run.cx)?;
+        if run.config.remote_exec {
+            remote::run(&run, &tests).await
         } else {
-            Ok(Vec::new())
+            local::run(&run, state, &tests).await
         }
     }
 }

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Finding, Result, State, Stdin, Target, TestCase};
-use banquet_sdk_tools::tool::{self, Base, Stage};
+use banquet_sdk_tools::skeleton::Verification;
+use banquet_sdk_tools::tool::{self, Stage};
 use banquet_sdk_tools::{cases, process, script};
 use serde_json::json;
-use shell_words::quote;
 
 use crate::config::{Config, INSTALL, ignored};
 use crate::hosts::Hosts;
@@ -16,26 +16,13 @@ use crate::report::results;
 const PLUGIN: (&str, &str) = ("banquet_hosts.py", include_str!("banquet_hosts.py"));
 const REPORT: &str = "report.xml";
 
-/// Runs the command that installs.
-pub(crate) async fn install(cx: &Context, command: &str) -> Result<()> {
-    let status = process::run(
-        script::local_command(cx, command)?,
-        &Stdin::Empty,
-        &*cx.output,
-    )
-    .await?;
-    let first = command.trim().lines().next().unwrap_or_default();
-    status.into_result(&format!("install the test tool: {first}"))
-}
-
 /// Runs the tests.
 pub(crate) async fn run(
-    cx: &Context,
+    run: &Verification<'_, Config>,
     state: &State,
-    base: &Base,
-    config: &Config,
     tests: &[PathBuf],
 ) -> Result<Vec<TestCase>> {
+    let (cx, config) = (run.cx, run.config);
     let hosts = Hosts::of(cx)?;
     let chosen = chosen(cx, config, &hosts)?;
     tool::needs(config.program(), INSTALL)?;
@@ -50,21 +37,16 @@ pub(crate) async fn run(
     if let Some(file) = hosts.config(&stage) {
         words.push(format!("--ssh-config={file}"));
     }
-    if base.sudo && needs_sudo(cx) {
+    if run.base.sudo && needs_sudo(cx) {
         words.push("--sudo".into());
     }
     words.extend(ignored(tests, |_, file| Some(file.display().to_string()))?);
-    let words: Vec<_> = words.iter().map(|word| quote(word)).collect();
-    let paths: Vec<String> = tests
-        .iter()
-        .map(|path| path.display().to_string())
-        .collect();
     let line = format!(
         "{} {} {} {}",
         config.command(),
-        words.join(" "),
+        shell_words::join(&words),
         config.extra_flags.as_deref().unwrap_or_default(),
-        shell_words::join(&paths)
+        shell_words::join(tests.iter().map(|path| path.display().to_string()))
     );
     let mut command = script::local_command(cx, &line)?;
     command.envs(state.environment()).envs(hosts.write(&stage)?);
@@ -79,7 +61,7 @@ pub(crate) async fn run(
     command.env("PYTHONPATH", python_path(&stage)?);
     // Bytecode and caches beside the tests are nobody's wish.
     command.env("PYTHONDONTWRITEBYTECODE", "1");
-    command.envs(config.env_vars.iter().map(|(name, value)| (name, &value.0)));
+    command.envs(tool::text_variables(&config.env_vars));
     let status = process::run(command, &Stdin::Empty, &*cx.output).await?;
     let mut cases = results(status, cases::read(&report), &cx.root, tests)?;
     for case in &mut cases {
@@ -90,21 +72,13 @@ pub(crate) async fn run(
 
 /// The machines that are tested where a module does not say.
 fn chosen(cx: &Context, config: &Config, hosts: &Hosts) -> Result<Vec<String>> {
-    let names = &config.hosts.0;
-    if names.iter().any(|name| name == "all") {
-        return cx
-            .targets
-            .keys()
-            .map(|suite| hosts.spec(suite).map(String::from))
-            .collect();
-    }
-    if names.is_empty() {
-        return Ok(vec![hosts.spec(&cx.identity.suite)?.to_owned()]);
-    }
-    names
-        .iter()
-        .map(|name| hosts.spec(name).map(String::from))
-        .collect()
+    let names = match &config.hosts.0[..] {
+        [] => vec![&cx.identity.suite],
+        names if names.iter().any(|name| name == "all") => cx.targets.keys().collect(),
+        names => names.iter().collect(),
+    };
+    let specs = names.into_iter().map(|name| hosts.spec(name));
+    specs.map(|spec| spec.map(String::from)).collect()
 }
 
 /// Whether the tests would run as somebody who is not root.

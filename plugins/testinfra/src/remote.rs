@@ -2,38 +2,31 @@
 
 use std::path::PathBuf;
 
-use banquet_sdk::{Connection, Context, Result, TestCase};
-use banquet_sdk_tools::on_machine::Bench;
-use banquet_sdk_tools::tool::Base;
+use banquet_sdk::{Result, TestCase};
+use banquet_sdk_tools::skeleton::Verification;
+use banquet_sdk_tools::tool::file_name;
 use shell_words::quote;
 
-use crate::config::{Config, INSTALL, TESTINFRA, ignored};
+use crate::config::{Config, TESTINFRA, ignored};
 use crate::report::results;
 
 /// Runs the tests.
 pub(crate) async fn run(
-    cx: &Context,
-    connection: &dyn Connection,
-    base: &Base,
-    config: &Config,
+    run: &Verification<'_, Config>,
     tests: &[PathBuf],
 ) -> Result<Vec<TestCase>> {
-    let bench = Bench::new(cx, connection, base, &config.env_vars);
-    bench.needs(config.program(), INSTALL).await?;
+    let bench = &run.bench;
     bench.send(TESTINFRA, tests).await?;
     let report = bench.report_path("testinfra.xml");
-    let names = tests.iter().filter_map(|path| path.file_name());
-    let names: Vec<String> = names
-        .map(|name| name.to_string_lossy().into_owned())
-        .collect();
     let mut words = ignored(tests, |root, file| {
         let inner = file.strip_prefix(root.parent()?).ok()?;
         Some(inner.display().to_string())
     })?;
-    words.extend(names);
-    let code = code(&bench.suites(), config, &words, &report);
+    let named = tests.iter().filter(|path| path.file_name().is_some());
+    words.extend(named.map(|path| file_name(path)));
+    let code = code(&bench.suites(), run.config, &words, &report);
     let status = bench.run(&code).await?;
-    results(status, bench.report(&report).await, &cx.root, tests)
+    results(status, bench.report(&report).await, &run.cx.root, tests)
 }
 
 fn code(suites: &str, config: &Config, names: &[String], report: &str) -> String {

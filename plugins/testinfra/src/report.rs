@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk::{Error, ExitStatus, Result, TestCase};
-use banquet_sdk_tools::cases;
+use banquet_sdk::{ExitStatus, Result, TestCase};
+use banquet_sdk_tools::{cases, tool};
 
 use crate::config::INSTALL;
 
@@ -34,8 +34,7 @@ pub(crate) fn results(
         Ok(text) if status.0 != USAGE => text,
         Err(error) if status.success() => return Err(error),
         _ => {
-            let mut error = Error::action(format!("pytest: exit code {}", status.0));
-            error.exit_code = Some(status.0);
+            let error = tool::exit_error("pytest", status.0, "");
             return Err(match status.0 {
                 USAGE => error
                     .hint("It did not understand its arguments; where it names --hosts, its plugin is missing.")

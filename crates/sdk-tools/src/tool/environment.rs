@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use banquet_sdk::lenient::Text;
 use banquet_sdk::{Context, Environment};
 
 /// Variables of the workstation that Test Kitchen hands on (configurable.rb, `env_wrapped`).
@@ -24,6 +25,13 @@ pub fn variables<'a>(
     let mut environment = cx.environment.clone();
     environment.extend(all);
     environment
+}
+
+/// The names and values of a setting such as `env_vars`.
+pub fn text_variables(setting: &BTreeMap<String, Text>) -> impl Iterator<Item = (String, String)> {
+    setting
+        .iter()
+        .map(|(name, it)| (name.clone(), it.0.clone()))
 }
 
 /// `TEST_KITCHEN`, what the workstation hands on, and `TKENV_NAME` of it as `NAME`.

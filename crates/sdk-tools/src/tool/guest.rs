@@ -3,11 +3,10 @@
 use std::path::Path;
 
 use banquet_sdk::{
-    Changes, Connection, Context, Converged, Environment, Error, Exec, ExitStatus, Output, Result,
-    Shell,
+    Changes, Connection, Context, Converged, Environment, Exec, ExitStatus, Output, Result, Shell,
 };
 
-use super::{Base, Stage, Sudo, Tail, Watch, download, prefixed, upload, variables};
+use super::{Base, Stage, Sudo, Tail, Watch, download, exit_error, prefixed, upload, variables};
 use crate::process::Collect;
 
 /// Shell functions for code that runs with [`Guest`]: `packages_update`, `packages_install NAME...`
@@ -113,10 +112,7 @@ impl<'a> Guest<'a> {
         if status.success() {
             return Ok(());
         }
-        let lines = watch.seen().indented();
-        let mut error = Error::action(format!("{what}: exit code {}{lines}", status.0));
-        error.exit_code = Some(status.0);
-        Err(error)
+        Err(exit_error(what, status.0, &watch.seen().indented()))
     }
 
     /// What code prints, without showing it; an empty text where it fails.

@@ -2,6 +2,7 @@
 //! where files are looked up, files on their way to the instance, and the shell code around the tool.
 
 mod environment;
+mod failure;
 mod guest;
 mod paths;
 mod settings;
@@ -9,8 +10,10 @@ mod stage;
 mod sudo;
 mod transfer;
 mod watch;
+mod workstation;
 
-pub use environment::variables;
+pub use environment::{text_variables, variables};
+pub use failure::{exit_error, indent_lines, shorten_line};
 pub use guest::{Guest, PACKAGES};
 pub use paths::{doctor, lookup, needs, on_path, optional_directory, required};
 pub use settings::Base;
@@ -18,3 +21,4 @@ pub use stage::Stage;
 pub use sudo::{Sudo, prefixed};
 pub use transfer::{download, upload};
 pub use watch::{Tail, Watch, plain};
+pub use workstation::{file_name, list_directory, local_path, pause, read_json, run_locally};

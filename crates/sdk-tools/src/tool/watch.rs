@@ -6,18 +6,33 @@ use std::sync::{Mutex, PoisonError};
 
 use banquet_sdk::{Line, Output, Stream, async_trait};
 
+use super::failure::indent_lines;
+
 /// Hands lines on and shows each, without colours, to a function that keeps what it needs in a `T`.
 pub struct Watch<'a, T> {
     output: &'a dyn Output,
     see: fn(&mut T, &str),
     seen: Mutex<T>,
+    sees_stdout: bool,
 }
 
 impl<'a, T: Default> Watch<'a, T> {
     /// A watch before `output`.
     pub fn new(output: &'a dyn Output, see: fn(&mut T, &str)) -> Self {
         let seen = Mutex::default();
-        Self { output, see, seen }
+        Self {
+            output,
+            see,
+            seen,
+            sees_stdout: true,
+        }
+    }
+
+    /// Shows only standard error to the function.
+    #[must_use]
+    pub fn only_stderr(mut self) -> Self {
+        self.sees_stdout = false;
+        self
     }
 
     /// What was seen.
@@ -35,7 +50,7 @@ impl<T: Send> Output for Watch<'_, T> {
     }
 
     async fn line(&self, line: Line) {
-        if matches!(line.stream, Stream::Out | Stream::Err) {
+        if line.stream == Stream::Err || (line.stream == Stream::Out && self.sees_stdout) {
             let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
             (self.see)(&mut seen, &plain(&line.text));
         }
@@ -52,10 +67,15 @@ impl Tail {
 
     /// Keeps a line unless it is empty.
     pub fn see(&mut self, line: &str) {
+        self.keep_last(Self::KEPT, line);
+    }
+
+    /// As [`Tail::see`], for a tail of `count` lines.
+    pub fn keep_last(&mut self, count: usize, line: &str) {
         if line.trim().is_empty() {
             return;
         }
-        if self.0.len() == Self::KEPT {
+        if self.0.len() == count {
             self.0.pop_front();
         }
         self.0.push_back(line.trim_end().into());
@@ -63,7 +83,7 @@ impl Tail {
 
     /// The lines, each behind a line end and indented; nothing where there were none.
     pub fn indented(&self) -> String {
-        self.0.iter().map(|line| format!("\n    {line}")).collect()
+        indent_lines(&self.0)
     }
 }
 
@@ -110,5 +130,19 @@ mod tests {
         let last = "\n    4\n    5\n    6\n    7\n    8\n    9";
         assert_eq!(watch.seen().indented(), last);
         assert_eq!(collect.into_parts().0.lines().count(), 10);
+    }
+
+    #[tokio::test]
+    async fn only_stderr_ignores_stdout_but_passes_it_on() {
+        let collect = Collect::default();
+        let keep = |tail: &mut Tail, line: &str| tail.keep_last(2, line);
+        let watch = Watch::new(&collect, keep).only_stderr();
+        let streams = [Stream::Err, Stream::Err, Stream::Err, Stream::Out];
+        for (number, stream) in streams.into_iter().enumerate() {
+            let text = number.to_string();
+            watch.line(Line { stream, text }).await;
+        }
+        assert_eq!(watch.seen().indented(), "\n    1\n    2");
+        assert_eq!(collect.into_parts().0.trim(), "3");
     }
 }

@@ -6,20 +6,14 @@ use banquet_sdk::{Context, Machines, Peer, Shell, Target};
 use serde_json::{Map, Value, json};
 
 use super::settings::{ConnectionKind, Settings};
-use crate::inventory::{connection as native_connection, host};
+use crate::inventory::{connection as native_connection, host, own_peer};
 
 /// The living members, or the instance alone if it has no cluster.
 pub fn cluster_of(cx: &Context) -> Vec<Peer> {
     if !cx.peers.0.is_empty() {
         return cx.peers.0.clone();
     }
-    vec![Peer {
-        suite: cx.identity.suite.clone(),
-        instance: cx.identity.instance.clone(),
-        platform: cx.identity.platform.clone(),
-        driver: cx.plugins.driver.clone(),
-        ..Peer::default()
-    }]
+    vec![own_peer(cx)]
 }
 
 /// The inventory for Ansible's YAML plugin. `own_vars` has more variables by suite.

@@ -43,6 +43,10 @@ fn plugin_info(summary: &'static str) -> PluginInfo {
     PluginInfo::of::<Settings>("ansible", summary).paths(paths.map(LocalPath::any))
 }
 
+fn find_playbook(cx: &Context, purpose: Purpose) -> Result<PathBuf> {
+    cx.config::<Settings>()?.playbook(cx, purpose)
+}
+
 fn check_program(cx: &Context) -> Result<()> {
     let program = cx.config::<Settings>()?.program(cx);
     tool::needs(&program, INSTALL_HINT).map(drop)
@@ -66,9 +70,7 @@ impl Provisioner for ClusterProvisioner {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        cx.config::<Settings>()?
-            .playbook(cx, Purpose::Converge)
-            .map(drop)
+        find_playbook(cx, Purpose::Converge).map(drop)
     }
 
     fn check_workstation(&self, cx: &Context) -> Result<()> {
@@ -134,9 +136,7 @@ impl Verifier for ClusterVerifier {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        cx.config::<Settings>()?
-            .playbook(cx, Purpose::Verify)
-            .map(drop)
+        find_playbook(cx, Purpose::Verify).map(drop)
     }
 
     fn check_workstation(&self, cx: &Context) -> Result<()> {

@@ -1,13 +1,14 @@
 //! Starts `ansible-playbook` for the members of a batch.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
-use banquet_sdk::{Batch, Context, Line, Output, Result, Stdin, Stream, async_trait};
+use banquet_sdk::{Batch, Context, Result, Stdin};
+use banquet_sdk_tools::lookup::shown;
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tool::{self, Stage};
+use banquet_sdk_tools::tool::{self, Stage, Tail, Watch};
 use futures::future::join_all;
 use serde_json::{Map, Value, json};
 
@@ -21,6 +22,8 @@ use super::settings::{INSTALL_HINT, Purpose, Settings};
 const SOCKET_NAME_BYTES: usize = 32;
 /// Ansible starts five workers by default, and the members of a step should run at the same time.
 const MOST_FORKS: usize = 32;
+/// Lines of standard error that are kept for a failure that is not a task's.
+const ERROR_LINES: usize = 16;
 /// Keys that may differ between the members of one run.
 const MEMBER_KEYS: [&str; 7] = [
     "extra_vars",
@@ -105,10 +108,8 @@ impl Run<'_> {
         command.envs(self.environment(stage.path(), &settings)?);
         command.env("KITCHEN_ANSIBLE_SOCKET", &socket);
         command.env("ANSIBLE_SSH_CONTROL_PATH_DIR", sockets.path());
-        let output = ErrorTail {
-            output: batch.output,
-            lines: Mutex::default(),
-        };
+        let keep = |tail: &mut Tail, line: &str| tail.keep_last(ERROR_LINES, line);
+        let output = Watch::new(batch.output, keep).only_stderr();
         let running = process::run(command, &Stdin::Empty, &output);
         let status = Bridge::new(batch.machines)
             .serve_during(&socket, running)
@@ -116,17 +117,12 @@ impl Run<'_> {
         std::fs::remove_file(&socket).ok();
         crate::workstation::close_ssh_connections(cx, sockets.path()).await;
 
-        let results = std::fs::read(stage.path().join("report.json")).ok();
-        let playbook = self
-            .playbook
-            .strip_prefix(&cx.root)
-            .unwrap_or(&self.playbook);
         Ok(Arc::new(Report {
-            playbook: playbook.display().to_string(),
+            playbook: shown(&self.playbook, &cx.root),
             members: self.suites(),
             exit_code: status?.0,
-            results: results.and_then(|bytes| serde_json::from_slice(&bytes).ok()),
-            last_errors: output.indented(),
+            results: tool::read_json(&stage.path().join("report.json")).ok(),
+            last_errors: output.seen().indented(),
         }))
     }
 
@@ -160,28 +156,20 @@ impl Run<'_> {
 
     fn arguments(&self, stage: &Path, settings: &Settings) -> Result<Vec<String>> {
         let cx = self.members[0];
-        let mut words = vec![format!(
-            "--inventory={}",
-            stage.join("inventory.yml").display()
-        )];
+        let option = |name: &str, path: PathBuf| format!("--{name}{}", path.display());
+        let mut words = vec![option("inventory=", stage.join("inventory.yml"))];
         for path in &settings.inventory.0 {
-            words.push(format!(
-                "--inventory={}",
-                tool::required(cx, "inventory", path)?.display()
-            ));
+            words.push(option("inventory=", tool::required(cx, "inventory", path)?));
         }
-        words.push(format!("--limit=@{}", stage.join("limit").display()));
+        words.push(option("limit=@", stage.join("limit")));
         if self.members.len() > 5 {
             words.push(format!("--forks={}", self.members.len().min(MOST_FORKS)));
         }
         for path in &settings.extra_vars_file.0 {
             let path = tool::required(cx, "extra_vars_file", path)?;
-            words.push(format!("--extra-vars=@{}", path.display()));
+            words.push(option("extra-vars=@", path));
         }
-        words.push(format!(
-            "--extra-vars=@{}",
-            stage.join("variables.json").display()
-        ));
+        words.push(option("extra-vars=@", stage.join("variables.json")));
         words.extend(settings.arguments(cx)?);
         words.push(self.playbook.display().to_string());
         Ok(words)
@@ -200,8 +188,7 @@ impl Run<'_> {
             let path = tool::required(cx, "ansible_config", path)?;
             variables.insert("ANSIBLE_CONFIG".into(), path.display().to_string());
         }
-        let own = settings.env_vars.iter();
-        variables.extend(own.map(|(name, value)| (name.clone(), value.0.clone())));
+        variables.extend(tool::text_variables(&settings.env_vars));
 
         let mut roles: Vec<PathBuf> = settings
             .roles_path
@@ -224,38 +211,5 @@ impl Run<'_> {
             paths.map(|(path, first)| (path.variable.to_owned(), user.prepend(&first, &path)));
         variables.extend(paths);
         Ok(variables)
-    }
-}
-
-/// Passes output on, and keeps the end of standard error for a failure that is not a task's.
-struct ErrorTail<'a> {
-    output: &'a dyn Output,
-    lines: Mutex<VecDeque<String>>,
-}
-
-impl ErrorTail<'_> {
-    const KEPT_LINES: usize = 16;
-
-    fn indented(&self) -> String {
-        let lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
-        lines.iter().map(|line| format!("\n    {line}")).collect()
-    }
-}
-
-#[async_trait]
-impl Output for ErrorTail<'_> {
-    fn shows_debug(&self) -> bool {
-        self.output.shows_debug()
-    }
-
-    async fn line(&self, line: Line) {
-        if line.stream == Stream::Err && !line.text.trim().is_empty() {
-            let mut lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
-            if lines.len() == Self::KEPT_LINES {
-                lines.pop_front();
-            }
-            lines.push_back(tool::plain(&line.text).into_owned());
-        }
-        self.output.line(line).await;
     }
 }

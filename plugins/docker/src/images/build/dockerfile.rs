@@ -2,6 +2,7 @@
 
 use banquet_erb::Environment;
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::ruby::Syntax;
 use serde_json::{Map, Value, json};
 
 use super::instructions::{self, mount_option};
@@ -50,17 +51,18 @@ fn rendered(cx: &Context, settings: &Spec, path: &str, text: &str, base: &str) -
     let variables = template_variables(cx, settings, text, base)?;
     // kitchen-docker_cli also offers the settings as `config[:key]`.
     let config = if settings.flavor == Flavor::Cli && text.contains("config[") {
-        let pairs = variables.iter();
-        let pairs =
-            pairs.map(|(name, value)| format!("{}.to_sym => {}", ruby(&json!(name)), ruby(value)));
-        format!("config = {{{}}}; ", pairs.collect::<Vec<_>>().join(", "))
+        let key = |name: &str| format!("{}.to_sym =>", quote_in_tag(name));
+        format!(
+            "config = {{{}}}; ",
+            Syntax { key, ..RUBY }.pairs(&variables)
+        )
     } else {
         String::new()
     };
     let variables: String = variables
         .iter()
         .filter(|(name, _)| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_'))
-        .map(|(name, value)| format!("@{name} = {}; ", ruby(value)))
+        .map(|(name, value)| format!("@{name} = {}; ", RUBY.literal(value)))
         .collect();
     // On the first line: the others keep their numbers.
     let template = format!("<% {variables}{config}%>{text}");
@@ -108,27 +110,17 @@ fn template_variables(
     Ok(variables)
 }
 
-/// A value as Ruby writes it.
-fn ruby(value: &Value) -> String {
-    match value {
-        Value::Null => "nil".into(),
-        Value::String(text) => {
-            let quoted = text.replace('\\', "\\\\").replace('\'', "\\'");
-            // A tag would end with it.
-            format!("'{}'", quoted.replace("%>", "%'+'>"))
-        }
-        Value::Array(items) => {
-            let items: Vec<String> = items.iter().map(ruby).collect();
-            format!("[{}]", items.join(", "))
-        }
-        Value::Object(map) => {
-            let pairs = map.iter();
-            let pairs =
-                pairs.map(|(name, value)| format!("{} => {}", ruby(&json!(name)), ruby(value)));
-            format!("{{{}}}", pairs.collect::<Vec<_>>().join(", "))
-        }
-        other => other.to_string(),
-    }
+/// Ruby inside an ERB tag.
+const RUBY: Syntax = Syntax {
+    string: quote_in_tag,
+    key: |name| format!("{} =>", quote_in_tag(name)),
+    braces: ["{", "}"],
+};
+
+fn quote_in_tag(text: &str) -> String {
+    let quoted = text.replace('\\', "\\\\").replace('\'', "\\'");
+    // A tag would end with it.
+    format!("'{}'", quoted.replace("%>", "%'+'>"))
 }
 
 /// `text` with `line` after each `FROM`: what a build leaves behind when it is killed bears the
