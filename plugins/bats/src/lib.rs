@@ -5,14 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use banquet_sdk::lenient::{List, Text};
-use banquet_sdk::{
-    Connection, Context, Error, Finding, PluginInfo, Result, State, TestCase, Tests, Verifier,
-    async_trait,
-};
-use banquet_sdk_tools::cases;
+use banquet_sdk::{Context, Error, PluginInfo, Result, State, TestCase, Tests, async_trait};
 use banquet_sdk_tools::lookup::{files_in, named, tests_in};
-use banquet_sdk_tools::on_machine::{Bench, ROOT, base};
-use banquet_sdk_tools::tool::Base;
+use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
+use banquet_sdk_tools::{cases, impl_verifier};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use shell_words::quote;
@@ -88,89 +84,57 @@ struct Contributing;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Bats;
 
+impl_verifier!(Bats);
+
 #[async_trait]
-impl Verifier for Bats {
-    fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>(BATS, "BATS on the instance")
-            .with::<Base>()
-            .paths(Base::paths())
-            .default_of("root_path", ROOT)
+impl ToolVerifier for Bats {
+    type Config = Config;
+
+    fn describe(&self) -> PluginInfo {
+        verifier_info::<Config>(BATS, "BATS on the instance")
     }
 
-    fn tests(&self, cx: &Context) -> Result<Tests> {
+    fn find_tests(&self, cx: &Context) -> Result<Tests> {
         match cx.config::<Config>()?.tests.0[..] {
             [] => tests_in(cx.tests().join(BATS), "*.bats", is_test),
             _ => Ok(Tests::Settings),
         }
     }
 
-    fn check(&self, cx: &Context) -> Result<()> {
+    fn check_settings(&self, cx: &Context) -> Result<()> {
         cx.needs_posix("verifier bats")?;
-        let config: Config = cx.config()?;
-        base(cx)?;
-        config.tests(cx).map(|_| ())
+        self.settings(cx)?.0.tests(cx).map(drop)
     }
 
-    /// Tests of several suites can share helpers.
-    fn inputs(&self, cx: &Context) -> Result<Option<Vec<PathBuf>>> {
-        Ok(Some(vec![cx.test_dir.clone()]))
-    }
-
-    async fn setup(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<()> {
-        let (config, base) = (cx.config::<Config>()?, base(cx)?);
-        let bench = Bench::new(cx, connection, &base, &config.env_vars);
-        match &config.install_command {
-            Some(command) => bench.install(command).await,
+    async fn install(&self, run: &Verification<'_, Config>) -> Result<()> {
+        match &run.config.install_command {
+            Some(command) => run.bench.install(command).await,
             None => Ok(()),
         }
     }
 
-    async fn verify(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<Vec<TestCase>> {
-        let (config, base) = (cx.config::<Config>()?, base(cx)?);
-        let bench = Bench::new(cx, connection, &base, &config.env_vars);
+    fn missing_tests(&self, cx: &Context, config: &Config) -> Result<Option<String>> {
         let (roots, tests) = config.tests(cx)?;
-        if tests.is_empty() {
-            let places: Vec<String> = roots
-                .iter()
-                .map(|path| path.display().to_string())
-                .collect();
-            cx.note(format!("no tests (*.bats) in {}", places.join(", ")))
-                .await;
-            return Ok(Vec::new());
-        }
-        let program = config.program();
-        bench.needs(program, INSTALL).await?;
-        bench.send(BATS, &roots).await?;
-        let code = code(&bench.suites(), &config, &tests);
-        let (status, text) = bench.run_and_keep(&code).await?;
-        let results = cases::tap(&text).map_err(|error| {
-            if status.success() {
-                error
-            } else {
-                Error::action(format!("{program}: exit code {}", status.0))
-            }
-        })?;
-        Ok(cases::with_exit(
-            results.into_iter().map(timed).map(classified).collect(),
-            BATS,
-            status,
-        ))
+        let places = Vec::from_iter(roots.iter().map(|path| path.display().to_string()));
+        let note = format!("no tests (*.bats) in {}", places.join(", "));
+        Ok(tests.is_empty().then_some(note))
     }
 
-    async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
-        let (config, base) = (cx.config::<Config>()?, base(cx)?);
-        let bench = Bench::new(cx, connection, &base, &config.env_vars);
-        bench.doctor(config.program(), INSTALL).await
+    async fn find_tool(&self, run: &Verification<'_, Config>) -> Result<()> {
+        run.bench.needs(run.config.program(), INSTALL).await
+    }
+
+    async fn run(&self, run: Verification<'_, Config>, _: &State) -> Result<Vec<TestCase>> {
+        let (roots, tests) = run.config.tests(run.cx)?;
+        run.bench.send(BATS, &roots).await?;
+        let code = code(&run.bench.suites(), run.config, &tests);
+        let (status, text) = run.bench.run_and_keep(&code).await?;
+        let results = cases::tap(&text).map_err(|error| match status.0 {
+            0 => error,
+            code => Error::action(format!("{}: exit code {code}", run.config.program())),
+        })?;
+        let results = results.into_iter().map(timed).map(classified);
+        Ok(cases::with_exit(results.collect(), BATS, status))
     }
 }
 
@@ -178,13 +142,12 @@ impl Verifier for Bats {
 /// of them (1.2).
 fn code(suites: &str, config: &Config, tests: &[String]) -> String {
     let program = quote(config.program());
-    let files: Vec<_> = tests.iter().map(|test| quote(test)).collect();
     format!(
         "cd {} || exit\ncase $({program} --help 2>&1) in *--timing*) timing=--timing ;; *) timing= ;; esac\n\
          as_root {program} --tap $timing {} {}",
         quote(suites),
         config.extra_flags.as_deref().unwrap_or_default(),
-        files.join(" ")
+        shell_words::join(tests)
     )
 }
 

@@ -16,22 +16,25 @@ pub fn build(
     let program = shell_words::join(program);
     let file = |name: &str| quote(&format!("{root}/{name}")).into_owned();
     match flavour.kind {
-        Kind::Client => {
-            let mut words = vec![program, "--local-mode".into()];
-            words.extend(common(settings, &file("client.rb")));
-            if settings.json_attributes != Some(false) {
+        Kind::Client | Kind::Solo => {
+            let is_client = flavour.kind == Kind::Client;
+            let (mode, config) = if is_client {
+                (" --local-mode", "client.rb")
+            } else {
+                ("", "solo.rb")
+            };
+            let mut words = vec![format!(
+                "{program}{mode} --config {} --log_level {} --force-formatter --no-color",
+                file(config),
+                quote(settings.level())
+            )];
+            if !is_client || settings.json_attributes != Some(false) {
                 words.extend(["--json-attributes".into(), file("dna.json")]);
             }
             words.extend(reports(settings));
-            words.extend(zero(settings));
-            vec![words.join(" ")]
-        }
-        Kind::Solo => {
-            let mut words = vec![program];
-            words.extend(common(settings, &file("solo.rb")));
-            words.extend(["--json-attributes".into(), file("dna.json")]);
-            words.extend(reports(settings));
-            if settings.legacy_mode {
+            if is_client {
+                words.extend(zero(settings));
+            } else if settings.legacy_mode {
                 words.push("--legacy-mode".into());
             }
             vec![words.join(" ")]
@@ -52,17 +55,6 @@ pub fn build(
             .collect(),
         Kind::Dokken => vec![dokken(settings, &program, &file)],
     }
-}
-
-fn common(settings: &Settings, config: &str) -> [String; 6] {
-    [
-        "--config".into(),
-        config.into(),
-        "--log_level".into(),
-        quote(settings.level()).into_owned(),
-        "--force-formatter".into(),
-        "--no-color".into(),
-    ]
 }
 
 fn log_file(settings: &Settings) -> Vec<String> {

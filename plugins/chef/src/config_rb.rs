@@ -1,6 +1,6 @@
 //! `client.rb` and `solo.rb`: settings as Ruby.
 
-use banquet_sdk_tools::ruby::{is_word, quote};
+use banquet_sdk_tools::ruby::{Syntax, is_word, quote};
 use serde_json::{Map, Value};
 
 use crate::settings::Settings;
@@ -9,7 +9,9 @@ use crate::settings::Settings;
 /// `default_config_rb`); `own` are the user's additions.
 pub fn text(settings: &Settings, own: &Map<String, Value>, root: &str, node: &str) -> String {
     let mut all = defaults(settings, root, node);
-    let own = own.iter().map(|(key, value)| (key.as_str(), ruby(value)));
+    let own = own
+        .iter()
+        .map(|(key, value)| (key.as_str(), RUBY.literal(value)));
     let run_list = settings.named_run_list.iter();
     for (key, code) in own.chain(run_list.map(|name| ("named_run_list", quote(&name.0)))) {
         match all.iter_mut().find(|(known, _)| *known == key) {
@@ -77,26 +79,13 @@ fn defaults<'a>(settings: &Settings, root: &str, node: &str) -> Vec<(&'a str, St
     all
 }
 
-/// A value as Ruby. A text such as `:info` or `:"a-b"` is a symbol, and no other text is code.
-fn ruby(value: &Value) -> String {
-    match value {
-        Value::Null => "nil".into(),
-        Value::String(text) => symbol_name(text).map_or_else(|| quote(text), symbol),
-        Value::Array(items) => {
-            let items: Vec<String> = items.iter().map(ruby).collect();
-            format!("[{}]", items.join(", "))
-        }
-        Value::Object(map) => {
-            let entries: Vec<String> = map
-                .iter()
-                .map(|(key, value)| format!("{} => {}", symbol(key), ruby(value)))
-                .collect();
-            // Behind a method's name a brace would begin a block.
-            format!("({{{}}})", entries.join(", "))
-        }
-        other => other.to_string(),
-    }
-}
+/// A text such as `:info` or `:"a-b"` is a symbol, and no other text is code.
+const RUBY: Syntax = Syntax {
+    string: |text| symbol_name(text).map_or_else(|| quote(text), symbol),
+    key: |key| format!("{} =>", symbol(key)),
+    // After a method's name, a brace would begin a block.
+    braces: ["({", "})"],
+};
 
 fn symbol_name(text: &str) -> Option<&str> {
     let name = text.strip_prefix(':')?;
@@ -206,7 +195,7 @@ mod tests {
             (json!([":a", "b"]), r#"[:a, "b"]"#),
             (json!({"a": {"b-c": 1}}), r#"({:a => ({:"b-c" => 1})})"#),
         ] {
-            assert_eq!(ruby(&value), text);
+            assert_eq!(RUBY.literal(&value), text);
         }
     }
 }

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result, Stdin};
-use banquet_sdk_tools::tool::{Stage, required};
+use banquet_sdk_tools::tool::{Stage, list_directory, local_path, required};
 use banquet_sdk_tools::{private, process};
 use tokio::process::Command;
 
 use crate::flavour::{Flavour, Kind};
 use crate::patterns::Patterns;
-use crate::settings::{Settings, local_path};
+use crate::settings::Settings;
 use crate::tools::{BERKS, CHEF_CLI, CINC_CLI, Tool};
 
 /// How often a lock is asked for again.
@@ -57,8 +57,9 @@ impl Source {
         if flavour.kind == Kind::Apply {
             return Ok(Self::Nothing);
         }
-        let existing =
-            |key: &str, path: &str| required(cx, key, &local_path(cx, path).to_string_lossy());
+        let existing = |key: &str, path: &str| {
+            required(cx, key, &local_path(&cx.root, path).to_string_lossy())
+        };
         let policyfile = settings.policyfile_path.as_ref();
         let policyfile = match (policyfile, &settings.policyfile) {
             (Some(path), _) => existing("policyfile_path", path)?,
@@ -252,12 +253,9 @@ fn each(from: &Path, patterns: &Patterns, stage: &Stage) -> Result<()> {
     if !from.is_dir() {
         return Ok(());
     }
-    for entry in std::fs::read_dir(from)? {
-        let entry = entry?;
-        if entry.path().is_dir() {
-            let name = Path::new("cookbooks").join(entry.file_name());
-            patterns.copy(&entry.path(), stage, &name)?;
-        }
+    for cookbook in list_directory(from)?.iter().filter(|it| it.is_dir()) {
+        let name = Path::new("cookbooks").join(cookbook.file_name().unwrap_or_default());
+        patterns.copy(cookbook, stage, &name)?;
     }
     Ok(())
 }

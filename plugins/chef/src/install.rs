@@ -58,8 +58,6 @@ fn wanted<'a>(settings: &'a Settings, flavour: &Flavour) -> Option<Wanted<'a>> {
 /// is to be installed.
 pub fn script(settings: &Settings, flavour: &Flavour, root: &str) -> Option<String> {
     let wanted = wanted(settings, flavour).filter(|_| settings.shell == Shell::Posix)?;
-    let url = custom_script(settings).cloned();
-    let url = url.unwrap_or_else(|| makers_script(settings, flavour, "sh"));
     let head = [
         ("product", flavour.product(settings).to_owned()),
         ("root", flavour.installed_in(settings)),
@@ -70,7 +68,7 @@ pub fn script(settings: &Settings, flavour: &Flavour, root: &str) -> Option<Stri
         ),
         ("strategy", wanted.strategy.to_owned()),
         ("version", wanted.version.unwrap_or_default().to_owned()),
-        ("script_url", url),
+        ("script_url", script_url(settings, flavour, "sh")),
         ("options", options(settings, &wanted)),
         (
             "package_url",
@@ -89,9 +87,6 @@ pub fn script(settings: &Settings, flavour: &Flavour, root: &str) -> Option<Stri
 /// The command that installs on Windows; none where nothing is to be installed.
 pub fn on_windows(settings: &Settings, flavour: &Flavour, root: &str) -> Option<String> {
     let wanted = wanted(settings, flavour)?;
-    let url = custom_script(settings)
-        .cloned()
-        .unwrap_or_else(|| makers_script(settings, flavour, "ps1"));
     let parameters = json!({
         "product": flavour.product(settings),
         "root": flavour.installed_in(settings),
@@ -100,7 +95,7 @@ pub fn on_windows(settings: &Settings, flavour: &Flavour, root: &str) -> Option<
         "strategy": wanted.strategy,
         "version": wanted.version.unwrap_or("latest"),
         "channel": settings.channel.as_ref().map_or("stable", |it| &it.0),
-        "script_url": url,
+        "script_url": script_url(settings, flavour, "ps1"),
         "package_url": settings.download_url.as_ref().or(settings.install_msi_url.as_ref()),
         "checksum": settings.checksum,
         "scratch": root,
@@ -124,8 +119,12 @@ fn custom_script(settings: &Settings) -> Option<&String> {
     url.filter(|url| *url != OMNITRUCK_SCRIPT)
 }
 
-/// With a licence key, Chef comes from the licensed download services (mixlib-install).
-fn makers_script(settings: &Settings, flavour: &Flavour, extension: &str) -> String {
+/// The address of the installer. With a licence key, Chef comes from the licensed download services
+/// (mixlib-install).
+fn script_url(settings: &Settings, flavour: &Flavour, extension: &str) -> String {
+    if let Some(url) = custom_script(settings) {
+        return url.clone();
+    }
     if flavour.is_cinc(settings) {
         return format!("https://omnitruck.cinc.sh/install.{extension}");
     }
@@ -274,7 +273,7 @@ mod tests {
         ] {
             let settings = settings(json!({"chef_license_key": key}));
             assert_eq!(
-                makers_script(&settings, &flavour(name), extension),
+                script_url(&settings, &flavour(name), extension),
                 format!("https://{url}")
             );
         }

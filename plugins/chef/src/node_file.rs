@@ -2,17 +2,18 @@
 //! into the project, where the recipes of later instances find it with `search`.
 
 use std::net::Ipv4Addr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use banquet_sdk::{Context, Error, Result, Shell, State};
+use banquet_sdk::{Error, Result, Shell, State};
 use banquet_sdk_tools::private;
-use banquet_sdk_tools::tool::{Guest, lookup};
+use banquet_sdk_tools::tool::Guest;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::run_list;
-use crate::settings::{Settings, local_path};
+use crate::sandbox::data_paths;
+use crate::settings::Settings;
 
 /// The key of kitchen-nodes.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
@@ -34,7 +35,7 @@ $entry.AddressList | ForEach-Object { "inet $_" }"#;
 pub async fn write(guest: &Guest<'_>, settings: &Settings, state: &State) -> Result<()> {
     let cx = guest.cx;
     let name = &cx.identity.instance;
-    let directory = directories(cx, &settings.nodes_path.0, "nodes")
+    let directory = data_paths(cx, &settings.nodes_path.0, "nodes", Path::is_dir)
         .into_iter()
         .next();
     let directory = directory.unwrap_or_else(|| cx.test_dir.join("nodes"));
@@ -53,7 +54,7 @@ pub async fn write(guest: &Guest<'_>, settings: &Settings, state: &State) -> Res
         .get("environment")
         .and_then(Value::as_str);
     let environment = environment.unwrap_or("_default");
-    let roles = directories(cx, &settings.roles_path.0, "roles");
+    let roles = data_paths(cx, &settings.roles_path.0, "roles", Path::is_dir);
     let platform = cx.identity.platform.split('-').next().unwrap_or_default();
     let node = json!({
         "id": name,
@@ -71,13 +72,6 @@ pub async fn write(guest: &Guest<'_>, settings: &Settings, state: &State) -> Res
     });
     save(&path, &format!("{node:#}\n"))
         .map_err(|error| Error::from(error).while_doing(format!("write {}", path.display())))
-}
-
-fn directories(cx: &Context, configured: &[String], name: &str) -> Vec<PathBuf> {
-    match configured {
-        [] => Vec::from_iter(lookup(cx, None, name, Path::is_dir)),
-        paths => paths.iter().map(|path| local_path(cx, path)).collect(),
-    }
 }
 
 /// Leaves an equal file alone, so that `kitchen watch` sees no change.

@@ -6,14 +6,19 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Connection, Context, Error, Peer, Result, State};
 use banquet_sdk_tools::scratch::Scratch;
+use banquet_sdk_tools::tool::{file_name, list_directory, read_json};
 use serde_json::{Map, Value, json};
 
 use crate::config_rb::node_name;
 use crate::cookbooks::Source;
 use crate::flavour::{Flavour, Kind};
+use crate::settings::Settings;
 
 /// State key: the run id under which the member's node was reported.
 const REPORTED: &str = "chef_node_reported";
+
+/// The directory of the node files, below that of the cluster.
+const DIRECTORY: &str = "chef-nodes";
 
 /// A node object.
 pub struct Node {
@@ -24,7 +29,7 @@ pub struct Node {
 
 /// The file of a member's node; none outside of a cluster.
 fn place(cx: &Context, instance: &str) -> Option<PathBuf> {
-    let directory = cx.cluster_dir()?.join("chef-nodes");
+    let directory = cx.cluster_dir()?.join(DIRECTORY);
     Some(directory.join(format!("{instance}.json")))
 }
 
@@ -49,20 +54,21 @@ pub fn introduce(cx: &Context, flavour: &Flavour, state: &State) -> Result<()> {
     );
     // The converge reports what is wrong with the Policyfile.
     let source = Source::of(cx, &settings, flavour).unwrap_or(Source::Nothing);
-    let policy = source.declared_policy_name();
-    if let Some(policy) = policy.or_else(|| policy_name(&source).ok()?) {
-        let group = settings.policy_group.as_ref();
-        node.insert("policy_name".into(), json!(policy));
-        node.insert(
-            "policy_group".into(),
-            json!(group.map_or("local", |it| &it.0)),
-        );
+    let declared = source.declared_policy_name();
+    if let Some(name) = declared.or_else(|| policy_name(&source).ok()?) {
+        node.extend(policy(&settings, &name));
     }
     node.insert("normal".into(), Value::Object(settings.attributes.clone()));
     let peer = cx.peers.suite(&cx.identity.suite).cloned();
     node.insert("automatic".into(), automatic(&peer.unwrap_or_default()));
     node.insert("run_list".into(), json!(settings.run_list()));
     write(&path, &Value::Object(node))
+}
+
+/// The attributes that put a node under the policy `name`.
+pub fn policy(settings: &Settings, name: &str) -> [(String, Value); 2] {
+    let group = settings.policy_group.as_ref().map_or("local", |it| &it.0);
+    [("policy_name", name), ("policy_group", group)].map(|(key, it)| (key.into(), json!(it)))
 }
 
 /// What Ohai would say, as far as it is known from outside.
@@ -98,17 +104,9 @@ fn platform(name: &str) -> (&str, Option<&str>) {
 /// it.
 pub fn of_peers(cx: &Context) -> Result<Vec<Node>> {
     let mut nodes = Vec::new();
-    for peer in cx
-        .peers
-        .0
-        .iter()
-        .filter(|peer| peer.instance != cx.identity.instance)
-    {
-        let Some(mut json) = place(cx, &peer.instance)
-            .map(|path| read(&path))
-            .transpose()?
-            .flatten()
-        else {
+    for peer in &cx.peers.0 {
+        let path = place(cx, &peer.instance).filter(|_| peer.instance != cx.identity.instance);
+        let Some(mut json) = path.map_or(Ok(None), |path| read(&path))? else {
             continue;
         };
         if let (Some(address), Some(automatic)) = (&peer.address, object(&mut json, "automatic")) {
@@ -123,36 +121,17 @@ pub fn of_peers(cx: &Context) -> Result<Vec<Node>> {
 
 /// Names of nodes of members that live no more.
 pub fn of_the_dead(cx: &Context) -> Result<Vec<String>> {
-    // Without peers it is no cluster that works, but the member alone.
-    if cx.peers.0.is_empty() {
-        return Ok(Vec::new());
-    }
-    let Some(directory) = place(cx, "").and_then(|path| Some(path.parent()?.to_path_buf())) else {
+    // Without peers, the member works alone.
+    let Some(cluster) = cx.cluster_dir().filter(|_| !cx.peers.0.is_empty()) else {
         return Ok(Vec::new());
     };
     let mut names = Vec::new();
-    let Ok(entries) = std::fs::read_dir(&directory) else {
-        return Ok(names);
-    };
-    for entry in entries {
-        let path = entry?.path();
-        let instance = path
-            .file_stem()
-            .unwrap_or_default()
-            .to_string_lossy()
-            .into_owned();
-        let lives = cx.peers.0.iter().any(|peer| peer.instance == instance);
-        if !lives
-            && path
-                .extension()
-                .is_some_and(|extension| extension == "json")
+    for path in list_directory(&cluster.join(DIRECTORY)).unwrap_or_default() {
+        if let Some(instance) = file_name(&path).strip_suffix(".json")
+            && !cx.peers.0.iter().any(|peer| peer.instance == instance)
         {
             let node = read(&path)?.unwrap_or_default();
-            let name = node
-                .get("name")
-                .and_then(Value::as_str)
-                .unwrap_or(&instance);
-            names.push(name.to_owned());
+            names.push(node["name"].as_str().unwrap_or(instance).to_owned());
         }
     }
     Ok(names)
@@ -206,8 +185,7 @@ pub fn policy_name(source: &Source) -> Result<Option<String>> {
         return Ok(None);
     };
     let failed = |error: String| Error::machine(format!("read {}: {error}", lock.display()));
-    let text = std::fs::read_to_string(&lock).map_err(|error| failed(error.to_string()))?;
-    let lock: Value = serde_json::from_str(&text).map_err(|error| failed(error.to_string()))?;
+    let lock: Value = read_json(&lock).map_err(failed)?;
     match lock.get("name").and_then(Value::as_str) {
         Some(name) => Ok(Some(name.to_owned())),
         None => Err(failed("it gives no name".into())),

@@ -6,7 +6,7 @@ use banquet_sdk::{
     Changes, Connection, Context, Converged, Error, ExitStatus, Finding, PluginInfo, Provisioner,
     Result, Retry, Shell, State, async_trait,
 };
-use banquet_sdk_tools::tool::{Guest, Watch};
+use banquet_sdk_tools::tool::{Guest, Watch, exit_error};
 
 use crate::changes::{self, Seen};
 use crate::cookbooks::Source;
@@ -219,8 +219,7 @@ impl Run<'_> {
 }
 
 fn failed(program: &str, key: &str, status: ExitStatus) -> Error {
-    let mut error = Error::action(format!("{program}: exit code {}", status.0));
-    error.exit_code = Some(status.0);
+    let error = exit_error(program, status.0, "");
     match status.0 {
         127 => error.hint(format!(
             "Exit code 127: a program was not found. `product_name` and `install_strategy` say what \

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Result};
+use banquet_sdk_tools::tool::read_json;
 use serde_json::Value;
 
 /// The recipes of `run_list`, each once and in order. A role that is in none of the directories
@@ -44,8 +45,7 @@ fn of_role(name: &str, directories: &[PathBuf], environment: &str) -> Result<Vec
 
 fn of_json_role(path: &Path, environment: &str) -> Result<Vec<String>> {
     let failed = |error: String| Error::action(format!("read {}: {error}", path.display()));
-    let text = std::fs::read(path).map_err(|error| failed(error.to_string()))?;
-    let role: Value = serde_json::from_slice(&text).map_err(|error| failed(error.to_string()))?;
+    let role: Value = read_json(path).map_err(failed)?;
     let list = role["env_run_lists"][environment].as_array();
     let entries = list.or(role["run_list"].as_array()).into_iter().flatten();
     Ok(entries

@@ -4,14 +4,16 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Result};
+use banquet_sdk_tools::lookup::{is_visible, shown};
 use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tool::{Stage, lookup};
+use banquet_sdk_tools::tool::{Stage, local_path, lookup};
 use serde_json::{Map, Value, json};
+use walkdir::WalkDir;
 
 use crate::cookbooks::{self, Resolver, Source};
 use crate::flavour::{Flavour, Kind};
-use crate::nodes::{Node, policy_name};
-use crate::settings::{Settings, local_path};
+use crate::nodes::{Node, policy, policy_name};
+use crate::settings::Settings;
 use crate::{config_rb, install, licence};
 
 /// A key that is valid and opens nothing: the client wants one to register with itself.
@@ -114,20 +116,15 @@ impl Plan<'_> {
                 SECRET => Path::is_file,
                 _ => Path::is_dir,
             };
-            let configured = configured.0.iter().map(|path| local_path(cx, path));
-            let mut paths: Vec<PathBuf> = configured.collect();
-            if paths.is_empty() {
-                paths.extend(lookup(cx, None, name, is_there));
-            }
-            for from in paths {
+            for from in data_paths(cx, &configured.0, name, is_there) {
                 if !is_there(&from) {
                     cx.note(format!("{name}_path: there is no {}", from.display()))
                         .await;
                     continue;
                 }
                 // As Test Kitchen lists directories (util.rb).
-                let shown = |path: &Path| !path.strip_prefix(&from).is_ok_and(is_hidden);
-                stage.copy(&from, to, &shown)?;
+                let keep = |path: &Path| !shown(path, &from).starts_with('.');
+                stage.copy(&from, to, &keep)?;
             }
         }
         Ok(())
@@ -156,59 +153,83 @@ impl Plan<'_> {
     }
 }
 
-fn is_hidden(inside: &Path) -> bool {
-    inside.to_string_lossy().starts_with('.')
+/// The `configured` paths, or else the one that is looked up as `name`.
+pub fn data_paths(
+    cx: &Context,
+    configured: &[String],
+    name: &str,
+    exists: fn(&Path) -> bool,
+) -> Vec<PathBuf> {
+    match configured {
+        [] => Vec::from_iter(lookup(cx, None, name, exists)),
+        paths => paths.iter().map(|it| local_path(&cx.root, it)).collect(),
+    }
 }
 
 /// What of the stage is sent: `chef-cli export` leaves a `.chef` that is of no use there.
 pub fn entries(stage: &Stage) -> Result<Vec<PathBuf>> {
     let mut entries = stage.entries()?;
-    entries.retain(|path| {
-        !path
-            .file_name()
-            .is_some_and(|name| is_hidden(name.as_ref()))
-    });
+    entries.retain(|path| path.file_name().is_none_or(is_visible));
     Ok(entries)
 }
 
 /// Every file and directory below what is managed, by its path.
 fn managed(stage: &Path) -> Result<Vec<String>> {
-    let mut found = Vec::new();
-    for name in MANAGED {
-        list(&stage.join(name), name, &mut found)?;
+    let mut found: Vec<String> = Vec::new();
+    let walk = |top| {
+        WalkDir::new(stage.join(top))
+            .follow_links(true)
+            .contents_first(true)
+    };
+    for entry in MANAGED.into_iter().flat_map(walk) {
+        let entry = match entry.map_err(std::io::Error::from) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => continue,
+            entry => entry?,
+        };
+        let name = shown(entry.path(), stage).replace(std::path::MAIN_SEPARATOR, "/");
+        let has_content = found
+            .last()
+            .is_some_and(|it| Path::new(it).starts_with(&name));
+        // An empty data bag is a data bag, but an empty directory is not a cookbook.
+        if has_content || !entry.file_type().is_dir() || !name.starts_with("cookbooks/") {
+            found.push(name);
+        }
     }
     Ok(found)
-}
-
-fn list(path: &Path, name: &str, found: &mut Vec<String>) -> Result<()> {
-    if path.is_dir() {
-        let before = found.len();
-        for entry in std::fs::read_dir(path)? {
-            let entry = entry?;
-            let name = format!("{name}/{}", entry.file_name().to_string_lossy());
-            list(&entry.path(), &name, found)?;
-        }
-        // An empty data bag is a data bag, but an empty directory is not a cookbook.
-        if found.len() > before || !name.starts_with("cookbooks/") {
-            found.push(name.to_owned());
-        }
-    } else if path.exists() {
-        found.push(name.to_owned());
-    }
-    Ok(())
 }
 
 /// What the client reads as the node's attributes and run list.
 fn dna(settings: &Settings, source: &Source) -> Result<Map<String, Value>> {
     let mut dna = settings.attributes.clone();
     match policy_name(source)? {
-        Some(name) => {
-            let group = settings.policy_group.as_ref();
-            let group = group.map_or("local", |group| &group.0);
-            dna.insert("policy_name".into(), json!(name));
-            dna.insert("policy_group".into(), json!(group));
-        }
+        Some(name) => dna.extend(policy(settings, &name)),
         None => drop(dna.insert("run_list".into(), json!(settings.run_list()))),
     }
     Ok(dna)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn managed_paths_include_empty_data_bags_but_not_empty_cookbooks() {
+        let root = tempfile::tempdir().unwrap();
+        let stage = Stage::new(&root.path().join(".kitchen")).unwrap();
+        for file in ["cookbooks/web2/metadata.rb", SECRET, "client.rb"] {
+            stage.write(file, "").unwrap();
+        }
+        for directory in ["cookbooks/web/files", "data_bags/users"] {
+            stage.directory(directory).unwrap();
+        }
+        let expected = [
+            "cookbooks/web2/metadata.rb",
+            "cookbooks/web2",
+            "cookbooks",
+            "data_bags/users",
+            "data_bags",
+            SECRET,
+        ];
+        assert_eq!(managed(stage.path()).unwrap(), expected);
+    }
 }

@@ -1,7 +1,5 @@
 //! The provisioners' section: one type for all of them, of which each knows its part.
 
-use std::path::PathBuf;
-
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Error, Result};
 use schemars::JsonSchema;
@@ -233,14 +231,6 @@ impl Settings {
             .iter()
             .map(|entry| entry.0.as_str())
             .collect()
-    }
-}
-
-/// A configured path of the workstation; `~/` is the home directory.
-pub fn local_path(cx: &Context, text: &str) -> PathBuf {
-    match text.strip_prefix("~/").zip(std::env::home_dir()) {
-        Some((rest, home)) => home.join(rest),
-        None => cx.root.join(text),
     }
 }
 

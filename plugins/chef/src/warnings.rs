@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error};
+use banquet_sdk_tools::tool::local_path;
 
 use crate::config_rb::has_interpolation;
 use crate::cookbooks::{Source, declared_name};
 use crate::flavour::Flavour;
 use crate::install;
-use crate::settings::{Settings, local_path};
+use crate::settings::Settings;
 
 const PROXIES: [&str; 3] = ["http_proxy", "https_proxy", "ftp_proxy"];
 
@@ -88,7 +89,7 @@ fn workstation_proxy(cx: &Context, settings: &Settings) -> Option<Error> {
 
 fn workstation_config(cx: &Context, settings: &Settings) -> Option<PathBuf> {
     if let Some(path) = &settings.config_path {
-        return Some(local_path(cx, path));
+        return Some(local_path(&cx.root, path));
     }
     let directories = cx
         .root

@@ -1,8 +1,8 @@
 //! Applies the manifests.
 
-use banquet_sdk::{Changes, Context, Error, ExitStatus, Result};
-use banquet_sdk_tools::script::CLEAN_DOWNLOAD;
-use banquet_sdk_tools::tool::{self, Guest, Watch};
+use banquet_sdk::{Changes, Error, ExitStatus, Result, async_trait};
+use banquet_sdk_tools::skeleton::{Steps, install_tool, snippets};
+use banquet_sdk_tools::tool::{Guest, Watch, file_name};
 use shell_words::quote;
 
 use crate::log::Log;
@@ -27,48 +27,53 @@ const OLD: [&str; 13] = [
     "fileserver.conf",
 ];
 
-/// Converges; what it changed.
-pub async fn converge(cx: &Context, config: &Config, mut guest: Guest<'_>) -> Result<Changes> {
-    let files = stage::files(cx, config).await?;
-    let facts = config.custom_facts.iter();
-    if !config.install_custom_facts {
-        let facts = facts.filter_map(|(name, value)| Some((name, stage::scalar(value)?)));
-        let facts = facts.map(|(name, value)| (format!("FACTER_{name}"), value));
-        guest.environment.extend(facts);
+#[async_trait]
+impl Steps<Config> for Files {
+    async fn stage(guest: &mut Guest<'_>, config: &Config) -> Result<Self> {
+        if !config.install_custom_facts {
+            let facts = stage::scalar_facts(config);
+            let facts = facts.map(|(name, value)| (format!("FACTER_{name}"), value));
+            guest.environment.extend(facts);
+        }
+        stage::files(guest.cx, config).await
     }
-    if let Some(code) = install::code(config) {
-        let code = format!("{}{CLEAN_DOWNLOAD}\n{code}", tool::PACKAGES);
-        guest.must("install Puppet", &code).await?;
+
+    async fn install(&self, guest: &Guest<'_>, config: &Config) -> Result<()> {
+        install_tool(guest, "Puppet", install::code(config).as_deref()).await?;
+        if config.puppet_apply_command.is_none() {
+            find(guest, config).await?;
+        }
+        Ok(())
     }
-    if config.puppet_apply_command.is_none() {
-        find(&guest, config).await?;
+
+    async fn upload(&self, guest: &Guest<'_>, config: &Config) -> Result<()> {
+        let what = "remove what earlier converges left";
+        guest.must(what, &prepare::clean(config, self)).await?;
+        guest.send(&self.0, &OLD).await?;
+        let code = prepare::code(config, self, guest.root());
+        guest.must("prepare Puppet", &code).await
     }
-    let clean = prepare::clean(config, &files);
-    guest
-        .must("remove what earlier converges left", &clean)
-        .await?;
-    guest.send(&files.stage, &OLD).await?;
-    let code = prepare::code(config, &files, guest.root());
-    guest.must("prepare Puppet", &code).await?;
-    let watch: Watch<'_, Log> = Watch::new(&*cx.output, Log::see);
-    let status = guest
-        .run(&command(config, &files, guest.root()), &watch)
-        .await?;
-    let changes = outcome(config, watch.seen(), status)?;
-    if let Changes::Changed(events) = &changes {
-        cx.note(format!("changes: {}", events.len())).await;
+
+    async fn run(&self, guest: &Guest<'_>, config: &Config) -> Result<Changes> {
+        let (cx, code) = (guest.cx, command(config, self, guest.root()));
+        let watch = Watch::new(&*cx.output, Log::see);
+        let status = guest.run(&code, &watch).await?;
+        let changes = outcome(config, watch.seen(), status)?;
+        if let Changes::Changed(events) = &changes {
+            cx.note(format!("changes: {}", events.len())).await;
+        }
+        if config.remove_puppet_repo {
+            let code = format!(
+                "as_root rm -rf {} {} {} {}/*",
+                quote(guest.root()),
+                quote(config.hiera_data_remote()),
+                quote(&config.hiera_eyaml_key_remote_path),
+                config.puppet_dir()
+            );
+            guest.must("remove what Puppet needed", &code).await?;
+        }
+        Ok(changes)
     }
-    if config.remove_puppet_repo {
-        let code = format!(
-            "as_root rm -rf {} {} {} {}/*",
-            quote(guest.root()),
-            quote(config.hiera_data_remote()),
-            quote(&config.hiera_eyaml_key_remote_path),
-            config.puppet_dir()
-        );
-        guest.must("remove what Puppet needed", &code).await?;
-    }
-    Ok(changes)
 }
 
 /// Fails where there is no Puppet, saying where it was sought.
@@ -102,18 +107,14 @@ fn command(config: &Config, files: &Files, root: &str) -> String {
         Some(command) => command.clone(),
         None => apply(config, files, root),
     };
-    let text = |code: &Option<String>| code.clone().unwrap_or_else(|| ":".into());
-    // In a shell of its own: the transport's code may have a trap as well.
-    format!(
-        "(\nended() {{ code=$?\n{}\nexit $code\n}}\ntrap ended EXIT\n{}\n{apply}\n)",
-        text(&config.custom_post_apply_command),
-        text(&config.custom_pre_apply_command),
-    )
+    let before = config.custom_pre_apply_command.as_deref();
+    let after = config.custom_post_apply_command.as_deref().unwrap_or(":");
+    format!("(\n{}\n)", snippets::with_hooks(before, &apply, after))
 }
 
 fn apply(config: &Config, files: &Files, root: &str) -> String {
     let mut variables = Vec::new();
-    let own = files.facts.then(|| format!("{root}/facter"));
+    let own = files.has("facter").then(|| format!("{root}/facter"));
     let paths: Vec<String> = own.into_iter().chain(config.facterlib.clone()).collect();
     if !paths.is_empty() {
         variables.push(format!("FACTERLIB={}", paths.join(":")));
@@ -134,14 +135,11 @@ fn apply(config: &Config, files: &Files, root: &str) -> String {
         words.push(format!("--environmentpath={}", config.environments()));
     }
     if let Some(enc) = &config.puppet_enc {
-        let name = std::path::Path::new(enc).file_name().unwrap_or_default();
+        let name = file_name(enc.as_ref());
         words.push("--node_terminus=exec".into());
-        words.push(format!(
-            "--external_nodes={root}/enc/{}",
-            name.to_string_lossy()
-        ));
+        words.push(format!("--external_nodes={root}/enc/{name}"));
     }
-    if files.hiera_config {
+    if files.has("hiera.global.yaml") {
         words.push(format!("--hiera_config={root}/hiera.global.yaml"));
     }
     let flags = [

@@ -1,5 +1,6 @@
 //! Puts Puppet on an instance that has none.
 
+use banquet_sdk_tools::skeleton::snippets::{run_installer, update_packages};
 use shell_words::quote;
 
 use crate::settings::Config;
@@ -27,20 +28,15 @@ pub fn code(config: &Config) -> Option<String> {
 }
 
 fn omnibus(config: &Config) -> String {
-    let version = config.puppet_version.as_ref();
-    let version = version.map(|it| format!(" -v {}", quote(&it.0)));
+    let version = config.puppet_version.as_ref().map(|it| it.0.as_str());
+    let script = "/tmp/install_puppet.sh";
+    let install = run_installer(&config.puppet_omnibus_url, script, version);
     // Another Puppet on the PATH does not help if the converge runs that of the collections.
     let program = match config.puppet_apply_command {
         Some(_) => "puppet".into(),
         None => config.program(),
     };
-    format!(
-        "have {0} || {{ fetch {1} /tmp/install_puppet.sh && clean_download /tmp/install_puppet.sh {1} && \
-         as_root sh /tmp/install_puppet.sh{2}; }}",
-        quote(&program),
-        quote(&config.puppet_omnibus_url),
-        version.unwrap_or_default()
-    )
+    format!("have {} || {{ {install}; }}", quote(&program))
 }
 
 /// A package's name with its version, as apt and as rpm have it.
@@ -69,7 +65,7 @@ else
 fi",
         place = quote(&config.puppet_coll_remote_path),
         release = quote(release),
-        update = update(config),
+        update = update_packages(config.update_package_repos),
         yum = quote(&config.puppet_yum_collections_repo),
     )
 }
@@ -110,18 +106,10 @@ else
     {{ packages_install {agent_rpm} || packages_install {rpm}; }}
 fi; }}",
         program = quote(&config.puppet_binary),
-        update = update(config),
+        update = update_packages(config.update_package_repos),
         apt_repo = apt_repo.unwrap_or_default(),
         yum_repo = yum_repo.unwrap_or_default(),
     )
-}
-
-fn update(config: &Config) -> &'static str {
-    if config.update_package_repos {
-        "packages_update"
-    } else {
-        "true"
-    }
 }
 
 /// Gems that Hiera wants.

@@ -1,6 +1,7 @@
 //! Reads what `puppet apply` prints: resources that were changed, errors.
 
 use banquet_sdk::{Changes, Error};
+use banquet_sdk_tools::tool::{exit_error, indent_lines};
 
 /// Lines of errors that go into the kitchen's.
 const ERRORS: usize = 10;
@@ -42,13 +43,7 @@ impl Log {
 
     /// The error of a run that ended with `code`, with Puppet's own lines.
     pub fn error(&self, code: i32) -> Error {
-        let lines: String = self
-            .errors
-            .iter()
-            .map(|line| format!("\n    {line}"))
-            .collect();
-        let mut error = Error::action(format!("puppet apply: exit code {code}{lines}"));
-        error.exit_code = Some(code);
+        let error = exit_error("puppet apply", code, &indent_lines(&self.errors));
         match code {
             2 => error.hint(
                 "Exit code 2: resources were changed. With `puppet_detailed_exitcodes: true` that \

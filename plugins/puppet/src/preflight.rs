@@ -20,25 +20,13 @@ pub fn check(cx: &Context, config: &Config) -> Result<()> {
     Ok(())
 }
 
-/// Fails if the program that resolves the Puppetfile is missing.
-pub fn check_workstation(cx: &Context, config: &Config) -> Result<()> {
-    match stage::downloads(cx, config) {
-        Ok(Some((_, program))) => tool::needs(program, &stage::advice(program)).map(drop),
-        // `check` reports a missing Puppetfile.
-        _ => Ok(()),
-    }
-}
-
 /// Settings that do not have the effect that they have in kitchen-puppet.
 pub fn warnings(config: &Config) -> Vec<Error> {
     let mut warnings = Vec::new();
     if config.puppet_environment.is_none() {
-        warnings.extend(environment_files(config).map(|(key, _)| {
-            Error::config(
-                format!("/{key}"),
-                "the file is not used without `puppet_environment`",
-            )
-        }));
+        let message = "the file is not used without `puppet_environment`";
+        let keys = environment_files(config).map(|(key, _)| format!("/{key}"));
+        warnings.extend(keys.map(|key| Error::config(key, message)));
     }
     for (name, value) in &config.custom_facts {
         let expands = value.as_str().is_some_and(|it| it.contains(['$', '`']));

@@ -15,7 +15,7 @@ pub fn clean(config: &Config, files: &Files) -> String {
         format!("{directory}/hiera.yaml"),
         format!("{directory}/fileserver.conf"),
     ];
-    if files.specs {
+    if files.has("spec") {
         old.push(config.spec_files_remote_path.clone());
     }
     if let Some(environment) = &config.puppet_environment {
@@ -29,42 +29,29 @@ pub fn clean(config: &Config, files: &Files) -> String {
 pub fn code(config: &Config, files: &Files, root: &str) -> String {
     let directory = config.puppet_dir();
     let mut lines = vec![format!("as_root mkdir -p {directory}")];
-    lines.extend(facts(config, root));
+    lines.push(facts(config, root));
     lines.extend(git(config));
     let below = |name: &str| quote(&format!("{root}/{name}")).into_owned();
-    for (there, name) in [
-        (files.puppet_config, "puppet.conf"),
-        (files.fileserver_config, "fileserver.conf"),
-    ] {
-        if there {
+    for name in ["puppet.conf", "fileserver.conf"] {
+        if files.has(name) {
             lines.push(format!("as_root cp {} {directory}/", below(name)));
         }
     }
-    for (there, name, to) in [
-        (files.hiera_data, "hiera", config.hiera_data_remote()),
-        (
-            files.hiera_keys,
-            "hiera_keys",
-            &config.hiera_eyaml_key_remote_path,
-        ),
-        (files.specs, "spec", &config.spec_files_remote_path),
+    for (name, to) in [
+        ("hiera", config.hiera_data_remote()),
+        ("hiera_keys", &config.hiera_eyaml_key_remote_path),
+        ("spec", &config.spec_files_remote_path),
     ] {
-        if there {
-            let to = quote(to);
-            lines.push(format!("as_root mkdir -p {to}"));
-            lines.push(format!("as_root cp -r {}/. {to}/", below(name)));
+        if files.has(name) {
+            lines.push(format!("as_root mkdir -p {}", quote(to)));
+            lines.push(copy_content(&format!("{root}/{name}"), to));
         }
     }
     lines.extend(gpg(config, root));
     if let Some(environment) = &config.puppet_environment {
         let link = quote(&format!("{directory}/{environment}")).into_owned();
         lines.push(format!("as_root ln -sfn {} {link}", quote(root)));
-        lines.extend(environment_links(
-            config,
-            environment,
-            files.environment,
-            root,
-        ));
+        lines.extend(environment_links(config, environment, files, root));
     }
     if config.puppet_enc.is_some() {
         lines.push(format!("chmod 755 {}/*", below("enc")));
@@ -72,21 +59,15 @@ pub fn code(config: &Config, files: &Files, root: &str) -> String {
     lines.join(" &&\n")
 }
 
-/// Facter's own directories of external facts.
-fn facts(config: &Config, root: &str) -> Vec<String> {
-    let (prefix, mut places) = if config.puppet_no_sudo {
-        ("", vec!["~/.facter/facts.d"])
-    } else {
-        ("as_root ", vec!["/etc/facter/facts.d"])
+/// Copies the external facts to the directory in which Facter looks for them.
+fn facts(config: &Config, root: &str) -> String {
+    let (prefix, place) = match (config.puppet_no_sudo, config.require_puppet_collections) {
+        (true, _) => ("", "~/.facter/facts.d"),
+        (false, true) => ("as_root ", "/etc/puppetlabs/facter/facts.d"),
+        (false, false) => ("as_root ", "/etc/facter/facts.d"),
     };
-    if config.require_puppet_collections && !config.puppet_no_sudo {
-        places = vec!["/etc/puppetlabs/facter/facts.d"];
-    }
     let from = quote(&format!("{root}/facts/kitchen.json")).into_owned();
-    let copy = |place: &&str| {
-        format!("{prefix}mkdir -p {place} && {prefix}cp {from} {place}/kitchen.json")
-    };
-    places.iter().map(copy).collect()
+    format!("{prefix}mkdir -p {place} && {prefix}cp {from} {place}/kitchen.json")
 }
 
 fn git(config: &Config) -> Vec<String> {
@@ -96,16 +77,11 @@ fn git(config: &Config) -> Vec<String> {
         lines.push(format!("as_root git clone -q {} /etc/puppet", quote(url)));
     }
     if let Some(number) = &config.puppet_git_pr {
-        let fetch = format!("pull/{0}/head:pr_{0}", number.0);
-        lines.push(format!(
-            "as_root git -C /etc/puppet fetch -qf origin {}",
-            quote(&fetch)
-        ));
+        let git = "as_root git -C /etc/puppet";
         let branch = format!("pr_{}", number.0);
-        lines.push(format!(
-            "as_root git -C /etc/puppet checkout -q {}",
-            quote(&branch)
-        ));
+        let fetch = format!("pull/{}/head:{branch}", number.0);
+        lines.push(format!("{git} fetch -qf origin {}", quote(&fetch)));
+        lines.push(format!("{git} checkout -q {}", quote(&branch)));
     }
     lines
 }
@@ -130,12 +106,7 @@ fn gpg(config: &Config, root: &str) -> Vec<String> {
 }
 
 /// The environment's own directory, which Puppet 4 and later want.
-fn environment_links(
-    config: &Config,
-    environment: &str,
-    configured: bool,
-    root: &str,
-) -> Vec<String> {
+fn environment_links(config: &Config, environment: &str, files: &Files, root: &str) -> Vec<String> {
     let place = format!("{}/{environment}", config.environments());
     let mut lines = vec![format!("as_root mkdir -p {}", quote(&place))];
     for (name, to) in [
@@ -154,13 +125,12 @@ fn environment_links(
             quote(&from)
         ));
     }
-    if configured {
-        let from = format!("{root}/environment");
-        lines.push(format!(
-            "as_root cp -r {}/. {}/",
-            quote(&from),
-            quote(&place)
-        ));
+    if files.has("environment") {
+        lines.push(copy_content(&format!("{root}/environment"), &place));
     }
     lines
+}
+
+fn copy_content(from: &str, to: &str) -> String {
+    format!("as_root cp -r {}/. {}/", quote(from), quote(to))
 }

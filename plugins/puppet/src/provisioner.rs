@@ -1,13 +1,15 @@
 //! The provisioner `puppet_apply`.
 
 use banquet_sdk::{
-    Alternative, Connection, Context, Converged, Error, Finding, LocalPath, PluginInfo,
-    Provisioner, Result, State, async_trait,
+    Alternative, Changes, Context, Error, LocalPath, PluginInfo, Result, async_trait,
 };
-use banquet_sdk_tools::tool::{self, Base, Guest};
+use banquet_sdk_tools::impl_provisioner;
+use banquet_sdk_tools::skeleton::{ToolProvisioner, run_steps};
+use banquet_sdk_tools::tool::{Base, Guest};
 
+use crate::preflight;
 use crate::settings::{Config, WithoutEffect};
-use crate::{apply, preflight, stage};
+use crate::stage::{self, Files};
 
 /// Applies manifests on the instance.
 #[derive(Clone, Copy, Debug, Default)]
@@ -25,9 +27,13 @@ const PATHS: [&str; 7] = [
     "/spec_files_path",
 ];
 
+impl_provisioner!(Puppet);
+
 #[async_trait]
-impl Provisioner for Puppet {
-    fn info(&self) -> PluginInfo {
+impl ToolProvisioner for Puppet {
+    type Config = Config;
+
+    fn describe(&self) -> PluginInfo {
         PluginInfo::of::<Config>("puppet_apply", "Puppet manifests, without a server")
             .with::<Base>()
             .paths(Base::paths())
@@ -36,23 +42,15 @@ impl Provisioner for Puppet {
             .paths(PATHS.map(LocalPath::any))
     }
 
-    fn check(&self, cx: &Context) -> Result<()> {
-        preflight::check(cx, &cx.config()?)
+    fn check_settings(&self, cx: &Context, config: &Config) -> Result<()> {
+        preflight::check(cx, config)
     }
 
-    fn warnings(&self, cx: &Context) -> Vec<Error> {
-        // `check` reports invalid settings.
-        cx.config()
-            .map(|config| preflight::warnings(&config))
-            .unwrap_or_default()
+    fn ignored_settings(&self, _: &Context, config: &Config) -> Vec<Error> {
+        preflight::warnings(config)
     }
 
-    fn check_workstation(&self, cx: &Context) -> Result<()> {
-        cx.config()
-            .map_or(Ok(()), |config| preflight::check_workstation(cx, &config))
-    }
-
-    fn reports_changes(&self, cx: &Context) -> Result<()> {
+    fn check_change_report(&self, cx: &Context) -> Result<()> {
         let config: Config = cx.config()?;
         let key = match (config.puppet_apply_command.is_some(), config.puppet_noop) {
             (true, _) => "puppet_apply_command",
@@ -63,28 +61,12 @@ impl Provisioner for Puppet {
         Err(Error::config(format!("/{key}"), message))
     }
 
-    /// The tool can include any file.
-    fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
-        Ok(Some(vec![cx.root.clone()]))
+    fn programs(&self, cx: &Context, config: &Config) -> Result<Vec<(String, String)>> {
+        let program = stage::downloads(cx, config)?.map(|(_, it)| (it.into(), stage::advice(it)));
+        Ok(Vec::from_iter(program))
     }
 
-    async fn converge(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<Converged> {
-        let (config, base): (Config, Base) = (cx.config()?, cx.config()?);
-        let instance = Guest::new(cx, connection, &base);
-        let work = apply::converge(cx, &config, instance.clone());
-        instance.converge(work).await
-    }
-
-    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let config: Config = cx.config()?;
-        Ok(match stage::downloads(cx, &config)? {
-            Some((_, program)) => tool::doctor(program, &stage::advice(program)),
-            None => Vec::new(),
-        })
+    async fn apply(&self, guest: Guest<'_>, config: &Config) -> Result<Changes> {
+        run_steps::<Files, _>(guest, config).await
     }
 }

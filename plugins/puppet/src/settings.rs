@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 
 /// Settings of the provisioner.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
-#[serde(default)]
+#[serde(default = "defaults")]
 pub struct Config {
     /// Directory with manifests; default: `manifests` of the suite's tests, of all tests or beside
     /// the configuration.
@@ -22,12 +22,10 @@ pub struct Config {
     /// `metadata.json` that makes the project a module; default: the one that is looked up.
     pub metadata_json_path: Option<String>,
     /// Names of files and directories at the top of each module that are not copied.
-    #[serde(default = "specs")]
     pub ignored_paths_from_root: List<String>,
     /// File that names modules to download; default: `Puppetfile`, looked up.
     pub puppetfile_path: Option<String>,
     /// Whether librarian-puppet downloads the modules on the workstation.
-    #[serde(default = "yes")]
     pub resolve_with_librarian_puppet: bool,
     /// Whether r10k downloads the modules on the workstation, if librarian-puppet does not.
     pub resolve_with_r10k: bool,
@@ -51,7 +49,6 @@ pub struct Config {
     /// Directory with keys for hiera-eyaml; default: `hiera_keys`, looked up.
     pub hiera_eyaml_key_path: Option<String>,
     /// Directory of the instance for these keys.
-    #[serde(default = "eyaml_keys")]
     pub hiera_eyaml_key_remote_path: String,
     /// Whether hiera-eyaml-gpg is installed and its files copied.
     pub hiera_eyaml_gpg: bool,
@@ -62,7 +59,6 @@ pub struct Config {
     /// The public keys for hiera-eyaml-gpg, a file below `root_path`.
     pub hiera_eyaml_gpg_pubring: Option<Value>,
     /// Directory of the instance for these keys.
-    #[serde(default = "gpg_home")]
     pub hiera_eyaml_gpg_remote_path: String,
     /// Whether the gem deep_merge is installed.
     pub hiera_deep_merge: bool,
@@ -79,13 +75,10 @@ pub struct Config {
     /// Hiera configuration of `puppet_environment`; default: `hiera.yaml`, looked up.
     pub puppet_environment_hiera_config_path: Option<String>,
     /// Name of the environment's directory of modules on the instance.
-    #[serde(default = "modules")]
     pub puppet_environment_remote_modules_path: String,
     /// Name of the environment's directory of manifests on the instance.
-    #[serde(default = "manifests")]
     pub puppet_environment_remote_manifests_path: String,
     /// Name of the environment's directory of Hiera data on the instance.
-    #[serde(default = "hieradata")]
     pub puppet_environment_remote_hieradata_path: String,
     /// Directory of environments on the instance; default: `/etc/puppetlabs/code/environments`.
     pub puppet_environmentpath_remote_path: Option<String>,
@@ -121,22 +114,16 @@ pub struct Config {
     /// Whether Puppet runs as the connection's user.
     pub puppet_no_sudo: bool,
     /// The program, if Puppet is not one of the collections.
-    #[serde(default = "program")]
     pub puppet_binary: String,
     /// Whether Puppet is, or is installed as, one of Puppet's collections.
-    #[serde(default = "yes")]
     pub require_puppet_collections: bool,
     /// Directory of collections on the instance. If it exists, nothing is installed.
-    #[serde(default = "collections")]
     pub puppet_coll_remote_path: String,
     /// Package with the repository of collections for Debian's family.
-    #[serde(default = "apt_collections")]
     pub puppet_apt_collections_repo: String,
     /// Package with the repository of collections for Red Hat's family.
-    #[serde(default = "yum_collections")]
     pub puppet_yum_collections_repo: String,
     /// Whether a missing Puppet is installed from packages.
-    #[serde(default = "yes")]
     pub require_puppet_repo: bool,
     /// Package with a repository for Debian's family; default: the distribution's own packages.
     pub puppet_apt_repo: Option<String>,
@@ -145,7 +132,6 @@ pub struct Config {
     /// Whether Puppet is installed by a script.
     pub require_puppet_omnibus: bool,
     /// Address of the script that installs Puppet.
-    #[serde(default = "omnibus")]
     pub puppet_omnibus_url: String,
     /// Version to install; default: the latest.
     pub puppet_version: Option<Text>,
@@ -154,12 +140,10 @@ pub struct Config {
     /// Whether `hiera_package` is installed.
     pub install_hiera: bool,
     /// Package of Hiera.
-    #[serde(default = "hiera_package")]
     pub hiera_package: String,
     /// Version of `hiera_package`; default: the latest.
     pub hiera_version: Option<Text>,
     /// Whether the lists of packages are read anew before an installation.
-    #[serde(default = "yes")]
     pub update_package_repos: bool,
     /// Code to run before the installation.
     pub custom_pre_install_command: Option<String>,
@@ -176,12 +160,35 @@ pub struct Config {
     /// Directory of specs to copy to the instance; default: `spec`, looked up.
     pub spec_files_path: Option<String>,
     /// Directory of the instance for the specs.
-    #[serde(default = "spec_place")]
     pub spec_files_remote_path: String,
     /// Whether `fixtures` of the specs stay on the workstation.
     pub ignore_spec_fixtures: bool,
     /// Whether everything is removed from the instance after the converge.
     pub remove_puppet_repo: bool,
+}
+
+/// The values of keys that the file leaves out.
+fn defaults() -> Config {
+    Config {
+        ignored_paths_from_root: List(vec!["spec".into()]),
+        resolve_with_librarian_puppet: true,
+        hiera_eyaml_key_remote_path: "/etc/puppet/secure/keys".into(),
+        hiera_eyaml_gpg_remote_path: "/home/vagrant/.gnupg".into(),
+        puppet_environment_remote_modules_path: "modules".into(),
+        puppet_environment_remote_manifests_path: "manifests".into(),
+        puppet_environment_remote_hieradata_path: "hieradata".into(),
+        puppet_binary: "puppet".into(),
+        require_puppet_collections: true,
+        puppet_coll_remote_path: "/opt/puppetlabs".into(),
+        puppet_apt_collections_repo: "http://apt.puppetlabs.com/puppet5-release-wheezy.deb".into(),
+        puppet_yum_collections_repo: "https://yum.puppetlabs.com/puppet5/puppet5-release-el-6.noarch.rpm".into(),
+        require_puppet_repo: true,
+        puppet_omnibus_url: "https://raw.githubusercontent.com/petems/puppet-install-shell/master/install_puppet_6_agent.sh".into(),
+        hiera_package: "hiera-puppet".into(),
+        update_package_repos: true,
+        spec_files_remote_path: "/etc/puppet/spec".into(),
+        ..Config::default()
+    }
 }
 
 /// Keys without effect here: nothing is installed for verifiers, platforms are detected on the instance.
@@ -244,61 +251,4 @@ impl Config {
             None => "/etc/puppetlabs/code/environments",
         }
     }
-}
-
-fn yes() -> bool {
-    true
-}
-
-fn specs() -> List<String> {
-    List(vec!["spec".into()])
-}
-
-fn eyaml_keys() -> String {
-    "/etc/puppet/secure/keys".into()
-}
-
-fn gpg_home() -> String {
-    "/home/vagrant/.gnupg".into()
-}
-
-fn modules() -> String {
-    "modules".into()
-}
-
-fn manifests() -> String {
-    "manifests".into()
-}
-
-fn hieradata() -> String {
-    "hieradata".into()
-}
-
-fn program() -> String {
-    "puppet".into()
-}
-
-fn collections() -> String {
-    "/opt/puppetlabs".into()
-}
-
-fn apt_collections() -> String {
-    "http://apt.puppetlabs.com/puppet5-release-wheezy.deb".into()
-}
-
-fn yum_collections() -> String {
-    "https://yum.puppetlabs.com/puppet5/puppet5-release-el-6.noarch.rpm".into()
-}
-
-fn omnibus() -> String {
-    "https://raw.githubusercontent.com/petems/puppet-install-shell/master/install_puppet_6_agent.sh"
-        .into()
-}
-
-fn hiera_package() -> String {
-    "hiera-puppet".into()
-}
-
-fn spec_place() -> String {
-    "/etc/puppet/spec".into()
 }

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Stdin};
-use banquet_sdk_tools::ruby;
-use banquet_sdk_tools::tool::{self, Stage};
-use banquet_sdk_tools::{process, script};
-use serde_json::{Map, Value, json};
+use banquet_sdk_tools::skeleton::peer_facts;
+use banquet_sdk_tools::tool::{self, Stage, file_name, list_directory};
+use banquet_sdk_tools::{process, ruby, script};
+use serde_json::Value;
 use shell_words::quote;
 
 use crate::settings::Config;
@@ -18,55 +18,55 @@ const TOOL: &str = "puppet";
 const LIBRARIAN: &str = "librarian-puppet";
 const R10K: &str = "r10k";
 
-/// Files for the instance, and which of those that may be missing are there.
+/// The files for the instance.
 #[derive(Debug)]
-pub struct Files {
-    /// All of them.
-    pub stage: Stage,
-    pub hiera_config: bool,
-    pub hiera_data: bool,
-    pub hiera_keys: bool,
-    pub puppet_config: bool,
-    pub fileserver_config: bool,
-    pub environment: bool,
-    pub facts: bool,
-    pub specs: bool,
+pub struct Files(pub Stage);
+
+impl Files {
+    /// Whether the optional file or directory `name` is among them.
+    pub fn has(&self, name: &str) -> bool {
+        self.0.path().join(name).exists()
+    }
 }
 
 /// Everything that the keys name or that is found.
 pub async fn files(cx: &Context, config: &Config) -> Result<Files> {
     // The tools copy modules whole, and the project often is one.
-    let stage = Stage::outside(&cx.kitchen_dir)?;
-    manifests(cx, config, &stage)?;
-    modules(cx, config, &stage).await?;
-    let hiera_data = hiera(cx, config, &stage).await?;
-    let file = |key: &str, configured: &Option<String>, names: &[&str], to: &str| {
-        let found = find(cx, key, configured.as_deref(), names)?;
-        match found {
-            Some(path) => stage.copy(&path, to, &|_| true).map(|()| true),
-            None => Ok(false),
-        }
+    let files = Files(Stage::outside(&cx.kitchen_dir)?);
+    let stage = &files.0;
+    match manifest(cx, config)? {
+        Some(path) => stage.copy(&path, "manifests", &|_| true)?,
+        None => stage.directory("manifests")?,
+    }
+    modules(cx, config, stage).await?;
+    let directory = |key, configured, name| async move {
+        let found = tool::optional_directory(cx, TOOL, key, Option::as_deref(configured), name);
+        copy_if_found(stage, found.await, name)
     };
-    let key = "hiera_config_path";
-    let names = ["hiera.global.yaml", "hiera.yaml"];
-    let hiera_config = file(key, &config.hiera_config_path, &names, "hiera.global.yaml")?;
+    let file = |key: &str, configured: &Option<String>, names: &[&str], to: &str| {
+        copy_if_found(stage, find(cx, key, configured.as_deref(), names)?, to)
+    };
+    directory("hiera_data_path", &config.hiera_data_path, "hiera").await?;
+    for (name, data) in config.hiera_writer_files.0.iter().flatten() {
+        // JSON is YAML.
+        stage.write(format!("hiera/{name}"), format!("{data:#}\n"))?;
+    }
+    let (key, names) = ("hiera_config_path", ["hiera.global.yaml", "hiera.yaml"]);
+    file(key, &config.hiera_config_path, &names, names[0])?;
     let (key, name) = ("puppet_config_path", "puppet.conf");
-    let puppet_config = file(key, &config.puppet_config_path, &[name], name)?;
+    file(key, &config.puppet_config_path, &[name], name)?;
     let (key, name) = ("fileserver_config_path", "fileserver.conf");
-    let fileserver_config = file(key, &config.fileserver_config_path, &[name], name)?;
-    let key = "files_path";
-    let configured = config.files_path.as_deref();
-    directory(cx, &stage, key, configured, "files", "files").await?;
-    let mut environment = false;
+    file(key, &config.fileserver_config_path, &[name], name)?;
+    directory("files_path", &config.files_path, "files").await?;
     if config.puppet_environment.is_some() {
         let (key, name) = ("puppet_environment_config_path", "environment.conf");
         let to = "environment/environment.conf";
-        environment = file(key, &config.puppet_environment_config_path, &[name], to)?;
+        file(key, &config.puppet_environment_config_path, &[name], to)?;
+    }
+    if files.has("environment") {
         let key = "puppet_environment_hiera_config_path";
         let path = &config.puppet_environment_hiera_config_path;
-        if environment {
-            file(key, path, &["hiera.yaml"], "environment/hiera.yaml")?;
-        }
+        file(key, path, &["hiera.yaml"], "environment/hiera.yaml")?;
     }
     if let Some(enc) = &config.puppet_enc {
         let enc = tool::required(cx, "puppet_enc", enc)?;
@@ -74,23 +74,13 @@ pub async fn files(cx: &Context, config: &Config) -> Result<Files> {
         stage.copy(&enc, &name, &|_| true)?;
         script::clean_copy(&enc, &stage.path().join(name))?;
     }
-    let facts = facts(cx, config, &stage)?;
-    let specs = specs(cx, config, &stage)?;
-    let keys = config.hiera_eyaml_key_path.as_deref();
-    let key = "hiera_eyaml_key_path";
-    let hiera_keys =
-        config.hiera_eyaml && directory(cx, &stage, key, keys, "hiera_keys", "hiera_keys").await?;
-    Ok(Files {
-        stage,
-        hiera_config,
-        hiera_data,
-        hiera_keys,
-        puppet_config,
-        fileserver_config,
-        environment,
-        facts,
-        specs,
-    })
+    facts(cx, config, stage)?;
+    specs(cx, config, stage)?;
+    if config.hiera_eyaml {
+        let keys = &config.hiera_eyaml_key_path;
+        directory("hiera_eyaml_key_path", keys, "hiera_keys").await?;
+    }
+    Ok(files)
 }
 
 /// A file that is configured, which must be there, or the first of these names that is found.
@@ -108,18 +98,8 @@ fn find(
     }
 }
 
-async fn directory(
-    cx: &Context,
-    stage: &Stage,
-    key: &str,
-    configured: Option<&str>,
-    name: &str,
-    to: &str,
-) -> Result<bool> {
-    match tool::optional_directory(cx, TOOL, key, configured, name).await {
-        Some(path) => stage.copy(&path, to, &|_| true).map(|()| true),
-        None => Ok(false),
-    }
+fn copy_if_found(stage: &Stage, from: Option<PathBuf>, to: &str) -> Result<()> {
+    from.map_or(Ok(()), |from| stage.copy(&from, to, &|_| true))
 }
 
 /// The directory with the manifest, which must be in it; none where a command of the user's needs
@@ -145,13 +125,6 @@ pub fn manifest(cx: &Context, config: &Config) -> Result<Option<PathBuf>> {
     Err(Error::missing("/manifest", message))
 }
 
-fn manifests(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
-    match manifest(cx, config)? {
-        Some(path) => stage.copy(&path, "manifests", &|_| true),
-        None => stage.directory("manifests"),
-    }
-}
-
 /// The project if it is a module, then the modules of `modules_path`; the first of a name wins.
 /// All of them replace downloaded modules of the same name.
 async fn modules(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
@@ -171,7 +144,7 @@ async fn modules(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
                 .await;
             continue;
         }
-        for module in entries(&path)? {
+        for module in list_directory(&path)? {
             let name = file_name(&module);
             if module.is_dir() && !name.starts_with('.') {
                 local.entry(name).or_insert(module);
@@ -192,7 +165,7 @@ fn copy_module(config: &Config, from: &Path, to: &str, stage: &Stage) -> Result<
     }
     stage.directory(to)?;
     let ignored = &config.ignored_paths_from_root.0;
-    for entry in entries(from)? {
+    for entry in list_directory(from)? {
         let name = file_name(&entry);
         let excluded = name.starts_with('.')
             || ["modules", "pkg"].contains(&name.as_str())
@@ -215,9 +188,7 @@ pub fn own_module(cx: &Context, config: &Config) -> Result<Option<(String, PathB
         let message = format!("the name of the module in {}: {error}", path.display());
         Error::config(format!("/{key}"), message)
     };
-    let text = std::fs::read(&path).map_err(|error| failed(error.to_string()))?;
-    let metadata: Value =
-        serde_json::from_slice(&text).map_err(|error| failed(error.to_string()))?;
+    let metadata: Value = tool::read_json(&path).map_err(failed)?;
     let name = metadata["name"]
         .as_str()
         .ok_or_else(|| failed("there is none".into()))?;
@@ -258,7 +229,7 @@ async fn download(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
         command.env("SSL_CERT_FILE", cx.root.join(file));
     }
     cx.note(format!("{program}: modules of {file}")).await;
-    let watch: tool::Watch<'_, tool::Tail> = tool::Watch::new(&*cx.output, tool::Tail::see);
+    let watch = tool::Watch::new(&*cx.output, tool::Tail::see);
     let status = process::run(command, &Stdin::Empty, &watch).await?;
     if status.success() {
         return Ok(());
@@ -291,27 +262,9 @@ pub fn advice(program: &str) -> String {
     )
 }
 
-async fn hiera(cx: &Context, config: &Config, stage: &Stage) -> Result<bool> {
-    let configured = config.hiera_data_path.as_deref();
-    let found = directory(cx, stage, "hiera_data_path", configured, "hiera", "hiera").await?;
-    for file in &config.hiera_writer_files.0 {
-        for (name, data) in file {
-            // JSON is YAML.
-            stage.write(format!("hiera/{name}"), format!("{data:#}\n"))?;
-        }
-    }
-    Ok(found || !config.hiera_writer_files.0.is_empty())
-}
-
 /// Facts for Facter as Ruby, and the peers and what cannot be a variable as JSON.
-fn facts(cx: &Context, config: &Config, stage: &Stage) -> Result<bool> {
-    let mut external = Map::new();
-    if !cx.peers.0.is_empty() {
-        let peers = Value::Object(cx.peers.by_suite());
-        external.insert("kitchen_peers".into(), peers);
-        external.insert("kitchen_suite".into(), json!(cx.identity.suite));
-        external.insert("kitchen_instance".into(), json!(cx.identity.instance));
-    }
+fn facts(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
+    let mut external = peer_facts(cx);
     let structured = config.custom_facts.iter();
     let structured = structured.filter(|(_, value)| value.is_object() || value.is_array());
     external.extend(structured.map(|(name, value)| (name.clone(), value.clone())));
@@ -323,56 +276,35 @@ fn facts(cx: &Context, config: &Config, stage: &Stage) -> Result<bool> {
         let file = tool::required(cx, "facter_file", file)?;
         stage.copy(&file, format!("facter/{}", file_name(&file)), &|_| true)?;
     }
-    let install = config.install_custom_facts && !config.custom_facts.is_empty();
-    if install {
-        let code: String = config
-            .custom_facts
-            .iter()
-            .filter_map(|(name, value)| Some((name, scalar(value)?)))
-            .map(|(name, value)| {
-                let (name, value) = (ruby::quote(name), ruby::quote(&value));
-                format!("Facter.add({name}) {{ setcode {{ {value} }} }}\n")
-            })
-            .collect();
+    if config.install_custom_facts && !config.custom_facts.is_empty() {
+        let define = |(name, value): (&String, String)| {
+            let (name, value) = (ruby::quote(name), ruby::quote(&value));
+            format!("Facter.add({name}) {{ setcode {{ {value} }} }}\n")
+        };
+        let code: String = scalar_facts(config).map(define).collect();
         stage.write("facter/kitchen.rb", code)?;
     }
-    Ok(install || config.facter_file.is_some())
+    Ok(())
 }
 
-/// A fact that a variable can carry.
-pub fn scalar(value: &Value) -> Option<String> {
-    match value {
-        Value::Null => Some(String::new()),
-        Value::String(text) => Some(text.clone()),
-        Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
+/// The `custom_facts` that a variable can carry, as text.
+pub fn scalar_facts(config: &Config) -> impl Iterator<Item = (&String, String)> {
+    let facts = config.custom_facts.iter();
+    facts.filter_map(|(name, value)| match value {
+        Value::Null => Some((name, String::new())),
+        Value::String(text) => Some((name, text.clone())),
+        Value::Bool(_) | Value::Number(_) => Some((name, value.to_string())),
         Value::Array(_) | Value::Object(_) => None,
-    }
+    })
 }
 
-fn specs(cx: &Context, config: &Config, stage: &Stage) -> Result<bool> {
+fn specs(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     let from = match &config.spec_files_path {
         Some(configured) => Some(tool::required(cx, "spec_files_path", configured)?),
         None => tool::lookup(cx, Some(TOOL), "spec", Path::is_dir),
     };
-    let Some(from) = from else {
-        return Ok(false);
-    };
     let keep = |path: &Path| !config.ignore_spec_fixtures || file_name(path) != "fixtures";
-    stage.copy(&from, "spec", &keep).map(|()| true)
-}
-
-fn entries(directory: &Path) -> Result<Vec<PathBuf>> {
-    let mut paths = Vec::new();
-    for entry in std::fs::read_dir(directory)? {
-        paths.push(entry?.path());
-    }
-    paths.sort();
-    Ok(paths)
-}
-
-fn file_name(path: &Path) -> String {
-    let name = path.file_name().unwrap_or_default();
-    name.to_string_lossy().into_owned()
+    from.map_or(Ok(()), |from| stage.copy(&from, "spec", &keep))
 }
 
 #[cfg(test)]
@@ -381,6 +313,7 @@ mod tests {
 
     use banquet_sdk::{Identity, Section};
     use banquet_sdk_testing::members;
+    use serde_json::json;
 
     use super::*;
 
@@ -392,7 +325,7 @@ mod tests {
         std::fs::write(root.path().join("local"), "").unwrap();
         copy_module(&Config::default(), root.path(), "modules/web", &stage).unwrap();
         let module = stage.path().join("modules/web");
-        assert_eq!(entries(&module).unwrap(), [module.join("local")]);
+        assert_eq!(list_directory(&module).unwrap(), [module.join("local")]);
     }
 
     #[test]

@@ -15,15 +15,11 @@ pub fn code(config: &Config, root: &str) -> String {
     if config.vendor_repo.0.iter().any(|it| it.kind != "spm") {
         lines.push("packages_update".into());
     }
-    let fetched = config.dependencies.0.iter().filter(|it| it.repo.is_some());
+    let fetched = Vec::from_iter(config.dependencies.0.iter().filter(|it| it.repo.is_some()));
     let states = quote(&format!("{root}/{}", below(&config.salt_file_root))).into_owned();
     let etc = quote(&format!("{root}/{}", below(&config.salt_config))).into_owned();
-    let mut linked = false;
-    for dependency in fetched {
-        linked = true;
-        lines.push(fetch(dependency, &etc));
-    }
-    if linked {
+    lines.extend(fetched.iter().map(|it| fetch(it, &etc)));
+    if !fetched.is_empty() {
         // A formula of git holds its states below its own name, a package right there. Where the
         // project has states of this name too, both are there, and the project's files win.
         lines.push(format!(

@@ -1,11 +1,9 @@
 //! Salt's answer to a highstate: what each state did.
 
 use banquet_sdk::{Changes, Context, Error, Line, Result, Stream};
+use banquet_sdk_tools::tool::shorten_line;
 use serde::Deserialize;
 use serde_json::{Map, Value};
-
-/// Longest text of a state that goes into an error, in characters.
-const LONGEST: usize = 1500;
 
 /// One state's outcome.
 #[derive(Debug, Default, Deserialize)]
@@ -153,7 +151,7 @@ impl Highstate {
             format!("{}{place}: {}", outcome.title(), text(&outcome.comment))
         });
         for line in refused.chain(failed) {
-            let line = cut(&line).replace('\n', "\n    ");
+            let line = shorten_line(&line).replace('\n', "\n    ");
             message.push_str(&format!("\n    {line}"));
         }
         let mut error = Error::action(message);
@@ -176,13 +174,6 @@ fn lines_of(value: &Value, lines: &mut Vec<String>) {
         other => text(other),
     };
     lines.extend(text.lines().map(|line| format!("         {line}")));
-}
-
-fn cut(text: &str) -> String {
-    match text.char_indices().nth(LONGEST) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
 }
 
 #[cfg(test)]

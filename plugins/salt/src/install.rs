@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::script::clean_copy;
-use banquet_sdk_tools::tool::Stage;
+use banquet_sdk_tools::tool::{Stage, file_name};
 use shell_words::quote;
 
 use crate::settings::Config;
@@ -94,10 +94,7 @@ fn bootstrap(config: &Config, root: &str) -> String {
 
 fn pip(cx: &Context, config: &Config, root: &str) -> String {
     let what = match (local(cx, &config.pip_pkg), config.salt_version.0.as_str()) {
-        (Some(file), _) => {
-            let name = file.file_name().unwrap_or_default().to_string_lossy();
-            format!("{root}/pip/{name}")
-        }
+        (Some(file), _) => format!("{root}/pip/{}", file_name(&file)),
         (None, "latest") => config.pip_pkg.replace("==%s", ""),
         (None, version) => config.pip_pkg.replace("%s", version),
     };

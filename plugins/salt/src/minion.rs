@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::skeleton::peer_facts;
 use banquet_sdk_tools::tool::{self, Stage};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::settings::Config;
 
@@ -28,11 +29,9 @@ pub fn stage(cx: &Context, config: &Config, stage: &Stage, root: &str) -> Result
     let files = &config.salt_minion_config_dropin_files.0;
     for (index, file) in files.iter().enumerate() {
         let path = tool::required(cx, "salt_minion_config_dropin_files", file)?;
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
         let number = (99 + index).saturating_sub(files.len());
-        stage.copy(&path, dropins.join(format!("{number:02}-{name}")), &|_| {
-            true
-        })?;
+        let name = format!("{number:02}-{}", tool::file_name(&path));
+        stage.copy(&path, dropins.join(name), &|_| true)?;
     }
     let grains = Path::new(&below(&config.salt_config)).join("grains");
     stage.write(grains, yaml(&self::grains(cx, config)))
@@ -69,13 +68,7 @@ fn own(config: &Config, root: &str) -> Value {
 
 /// The grains of the configuration, and what is known of the cluster.
 fn grains(cx: &Context, config: &Config) -> Value {
-    let mut grains = Map::new();
-    if !cx.peers.0.is_empty() {
-        let peers = Value::Object(cx.peers.by_suite());
-        grains.insert("kitchen_peers".into(), peers);
-        grains.insert("kitchen_suite".into(), json!(cx.identity.suite));
-        grains.insert("kitchen_instance".into(), json!(cx.identity.instance));
-    }
+    let mut grains = peer_facts(cx);
     grains.extend(config.grains.clone().unwrap_or_default());
     Value::Object(grains)
 }

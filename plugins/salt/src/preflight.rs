@@ -1,7 +1,6 @@
 //! Finds what a converge would refuse or ignore, for `validate` and `plan`.
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::tool;
 
 use crate::settings::Config;
 use crate::{install, minion, states};
@@ -18,21 +17,6 @@ pub fn check(cx: &Context, config: &Config) -> Result<()> {
         }
     }
     states::check(cx, config)
-}
-
-/// The programs that a converge runs on the workstation.
-pub fn programs(config: &Config) -> impl Iterator<Item = &'static str> {
-    let programs = [
-        states::remote(config).map(|_| "git"),
-        config.gpg_key.as_ref().map(|_| "gpg"),
-    ];
-    programs.into_iter().flatten()
-}
-
-/// Fails if one of [`programs`] is missing.
-pub fn check_workstation(config: &Config) -> Result<()> {
-    programs(config)
-        .try_for_each(|program| tool::needs(program, &states::advice(program)).map(drop))
 }
 
 /// Settings that are accepted and have no effect.

@@ -1,10 +1,11 @@
 //! The provisioner `salt_solo`.
 
 use banquet_sdk::{
-    Alternative, Connection, Context, Converged, Error, Finding, LocalPath, PluginInfo,
-    Provisioner, Result, State, async_trait,
+    Alternative, Changes, Context, Error, LocalPath, PluginInfo, Result, async_trait,
 };
-use banquet_sdk_tools::tool::{self, Base, Guest};
+use banquet_sdk_tools::impl_provisioner;
+use banquet_sdk_tools::skeleton::{ToolProvisioner, run_steps};
+use banquet_sdk_tools::tool::{Base, Guest};
 
 use crate::settings::{Config, WithoutEffect};
 use crate::{preflight, solo, states};
@@ -25,41 +26,35 @@ const PATHS: [&str; 8] = [
     "/salt_minion_config_dropin_files/*",
 ];
 
+const ALTERNATIVES: &[Alternative] = &[
+    Alternative::overriding("state_top_from_file", "state_top"),
+    Alternative::overriding("pillars-from-files", "pillars_from_files"),
+];
+
+impl_provisioner!(Salt);
+
 #[async_trait]
-impl Provisioner for Salt {
-    fn info(&self) -> PluginInfo {
+impl ToolProvisioner for Salt {
+    type Config = Config;
+
+    fn describe(&self) -> PluginInfo {
         PluginInfo::of::<Config>("salt_solo", "Salt states, without a master")
             .with::<Base>()
             .paths(Base::paths())
             .with::<WithoutEffect>()
-            .alternatives(
-                const {
-                    &[
-                        Alternative::overriding("state_top_from_file", "state_top"),
-                        Alternative::overriding("pillars-from-files", "pillars_from_files"),
-                    ]
-                },
-            )
+            .alternatives(ALTERNATIVES)
             .paths(PATHS.map(LocalPath::any))
     }
 
-    fn check(&self, cx: &Context) -> Result<()> {
-        preflight::check(cx, &cx.config()?)
+    fn check_settings(&self, cx: &Context, config: &Config) -> Result<()> {
+        preflight::check(cx, config)
     }
 
-    fn warnings(&self, cx: &Context) -> Vec<Error> {
-        // `check` reports invalid settings.
-        cx.config()
-            .map(|config| preflight::warnings(&config))
-            .unwrap_or_default()
+    fn ignored_settings(&self, _: &Context, config: &Config) -> Vec<Error> {
+        preflight::warnings(config)
     }
 
-    fn check_workstation(&self, cx: &Context) -> Result<()> {
-        cx.config()
-            .map_or(Ok(()), |config| preflight::check_workstation(&config))
-    }
-
-    fn reports_changes(&self, cx: &Context) -> Result<()> {
+    fn check_change_report(&self, cx: &Context) -> Result<()> {
         let config: Config = cx.config()?;
         let (key, value) = match (config.run_salt_call, config.dry_run) {
             (false, _) => ("run_salt_call", "false"),
@@ -71,27 +66,15 @@ impl Provisioner for Salt {
         Err(Error::config(format!("/{key}"), message))
     }
 
-    /// The tool can include any file.
-    fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
-        Ok(Some(vec![cx.root.clone()]))
+    fn programs(&self, _: &Context, config: &Config) -> Result<Vec<(String, String)>> {
+        let git = states::remote(config).map(|_| "git");
+        let names = git
+            .into_iter()
+            .chain(config.gpg_key.as_ref().map(|_| "gpg"));
+        Ok(names.map(|it| (it.into(), states::advice(it))).collect())
     }
 
-    async fn converge(
-        &self,
-        cx: &Context,
-        connection: &dyn Connection,
-        _state: &mut State,
-    ) -> Result<Converged> {
-        let (config, base): (Config, Base) = (cx.config()?, cx.config()?);
-        let instance = Guest::new(cx, connection, &base);
-        let work = solo::converge(cx, &config, &instance);
-        instance.converge(work).await
-    }
-
-    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let config: Config = cx.config()?;
-        Ok(preflight::programs(&config)
-            .flat_map(|program| tool::doctor(program, &states::advice(program)))
-            .collect())
+    async fn apply(&self, guest: Guest<'_>, config: &Config) -> Result<Changes> {
+        run_steps::<solo::Files, _>(guest, config).await
     }
 }

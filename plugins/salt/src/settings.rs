@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 /// Settings of the provisioner.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
-#[serde(default)]
+#[serde(default = "defaults")]
 pub struct Config {
     /// Name of the formula to test: a directory beside the configuration. Its Python code
     /// (`_modules`, `_states`, …) can be beside it.
@@ -48,27 +48,20 @@ pub struct Config {
     /// Directory that arrives as `data`.
     pub data_path: Option<String>,
     /// Environment of states.
-    #[serde(default = "base")]
     pub salt_env: String,
     /// Environment of pillars; default: that of states.
     pub pillar_env: Option<String>,
     /// Directory of states, below `root_path`.
-    #[serde(default = "file_root")]
     pub salt_file_root: String,
     /// Directory of pillars, below `root_path`.
-    #[serde(default = "pillar_root")]
     pub salt_pillar_root: String,
     /// Directory of packaged formulas, below `root_path`.
-    #[serde(default = "spm_root")]
     pub salt_spm_root: String,
     /// The top file, below `root_path`.
-    #[serde(default = "top")]
     pub salt_state_top: String,
     /// Directory of Salt's configuration, below `root_path`.
-    #[serde(default = "etc_salt")]
     pub salt_config: String,
     /// The minion's configuration, below `root_path`.
-    #[serde(default = "etc_minion")]
     pub salt_minion_config: String,
     /// File that is the minion's configuration, without ERB; default: a generated one.
     pub salt_minion_config_template: Option<String>,
@@ -83,7 +76,6 @@ pub struct Config {
     /// Whether the converge only shows what it would change.
     pub dry_run: bool,
     /// Whether Salt runs.
-    #[serde(default = "yes")]
     pub run_salt_call: bool,
     /// The command that starts Salt, with its first arguments; default: `salt-call`.
     pub salt_call_command: Option<String>,
@@ -98,55 +90,70 @@ pub struct Config {
     pub cache_commands: List<String>,
     /// How a missing Salt is installed: `bootstrap`, `pip`, `apt`, `yum`, `ppa`,
     /// `distrib`; `none` or false: not at all.
-    #[serde(default = "bootstrap")]
     pub salt_install: Text,
     /// Version to install. The instance must have it afterwards; default: any.
-    #[serde(default = "latest")]
     pub salt_version: Text,
     /// The bootstrap script: a URL or a file.
-    #[serde(default = "bootstrap_url")]
     pub salt_bootstrap_url: String,
     /// Arguments of the bootstrap script; `%s` is `salt_version`.
     pub salt_bootstrap_options: Text,
     /// Package repository for Debian's family.
-    #[serde(default = "apt_repo")]
     pub salt_apt_repo: String,
     /// Address of the key of the apt repository.
-    #[serde(default = "apt_key")]
     pub salt_apt_repo_key: String,
     /// Package repository for Ubuntu.
-    #[serde(default = "ppa")]
     pub salt_ppa: String,
     /// Package repository for Red Hat's family; `%s` is `salt_version`.
-    #[serde(default = "yum_repo")]
     pub salt_yum_repo: String,
     /// Key of `salt_yum_repo`; `%s` is `salt_version`.
-    #[serde(default = "yum_key")]
     pub salt_yum_repo_key: String,
     /// Key of its packages; `%s` is `salt_version`.
-    #[serde(default = "rpm_key")]
     pub salt_yum_rpm_key: String,
     /// Package with the repository of the latest version for Red Hat's family.
-    #[serde(default = "yum_latest")]
     pub salt_yum_repo_latest: String,
     /// The package for pip, `%s` is `salt_version`; or a file.
-    #[serde(default = "pip_package")]
     pub pip_pkg: String,
     /// The program `pip` of the instance.
-    #[serde(default = "pip")]
     pub pip_bin: String,
     /// Whether pip links instead of copying.
     pub pip_editable: bool,
     /// Where pip finds packages.
-    #[serde(default = "pip_index")]
     pub pip_index_url: Option<String>,
     /// Where pip finds more packages.
     pub pip_extra_index_url: List<String>,
     /// Id of a key for encrypted pillars, which GnuPG of the workstation has.
     pub gpg_key: Option<String>,
     /// Directory of GnuPG on the workstation.
-    #[serde(default = "gpg_home")]
     pub gpg_home: String,
+}
+
+/// The values of keys that the file leaves out.
+fn defaults() -> Config {
+    Config {
+        salt_env: "base".into(),
+        salt_file_root: "/srv/salt".into(),
+        salt_pillar_root: "/srv/pillar".into(),
+        salt_spm_root: "/srv/spm".into(),
+        salt_state_top: "/srv/salt/top.sls".into(),
+        salt_config: "/etc/salt".into(),
+        salt_minion_config: "/etc/salt/minion".into(),
+        run_salt_call: true,
+        salt_install: Text("bootstrap".into()),
+        salt_version: Text("latest".into()),
+        salt_bootstrap_url: "https://bootstrap.saltproject.io".into(),
+        salt_apt_repo: "https://repo.saltproject.io/apt/ubuntu/16.04/amd64".into(),
+        salt_apt_repo_key: "https://repo.saltproject.io/apt/ubuntu/16.04/amd64/latest/SALTSTACK-GPG-KEY.pub".into(),
+        salt_ppa: "ppa:saltstack/salt".into(),
+        salt_yum_repo: "https://repo.saltproject.io/yum/redhat/$releasever/$basearch/archive/%s".into(),
+        salt_yum_repo_key: "https://repo.saltproject.io/yum/redhat/$releasever/$basearch/archive/%s/SALTSTACK-GPG-KEY.pub".into(),
+        salt_yum_rpm_key: "https://repo.saltproject.io/yum/redhat/7/x86_64/archive/%s/SALTSTACK-GPG-KEY.pub".into(),
+        salt_yum_repo_latest: "https://repo.saltproject.io/yum/redhat/salt-repo-latest-2.el7.noarch.rpm".into(),
+        pip_pkg: "salt==%s".into(),
+        pip_bin: "pip".into(),
+        pip_index_url: Some("https://pypi.org/simple/".into()),
+        gpg_home: "~/.gnupg/".into(),
+        ..Config::default()
+    }
 }
 
 /// Keys without effect here: nothing is installed for verifiers, the highstate is shown as it is.
@@ -277,93 +284,4 @@ pub enum Directory {
         /// Directory below `root_path`.
         dest: String,
     },
-}
-
-fn yes() -> bool {
-    true
-}
-
-fn base() -> String {
-    "base".into()
-}
-
-fn file_root() -> String {
-    "/srv/salt".into()
-}
-
-fn pillar_root() -> String {
-    "/srv/pillar".into()
-}
-
-fn spm_root() -> String {
-    "/srv/spm".into()
-}
-
-fn top() -> String {
-    "/srv/salt/top.sls".into()
-}
-
-fn etc_salt() -> String {
-    "/etc/salt".into()
-}
-
-fn etc_minion() -> String {
-    "/etc/salt/minion".into()
-}
-
-fn bootstrap() -> Text {
-    Text("bootstrap".into())
-}
-
-fn latest() -> Text {
-    Text("latest".into())
-}
-
-fn bootstrap_url() -> String {
-    "https://bootstrap.saltproject.io".into()
-}
-
-fn apt_repo() -> String {
-    "https://repo.saltproject.io/apt/ubuntu/16.04/amd64".into()
-}
-
-fn apt_key() -> String {
-    "https://repo.saltproject.io/apt/ubuntu/16.04/amd64/latest/SALTSTACK-GPG-KEY.pub".into()
-}
-
-fn ppa() -> String {
-    "ppa:saltstack/salt".into()
-}
-
-fn yum_repo() -> String {
-    "https://repo.saltproject.io/yum/redhat/$releasever/$basearch/archive/%s".into()
-}
-
-fn yum_key() -> String {
-    "https://repo.saltproject.io/yum/redhat/$releasever/$basearch/archive/%s/SALTSTACK-GPG-KEY.pub"
-        .into()
-}
-
-fn rpm_key() -> String {
-    "https://repo.saltproject.io/yum/redhat/7/x86_64/archive/%s/SALTSTACK-GPG-KEY.pub".into()
-}
-
-fn yum_latest() -> String {
-    "https://repo.saltproject.io/yum/redhat/salt-repo-latest-2.el7.noarch.rpm".into()
-}
-
-fn pip_package() -> String {
-    "salt==%s".into()
-}
-
-fn pip() -> String {
-    "pip".into()
-}
-
-fn pip_index() -> Option<String> {
-    Some("https://pypi.org/simple/".into())
-}
-
-fn gpg_home() -> String {
-    "~/.gnupg/".into()
 }

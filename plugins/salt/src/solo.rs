@@ -1,9 +1,10 @@
 //! Applies the states.
 
-use banquet_sdk::{Changes, Context, Discard, Error, ExitStatus, Result, Stdin};
+use banquet_sdk::{Changes, Context, Discard, Error, ExitStatus, Result, async_trait};
+use banquet_sdk_tools::process;
 use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tool::{self, Guest, Stage, Tail, Watch};
-use banquet_sdk_tools::{process, script};
+use banquet_sdk_tools::skeleton::{Steps, install_tool};
+use banquet_sdk_tools::tool::{self, Guest, Stage, Tail, Watch, exit_error};
 use shell_words::quote;
 
 use crate::highstate::Highstate;
@@ -22,70 +23,89 @@ const SANDBOX: &str = "%{sandbox_path}";
 /// File below `root_path` that is there once `pre_salt_command` has succeeded.
 const PREPARED: &str = "pre_salt_command.done";
 
-/// Converges; what it changed.
-pub async fn converge(cx: &Context, config: &Config, guest: &Guest<'_>) -> Result<Changes> {
-    let root = guest.root().to_owned();
-    let install = install::code(cx, config, &root)?;
-    let stage = Stage::new(&cx.kitchen_dir)?;
-    // Early commands can fetch states. From the first that uses the stage, they find it filled.
-    let commands = &config.cache_commands.0;
-    let first_late = commands.iter().position(|it| it.contains(SANDBOX));
-    let (early, late) = commands.split_at(first_late.unwrap_or(commands.len()));
-    run_cache_commands(cx, early, &stage).await?;
-    states::stage(cx, config, &stage).await?;
-    minion::stage(cx, config, &stage, &root)?;
-    install::stage(cx, config, &stage)?;
-    spm(config, &stage, &root)?;
-    key(cx, config, &stage).await?;
-    run_cache_commands(cx, late, &stage).await?;
-    if let Some(code) = &config.init_environment {
-        guest.must("init_environment", code).await?;
+/// The files for the instance.
+pub struct Files {
+    stage: Stage,
+    /// The code that installs Salt, if that is wanted.
+    install: Option<String>,
+}
+
+#[async_trait]
+impl Steps<Config> for Files {
+    const INSTALLS_FROM_STAGE: bool = true;
+
+    async fn stage(guest: &mut Guest<'_>, config: &Config) -> Result<Self> {
+        let (cx, root) = (guest.cx, guest.root());
+        let install = install::code(cx, config, root)?;
+        let stage = Stage::new(&cx.kitchen_dir)?;
+        // Early commands can fetch states. From the first that uses the stage, they find it filled.
+        let commands = &config.cache_commands.0;
+        let first_late = commands.iter().position(|it| it.contains(SANDBOX));
+        let (early, late) = commands.split_at(first_late.unwrap_or(commands.len()));
+        run_cache_commands(cx, early, &stage).await?;
+        states::stage(cx, config, &stage).await?;
+        minion::stage(cx, config, &stage, root)?;
+        install::stage(cx, config, &stage)?;
+        spm(config, &stage, root)?;
+        key(cx, config, &stage).await?;
+        run_cache_commands(cx, late, &stage).await?;
+        Ok(Self { stage, install })
     }
-    guest
-        .send(&stage, &["srv", "etc", "data", "pip", ANSWER, PREPARED])
-        .await?;
-    if let Some(code) = &config.prepare_salt_environment {
-        guest.must("prepare_salt_environment", code).await?;
-    }
-    if let Some(code) = install {
-        let code = format!("{}{}\n{code}", tool::PACKAGES, script::CLEAN_DOWNLOAD);
-        guest.must("install Salt", &code).await?;
-    }
-    let fetch = dependencies::code(config, &root);
-    if !fetch.is_empty() {
-        let code = format!("{}\n{fetch}", tool::PACKAGES);
-        guest.must("fetch formulas", &code).await?;
-    }
-    if config.gpg_key.is_some() {
-        guest.must("import the key", &import(config, &root)).await?;
-    }
-    if !config.run_salt_call {
-        return Ok(Changes::Unknown);
-    }
-    find(cx, guest, config).await?;
-    let watch: Watch<'_, Tail> = Watch::new(&*cx.output, Tail::see);
-    let status = guest.run(&command(config, &root), &watch).await?;
-    let tail = watch.seen();
-    if !status.success() && config.pre_salt_command.is_some() {
-        let prepared = format!("[ -e {} ]", quote(&format!("{root}/{PREPARED}")));
-        if !guest.run(&prepared, &Discard).await?.success() {
-            return Err(failed("pre_salt_command", status, "", &tail));
+
+    async fn upload(&self, guest: &Guest<'_>, config: &Config) -> Result<()> {
+        if let Some(code) = &config.init_environment {
+            guest.must("init_environment", code).await?;
         }
+        let old = ["srv", "etc", "data", "pip", ANSWER, PREPARED];
+        guest.send(&self.stage, &old).await
     }
-    let changes = answer(cx, guest, status, tail).await?;
-    Ok(if config.dry_run {
-        Changes::Unknown
-    } else {
-        changes
-    })
+
+    async fn install(&self, guest: &Guest<'_>, config: &Config) -> Result<()> {
+        let root = guest.root();
+        if let Some(code) = &config.prepare_salt_environment {
+            guest.must("prepare_salt_environment", code).await?;
+        }
+        install_tool(guest, "Salt", self.install.as_deref()).await?;
+        let fetch = dependencies::code(config, root);
+        if !fetch.is_empty() {
+            let code = format!("{}\n{fetch}", tool::PACKAGES);
+            guest.must("fetch formulas", &code).await?;
+        }
+        if config.gpg_key.is_some() {
+            guest.must("import the key", &import(config, root)).await?;
+        }
+        Ok(())
+    }
+
+    async fn run(&self, guest: &Guest<'_>, config: &Config) -> Result<Changes> {
+        let (cx, root) = (guest.cx, guest.root());
+        if !config.run_salt_call {
+            return Ok(Changes::Unknown);
+        }
+        find(cx, guest, config).await?;
+        let watch = Watch::new(&*cx.output, Tail::see);
+        let status = guest.run(&command(config, root), &watch).await?;
+        let tail = watch.seen();
+        if !status.success() && config.pre_salt_command.is_some() {
+            let prepared = format!("[ -e {} ]", quote(&format!("{root}/{PREPARED}")));
+            if !guest.run(&prepared, &Discard).await?.success() {
+                return Err(exit_error("pre_salt_command", status.0, &tail.indented()));
+            }
+        }
+        let changes = answer(cx, guest, status, tail).await?;
+        Ok(if config.dry_run {
+            Changes::Unknown
+        } else {
+            changes
+        })
+    }
 }
 
 async fn run_cache_commands(cx: &Context, commands: &[String], stage: &Stage) -> Result<()> {
     let directory = stage.path().to_string_lossy();
     for command in commands {
-        let local = script::local_command(cx, &command.replace(SANDBOX, &quote(&directory)))?;
-        let status = process::run(local, &Stdin::Empty, &*cx.output).await?;
-        status.into_result(&format!("cache_commands: {command}"))?;
+        let line = command.replace(SANDBOX, &quote(&directory));
+        tool::run_locally(cx, &format!("cache_commands: {command}"), &line).await?;
     }
     Ok(())
 }
@@ -99,13 +119,8 @@ fn spm(config: &Config, stage: &Stage, root: &str) -> Result<()> {
             format!("{id}:\n  url: {}\n", it.url)
         })
         .collect();
-    if repositories.is_empty()
-        && !config
-            .dependencies
-            .0
-            .iter()
-            .any(|it| it.repo.as_deref() == Some("spm"))
-    {
+    let mut sources = config.dependencies.0.iter().map(|it| it.repo.as_deref());
+    if repositories.is_empty() && !sources.any(|it| it == Some("spm")) {
         return Ok(());
     }
     let etc = below(&config.salt_config);
@@ -194,18 +209,12 @@ fn command(config: &Config, root: &str) -> String {
         "--out=json".into(),
         format!("--out-file={root}/{ANSWER}"),
     ];
-    words.extend(
-        config
-            .log_level
-            .as_ref()
-            .map(|it| format!("--log-level={it}")),
-    );
-    words.extend(
-        config
-            .salt_minion_id
-            .as_ref()
-            .map(|it| format!("--id={it}")),
-    );
+    for (option, value) in [
+        ("log-level", &config.log_level),
+        ("id", &config.salt_minion_id),
+    ] {
+        words.extend(value.as_ref().map(|it| format!("--{option}={it}")));
+    }
     if config.dry_run {
         words.push("test=True".into());
     }
@@ -221,13 +230,6 @@ fn command(config: &Config, root: &str) -> String {
     format!("{before}as_root {salt} {}", shell_words::join(&words))
 }
 
-fn failed(what: &str, status: ExitStatus, why: &str, tail: &Tail) -> Error {
-    let message = format!("{what}: exit code {}{why}{}", status.0, tail.indented());
-    let mut error = Error::action(message);
-    error.exit_code = Some(status.0);
-    error
-}
-
 /// Reads Salt's answer, shows it, and takes it away: it may contain secrets.
 async fn answer(
     cx: &Context,
@@ -238,7 +240,8 @@ async fn answer(
     let file = format!("{}/{ANSWER}", guest.root());
     let path = quote(&file);
     let there = format!("[ -f {path} ] && as_root chown \"$(id -u)\" {path}");
-    let failed = |why: &str| failed("salt-call state.highstate", status, why, &tail);
+    let (what, tail) = ("salt-call state.highstate", tail.indented());
+    let failed = |why: &str| exit_error(what, status.0, &format!("{why}{tail}"));
     if !guest.run(&there, &Discard).await?.success() {
         return Err(failed(", without an answer"));
     }

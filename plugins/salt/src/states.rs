@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::process;
-use banquet_sdk_tools::tool::{self, Stage};
+use banquet_sdk_tools::tool::{self, Stage, file_name, list_directory};
 use serde_json::json;
 use shell_words::quote;
 
@@ -42,13 +42,9 @@ pub fn check(cx: &Context, config: &Config) -> Result<()> {
     if config.state_top_from_file {
         top_file(cx, config)?;
     }
-    let own = config.dependencies.0.iter();
-    let own = own.filter(|dependency| dependency.repo.is_none());
-    for dependency in own {
-        if let Some(path) = &dependency.path {
-            let path = tool::required(cx, "dependencies", path)?;
-            formula_directory(&path, &dependency.name, "dependencies")?;
-        }
+    for (name, path) in local_dependencies(config) {
+        let path = tool::required(cx, "dependencies", path)?;
+        formula_directory(&path, name, "dependencies")?;
     }
     Ok(())
 }
@@ -67,11 +63,7 @@ pub async fn stage(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
 }
 
 fn keep(config: &Config) -> impl Fn(&Path) -> bool {
-    let filter = config.salt_copy_filter.0.clone();
-    move |path| {
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        !filter.iter().any(|it| *it == name)
-    }
+    move |path| !config.salt_copy_filter.0.contains(&file_name(path))
 }
 
 /// The states of the project, and the formulas that they need. What both have is the project's.
@@ -132,22 +124,21 @@ fn collection(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
 fn needed(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     if let Some(vendors) = &config.vendor_path {
         let path = tool::required(cx, "vendor_path", vendors)?;
-        for entry in entries(&path)?.iter().filter(|path| path.is_dir()) {
-            let name = entry.file_name().unwrap_or_default().to_string_lossy();
-            formula(config, &path, &name, stage, "vendor_path")?;
+        for entry in list_directory(&path)?.iter().filter(|path| path.is_dir()) {
+            formula(config, &path, &file_name(entry), stage, "vendor_path")?;
         }
     }
-    for dependency in &config.dependencies.0 {
-        if let Some(path) = dependency
-            .path
-            .as_ref()
-            .filter(|_| dependency.repo.is_none())
-        {
-            let path = tool::required(cx, "dependencies", path)?;
-            formula(config, &path, &dependency.name, stage, "dependencies")?;
-        }
+    for (name, path) in local_dependencies(config) {
+        let path = tool::required(cx, "dependencies", path)?;
+        formula(config, &path, name, stage, "dependencies")?;
     }
     Ok(())
+}
+
+/// The name and the path of each formula that is copied from the workstation.
+fn local_dependencies(config: &Config) -> impl Iterator<Item = (&String, &String)> {
+    let local = config.dependencies.0.iter().filter(|it| it.repo.is_none());
+    local.filter_map(|it| Some((&it.name, it.path.as_ref()?)))
 }
 
 fn formula_directory(path: &Path, name: &str, key: &str) -> Result<PathBuf> {
@@ -237,26 +228,12 @@ fn top(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
 }
 
 fn top_file(cx: &Context, config: &Config) -> Result<PathBuf> {
-    let collection = config
-        .state_collection
-        .0
-        .as_ref()
-        .filter(|it| it.0 != "true");
-    let from = match (&config.local_salt_root, collection) {
+    let from = match (&config.local_salt_root, &config.state_collection.0) {
         (Some(local), _) => format!("{local}/salt/top.sls"),
-        (None, Some(name)) => format!("{}/top.sls", name.0),
-        (None, None) => "top.sls".into(),
+        (None, Some(name)) if name.0 != "true" => format!("{}/top.sls", name.0),
+        (None, _) => "top.sls".into(),
     };
     tool::required(cx, "state_top_from_file", &from)
-}
-
-fn entries(directory: &Path) -> Result<Vec<PathBuf>> {
-    let mut paths = Vec::new();
-    for entry in std::fs::read_dir(directory)? {
-        paths.push(entry?.path());
-    }
-    paths.sort();
-    Ok(paths)
 }
 
 #[cfg(test)]

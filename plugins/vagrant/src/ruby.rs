@@ -1,39 +1,30 @@
 //! Values as Ruby writes them. Nothing in a text is code: no interpolation, no way out of quotes.
 
+use banquet_sdk_tools::ruby::Syntax;
 pub use banquet_sdk_tools::ruby::{is_word, quote as text};
 use serde_json::{Map, Value};
 
-/// A value as a Ruby expression. A text like `:nfs` is a symbol, as in YAML that Ruby reads.
+/// A text like `:nfs` is a symbol, as in YAML that Ruby reads.
+const SYNTAX: Syntax = Syntax {
+    string: |value| match value.strip_prefix(':') {
+        Some(symbol) if is_word(symbol) => value.to_owned(),
+        _ => text(value),
+    },
+    key: |key| match key.strip_prefix(':').unwrap_or(key) {
+        key if is_word(key) => format!("{key}:"),
+        key => format!("{}:", text(key)),
+    },
+    braces: ["{", "}"],
+};
+
+/// A value as a Ruby expression.
 pub fn literal(value: &Value) -> String {
-    match value {
-        Value::Null => "nil".into(),
-        Value::Bool(value) => value.to_string(),
-        Value::Number(value) => value.to_string(),
-        Value::String(value) => match value.strip_prefix(':') {
-            Some(symbol) if is_word(symbol) => value.clone(),
-            _ => text(value),
-        },
-        Value::Array(values) => {
-            let values: Vec<String> = values.iter().map(literal).collect();
-            format!("[{}]", values.join(", "))
-        }
-        Value::Object(map) => format!("{{{}}}", options(map)),
-    }
+    SYNTAX.literal(value)
 }
 
 /// The pairs of a map as arguments with names.
 pub fn options(map: &Map<String, Value>) -> String {
-    let pair = |(key, value): (&String, &Value)| {
-        let key = key.strip_prefix(':').unwrap_or(key);
-        let key = if is_word(key) {
-            key.to_owned()
-        } else {
-            text(key)
-        };
-        format!("{key}: {}", literal(value))
-    };
-    let pairs: Vec<String> = map.iter().map(pair).collect();
-    pairs.join(", ")
+    SYNTAX.pairs(map)
 }
 
 #[cfg(test)]
