@@ -201,7 +201,7 @@ fn a_snapshot_that_does_not_fit_any_more_is_refused() {
     project
         .kitchen("restore one")
         .exits(3)
-        .complains("another version");
+        .complains("it has format 99");
     project.kitchen("snapshot load kitchen.yml").exits(3);
 }
 

@@ -116,7 +116,9 @@ impl Snapshot {
     /// Fails if a newer version wrote it. Such a snapshot is never restored, replaced or removed.
     pub fn check_format(&self) -> Result<()> {
         match &self.refusal {
-            Some(message) => Err(Error::machine(message.clone()).hint(NewerFormat::HINT)),
+            Some(message) => {
+                Err(Error::new(ErrorKind::Config, message.clone()).hint(NewerFormat::HINT))
+            }
             None => Ok(()),
         }
     }
