@@ -2,6 +2,10 @@
 
 use crate::{Changes, Finding, Links, VerifierKeys};
 
+/// The former name of [`PortStream`](crate::PortStream).
+#[deprecated(since = "0.2.0", note = "use `PortStream`")]
+pub use crate::transport::PortStream as Dialed;
+
 /// The former name of [`Finding`].
 #[deprecated(since = "0.2.0", note = "use `Finding`")]
 pub type Fault = Finding;

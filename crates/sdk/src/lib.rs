@@ -36,7 +36,7 @@ pub use async_trait::async_trait;
 pub use batch::{Batch, Machines};
 pub use context::{Context, Mask, Platform, Plugins, Shell};
 #[expect(deprecated)]
-pub use deprecated::{Fault, Limit};
+pub use deprecated::{Dialed, Fault, Limit};
 pub use driver::{Capabilities, Driver, InsideFault, Orphan, Power, Status};
 pub use environment::{Environment, Variables};
 pub use error::Finding;
@@ -53,8 +53,5 @@ pub use section::{Alternative, Origin, PluginInfo, Section, WeakSetting};
 pub use snapshot::{Disk, DiskAction, Reads, Snapshots};
 pub use state::{MemoryStore, State, StateStore};
 pub use target::{ContainerTarget, SshTarget, Target, WinrmTarget};
-/// The former name of [`PortStream`].
-#[deprecated(since = "0.2.0", note = "use `PortStream`")]
-pub use transport::PortStream as Dialed;
 pub use transport::{Connection, Exec, ExitStatus, LoginCommand, PortStream, Stdin, Transport};
 pub use verifier::{BatchVerifier, CaseStatus, TestCase, Tests, Verifier, VerifierKeys};

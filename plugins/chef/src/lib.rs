@@ -11,6 +11,7 @@ mod code;
 mod command_line;
 mod config_rb;
 mod cookbooks;
+mod data_paths;
 mod flavour;
 mod install;
 mod licence;

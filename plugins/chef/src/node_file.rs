@@ -11,8 +11,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::data_paths::data_paths;
 use crate::run_list;
-use crate::sandbox::data_paths;
 use crate::settings::Settings;
 
 /// The key of kitchen-nodes.

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use banquet_sdk::{Context, Result};
 use banquet_sdk_tools::lookup::{is_visible, shown};
 use banquet_sdk_tools::scratch::Scratch;
-use banquet_sdk_tools::tool::{Stage, local_path, lookup};
+use banquet_sdk_tools::tool::Stage;
 use serde_json::{Map, Value, json};
 use walkdir::WalkDir;
 
 use crate::cookbooks::{self, Resolver, Source};
+use crate::data_paths::data_paths;
 use crate::flavour::{Flavour, Kind};
 use crate::nodes::{Node, policy, policy_name};
 use crate::settings::Settings;
@@ -150,19 +151,6 @@ impl Plan<'_> {
             stage.write(format!("nodes/{}.json", other.name), json)?;
         }
         Ok(())
-    }
-}
-
-/// The `configured` paths, or else the one that is looked up as `name`.
-pub fn data_paths(
-    cx: &Context,
-    configured: &[String],
-    name: &str,
-    exists: fn(&Path) -> bool,
-) -> Vec<PathBuf> {
-    match configured {
-        [] => Vec::from_iter(lookup(cx, None, name, exists)),
-        paths => paths.iter().map(|it| local_path(&cx.root, it)).collect(),
     }
 }
 

@@ -2,54 +2,19 @@
 //!
 //! The files have passwords, so an error names a line and never quotes it.
 
+mod node;
 mod scalar;
 
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
 use granit_parser::{Event, Options, Parser, ScalarStyle, StrInput, Tag};
+pub use node::Node;
 
 /// The deepest nesting, also through aliases.
 const MAX_DEPTH: usize = 100;
 /// The most entries that the merge keys of one file may copy.
 const MAX_MERGED_ENTRIES: usize = 1_000_000;
-
-/// Cheap to clone, so aliases need no memory.
-#[derive(Clone, Default)]
-pub enum Node {
-    #[default]
-    Null,
-    /// With its spelling, such as `yes`.
-    Bool(bool, Rc<str>),
-    Text(Rc<str>),
-    List(Rc<[Self]>),
-    Map(Rc<BTreeMap<Rc<str>, Self>>),
-}
-
-impl Node {
-    /// The value of `key`, or null.
-    pub fn get(&self, key: &str) -> Self {
-        match self {
-            Self::Map(map) => map.get(key).cloned().unwrap_or_default(),
-            _ => Self::Null,
-        }
-    }
-
-    pub fn entries(&self) -> impl Iterator<Item = (&Rc<str>, &Self)> {
-        let map = match self {
-            Self::Map(map) => Some(map.iter()),
-            _ => None,
-        };
-        map.into_iter().flatten()
-    }
-
-    pub fn text(&self) -> Option<&Rc<str>> {
-        match self {
-            Self::Bool(_, text) | Self::Text(text) => Some(text),
-            _ => None,
-        }
-    }
-}
 
 pub fn parse(text: &str) -> Result<Node, String> {
     let mut options = Options::default();

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::Node;
+use super::node::Node;
 
 /// Python prints no longer integer. It also bounds the quadratic change of the base.
 const MAX_DIGITS: usize = 4300;
