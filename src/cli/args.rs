@@ -3,13 +3,14 @@
 pub(super) mod examples;
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use banquet_core::plan::{self, DestroyPolicy};
 use clap::{Args, ValueEnum, ValueHint};
-use clap_complete::engine::ArgValueCompleter;
+use clap_completion::engine::ArgValueCompleter;
 
-use super::commands::complete;
-use super::commands::partition::Split;
+use super::completion;
+use super::partition::Split;
 use crate::report::Level;
 
 /// What `-c` without a number means: no limit. Test Kitchen's MAX_CONCURRENCY.
@@ -19,11 +20,16 @@ pub const ALL: usize = 9999;
 #[derive(Args, Clone, Debug, Default)]
 pub struct Names {
     /// Clusters or instances, each as a name or a regular expression [default: all]
-    #[arg(value_name = "NAME|REGEXP|all", add = ArgValueCompleter::new(complete::names))]
+    #[arg(value_name = "NAME|REGEXP|all", add = ArgValueCompleter::new(completion::names))]
     pub names: Vec<String>,
 }
 
 impl Names {
+    pub fn of(names: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        let names = names.into_iter().map(Into::into).collect();
+        Self { names }
+    }
+
     /// Whether they name everything.
     pub fn are_all(&self) -> bool {
         self.names.is_empty() || self.names == ["all"]
@@ -244,10 +250,10 @@ pub struct Test {
 #[command(next_help_heading = "Steps of a cluster")]
 pub struct Part {
     /// Begin at STEP: a number or a name
-    #[arg(long, value_name = "STEP", conflicts_with = "resume", add = ArgValueCompleter::new(complete::steps))]
+    #[arg(long, value_name = "STEP", conflicts_with = "resume", add = ArgValueCompleter::new(completion::steps))]
     pub from: Option<String>,
     /// End after STEP
-    #[arg(long, value_name = "STEP", add = ArgValueCompleter::new(complete::steps))]
+    #[arg(long, value_name = "STEP", add = ArgValueCompleter::new(completion::steps))]
     pub until: Option<String>,
     /// Begin at the step that failed last time
     #[arg(long)]
@@ -311,6 +317,14 @@ pub struct Named {
     pub names: Names,
     #[command(flatten)]
     pub common: Common,
+}
+
+/// Parses a length of time on the command line.
+pub fn duration(text: &str) -> Result<Duration, String> {
+    banquet_sdk::values::parse_duration(text).map_err(|error| {
+        let usual = "write a number with a unit: 90m, 6h, 2d";
+        error.reason().unwrap_or(usual).to_owned()
+    })
 }
 
 /// As Test Kitchen reads KITCHEN_LOG_OVERWRITE: `false`, `f` and `no` are no, all else is yes.

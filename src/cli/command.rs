@@ -141,7 +141,7 @@ pub enum Command {
     #[command(subcommand)]
     Snapshot(super::commands::snapshot::Snapshot),
     /// Bring a cluster or an instance back to a snapshot, also after `destroy`
-    Restore(super::commands::snapshot::Named),
+    Restore(super::snapshots::Named),
     /// List what earlier runs of this project left behind; `--yes` removes it
     ///
     /// It finds machines, networks and images by their labels: those of a killed run, those that no
@@ -197,13 +197,13 @@ pub enum Command {
     #[command(after_long_help = examples::REPORT)]
     Report(super::commands::report::Report),
     /// List earlier runs
-    Runs(super::commands::report::List),
+    Runs(super::commands::runs::Runs),
     /// Print the script with which a shell completes commands, options and names
     ///
     /// bash: `source <(kitchen completions bash)` in ~/.bashrc; zsh: the same in ~/.zshrc; fish:
     /// `kitchen completions fish > ~/.config/fish/completions/kitchen.fish`; PowerShell:
     /// `kitchen completions powershell | Out-String | Invoke-Expression` in $PROFILE.
-    Completions(super::commands::complete::Completions),
+    Completions(super::commands::completions::Completions),
     /// Write the manual pages
     Man(super::commands::man::Man),
     /// Print the JSON Schema of kitchen.yml, records, reports or the plugin protocol

@@ -4,9 +4,10 @@ use std::borrow::Cow;
 use std::fmt;
 use std::io::{self, IsTerminal, Write};
 
-use banquet_core::config;
 use banquet_core::matrix::SelectError;
-use banquet_sdk::wording;
+use banquet_core::registry::Unknown;
+use banquet_core::{config, inspect, plan, state};
+use banquet_sdk::{ErrorKind, wording};
 use miette::{Diagnostic, GraphicalReportHandler, GraphicalTheme};
 
 use super::exit::Exit;
@@ -60,6 +61,16 @@ impl CliError {
         Self::new(Exit::Usage, message, hints)
     }
 
+    /// A usage error without hints.
+    pub fn invalid(message: impl Into<String>) -> Self {
+        Self::usage(message, None::<String>)
+    }
+
+    /// `doing: error`, without hints.
+    pub fn failed(exit: Exit, doing: impl fmt::Display, error: impl fmt::Display) -> Self {
+        Self::new(exit, format!("{doing}: {error}"), None::<String>)
+    }
+
     /// One is wanted, and the arguments mean several; the words are Test Kitchen's.
     pub fn several<'a>(arguments: &[String], names: impl Iterator<Item = &'a str>) -> Self {
         let names: Vec<String> = names.map(|name| format!("  * {name}")).collect();
@@ -68,7 +79,7 @@ impl CliError {
             arguments.join("|"),
             names.join("\n")
         );
-        Self::usage(message, None::<String>)
+        Self::invalid(message)
     }
 
     /// Writes what is to be said on standard error.
@@ -90,7 +101,7 @@ impl fmt::Display for CliError {
 
 impl From<config::Error> for CliError {
     fn from(error: config::Error) -> Self {
-        mask::learn_broken(&error.problems);
+        mask::secrets().learn(inspect::secrets_in_sources(&error.problems));
         Self {
             exit: Exit::Config,
             what: Some(Box::new(error)),
@@ -120,41 +131,64 @@ impl From<io::Error> for CliError {
                 exit: Exit::Success,
                 what: None,
             },
-            kind => Self::new(
-                match kind {
-                    io::ErrorKind::StorageFull => Exit::Infrastructure,
-                    _ => Exit::Internal,
-                },
-                format!("write output: {error}"),
-                None::<String>,
-            ),
+            io::ErrorKind::StorageFull => Self::failed(Exit::Infrastructure, "write output", error),
+            _ => Self::failed(Exit::Internal, "write output", error),
         }
+    }
+}
+
+impl From<banquet_sdk::Error> for CliError {
+    fn from(error: banquet_sdk::Error) -> Self {
+        let exit = match error.kind {
+            ErrorKind::Config | ErrorKind::Unsupported => Exit::Config,
+            ErrorKind::Machine => Exit::Infrastructure,
+            ErrorKind::Action => Exit::Verify,
+            ErrorKind::Timeout => Exit::Timeout,
+            ErrorKind::Cancelled => Exit::Interrupted,
+            ErrorKind::Internal => Exit::Internal,
+        };
+        Self::new(exit, error.message, error.hints)
+    }
+}
+
+impl From<state::Error> for CliError {
+    fn from(error: state::Error) -> Self {
+        banquet_sdk::Error::from(error).into()
+    }
+}
+
+impl From<plan::Error> for CliError {
+    fn from(error: plan::Error) -> Self {
+        Self::invalid(error.to_string())
+    }
+}
+
+impl From<Unknown> for CliError {
+    fn from(unknown: Unknown) -> Self {
+        Self::new(Exit::Config, unknown.to_string(), [unknown.hint()])
     }
 }
 
 /// An error of a plugin, about `whom`.
 pub fn plugin(whom: &str, error: &banquet_sdk::Error) -> CliError {
-    use banquet_sdk::ErrorKind;
-    let exit = match error.kind {
-        ErrorKind::Config | ErrorKind::Unsupported => Exit::Config,
-        ErrorKind::Machine => Exit::Infrastructure,
-        ErrorKind::Action => Exit::Verify,
-        ErrorKind::Timeout => Exit::Timeout,
-        ErrorKind::Cancelled => Exit::Interrupted,
-        ErrorKind::Internal => Exit::Internal,
-    };
-    CliError::new(
-        exit,
-        format!("{whom}: {}", error.message),
-        error.hints.clone(),
-    )
+    let mut error = error.clone();
+    error.message = format!("{whom}: {}", error.message);
+    error.into()
+}
+
+/// Fails with `problems`, unless there are none.
+pub fn refuse(problems: Vec<config::Problem>) -> Result<(), CliError> {
+    if problems.is_empty() {
+        return Ok(());
+    }
+    Err(config::Error { problems }.into())
 }
 
 /// Writes a diagnostic on standard error, in colours on a terminal unless `colours` says no, as
 /// narrow as the terminal is.
 pub fn print(diagnostic: &dyn Diagnostic, colours: Option<bool>) {
     let terminal = io::stderr().is_terminal();
-    let coloured = terminal && !no_colour() && colours != Some(false);
+    let coloured = terminal && !streams::no_colour() && colours != Some(false);
     let width = terminal.then(|| usize::from(console::Term::stderr().size().1));
     // Nobody is left to be informed that standard error is closed.
     let _ = streams::stderr().write_all(render(diagnostic, coloured, width).as_bytes());
@@ -218,16 +252,6 @@ fn render_masked(diagnostic: &dyn Diagnostic, colours: bool, width: Option<usize
             }
         }
     }
-}
-
-/// Whether the environment asks for no colours, or for a terminal that has none.
-pub fn no_colour() -> bool {
-    std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty()) || dumb()
-}
-
-/// Whether the terminal can do no more than print.
-pub fn dumb() -> bool {
-    std::env::var_os("TERM").is_some_and(|term| term == "dumb")
 }
 
 #[cfg(test)]

@@ -1,20 +1,19 @@
 //! The project that a command is about: configuration, matrix, plugins.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
-use banquet_core::config::{self, LoadOptions, Problem, Severity, Source};
+use banquet_core::config::{self, LoadOptions, Problem, Source};
+use banquet_core::inspect::{self, Machine};
 use banquet_core::matrix::{Instance, Selection};
-use banquet_core::plan::Command;
+use banquet_core::plan::{self, Command, Subject};
+use banquet_core::state::{Maker, NewerFormat};
 use banquet_core::{Environment, Session, SessionOptions};
 
-use super::args::Part;
-use super::args::{Common, Names};
-use super::error::{CliError, print};
+use super::args::{Common, Names, Part};
+use super::error::{CliError, print, refuse};
 use super::exit::Exit;
-use super::foreseen::Foresight;
-use super::newer_files;
 use super::terminal::mask;
-use super::unknown::{hooks, unknown_keys};
 
 /// So many names of instances are listed.
 const SHOWN: usize = 5;
@@ -83,10 +82,12 @@ impl Loaded {
 
     fn with_warnings_printed(self) -> Self {
         // An excerpt may show lines that are not a part of the configuration, as in a second document.
-        mask::learn_broken(&self.session.configuration().warnings);
+        mask::secrets().learn(inspect::secrets_in_sources(
+            &self.session.configuration().warnings,
+        ));
         self.warnings()
             .for_each(|warning| print(warning, self.colour));
-        newer_files::note_plugin_cache(&self.session);
+        note_newer_files(self.session.newer_plugin_cache());
         self
     }
 
@@ -94,13 +95,7 @@ impl Loaded {
         common: &Common,
         open_session: fn(SessionOptions) -> Result<Session, config::Error>,
     ) -> Result<Self, CliError> {
-        let configuration = options(common)?;
-        let opened = open_session(SessionOptions {
-            registry: crate::registry::of_project(&configuration.root),
-            program: std::env::current_exe().ok(),
-            secrets: mask::secrets().clone(),
-            configuration,
-        });
+        let opened = open_session(options(common)?);
         match &opened {
             Ok(session) => show_printed(session.configuration().sources.iter()),
             Err(error) => {
@@ -126,13 +121,13 @@ impl Loaded {
     /// What the names select, for a command that acts: names that two instances share stop it,
     /// and keys that a plugin does not know are reported.
     pub fn choose(&self, names: &Names) -> Result<Selection, CliError> {
-        if !self.session.matrix().conflicts.is_empty() {
-            return Err(CliError::from(config::Error {
-                problems: self.session.matrix().conflicts.clone(),
-            }));
-        }
+        refuse(self.session.matrix().conflicts.clone())?;
         let selection = self.named(names)?;
-        self.check_keys(&members(&selection))?;
+        let list = self.session.unknown_keys(&selection.members());
+        let strict = self.session.configuration().strict || self.is_gate;
+        for warning in (config::Problems { list }).finish(strict)? {
+            print(&warning, self.colour);
+        }
         Ok(selection)
     }
 
@@ -182,7 +177,7 @@ impl Loaded {
 
     /// What the names select, and what the configuration does not have any more.
     fn choose_to_destroy(&self, names: &Names) -> Result<Selection, CliError> {
-        newer_files::note_unconfigured_states(&self.session);
+        note_newer_files(self.session.newer_unconfigured_states());
         let strays = self.session.strays();
         if strays.is_empty() {
             return self.choose(names);
@@ -195,67 +190,22 @@ impl Loaded {
                 file.path().display()
             ));
         }
-        let mut chosen = Selection::default();
-        let all = vec!["all".to_owned()];
-        let names_or_all = if names.names.is_empty() {
-            &all
-        } else {
-            &names.names
-        };
-        for name in names_or_all {
-            let one = Names {
-                names: vec![name.clone()],
-            };
-            let is = |it: &str| it == name;
-            let exact = self
-                .session
-                .matrix()
-                .instances
-                .iter()
-                .any(|it| is(&it.name))
-                || self.session.matrix().clusters.iter().any(|it| is(&it.name));
-            let stray = if exact {
+        let (matrix, mut chosen) = (self.session.matrix(), Selection::default());
+        let all = names.names.is_empty().then_some("all");
+        for name in names.names.iter().map(String::as_str).chain(all) {
+            let is_configured = matrix.instances.iter().any(|it| it.name == name)
+                || matrix.clusters.iter().any(|it| it.name == name);
+            let stray = if is_configured {
                 Selection::default()
             } else {
-                strays
-                    .select(Some(name), self.session.matrix())
-                    .unwrap_or_default()
+                strays.select(Some(name), matrix).unwrap_or_default()
             };
-            let nothing = self.session.matrix().select(Some(name)).is_err();
-            let configured = if nothing && !stray.is_empty() {
-                Selection::default()
-            } else {
-                self.choose(&one)?
-            };
-            chosen.add(configured);
+            if stray.is_empty() || matrix.select(Some(name)).is_ok() {
+                chosen.add(self.choose(&Names::of([name]))?);
+            }
             chosen.add(stray);
         }
         Ok(chosen)
-    }
-
-    /// What stops a command that makes machines: what the configuration describes is known to fail,
-    /// or to test nothing.
-    pub fn refuse(&self, command: Command, selection: &Selection) -> Result<(), CliError> {
-        let mut problems = match command {
-            Command::Destroy | Command::Heal => return Ok(()),
-            _ => self.session.matrix().refusals.clone(),
-        };
-        // The other commands find the machines made, and check what they themselves need.
-        if matches!(command, Command::Create | Command::Converge | Command::Test) {
-            let foresight = Foresight {
-                config: self.session.configuration(),
-                matrix: self.session.matrix(),
-                registry: self.session.registry(),
-                project: self.session.project(),
-            };
-            let found = foresight.of_clusters(&selection.clusters).into_iter();
-            problems.extend(found.filter(|it| it.severity == Severity::Error));
-        }
-        if problems.is_empty() {
-            Ok(())
-        } else {
-            Err(CliError::from(config::Error { problems }))
-        }
     }
 
     fn named(&self, names: &Names) -> Result<Selection, CliError> {
@@ -268,20 +218,44 @@ impl Loaded {
         })
     }
 
-    /// Warns once of each key that a plugin of these instances does not know.
-    fn check_keys(&self, instances: &[Arc<Instance>]) -> Result<(), CliError> {
-        let mut list = unknown_keys(
-            instances,
-            self.session.registry(),
-            self.session.configuration(),
-        );
-        let unread = hooks(self.session.configuration()).into_iter();
-        list.extend(unread.filter(|it| it.severity == Severity::Warning));
-        let problems = config::Problems { list };
-        for warning in problems.finish(self.session.configuration().strict || self.is_gate)? {
-            print(&warning, self.colour);
+    /// The machine of `instance`. It must exist, and have been made with the configured plugins.
+    pub fn existing_machine<'a>(
+        &'a self,
+        instance: &'a Arc<Instance>,
+    ) -> Result<Machine<'a>, CliError> {
+        let machine = self.session.machine(instance)?;
+        let maker = Maker::of(machine.state.values());
+        if let Some(made) = plan::as_made(instance, maker, self.session.registry()) {
+            let (message, hints) = plan::made_otherwise(instance, &made);
+            return Err(CliError::new(Exit::Config, message, hints));
         }
-        Ok(())
+        if !machine.exists() {
+            return Err(CliError::usage(
+                format!("Instance <{}> has not yet been created", instance.name),
+                [format!("Run `kitchen create {}`.", instance.name)],
+            ));
+        }
+        Ok(machine)
+    }
+
+    /// Runs a user's own `work` on a machine. Before and after, `--reuse` stops trusting the machines.
+    pub fn change_by_hand<T>(
+        &self,
+        instance: &Arc<Instance>,
+        work: impl FnOnce() -> Result<T, CliError>,
+    ) -> Result<T, CliError> {
+        let marks = self.session.marks(&Subject::Instance(instance.clone()));
+        marks.touch()?;
+        let result = work();
+        marks.touch()?;
+        result
+    }
+}
+
+/// Warns about files of a newer version that the command skips.
+pub fn note_newer_files(refusals: impl IntoIterator<Item = impl std::fmt::Display>) {
+    for refusal in refusals {
+        mask::note(&format!("$$$$$$ {refusal}. {}", NewerFormat::HINT));
     }
 }
 
@@ -297,30 +271,28 @@ fn show_printed<'a>(sources: impl Iterator<Item = &'a Arc<Source>>) {
     }
 }
 
-/// Where the configuration of the working directory is, and what the command line says of it.
-pub fn options(common: &Common) -> Result<LoadOptions, CliError> {
-    let root = std::env::current_dir().map_err(|error| {
-        let message = format!("find the working directory: {error}");
-        CliError::new(Exit::Config, message, None::<String>)
-    })?;
+pub fn working_directory() -> Result<PathBuf, CliError> {
+    std::env::current_dir()
+        .map_err(|error| CliError::failed(Exit::Config, "find the working directory", error))
+}
+
+/// The options of a session in the working directory.
+pub fn options(common: &Common) -> Result<SessionOptions, CliError> {
+    let root = working_directory()?;
     let (level, warning) = common.level();
     if let Some(warning) = warning {
         mask::note(&format!("-----> {warning}"));
     }
     let tests = common.test_base_path.as_deref();
-    Ok(LoadOptions {
-        test_base_path: tests.and_then(|path| std::path::absolute(path).ok()),
-        log_level: Some(format!("{level:?}").to_lowercase()),
-        strict: common.strict,
-        ..LoadOptions::new(root, Environment::current())
+    Ok(SessionOptions {
+        registry: crate::registry::of_project(&root),
+        program: std::env::current_exe().ok(),
+        secrets: mask::secrets().clone(),
+        configuration: LoadOptions {
+            test_base_path: tests.and_then(|path| std::path::absolute(path).ok()),
+            log_level: Some(format!("{level:?}").to_lowercase()),
+            strict: common.strict,
+            ..LoadOptions::new(root, Environment::current())
+        },
     })
-}
-
-/// All instances of a selection.
-pub fn members(selection: &Selection) -> Vec<Arc<Instance>> {
-    let clusters = selection
-        .clusters
-        .iter()
-        .flat_map(|cluster| &cluster.members);
-    clusters.chain(&selection.instances).cloned().collect()
 }

@@ -1,31 +1,29 @@
-//! Arguments to calls: one file a command. The front door is [`main`]; only `src/main.rs` calls.
+//! The command line. [`main`] parses it and calls one module of `commands`; the other modules here
+//! are shared by several commands.
 
 mod args;
 mod command;
 mod commands;
-mod effective;
+mod completion;
 mod error;
 mod exit;
-mod findings;
-mod foreseen;
+mod faults;
 mod loaded;
-mod machine;
-mod newer_files;
+mod partition;
 mod prefixes;
+mod records;
 mod reference;
-mod rows;
+mod run;
 mod runtime;
+mod snapshots;
 mod spelling;
-mod status;
 mod terminal;
 mod trace;
-mod unknown;
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
 
-use banquet_core::plan::Command as Action;
 use clap::{CommandFactory, Parser};
 
 use command::{Arguments, Command};
@@ -36,7 +34,7 @@ use crate::report::ci::Server;
 
 /// Runs the command that the arguments (the program's name first) ask for.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    commands::complete::answer(Arguments::command);
+    completion::answer(Arguments::command);
     trace::start();
     call(arguments).into()
 }
@@ -50,7 +48,10 @@ fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
         Ok(arguments) => arguments,
         Err(error) => {
             let text = error.render();
-            let text = if error.use_stderr() && io::stderr().is_terminal() && !error::no_colour() {
+            let text = if error.use_stderr()
+                && io::stderr().is_terminal()
+                && !terminal::streams::no_colour()
+            {
                 text.ansi().to_string()
             } else {
                 text.to_string()
@@ -81,35 +82,30 @@ fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
 fn run(arguments: Arguments) -> Result<Exit, CliError> {
     terminal::streams::choose(arguments.ci);
     if arguments.version {
-        return commands::help::version();
+        return commands::version::version();
     }
     if let Some(directory) = &arguments.directory {
         std::env::set_current_dir(directory).map_err(|error| {
-            CliError::usage(
-                format!("go to {}: {error}", directory.display()),
-                None::<String>,
-            )
+            CliError::failed(Exit::Usage, format!("go to {}", directory.display()), error)
         })?;
     }
     match arguments.command {
         None => commands::help::help(&commands::help::Help::default(), Arguments::command()),
         Some(Command::Help(help)) => commands::help::help(&help, Arguments::command()),
-        Some(Command::Version) => commands::help::version(),
+        Some(Command::Version) => commands::version::version(),
         Some(Command::List(list)) => commands::list::list(&list),
         Some(Command::Diagnose(diagnose)) => commands::diagnose::diagnose(&diagnose),
-        Some(Command::Create(args)) => commands::act::act(Action::Create, &args),
-        Some(Command::Converge(args)) => commands::act::act(Action::Converge, &args),
-        Some(Command::Setup(args)) => commands::act::act(Action::Setup, &args),
-        Some(Command::Verify(args)) => commands::act::verify(&args),
+        Some(Command::Create(args)) => commands::create::create(&args),
+        Some(Command::Converge(args)) => commands::converge::converge(&args),
+        Some(Command::Setup(args)) => commands::setup::setup(&args),
+        Some(Command::Verify(args)) => commands::verify::verify(&args),
         Some(Command::Destroy(args)) => commands::destroy::destroy(&args),
         Some(Command::Watch(args)) => commands::watch::watch(&args),
         Some(Command::Snapshot(args)) => commands::snapshot::snapshot(&args),
-        Some(Command::Restore(args)) => commands::snapshot::restore(&args),
+        Some(Command::Restore(args)) => commands::restore::restore(&args),
         Some(Command::Gc(args)) => commands::gc::gc(&args),
-        Some(Command::Heal(args)) => commands::act::act(Action::Heal, &args),
-        Some(Command::Test(test)) if test.shrink => commands::shrink::shrink(&test),
-        Some(Command::Test(test)) if test.mutate => commands::mutate::mutate(&test),
-        Some(Command::Test(test)) => commands::act::test(&test),
+        Some(Command::Heal(args)) => commands::heal::heal(&args),
+        Some(Command::Test(test)) => commands::test::test(&test),
         Some(Command::Plan(plan)) => commands::plan::plan(&plan),
         Some(Command::Plugin(plugin)) => commands::plugin::plugin(&plugin),
         Some(Command::Login(login)) => commands::login::login(&login),
@@ -124,9 +120,9 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
             commands::console::console(&console, Arguments::command(), call)
         }
         Some(Command::Report(args)) => commands::report::report(&args),
-        Some(Command::Runs(args)) => commands::report::list(&args),
+        Some(Command::Runs(args)) => commands::runs::runs(&args),
         Some(Command::Schema(args)) => commands::schema::schema(&args),
-        Some(Command::Completions(args)) => commands::complete::completions(&args),
+        Some(Command::Completions(args)) => commands::completions::completions(&args),
         Some(Command::Man(args)) => commands::man::man(&args, Arguments::command()),
         Some(Command::Sink) => commands::sink::sink(),
     }

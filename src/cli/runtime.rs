@@ -2,11 +2,13 @@
 
 use std::ops::Deref;
 
+use banquet_core::run::Stop;
 use banquet_sdk_tools::cleanup;
 use banquet_sdk_tools::outside::file::INSTANT;
 
 use super::error::CliError;
 use super::exit::Exit;
+use super::terminal::signals::Signals;
 
 /// A runtime whose end waits at most [`INSTANT`] for calls that block: a file system that a hostile
 /// machine serves may never answer them.
@@ -16,6 +18,29 @@ impl Runtime {
     /// Runs `work`, and lets it end its commands and shells on machines before the program goes on.
     pub fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
         (**self).block_on(cleanup::complete(work))
+    }
+
+    /// Like [`Runtime::block_on`]. The first signal asks `work` to stop in order, the second at once.
+    pub fn block_on_with_signals<T>(&self, work: impl Future<Output = T>, stop: &Stop) -> T {
+        let signals = {
+            let _entered = self.enter();
+            Signals::take()
+        };
+        let forward_signals = async {
+            if let Ok(mut signals) = signals {
+                signals.next().await;
+                stop.soon.cancel();
+                signals.next().await;
+                stop.now.cancel();
+            }
+            std::future::pending().await
+        };
+        self.block_on(async {
+            tokio::select! {
+                result = work => result,
+                never = forward_signals => never,
+            }
+        })
     }
 }
 
@@ -43,8 +68,5 @@ pub(super) fn runtime() -> Result<Runtime, CliError> {
         .enable_all()
         .build()
         .map(|runtime| Runtime(Some(runtime)))
-        .map_err(|error| {
-            let message = format!("start the runtime: {error}");
-            CliError::new(Exit::Internal, message, None::<String>)
-        })
+        .map_err(|error| CliError::failed(Exit::Internal, "start the runtime", error))
 }

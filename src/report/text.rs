@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_core::matrix::actions::Form;
 pub use banquet_core::verdict::text::{
-    AS_EXPECTED, count_of, doing, left_out, named, path, reused,
+    AS_EXPECTED, capital, count_of, doing, left_out, named, path, reused,
 };
 use banquet_sdk::names::is_harmful;
 use banquet_sdk_tools::escapes::{self, Piece};
@@ -25,15 +25,6 @@ pub fn elapsed(duration: Duration) -> String {
         60..3600 => format!("{}m{:02}s", seconds / 60, seconds % 60),
         _ => format!("{}h{:02}m", seconds / 3600, seconds % 3600 / 60),
     }
-}
-
-/// With a capital letter in front.
-pub fn capital(word: &str) -> String {
-    let mut letters = word.chars();
-    letters
-        .next()
-        .map(|first| first.to_uppercase().chain(letters).collect())
-        .unwrap_or_default()
 }
 
 /// What a member is after an action.

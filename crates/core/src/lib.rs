@@ -1,11 +1,13 @@
 //! The kitchen as a library: text becomes a [`config`], a configuration becomes a [`matrix`], a
 //! matrix and a command become a [`plan`], a plan [`run`]s and becomes events, events become a
 //! [`record`]. What must outlive the process is [`state`]; [`leftovers`] finds what outlived it
-//! without being meant to. A [`Session`] leads through all of it.
+//! without being meant to. A [`Session`] leads through all of it, and [`inspect`] answers
+//! questions about it outside of a run.
 
 pub mod config;
 pub mod event;
 pub mod expression;
+pub mod inspect;
 pub mod leftovers;
 pub mod matrix;
 pub mod plan;

@@ -141,6 +141,10 @@ impl Session {
         &self.kitchen.registry
     }
 
+    pub(crate) fn secrets(&self) -> &Secrets {
+        &self.kitchen.secrets
+    }
+
     /// The project's directory and its state in `.kitchen`.
     pub fn project(&self) -> &Project {
         &self.kitchen.project

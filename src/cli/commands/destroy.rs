@@ -3,12 +3,11 @@
 use banquet_core::plan::Command;
 use clap::Args;
 
-use super::{act, snapshot};
 use crate::cli::args::Act;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
-use crate::cli::loaded::Loaded;
-use crate::cli::newer_files;
+use crate::cli::loaded::{Loaded, note_newer_files};
+use crate::cli::{run, snapshots};
 
 #[derive(Args, Clone, Debug)]
 pub struct Destroy {
@@ -20,12 +19,13 @@ pub struct Destroy {
 }
 
 pub fn destroy(Destroy { snapshots, act }: &Destroy) -> Result<Exit, CliError> {
-    let exit = act::act(Command::Destroy, act)?;
+    let exit = run::perform(Command::Destroy, act)?;
     if *snapshots && exit == Exit::Success {
         let loaded = Loaded::quietly_for_removal(&act.common)?;
-        for subject in snapshot::subjects(&loaded, &act.names)? {
-            newer_files::note_snapshots(&loaded.session, &subject);
-            snapshot::remove(&loaded, &subject, act.pace.wait, |store| store.of(&subject))?;
+        for subject in snapshots::subjects(&loaded, &act.names)? {
+            let store = loaded.session.snapshots();
+            note_newer_files(store.refusals(&subject));
+            snapshots::remove(store, &subject, act.pace.wait, || store.of(&subject))?;
         }
     }
     Ok(exit)

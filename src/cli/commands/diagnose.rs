@@ -5,19 +5,17 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::Arc;
 
-use banquet_core::matrix::{Instance, Kind};
+use banquet_core::inspect::{KINDS_BY_NAME, class_name};
+use banquet_core::matrix::Instance;
 use banquet_sdk_tools::Secrets;
 use clap::Args;
 use serde_json::{Map, Value, json};
 
+use crate::TEST_KITCHEN;
 use crate::cli::args::{Common, Names};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
-
-use crate::TEST_KITCHEN;
-use crate::cli::effective;
-use crate::cli::loaded::{Loaded, members};
-use crate::cli::rows::class;
+use crate::cli::loaded::Loaded;
 use crate::cli::terminal::streams;
 
 #[derive(Args, Clone, Debug)]
@@ -44,7 +42,7 @@ pub struct Diagnose {
 pub fn diagnose(diagnose: &Diagnose) -> Result<Exit, CliError> {
     let loaded = Loaded::read(&diagnose.common)?;
     let instances = if diagnose.all || diagnose.instances.unwrap_or(true) {
-        members(&loaded.look(&diagnose.names)?)
+        loaded.look(&diagnose.names)?.members()
     } else {
         Vec::new()
     };
@@ -59,11 +57,11 @@ pub fn diagnose(diagnose: &Diagnose) -> Result<Exit, CliError> {
     if diagnose.all || diagnose.loader {
         tree.insert("loader".into(), loader(&loaded));
     }
-    let instances = instances
-        .iter()
-        .map(|instance| Ok((instance.name.clone(), one(instance, &loaded)?)));
-    let instances = instances.collect::<Result<Map<_, _>, CliError>>()?;
-    tree.insert("instances".into(), Value::Object(instances));
+    let described = |it: &Arc<Instance>| (it.name.clone(), one(it, &loaded));
+    tree.insert(
+        "instances".into(),
+        instances.iter().map(described).collect(),
+    );
     // As written, before templates put anything in.
     let written = std::fs::read(&loaded.session.configuration().files.project)?;
     let written = banquet_sdk_tools::text::decode_lossy(&written);
@@ -77,19 +75,18 @@ pub fn diagnose(diagnose: &Diagnose) -> Result<Exit, CliError> {
 
 /// A document that a reader of YAML 1.1 reads as it was meant.
 fn yaml(tree: &Value) -> Result<String, CliError> {
-    let text = serde_saphyr::to_string(tree).map_err(|error| {
-        CliError::new(
-            Exit::Internal,
-            format!("write YAML: {error}"),
-            None::<String>,
-        )
-    })?;
+    let text = serde_saphyr::to_string(tree)
+        .map_err(|error| CliError::failed(Exit::Internal, "write YAML", error))?;
     Ok(format!("---\n{text}"))
 }
 
-fn one(instance: &Instance, loaded: &Loaded) -> Result<Value, CliError> {
-    let state = match loaded.session.project().state_file(&instance.name).read() {
-        Ok(state) => sorted(state),
+fn one(instance: &Instance, loaded: &Loaded) -> Value {
+    let session = &loaded.session;
+    let state = match session.project().state_file(&instance.name).read() {
+        Ok(mut state) => {
+            state.sort_keys();
+            state.into()
+        }
         Err(error) => json!({"error": error.to_string()}),
     };
     let mut tree = json!({
@@ -99,25 +96,15 @@ fn one(instance: &Instance, loaded: &Loaded) -> Result<Value, CliError> {
         },
         "state_file": state,
     });
-    for kind in [
-        Kind::Driver,
-        Kind::Provisioner,
-        Kind::Transport,
-        Kind::Verifier,
-    ] {
-        tree[kind.key()] = Value::Object(instance.diagnosed(kind, loaded.session.configuration()));
+    let mut effective = json!({});
+    for kind in KINDS_BY_NAME {
+        tree[kind.key()] = instance.diagnosed(kind, session.configuration()).into();
+        effective[kind.key()] = session.effective_settings(instance, kind).into();
     }
     tree["transport_used"] = instance.transport.name.clone().into();
-    tree["effective"] = effective::of(instance, loaded.session.registry());
-    tree["lifecycle_hooks"] =
-        Value::Object(instance.diagnosed_hooks(loaded.session.configuration()));
-    Ok(tree)
-}
-
-fn sorted(map: Map<String, Value>) -> Value {
-    let mut entries: Vec<_> = map.into_iter().collect();
-    entries.sort_by(|a, b| a.0.cmp(&b.0));
-    Value::Object(entries.into_iter().collect())
+    tree["effective"] = effective;
+    tree["lifecycle_hooks"] = instance.diagnosed_hooks(session.configuration()).into();
+    tree
 }
 
 fn plugins(instances: &[Arc<Instance>]) -> Value {
@@ -125,17 +112,12 @@ fn plugins(instances: &[Arc<Instance>]) -> Value {
     if instances.is_empty() {
         return Value::Object(tree);
     }
-    for kind in [
-        Kind::Driver,
-        Kind::Provisioner,
-        Kind::Transport,
-        Kind::Verifier,
-    ] {
+    for kind in KINDS_BY_NAME {
         let mut known = Map::new();
         for instance in instances {
-            let class = class(&instance.plugin(kind).name);
+            let class = class_name(&instance.plugin(kind).name);
             let about = json!({
-                "class": format!("Kitchen::{}::{class}", crate::report::capital(kind.key())),
+                "class": format!("Kitchen::{}::{class}", class_name(kind.key())),
                 "version": env!("CARGO_PKG_VERSION"),
                 "api_version": null,
             });

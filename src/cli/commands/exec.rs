@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, OnceLock};
 
+use banquet_core::inspect::Machine;
 use banquet_core::matrix::{Instance, Kind};
 use banquet_sdk::{Error, ExitStatus, Line, Output, Peers, Stream, async_trait};
 use banquet_sdk_tools::script::Host;
@@ -11,12 +12,11 @@ use banquet_sdk_tools::{Seams, first_line, no_proxy};
 use clap::Args;
 use tokio_util::sync::CancellationToken;
 
-use super::heal;
 use crate::cli::args::{Common, Names};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
+use crate::cli::faults;
 use crate::cli::loaded::Loaded;
-use crate::cli::machine::Machine;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::signals::Signals;
 use crate::cli::terminal::{mask, streams};
@@ -46,7 +46,7 @@ struct Group<'a> {
 pub fn exec(exec: &Exec) -> Result<Exit, CliError> {
     let loaded = Loaded::read(&exec.common)?;
     let selection = loaded.choose(&exec.names)?;
-    heal::first(&loaded, &exec.common, &selection)?;
+    faults::heal(&loaded.session, &exec.common, &selection)?;
     let mut groups = Vec::new();
     for cluster in &selection.clusters {
         let machines = living(&loaded, cluster.members.iter())?;
@@ -67,7 +67,7 @@ pub fn exec(exec: &Exec) -> Result<Exit, CliError> {
         let members = all.filter(|it| it.cluster.is_some() && it.cluster == instance.cluster);
         groups.push(Group {
             peers: variables(&living(&loaded, members)?),
-            machines: vec![Machine::living(&loaded, instance)?],
+            machines: vec![loaded.existing_machine(instance)?],
             cluster: false,
         });
     }
@@ -77,8 +77,9 @@ pub fn exec(exec: &Exec) -> Result<Exit, CliError> {
         for machine in &group.machines {
             let name = &machine.instance.name;
             writeln!(mask::out(), "-----> Execute command on {name}.")?;
-            let (code, why) =
-                machine.by_hand(|| runtime.block_on(group.run(machine, &exec.command)))?;
+            let (code, why) = loaded.change_by_hand(machine.instance, || {
+                runtime.block_on(group.run(machine, &exec.command))
+            })?;
             if code != 0 {
                 failed.push(format!("{name}: exit code {code}"));
                 failed.extend(why);
@@ -96,9 +97,9 @@ fn living<'a>(
     loaded: &'a Loaded,
     members: impl Iterator<Item = &'a Arc<Instance>>,
 ) -> Result<Vec<Machine<'a>>, CliError> {
-    let machines = members.map(|member| Machine::read(loaded, member));
-    let mut machines = machines.collect::<Result<Vec<_>, CliError>>()?;
-    machines.retain(Machine::lives);
+    let machines = members.map(|member| loaded.session.machine(member));
+    let mut machines = machines.collect::<Result<Vec<_>, _>>()?;
+    machines.retain(Machine::exists);
     Ok(machines)
 }
 
@@ -122,9 +123,9 @@ impl Group<'_> {
     ) -> Result<(i32, Vec<String>), CliError> {
         let connection = machine.connect().await?;
         let context = machine.context(Kind::Transport);
-        let mut output = Printed::new(machine.instance, self.cluster);
+        let output = Printed::new(machine.instance, self.cluster);
         let line = Host::instance(&context).prepare(command);
-        let line = line.map_err(|error| machine.failed(&error))?;
+        let line = line.map_err(|error| machine.name_in(error))?;
         let mut exec = banquet_sdk::Exec::new(line).env(&context.environment);
         exec.environment.share(self.peers.clone());
         let mut signals = Signals::take()?;
@@ -134,9 +135,8 @@ impl Group<'_> {
             () = output.unheard.cancelled() => Ok(ExitStatus(0)),
             () = signals.next() => Err(Error::cancelled()),
         };
-        output.result()?;
-        output.end()?;
-        let status = ended.map_err(|error| machine.failed(&error))?;
+        output.finish()?;
+        let status = ended.map_err(|error| machine.name_in(error))?;
         let why = first_line::on_machine(context.shell(), command, &*connection, status).await;
         Ok((status.0, why))
     }
@@ -146,7 +146,7 @@ impl Group<'_> {
 struct Printed {
     prefix: String,
     seams: Seams,
-    failed: Mutex<Option<io::Error>>,
+    failed: OnceLock<io::Error>,
     /// Cancelled when nobody reads any more: then the command is ended.
     unheard: CancellationToken,
 }
@@ -161,7 +161,7 @@ impl Printed {
         Self {
             prefix,
             seams: Seams::default(),
-            failed: Mutex::new(None),
+            failed: OnceLock::new(),
             unheard: CancellationToken::new(),
         }
     }
@@ -176,23 +176,13 @@ impl Printed {
         }
     }
 
-    /// Writes what was held back of the last line.
-    fn end(&mut self) -> io::Result<()> {
+    /// Writes the rest of the last line, or returns the error of an earlier write.
+    fn finish(mut self) -> io::Result<()> {
+        if let Some(error) = self.failed.take() {
+            return Err(error);
+        }
         let rest = self.seams.rest();
         rest.iter().try_for_each(|line| self.write(line))
-    }
-
-    /// Whether all could be written.
-    fn result(&self) -> io::Result<()> {
-        match self
-            .failed
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take()
-        {
-            Some(error) => Err(error),
-            None => Ok(()),
-        }
     }
 }
 
@@ -201,7 +191,7 @@ impl Output for Printed {
     async fn line(&self, line: Line) {
         let line = self.seams.line(mask::secrets(), line);
         if let Err(error) = self.write(&line) {
-            *self.failed.lock().unwrap_or_else(PoisonError::into_inner) = Some(error);
+            self.failed.get_or_init(|| error);
             self.unheard.cancel();
             std::future::pending::<()>().await;
         }

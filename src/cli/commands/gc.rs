@@ -1,26 +1,21 @@
 //! `kitchen gc`: what earlier runs of the project left behind.
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::time::Duration;
 
-use banquet_core::leftovers::{Class, How, Outcome, Row, Silent, remove, survey};
-use banquet_core::plan::Strays;
-use banquet_core::snapshots::Store;
-use banquet_core::state::{ClusterRecord, Found, Lock, tidy};
+use banquet_core::Session;
+use banquet_core::leftovers::{Class, How, Outcome, Row};
+use banquet_core::state::tidy;
 use banquet_sdk::Error;
-use banquet_sdk::values::parse_duration;
-use banquet_sdk_tools::Secrets;
 use clap::Args;
-use serde_json::{Value, json};
 
-use super::snapshot;
-use crate::cli::args::Common;
-use crate::cli::error::{CliError, no_colour, plugin};
+use crate::cli::args::{Common, duration};
+use crate::cli::error::{CliError, plugin};
 use crate::cli::exit::Exit;
-use crate::cli::loaded::Loaded;
+use crate::cli::loaded::{Loaded, note_newer_files};
 use crate::cli::runtime::runtime;
-use crate::cli::terminal::table;
-use crate::cli::terminal::table::{Cell, GREEN, WHITE};
+use crate::cli::snapshots;
+use crate::cli::terminal::table::{self, Cell};
 use crate::cli::terminal::{mask, streams};
 use crate::report::safe;
 
@@ -30,7 +25,7 @@ pub struct Gc {
     #[arg(short, long)]
     pub yes: bool,
     /// Only what is older than this: 90m, 6h, 2d
-    #[arg(long, value_name = "DURATION", value_parser = parse)]
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
     pub older_than: Option<Duration>,
     /// Also the machines that states know, unless a process uses them, and built images
     #[arg(short, long)]
@@ -39,18 +34,10 @@ pub struct Gc {
     #[arg(short, long)]
     pub json: bool,
     /// Longest time for a driver to list or remove something
-    #[arg(long, value_name = "DURATION", value_parser = parse, default_value = "2m")]
+    #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "2m")]
     pub timeout: Duration,
     #[command(flatten)]
     pub common: Common,
-}
-
-/// A length of time on the command line.
-pub fn parse(text: &str) -> Result<Duration, String> {
-    parse_duration(text).map_err(|error| {
-        let usual = "write a number with a unit: 90m, 6h, 2d";
-        error.reason().unwrap_or(usual).to_owned()
-    })
 }
 
 /// Lists what was left behind, or removes it.
@@ -62,130 +49,69 @@ pub fn gc(gc: &Gc) -> Result<Exit, CliError> {
         older_than: gc.older_than,
         limit: gc.timeout,
     };
-    let kitchen = loaded.session.project().kitchen();
-    for message in tidy(&kitchen) {
+    let session = &loaded.session;
+    for message in tidy(&session.project().kitchen()) {
         streams::say(format_args!("       {message}"));
     }
-    crate::cli::newer_files::note_all(&loaded.session);
-    let has_snapshots = snapshots(gc, &loaded)?;
-    let strays = loaded.session.strays();
-    let (rows, silent) = runtime()?.block_on(async {
-        let found = survey(
-            loaded.session.project(),
-            loaded.session.matrix(),
-            &strays,
-            loaded.session.registry(),
-            how.limit,
-        )
-        .await;
-        let rows = remove(
-            loaded.session.project(),
-            loaded.session.matrix(),
-            found.things,
-            how,
-        )
-        .await;
-        rows.map(|rows| (rows, found.silent))
-    })?;
-    let secrets = mask::secrets();
-    let mut out = io::BufWriter::new(if gc.json {
-        mask::json_out()
-    } else {
-        mask::out()
-    });
+    note_newer_files(session.newer_files());
+    let has_snapshots = collect_snapshots(session, how)?;
+    let garbage = runtime()?.block_on(session.collect_garbage(how))?;
     if gc.json {
-        let things: Vec<Value> = rows.iter().map(|row| as_json(row, secrets)).collect();
-        let silent: Vec<Value> = silent.iter().map(|it| silent_json(it, secrets)).collect();
-        let all =
-            json!({"project": loaded.session.project().id, "things": things, "silent": silent});
-        writeln!(out, "{:#}", mask::json(all))?;
+        mask::print_json(&garbage)?;
     } else {
-        let complete = !has_snapshots && !silent.iter().any(|it| it.used);
-        print(gc, &rows, complete, &mut out)?;
-        for cluster in records(&loaded, &strays) {
-            writeln!(out, "       {}", forget_record(gc, &loaded, cluster)?)?;
+        let mut out = io::BufWriter::new(mask::out());
+        let complete = !has_snapshots && !garbage.silent.iter().any(|it| it.used);
+        print(gc, &garbage.things, complete, &mut out)?;
+        for cluster in &garbage.records {
+            if gc.yes {
+                session.remove_cluster_record(cluster)?;
+                writeln!(out, "       Removed the record of cluster {cluster}.")?;
+            } else {
+                writeln!(out, "       Left behind: the record of cluster {cluster}.")?;
+            }
+        }
+        out.flush()?;
+    }
+    let mut exit = Exit::Success;
+    for silent in &garbage.silent {
+        let driver = format!("driver {}", silent.driver);
+        if silent.used {
+            exit = worse(exit, report_failure(gc, &driver, &silent.error));
+        } else if !gc.json {
+            let why = &silent.error.message;
+            mask::note(&format!(
+                "       Not asked, and not used here: {driver}: {why}"
+            ));
         }
     }
-    out.flush()?;
-    drop(out);
-    let mut exit = Exit::Success;
-    for silent in &silent {
-        exit = worse(exit, silence(silent, gc, secrets));
-    }
-    for row in &rows {
+    for row in &garbage.things {
         if let Outcome::Failed(error) = &row.outcome {
-            let error = plugin(&shown(row), &masked(error, secrets));
-            if !gc.json {
-                error.print(gc.common.color);
-            }
-            exit = worse(exit, error.exit);
+            exit = worse(exit, report_failure(gc, &shown(row), error));
         }
     }
     Ok(exit)
 }
 
-/// Names or removes the snapshots that are half, over a limit, or of nothing that the configuration
-/// has. Returns whether there were any.
-fn snapshots(gc: &Gc, loaded: &Loaded) -> Result<bool, CliError> {
-    let (store, mut any) = (loaded.session.snapshots(), false);
+/// Names or removes the surplus snapshots that no process uses. Returns whether there were any.
+fn collect_snapshots(session: &Session, how: How) -> Result<bool, CliError> {
+    let (store, mut any) = (session.snapshots(), false);
     for subject in store.subjects() {
-        let which = |store: Store<'_>| {
-            let mut all = if gc.all || store.subject(&subject).is_none() {
-                store.of(&subject)
-            } else {
-                store.surplus(&subject, &[])
-            };
-            all.retain(|it| {
-                gc.older_than.is_none_or(|age| {
-                    std::time::SystemTime::from(it.saved)
-                        .elapsed()
-                        .is_ok_and(|it| it >= age)
-                })
-            });
-            all
-        };
-        if which(store).is_empty()
-            || matches!(
-                Lock::look(&store.project.kitchen(), &subject)?,
-                Found::Held(_)
-            )
-        {
+        let surplus = || session.surplus_snapshots(&subject, how);
+        if !session.can_collect_snapshots(&subject, how)? {
             continue;
         }
         any = true;
-        if gc.yes {
-            snapshot::remove(loaded, &subject, false, which)?;
+        if how.remove {
+            snapshots::remove(store, &subject, false, surplus)?;
         }
-        for left in which(store) {
+        for left in surplus() {
+            let name = safe(&left.name, false);
             mask::note(&format!(
-                "       `--yes` removes snapshot {} of {subject}.",
-                safe(&left.name, false)
+                "       `--yes` removes snapshot {name} of {subject}."
             ));
         }
     }
     Ok(any)
-}
-
-/// The clusters of which nothing but a record is left.
-fn records<'a>(loaded: &'a Loaded, strays: &'a Strays) -> impl Iterator<Item = &'a str> {
-    let kitchen = loaded.session.project().kitchen();
-    let mut kept = ClusterRecord::names(&kitchen);
-    kept.retain(|name| ClusterRecord::check_format(&kitchen, name).is_ok());
-    let clusters = strays.clusters.iter().filter(|it| it.members.is_empty());
-    let names = clusters.map(|it| it.name.as_str());
-    names.filter(move |name| kept.iter().any(|it| it == name))
-}
-
-/// Removes the record of a cluster where that was asked for; gives what is to be said of it.
-fn forget_record(gc: &Gc, loaded: &Loaded, cluster: &str) -> Result<String, CliError> {
-    let kitchen = loaded.session.project().kitchen();
-    if !gc.yes {
-        return Ok(format!("Left behind: the record of cluster {cluster}."));
-    }
-    let lock = Lock::take(&kitchen, cluster, "gc", None)?;
-    ClusterRecord::remove(&kitchen, cluster)?;
-    drop(lock);
-    Ok(format!("Removed the record of cluster {cluster}."))
 }
 
 /// The more important of two, as of the failures of a run (docs/exit-codes.md).
@@ -203,31 +129,15 @@ fn worse(one: Exit, other: Exit) -> Exit {
     if rank(other) > rank(one) { other } else { one }
 }
 
-/// Reports a driver that did not answer: a failure where the configuration uses it.
-fn silence(silent: &Silent, gc: &Gc, secrets: &Secrets) -> Exit {
-    let whom = format!("driver {}", silent.driver);
-    let error = plugin(&whom, &masked(&silent.error, secrets));
-    if silent.used {
-        if !gc.json {
-            error.print(gc.common.color);
-        }
-        error.exit
-    } else {
-        if !gc.json {
-            let (whom, why) = (&silent.driver, &silent.error.message);
-            streams::say(format_args!(
-                "       Not asked, and not used here: driver {whom}: {}",
-                secrets.mask(why)
-            ));
-        }
-        Exit::Success
-    }
-}
-
-fn masked(error: &Error, secrets: &Secrets) -> Error {
+/// Prints the error of a driver, unless the JSON has it. Returns its exit code.
+fn report_failure(gc: &Gc, subject: &str, error: &Error) -> Exit {
     let mut error = error.clone();
-    error.message = safe(&secrets.mask(&error.message), false).into_owned();
-    error
+    error.message = safe(&mask::secrets().mask(&error.message), false).into_owned();
+    let error = plugin(subject, &error);
+    if !gc.json {
+        error.print(gc.common.color);
+    }
+    error.exit
 }
 
 /// `complete`: every driver of the configuration has answered.
@@ -236,14 +146,10 @@ fn print(gc: &Gc, rows: &[Row], complete: bool, out: &mut impl Write) -> io::Res
     for row in some(|outcome| matches!(outcome, Outcome::Removed)) {
         writeln!(out, "       Removed {} of {}", shown(row), whose(row))?;
     }
-    let left: Vec<&Row> = some(|outcome| matches!(outcome, Outcome::Left)).collect();
-    if !left.is_empty() {
-        let colours = match gc.common.color {
-            Some(wanted) => wanted,
-            None => io::stdout().is_terminal() && !no_colour(),
-        };
-        table::print(&table_of(&left), colours, out)?;
-    }
+    let left = some(|outcome| matches!(outcome, Outcome::Left));
+    let (left, colours) = (left.map(cells).collect(), streams::colours(gc.common.color));
+    let titles = ["Resource", "Driver", "Of", "Run", "Age", "Why"];
+    table::print_titled(&titles, left, colours, out)?;
     for row in rows {
         if let Outcome::Held(by) = &row.outcome {
             writeln!(out, "       Kept {}: {}", shown(row), safe(by, false))?;
@@ -252,7 +158,7 @@ fn print(gc: &Gc, rows: &[Row], complete: bool, out: &mut impl Write) -> io::Res
     let count = |wanted: fn(&Outcome) -> bool| some(wanted).count();
     let removed = count(|outcome| matches!(outcome, Outcome::Removed));
     let failed = count(|outcome| matches!(outcome, Outcome::Failed(_)));
-    match (left.len(), removed + failed) {
+    match (count(|it| matches!(it, Outcome::Left)), removed + failed) {
         (0, 0) if complete => writeln!(out, "       Nothing was left behind.")?,
         (0, 0) => writeln!(
             out,
@@ -265,18 +171,13 @@ fn print(gc: &Gc, rows: &[Row], complete: bool, out: &mut impl Write) -> io::Res
         )?,
     }
     let young = count(|outcome| matches!(outcome, Outcome::Young));
-    if young > 0 {
-        writeln!(
-            out,
-            "       Left behind, but not older than asked for: {young}."
-        )?;
-    }
     let kept = |wanted: fn(&Class) -> bool| {
         let kept = some(|outcome| matches!(outcome, Outcome::Kept));
         kept.filter(|row| row.class.as_ref().is_some_and(wanted))
             .count()
     };
     for (count, said) in [
+        (young, "Left behind, but not older than asked for: {}."),
         (
             kept(|it| matches!(it, Class::InUse)),
             "Still in use: {}. `kitchen destroy` removes it; `kitchen gc --all` counts it here.",
@@ -297,24 +198,16 @@ fn print(gc: &Gc, rows: &[Row], complete: bool, out: &mut impl Write) -> io::Res
     Ok(())
 }
 
-fn table_of(rows: &[&Row]) -> Vec<Vec<Cell>> {
-    let head = ["Resource", "Driver", "Of", "Run", "Age", "Why"];
-    let head = head.map(|title| (title.to_owned(), GREEN)).to_vec();
-    let cells = rows.iter().map(|row| {
-        let orphan = &row.thing.orphan;
-        let run: String = orphan.identity.run.chars().take(8).collect();
-        let why = row.class.as_ref().map(ToString::to_string);
-        let cells = [
-            shown(row),
-            row.thing.asked.name.clone(),
-            whose(row),
-            run,
-            orphan.age.map_or("?".into(), ago),
-            why.unwrap_or_default(),
-        ];
-        cells.map(|text| (text, WHITE)).to_vec()
-    });
-    std::iter::once(head).chain(cells).collect()
+fn cells(row: &Row) -> Vec<Cell> {
+    let orphan = &row.thing.orphan;
+    table::plain([
+        shown(row),
+        row.thing.asked.name.clone(),
+        whose(row),
+        orphan.identity.run.chars().take(8).collect(),
+        orphan.age.map_or("?".into(), ago),
+        row.class.iter().map(Class::to_string).collect(),
+    ])
 }
 
 /// The resource, as it may stand on a terminal: engines let others choose names.
@@ -339,41 +232,6 @@ fn ago(seconds: u64) -> String {
     let unit = units.iter().find(|(unit, _)| seconds >= 2 * unit);
     unit.map_or(format!("{seconds} s"), |(unit, name)| {
         format!("{} {name}", seconds / unit)
-    })
-}
-
-fn as_json(row: &Row, secrets: &Secrets) -> Value {
-    let orphan = &row.thing.orphan;
-    let identity = &orphan.identity;
-    let (outcome, message) = match &row.outcome {
-        Outcome::Left => ("left", None),
-        Outcome::Removed => ("removed", None),
-        Outcome::Failed(error) => ("failed", Some(secrets.mask(&error.message).into_owned())),
-        Outcome::Young => ("young", None),
-        Outcome::Kept => ("kept", None),
-        Outcome::Held(by) => ("held", Some(by.clone())),
-    };
-    json!({
-        "resource": orphan.resource,
-        "driver": row.thing.asked.name,
-        "cluster": identity.cluster,
-        "instance": (!identity.instance.is_empty()).then_some(&identity.instance),
-        "run": identity.run,
-        "age": orphan.age,
-        "class": row.class.as_ref().map(Class::word),
-        "outcome": outcome,
-        // The earlier names of `class` and `outcome`, which scripts still read.
-        "standing": row.class.as_ref().map(Class::word),
-        "fate": outcome,
-        "message": message,
-    })
-}
-
-fn silent_json(silent: &Silent, secrets: &Secrets) -> Value {
-    json!({
-        "driver": silent.driver,
-        "used": silent.used,
-        "message": secrets.mask(&silent.error.message),
     })
 }
 

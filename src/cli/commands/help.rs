@@ -1,12 +1,11 @@
-//! `kitchen help` and `kitchen version`.
+//! `kitchen help`: explains a command, a plugin, the steps or the exit codes.
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::PathBuf;
 
 use banquet_core::matrix::Kind;
 use clap::Args;
 
-use crate::TEST_KITCHEN;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::reference;
@@ -24,10 +23,9 @@ pub struct Help {
 /// Prints help on a topic; without one on the program itself.
 pub fn help(help: &Help, mut command: clap::Command) -> Result<Exit, CliError> {
     if let Some(directory) = &help.markdown {
-        reference::write(&crate::registry::builtin(), directory).map_err(|error| {
-            let message = format!("write pages to {}: {error}", directory.display());
-            CliError::usage(message, None::<String>)
-        })?;
+        let doing = format!("write pages to {}", directory.display());
+        reference::write(&crate::registry::builtin(), directory)
+            .map_err(|error| CliError::failed(Exit::Usage, doing, error))?;
         return Ok(Exit::Success);
     }
     command.build();
@@ -40,8 +38,7 @@ pub fn help(help: &Help, mut command: clap::Command) -> Result<Exit, CliError> {
             None => return plugin(topic, &command),
         },
     };
-    let terminal = io::IsTerminal::is_terminal(&io::stdout()) && !crate::cli::error::no_colour();
-    if terminal {
+    if streams::colours(None) {
         write!(streams::stdout(), "{}", text.ansi())?;
     } else {
         write!(streams::stdout(), "{text}")?;
@@ -83,14 +80,4 @@ fn plugin(topic: &str, command: &clap::Command) -> Result<Exit, CliError> {
         format!("there is no command or plugin `{topic}`"),
         hint,
     ))
-}
-
-/// Prints the version, in Test Kitchen's form.
-pub fn version() -> Result<Exit, CliError> {
-    let own = concat!(env!("CARGO_PKG_VERSION"), "+", env!("BANQUET_BUILD"));
-    writeln!(
-        streams::stdout(),
-        "Test Kitchen version {TEST_KITCHEN} (Banquet {own})"
-    )?;
-    Ok(Exit::Success)
 }

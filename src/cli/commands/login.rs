@@ -4,12 +4,11 @@ use std::sync::Arc;
 
 use banquet_core::matrix::{Instance, Kind, Selection};
 
-use super::heal;
 use crate::cli::args;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
+use crate::cli::faults;
 use crate::cli::loaded::Loaded;
-use crate::cli::machine::Machine;
 use crate::cli::runtime::runtime;
 
 /// Gives the terminal to the transport's login command.
@@ -17,12 +16,12 @@ pub fn login(login: &args::Named) -> Result<Exit, CliError> {
     let loaded = Loaded::read(&login.common)?;
     let selection = narrow_to_existing(&loaded, loaded.choose(&login.names)?, &login.names.names);
     let instance = only(&selection, &login.names.names)?;
-    Machine::living(&loaded, instance)?;
+    loaded.existing_machine(instance)?;
     // Whoever looks for what is wrong comes in all the same.
-    if let Err(error) = heal::first(&loaded, &login.common, &selection) {
+    if let Err(error) = faults::heal(&loaded.session, &login.common, &selection) {
         error.print(login.common.color);
     }
-    let machine = Machine::living(&loaded, instance)?;
+    let machine = loaded.existing_machine(instance)?;
     let transport = loaded
         .session
         .registry()
@@ -30,27 +29,24 @@ pub fn login(login: &args::Named) -> Result<Exit, CliError> {
     let context = machine.context(Kind::Transport);
     let mut command = runtime()?
         .block_on(transport.login(&context, &machine.state))
-        .map_err(|error| machine.failed(&error))?;
-    let code = machine
-        .by_hand(|| hand_over(&mut command.0).map_err(|error| failed(&instance.name, &error)))?;
+        .map_err(|error| machine.name_in(error))?;
+    let failed = |error| {
+        CliError::failed(
+            Exit::Infrastructure,
+            format!("log in to {}", instance.name),
+            error,
+        )
+    };
+    let code = loaded.change_by_hand(instance, || hand_over(&mut command.0).map_err(failed))?;
     loaded.session.registry().end_processes();
     std::process::exit(code)
 }
 
 /// If several instances have the name of this suite and only one of them exists, that one is meant.
 fn narrow_to_existing(loaded: &Loaded, selection: Selection, arguments: &[String]) -> Selection {
-    let is_named = |instance: &&Arc<Instance>| arguments == [instance.suite.as_str()];
-    let exists =
-        |instance: &&Arc<Instance>| Machine::read(loaded, instance).is_ok_and(|it| it.lives());
-    let existing: Vec<_> = loaded
-        .session
-        .matrix()
-        .instances
-        .iter()
-        .filter(is_named)
-        .filter(exists)
-        .cloned()
-        .collect();
+    let mut existing = loaded.session.matrix().instances.clone();
+    existing.retain(|it| arguments == [it.suite.as_str()]);
+    existing.retain(|it| loaded.session.machine(it).is_ok_and(|it| it.exists()));
     match existing.len() {
         1 => Selection {
             instances: existing,
@@ -87,9 +83,4 @@ fn hand_over(command: &mut std::process::Command) -> std::io::Result<i32> {
     return crate::cli::terminal::pty::run(command);
     #[cfg(not(unix))]
     Ok(command.status()?.code().unwrap_or(1))
-}
-
-fn failed(whom: &str, error: &std::io::Error) -> CliError {
-    let message = format!("log in to {whom}: {error}");
-    CliError::new(Exit::Infrastructure, message, None::<String>)
 }

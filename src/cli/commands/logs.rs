@@ -63,16 +63,11 @@ pub fn logs(logs: &Logs) -> Result<Exit, CliError> {
         chosen(logs)?
     };
     if logs.follow && files.len() > 1 {
-        return Err(CliError::usage(
+        return Err(CliError::invalid(
             "Following multiple instance logs is not supported; choose one instance",
-            None::<String>,
         ));
     }
-    let mut out = if wanted.ndjson {
-        mask::json_out()
-    } else {
-        mask::out()
-    };
+    let mut out = mask::out_as(wanted.ndjson);
     for log in &files {
         let mut text = BufReader::new(log.open(logs.follow)?);
         let wanted = Wanted {
@@ -116,7 +111,7 @@ impl Log {
         opened.map_err(|error| match error.kind() {
             io::ErrorKind::NotFound => {
                 let message = format!("No structured log file found at {}", self.path.display());
-                CliError::usage(message, None::<String>)
+                CliError::invalid(message)
             }
             _ => unreadable(&self.path, &error),
         })
@@ -124,24 +119,18 @@ impl Log {
 }
 
 fn unreadable(path: &Path, error: &io::Error) -> CliError {
-    let message = format!("read {}: {error}", path.display());
-    CliError::new(Exit::Infrastructure, message, None::<String>)
+    let doing = format!("read {}", path.display());
+    CliError::failed(Exit::Infrastructure, doing, error)
 }
 
 /// The files of the instance, or of the cluster's members, that the arguments choose.
 fn chosen(logs: &Logs) -> Result<Vec<Log>, CliError> {
     let loaded = Loaded::read(&logs.common)?;
     let arguments = &logs.names.names;
-    let selection = loaded.look(&Names {
-        names: arguments.iter().take(1).cloned().collect(),
-    })?;
-    let clusters = selection.clusters.iter().map(|cluster| &cluster.name);
-    let instances = selection.instances.iter().map(|instance| &instance.name);
-    let names: Vec<&str> = clusters.chain(instances).map(String::as_str).collect();
-    if names.len() > 1 {
-        return Err(CliError::several(arguments, names.into_iter()));
+    let selection = loaded.look(&Names::of(arguments.first()))?;
+    if selection.names().count() > 1 {
+        return Err(CliError::several(arguments, selection.names()));
     }
-    let members = crate::cli::loaded::members(&selection);
     let directory = loaded.session.project().kitchen().join("logs");
     let mut parts = parts::listed(&directory);
     let log = |instance: &std::sync::Arc<Instance>| {
@@ -155,7 +144,7 @@ fn chosen(logs: &Logs) -> Result<Vec<Log>, CliError> {
         log.session = Some(session(logs, &loaded, instance, &log)?);
         Ok(log)
     };
-    members.iter().map(log).collect()
+    selection.members().iter().map(log).collect()
 }
 
 /// The session asked for, else the instance's own, else the last in its file.
@@ -182,7 +171,7 @@ fn session(
             "Instance <{}> has no current session id; use --all-sessions",
             instance.name
         );
-        CliError::usage(message, None::<String>)
+        CliError::invalid(message)
     })
 }
 
@@ -241,10 +230,9 @@ fn every(argument: Option<&str>) -> Result<Vec<Log>, CliError> {
         logs.retain(|log| found.is_match(&log.name).unwrap_or(false));
     }
     if logs.is_empty() {
-        Err(CliError::usage(
-            format!("No structured log files found in {DIRECTORY}"),
-            None::<String>,
-        ))
+        Err(CliError::invalid(format!(
+            "No structured log files found in {DIRECTORY}"
+        )))
     } else {
         Ok(logs)
     }
@@ -264,17 +252,16 @@ impl Wanted {
     fn of(logs: &Logs) -> Result<Self, CliError> {
         if !["text", "ndjson"].contains(&logs.format.as_str()) {
             let message = format!("Invalid logs format `{}'; use ndjson or text", logs.format);
-            return Err(CliError::usage(message, None::<String>));
+            return Err(CliError::invalid(message));
         }
         if let Some(level) = logs
             .level
             .as_deref()
             .filter(|level| !LEVELS.contains(level))
         {
-            return Err(CliError::usage(
-                format!("Invalid log level `{level}'; use debug, info, warn, error, or fatal"),
-                None::<String>,
-            ));
+            return Err(CliError::invalid(format!(
+                "Invalid log level `{level}'; use debug, info, warn, error, or fatal"
+            )));
         }
         Ok(Self {
             level: logs.level.clone(),

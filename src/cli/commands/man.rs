@@ -33,7 +33,7 @@ States, logs and records of runs.
 pub fn man(man: &Man, command: clap::Command) -> Result<Exit, CliError> {
     let failed = |error: io::Error| {
         let message = format!("write pages to {}: {error}", man.into.display());
-        CliError::usage(message, None::<String>)
+        CliError::invalid(message)
     };
     std::fs::create_dir_all(&man.into).map_err(failed)?;
     // The table of commands on the screen means nothing to `man`, which has its own.

@@ -1,8 +1,9 @@
 //! One file or folder for each command. It parses its arguments, calls the library, and prints.
 
-pub(crate) mod act;
-pub(crate) mod complete;
+pub(crate) mod completions;
 pub(crate) mod console;
+pub(crate) mod converge;
+pub(crate) mod create;
 pub(crate) mod destroy;
 pub(crate) mod diagnose;
 pub(crate) mod doctor;
@@ -16,15 +17,18 @@ pub(crate) mod login;
 pub(crate) mod logs;
 pub(crate) mod man;
 pub(crate) mod migrate;
-pub(crate) mod mutate;
 pub(crate) mod package;
-pub(crate) mod partition;
 pub(crate) mod plan;
 pub(crate) mod plugin;
 pub(crate) mod report;
+pub(crate) mod restore;
+pub(crate) mod runs;
 pub(crate) mod schema;
-pub(crate) mod shrink;
+pub(crate) mod setup;
 pub(crate) mod sink;
 pub(crate) mod snapshot;
+pub(crate) mod test;
 pub(crate) mod validate;
+pub(crate) mod verify;
+pub(crate) mod version;
 pub(crate) mod watch;

@@ -6,12 +6,11 @@ use banquet_core::matrix::Kind;
 use banquet_core::plan::Subject;
 use banquet_core::state::Lock;
 
-use super::heal;
 use crate::cli::args;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
+use crate::cli::faults;
 use crate::cli::loaded::Loaded;
-use crate::cli::machine::Machine;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::mask;
 
@@ -32,7 +31,7 @@ pub fn package(package: &args::Named) -> Result<Exit, CliError> {
             names,
         ));
     }
-    heal::first(&loaded, &package.common, &selection)?;
+    faults::heal(&loaded.session, &package.common, &selection)?;
     let runtime = runtime()?;
     for instance in &selection.instances {
         writeln!(mask::out(), "-----> Package on {}.", instance.name)?;
@@ -44,13 +43,13 @@ pub fn package(package: &args::Named) -> Result<Exit, CliError> {
             "package",
             None,
         )?;
-        let mut machine = Machine::living(&loaded, instance)?;
+        let mut machine = loaded.existing_machine(instance)?;
         let driver = loaded.session.registry().driver(&instance.driver.name)?;
         let context = machine.context(Kind::Driver);
         let saved = runtime.block_on(driver.package(&context, &mut machine.state));
         let file = loaded.session.project().state_file(&instance.name);
         file.write(machine.state.values())?;
-        let image = saved.map_err(|error| machine.failed(&error))?;
+        let image = saved.map_err(|error| machine.name_in(error))?;
         writeln!(mask::out(), "       {image}")?;
     }
     Ok(Exit::Success)

@@ -7,7 +7,7 @@ use banquet_core::reuse::{Assessment, Files};
 use clap::{Args, ValueEnum};
 
 use crate::cli::args::{Common, Destroy, Names, Part};
-use crate::cli::error::CliError;
+use crate::cli::error::{CliError, refuse};
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
@@ -70,7 +70,7 @@ pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
     for task in plan.tasks.iter().filter(|it| it.reuse) {
         reuse(&loaded, task, why)?;
     }
-    loaded.refuse(command, &selection)?;
+    refuse(loaded.session.preflight(command, &selection))?;
     if plan.tasks.iter().all(|task| task.obstacles.is_empty()) {
         Ok(Exit::Success)
     } else {
@@ -80,13 +80,8 @@ pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
 
 /// Prints of each stage, or of the step `why`, whether it runs.
 fn reuse(loaded: &Loaded, task: &Task, why: Option<&str>) -> Result<(), CliError> {
-    let files = Files::new(
-        loaded
-            .session
-            .marks(&task.subject)
-            .key()
-            .unwrap_or_default(),
-    );
+    let key = loaded.session.marks(&task.subject).key();
+    let files = Files::new(key.unwrap_or_default());
     let found = runtime()?.block_on(Assessment::of(&mut loaded.session.inputs(task, files), ""));
     let only = why
         .map(|step| {
@@ -124,10 +119,4 @@ fn reuse(loaded: &Loaded, task: &Task, why: Option<&str>) -> Result<(), CliError
         }
     }
     Ok(())
-}
-
-impl From<plan::Error> for CliError {
-    fn from(error: plan::Error) -> Self {
-        Self::usage(error.to_string(), None::<String>)
-    }
 }

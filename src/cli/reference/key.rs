@@ -1,5 +1,6 @@
 //! The keys of a map, as its JSON Schema has them, for people.
 
+use banquet_core::inspect::split_description;
 use serde_json::Value;
 
 /// A key of a plugin or a step.
@@ -47,9 +48,7 @@ fn properties(map: &Value) -> impl Iterator<Item = (&String, &Value)> {
 
 /// The key `name` of `map`.
 fn key(root: &Value, map: &Value, name: &str, property: &Value) -> Key {
-    let words = property.get("description").and_then(Value::as_str);
-    let words: Vec<&str> = words.unwrap_or_default().split_whitespace().collect();
-    let (meaning, default_value) = without_default(&words.join(" "));
+    let (meaning, default_value) = split_description(property);
     let required = map.get("required").and_then(Value::as_array);
     let required = required.is_some_and(|keys| keys.iter().any(|key| key == name));
     Key {
@@ -62,31 +61,6 @@ fn key(root: &Value, map: &Value, name: &str, property: &Value) -> Key {
     }
 }
 
-/// A description, and the default in it: `… [default: 1s].`, `…; default: 1s.`, or one of several
-/// values, `` `a` (default) or `b` ``.
-fn without_default(words: &str) -> (String, Option<String>) {
-    if let Some((before, after)) = words.split_once("` (default)")
-        && let Some((_, value)) = before.rsplit_once('`')
-    {
-        return (format!("{before}`{after}"), Some(format!("`{value}`")));
-    }
-    for (start, end) in [(" [default: ", "]"), ("; default: ", "")] {
-        let Some((meaning, rest)) = words.rsplit_once(start) else {
-            continue;
-        };
-        let rest = rest.trim_end_matches('.');
-        // Where more is said behind it, the default stays in its sentence.
-        if let Some(default_value) = rest
-            .strip_suffix(end)
-            .filter(|default_value| !default_value.contains(". "))
-        {
-            let meaning = format!("{}.", meaning.trim_end_matches('.'));
-            return (meaning, Some(default_value.to_owned()));
-        }
-    }
-    (words.to_owned(), None)
-}
-
 /// `a, b or c`.
 fn listed(forms: &[String]) -> String {
     match forms {
@@ -94,36 +68,6 @@ fn listed(forms: &[String]) -> String {
         [one] => one.clone(),
         [first @ .., last] => format!("{} or {last}", first.join(", ")),
     }
-}
-
-/// The keys of the map that `schema` describes, without those of maps in it, each with the default
-/// that its type has, else with the one that its description reports.
-pub fn defaults(schema: &Value) -> Vec<(String, Value)> {
-    let default_value = |name: &String, property: &Value| match property.get("default") {
-        Some(value) if !value.is_null() => value.clone(),
-        _ => match key(schema, schema, name, property).default {
-            Some(words) if words != "required" => parse_default(&words),
-            _ => Value::Null,
-        },
-    };
-    let keys = properties(schema);
-    keys.map(|(name, property)| (name.clone(), default_value(name, property)))
-        .collect()
-}
-
-/// A default as a description reports it: `` `5` `` or a plain word that YAML reads as one is a
-/// value, all else is words.
-fn parse_default(words: &str) -> Value {
-    let quoted = words
-        .strip_prefix('`')
-        .and_then(|rest| rest.strip_suffix('`'));
-    let value = match quoted.filter(|text| !text.contains('`')) {
-        Some(text) => text,
-        None if matches!(words, "true" | "false") || words.parse::<f64>().is_ok() => words,
-        None => return serde_json::json!({"default": words}),
-    };
-    let parsed = serde_saphyr::from_str(value);
-    parsed.unwrap_or_else(|_| value.into())
 }
 
 /// The default of a schema; what is empty is no default.

@@ -11,7 +11,6 @@ mod text;
 use banquet_core::matrix::Kind;
 use banquet_core::registry::Registry;
 use key::Key;
-use serde_json::Value;
 
 pub use excerpts::Excerpts;
 pub use markdown::write;
@@ -42,13 +41,6 @@ pub fn names(registry: &Registry) -> Vec<String> {
     names.sort();
     names.dedup();
     names
-}
-
-/// The keys of a plugin with their defaults: a value, nothing, or, where it depends on others, a
-/// map with the one key `default` and words. None where there is no such plugin.
-pub fn defaults(registry: &Registry, kind: Kind, name: &str) -> Vec<(String, Value)> {
-    let schema = registry.schema(kind, name);
-    schema.map_or_else(Vec::new, |schema| key::defaults(&schema))
 }
 
 /// The plugins of this name, one of a kind.

@@ -1,11 +1,9 @@
 //! The way out of every command: what must not be shown is masked. A run masks its events itself,
 //! with the same secrets; this is for all that commands print besides, and for their errors.
 
-use std::collections::HashSet;
 use std::io::{self, Write};
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 
-use banquet_core::config::{Config, Problem};
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::Value;
 
@@ -21,30 +19,6 @@ pub fn secrets() -> &'static Secrets {
     })
 }
 
-/// Learns all that a configuration and the keys and variables that it declares hold.
-pub fn learn(config: &Config) {
-    secrets().learn(config.secrets());
-}
-
-/// Learns what the files of a configuration that cannot be used seem to hold.
-pub fn learn_broken(problems: &[Problem]) {
-    let mut gather = Gather::default();
-    let mut seen = HashSet::new();
-    for place in problems.iter().filter_map(Problem::place) {
-        if seen.insert(Arc::as_ptr(&place.source)) {
-            gather.lines(&place.source.text);
-        }
-    }
-    secrets().learn(gather);
-}
-
-/// Learns what a driver noted in the state of an instance.
-pub fn learn_state(state: &serde_json::Map<String, Value>) {
-    let mut gather = Gather::default();
-    gather.tree(&Value::Object(state.clone()));
-    secrets().learn(gather);
-}
-
 /// JSON with its texts masked; a number that is a secret becomes text.
 pub fn json(mut value: Value) -> Value {
     secrets().mask_value(&mut value);
@@ -56,9 +30,19 @@ pub fn out() -> Masked<Box<dyn Write>> {
     Masked::new(streams::stdout())
 }
 
-/// Standard output for JSON, masked.
-pub fn json_out() -> Masked<Box<dyn Write>> {
-    Masked::new(streams::json())
+/// Standard output, masked, for JSON or else for text.
+pub fn out_as(is_json: bool) -> Masked<Box<dyn Write>> {
+    Masked::new(if is_json {
+        streams::json()
+    } else {
+        streams::stdout()
+    })
+}
+
+/// Prints `value` as indented JSON, masked.
+pub fn print_json(value: &impl serde::Serialize) -> io::Result<()> {
+    let text = format!("{:#}\n", json(serde_json::to_value(value)?));
+    out_as(true).write_all(text.as_bytes())
 }
 
 /// A message of the program itself on standard error, masked, with the end of the line.

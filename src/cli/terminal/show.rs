@@ -14,7 +14,6 @@ use tokio::time::MissedTickBehavior;
 
 use super::streams;
 use crate::cli::args::Common;
-use crate::cli::error::{dumb, no_colour};
 use crate::report::ci::{self, Server};
 use crate::report::{Options, Report, SETTLE, Style};
 
@@ -30,7 +29,7 @@ pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
     let server = streams::server();
     let ci = server != Server::None;
     let groups = matches!(server, Server::Github | Server::Gitlab);
-    let style = match (terminal && !dumb() && !groups, ci && at_once > 1) {
+    let style = match (terminal && !streams::dumb() && !groups, ci && at_once > 1) {
         (true, _) => Style::Live,
         (false, true) => Style::Blocks,
         (false, false) => Style::Lines,
@@ -38,14 +37,14 @@ pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
     Options {
         style,
         level: common.level().0,
-        colours: common.color.unwrap_or(terminal && !no_colour()),
+        colours: streams::colours(common.color),
         concurrent: at_once > 1,
         logs: Some(kitchen.join("logs")),
         log_bytes: config::Report::default().log_bytes(),
         overwrite: common.log_overwrite.unwrap_or(true),
         runs: None,
         files: Vec::new(),
-        columns: terminal.then(|| usize::from(console::Term::stdout().size().1)),
+        columns: streams::columns(),
         program: program(common.directory.as_deref()),
         ci: ci::Options {
             server,
@@ -118,8 +117,6 @@ pub fn show(
 /// Whether standard output and standard error end up in different places.
 #[cfg(unix)]
 fn are_streams_separate() -> bool {
-    use std::io::IsTerminal;
-
     use rustix::fs::{FileType, fstat};
 
     let (Ok(out), Ok(err)) = (fstat(io::stdout()), fstat(io::stderr())) else {

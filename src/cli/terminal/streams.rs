@@ -3,7 +3,7 @@
 //! through here.
 
 use std::fmt::Display;
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 use std::sync::OnceLock;
 
 use clap::ValueEnum;
@@ -57,6 +57,27 @@ pub fn stderr() -> Box<dyn Write> {
 /// Writes a line to standard error. Where nobody reads it, nothing happens.
 pub fn say(line: impl Display) {
     let _ = writeln!(stderr(), "{line}");
+}
+
+/// Whether standard output gets colours. `asked` is the value of `--color`.
+pub fn colours(asked: Option<bool>) -> bool {
+    asked.unwrap_or_else(|| io::stdout().is_terminal() && !no_colour())
+}
+
+/// The width of standard output, if it is a terminal.
+pub fn columns() -> Option<usize> {
+    let is_terminal = io::stdout().is_terminal();
+    is_terminal.then(|| console::Term::stdout().size().1.into())
+}
+
+/// Whether the environment asks for no colours, or for a terminal that has none.
+pub fn no_colour() -> bool {
+    std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty()) || dumb()
+}
+
+/// Whether the terminal can do no more than print.
+pub fn dumb() -> bool {
+    std::env::var_os("TERM").is_some_and(|term| term == "dumb")
 }
 
 fn guarded(to: impl Write + 'static, content: Content) -> Box<dyn Write> {

@@ -20,6 +20,25 @@ fn columns_of(text: &str) -> usize {
     }
 }
 
+/// Writes `rows` below as many of the `titles` as they have columns; nothing without rows.
+pub fn print_titled(
+    titles: &[&str],
+    mut rows: Vec<Vec<Cell>>,
+    colours: bool,
+    out: &mut impl Write,
+) -> io::Result<()> {
+    if let Some(first) = rows.first() {
+        let titles = titles.iter().take(first.len());
+        rows.insert(0, titles.map(|it| (it.to_string(), GREEN)).collect());
+    }
+    print(&rows, colours, out)
+}
+
+/// A row without special colours.
+pub fn plain(texts: impl IntoIterator<Item = impl Into<String>>) -> Vec<Cell> {
+    texts.into_iter().map(|text| (text.into(), WHITE)).collect()
+}
+
 /// Writes rows, in colours where wanted.
 pub fn print(rows: &[Vec<Cell>], colours: bool, out: &mut impl Write) -> io::Result<()> {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);

@@ -30,6 +30,18 @@ impl Selection {
             .extend(new.filter(|it| !instances.contains(&it.name)));
     }
 
+    /// The names of the clusters, then those of the instances.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        let clusters = self.clusters.iter().map(|it| it.name.as_str());
+        clusters.chain(self.instances.iter().map(|it| it.name.as_str()))
+    }
+
+    /// The members of the clusters, then the instances.
+    pub fn members(&self) -> Vec<Arc<Instance>> {
+        let members = self.clusters.iter().flat_map(|it| &it.members);
+        members.chain(&self.instances).cloned().collect()
+    }
+
     /// Whether nothing is selected.
     pub fn is_empty(&self) -> bool {
         self.clusters.is_empty() && self.instances.is_empty()

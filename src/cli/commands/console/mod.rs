@@ -4,10 +4,8 @@
 mod reader;
 
 use std::io::{self, Write};
-use std::sync::Arc;
 
-use banquet_core::matrix::{Cluster, Instance, Selection};
-use banquet_core::plan::title;
+use banquet_core::plan::{Subject, title};
 use banquet_core::state::ClusterRecord;
 use clap::Args;
 
@@ -15,9 +13,7 @@ use crate::cli::args::{Common, Names};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
-use crate::cli::terminal::mask;
-use crate::cli::terminal::table;
-use crate::cli::terminal::table::Cell;
+use crate::cli::terminal::{mask, table};
 use reader::Reader;
 
 #[derive(Args, Clone, Debug)]
@@ -66,10 +62,7 @@ pub fn console(console: &Console, commands: clap::Command, run: Run) -> Result<E
         run,
     };
     let mut last = prompt.begin(console.name.as_deref())?;
-    let unreadable = |error: io::Error| {
-        let message = format!("read a command: {error}");
-        CliError::new(Exit::Usage, message, None::<String>)
-    };
+    let unreadable = |error: io::Error| CliError::failed(Exit::Usage, "read a command", error);
     let mut reader = Reader::new(HISTORY.into()).map_err(unreadable)?;
     loop {
         let name = prompt.subject.clone();
@@ -80,7 +73,7 @@ pub fn console(console: &Console, commands: clap::Command, run: Run) -> Result<E
         let words = match shell_words::split(&line) {
             Ok(words) => words,
             Err(error) => {
-                CliError::usage(format!("{}: {error}", line.trim()), None::<String>).print(None);
+                CliError::invalid(format!("{}: {error}", line.trim())).print(None);
                 last = Exit::Usage;
                 continue;
             }
@@ -119,12 +112,6 @@ struct Prompt {
     run: Run,
 }
 
-/// What is worked on, read anew for every command: the files may have changed.
-enum Subject {
-    Cluster(Arc<Cluster>),
-    Instance(Arc<Instance>),
-}
-
 impl Prompt {
     fn call(&self, words: &[&str]) -> Exit {
         (self.run)(["kitchen"].iter().chain(words).map(Into::into).collect())
@@ -135,9 +122,9 @@ impl Prompt {
         if let Some(name) = name {
             return self.choose(name);
         }
-        let names = names(&Loaded::read(&self.common)?.look(&Names::default())?);
-        if let [name] = names.as_slice() {
-            self.subject = Some(name.clone());
+        let all = Loaded::read(&self.common)?.look(&Names::default())?;
+        if let [name] = Vec::from_iter(all.names())[..] {
+            self.subject = Some(name.into());
         }
         Ok(Exit::Success)
     }
@@ -152,12 +139,7 @@ impl Prompt {
         if let Ok(loaded) = Loaded::quietly(&self.common) {
             let matrix = loaded.session.matrix();
             words.extend(matrix.clusters.iter().map(|cluster| cluster.name.clone()));
-            words.extend(
-                matrix
-                    .instances
-                    .iter()
-                    .map(|instance| instance.name.clone()),
-            );
+            words.extend(matrix.instances.iter().map(|it| it.name.clone()));
         }
         words.sort();
         words.dedup();
@@ -173,9 +155,9 @@ impl Prompt {
             }
             ["use", name] => self.choose(name),
             ["steps"] => self.steps(),
-            ["next" | "n"] => self.next(),
+            ["next" | "n"] => self.advance(true),
             ["skip"] => self.skip(),
-            ["continue" | "c"] => self.go_on(),
+            ["continue" | "c"] => self.advance(false),
             ["facts"] => self.facts(),
             ["exec", rest @ ..] if !rest.iter().any(|word| word.starts_with('-')) => {
                 self.exec(rest)
@@ -183,7 +165,7 @@ impl Prompt {
             // It takes this process's place, so it is given one of its own.
             ["login"] => login(self.subject.as_deref().as_slice()),
             ["login", rest @ ..] => login(rest),
-            ["console", ..] => Err(CliError::usage("this is the console", None::<String>)),
+            ["console", ..] => Err(CliError::invalid("this is the console")),
             [first, ..] if first.starts_with('-') => Err(CliError::usage(
                 format!("there is no command `{first}`"),
                 ["`help` shows what there is."],
@@ -199,12 +181,10 @@ impl Prompt {
 
     fn choose(&mut self, name: &str) -> Result<Exit, CliError> {
         let loaded = Loaded::read(&self.common)?;
-        let found = names(&loaded.look(&Names {
-            names: vec![name.into()],
-        })?);
-        match found.as_slice() {
-            [only] => {
-                self.subject = Some(only.clone());
+        let found = loaded.look(&Names::of([name]))?;
+        match Vec::from_iter(found.names()).as_slice() {
+            &[only] => {
+                self.subject = Some(only.into());
                 self.skipped = 0;
                 Ok(Exit::Success)
             }
@@ -215,6 +195,7 @@ impl Prompt {
         }
     }
 
+    /// Reads the configuration anew for every command, because the files may have changed.
     fn subject(&self) -> Result<(Subject, Loaded), CliError> {
         let Some(name) = &self.subject else {
             return Err(CliError::usage(
@@ -223,13 +204,11 @@ impl Prompt {
             ));
         };
         let loaded = Loaded::read(&self.common)?;
-        let found = loaded.look(&Names {
-            names: vec![name.clone()],
-        })?;
+        let found = loaded.look(&Names::of([name]))?;
         let subject = match (found.clusters.first(), found.instances.first()) {
             (Some(cluster), _) => Subject::Cluster(cluster.clone()),
             (None, Some(instance)) => Subject::Instance(instance.clone()),
-            (None, None) => return Err(CliError::usage(format!("{name} is gone"), None::<String>)),
+            (None, None) => return Err(CliError::invalid(format!("{name} is gone"))),
         };
         Ok((subject, loaded))
     }
@@ -240,8 +219,7 @@ impl Prompt {
         Ok(match subject {
             Subject::Cluster(cluster) => {
                 let record =
-                    ClusterRecord::read(&loaded.session.project().kitchen(), &cluster.name);
-                let record = record.map_err(|error| broken(&error))?;
+                    ClusterRecord::read(&loaded.session.project().kitchen(), &cluster.name)?;
                 let passed = record.steps.iter().filter(|step| step.passed);
                 let passed = passed.map(|step| step.number).max().unwrap_or(0);
                 let titles: Vec<String> = cluster.steps.iter().map(title).collect();
@@ -249,8 +227,7 @@ impl Prompt {
                 (titles, done)
             }
             Subject::Instance(instance) => {
-                let state = loaded.session.project().state_file(&instance.name).read();
-                let state = state.map_err(|error| broken(&error))?;
+                let state = loaded.session.project().state_file(&instance.name).read()?;
                 let last = state.get("last_action").and_then(|last| last.as_str());
                 let done = ACTIONS.iter().position(|action| Some(*action) == last);
                 (
@@ -270,38 +247,32 @@ impl Prompt {
         Ok(Exit::Success)
     }
 
-    fn next(&self) -> Result<Exit, CliError> {
+    /// Runs the next step, or all that are left.
+    fn advance(&self, only_one: bool) -> Result<Exit, CliError> {
         let (titles, done) = self.progress()?;
         let Some(title) = titles.get(done) else {
             return ended();
         };
         let (subject, _) = self.subject()?;
-        let number = (done + 1).to_string();
-        Ok(match &subject {
-            Subject::Cluster(cluster) => self.call(&[
-                "test",
-                &cluster.name,
-                "--from",
-                &number,
-                "--until",
-                &number,
-                "--no-recreate",
-                "--destroy=never",
-            ]),
-            Subject::Instance(instance) => self.call(&[title, &instance.name]),
-        })
+        let (name, number) = (subject.name(), (done + 1).to_string());
+        if let Subject::Instance(_) = subject {
+            return Ok(self.call(&[if only_one { title } else { "verify" }, name]));
+        }
+        let mut words = vec!["test", name, "--from", &number];
+        if only_one {
+            words.extend(["--until", &number]);
+        }
+        words.extend(["--no-recreate", "--destroy=never"]);
+        Ok(self.call(&words))
     }
 
     fn skip(&mut self) -> Result<Exit, CliError> {
         let (titles, done) = self.progress()?;
         if let (Subject::Instance(instance), _) = self.subject()? {
-            return Err(CliError::usage(
-                format!(
-                    "{} is an instance: its actions need each other",
-                    instance.name
-                ),
-                None::<String>,
-            ));
+            return Err(CliError::invalid(format!(
+                "{} is an instance: its actions need each other",
+                instance.name
+            )));
         }
         let Some(title) = titles.get(done) else {
             return ended();
@@ -311,32 +282,8 @@ impl Prompt {
         Ok(Exit::Success)
     }
 
-    fn go_on(&self) -> Result<Exit, CliError> {
-        let (titles, done) = self.progress()?;
-        if done == titles.len() {
-            return ended();
-        }
-        let (subject, _) = self.subject()?;
-        let number = (done + 1).to_string();
-        Ok(match &subject {
-            Subject::Cluster(cluster) => self.call(&[
-                "test",
-                &cluster.name,
-                "--from",
-                &number,
-                "--no-recreate",
-                "--destroy=never",
-            ]),
-            Subject::Instance(instance) => self.call(&["verify", &instance.name]),
-        })
-    }
-
     fn facts(&self) -> Result<Exit, CliError> {
         let (subject, loaded) = self.subject()?;
-        let members = match subject {
-            Subject::Cluster(cluster) => cluster.members.clone(),
-            Subject::Instance(instance) => vec![instance],
-        };
         let head = [
             "Suite",
             "Instance",
@@ -345,23 +292,21 @@ impl Prompt {
             "Address",
             "Host Name",
         ];
-        let cell = |text: &str| -> Cell { (text.into(), table::WHITE) };
-        let mut rows = vec![head.map(cell).to_vec()];
-        for member in &members {
-            let state = loaded.session.project().state_file(&member.name).read();
-            let state = state.map_err(|error| broken(&error))?;
+        let mut rows = vec![table::plain(head)];
+        for member in subject.members() {
+            let state = loaded.session.project().state_file(&member.name).read()?;
             let text = |keys: [&str; 2]| {
                 let found = keys.iter().find_map(|key| state.get(*key)?.as_str());
-                cell(found.unwrap_or("-"))
+                found.unwrap_or("-")
             };
-            rows.push(vec![
-                cell(&member.suite),
-                cell(&member.name),
-                cell(&member.driver.name),
+            rows.push(table::plain([
+                member.suite.as_str(),
+                &member.name,
+                &member.driver.name,
                 text(["last_action"; 2]),
                 text(["address", "hostname"]),
                 text(["host_name"; 2]),
-            ]);
+            ]));
         }
         table::print(&rows, false, &mut mask::out())?;
         Ok(Exit::Success)
@@ -389,10 +334,7 @@ impl Prompt {
             }
         };
         if command.is_empty() {
-            return Err(CliError::usage(
-                "there is no command to run",
-                None::<String>,
-            ));
+            return Err(CliError::invalid("there is no command to run"));
         }
         Ok(self.call(&["exec", &target, "-c", &command]))
     }
@@ -400,13 +342,7 @@ impl Prompt {
 
 /// `login` in a process of its own, to come back to the prompt.
 fn login(names: &[&str]) -> Result<Exit, CliError> {
-    let failed = |error: io::Error| {
-        CliError::new(
-            Exit::Infrastructure,
-            format!("log in: {error}"),
-            None::<String>,
-        )
-    };
+    let failed = |error: io::Error| CliError::failed(Exit::Infrastructure, "log in", error);
     let own = std::env::current_exe().map_err(failed)?;
     let ended = std::process::Command::new(own)
         .arg("login")
@@ -419,20 +355,10 @@ fn login(names: &[&str]) -> Result<Exit, CliError> {
     })
 }
 
-fn names(selection: &Selection) -> Vec<String> {
-    let clusters = selection.clusters.iter().map(|cluster| &cluster.name);
-    let instances = selection.instances.iter().map(|instance| &instance.name);
-    clusters.chain(instances).cloned().collect()
-}
-
 fn ended() -> Result<Exit, CliError> {
     writeln!(
         mask::out(),
         "       All steps are done. `steps` shows them."
     )?;
     Ok(Exit::Success)
-}
-
-fn broken(error: &banquet_core::state::Error) -> CliError {
-    CliError::new(Exit::Infrastructure, error.to_string(), error.hints())
 }

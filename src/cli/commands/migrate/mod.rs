@@ -15,13 +15,14 @@ use std::io::Write;
 use std::path::Path;
 
 use banquet_core::config::{Problem, Severity};
+use banquet_core::inspect::Validation;
+use banquet_core::verdict::text::count_of;
 use clap::Args;
 
-use super::validate::counted;
 use crate::cli::args::Common;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
-use crate::cli::findings::Findings;
+use crate::cli::loaded;
 use crate::cli::terminal::mask;
 use propose::{Proposal, Step};
 use scripts::Script;
@@ -35,7 +36,7 @@ pub struct Migrate {
 
 /// Prints what was found.
 pub fn migrate(migrate: &Migrate) -> Result<Exit, CliError> {
-    let findings = Findings::of(&migrate.common)?;
+    let findings = Validation::check(&loaded::options(&migrate.common)?);
     let scripts = scripts::read(Path::new("."));
     mask::out().write_all(document(&findings, &scripts).as_bytes())?;
     Ok(match findings.count(Severity::Error) {
@@ -45,7 +46,7 @@ pub fn migrate(migrate: &Migrate) -> Result<Exit, CliError> {
 }
 
 /// The whole answer.
-fn document(findings: &Findings, scripts: &[Script]) -> String {
+fn document(findings: &Validation, scripts: &[Script]) -> String {
     let file = findings
         .config
         .as_ref()
@@ -81,7 +82,7 @@ fn document(findings: &Findings, scripts: &[Script]) -> String {
 }
 
 /// Errors and warnings, a comment each.
-fn problems(findings: &Findings, text: &mut String) {
+fn problems(findings: &Validation, text: &mut String) {
     let errors = findings.count(Severity::Error);
     let warnings = findings.count(Severity::Warning);
     if errors + warnings == 0 {
@@ -91,8 +92,8 @@ fn problems(findings: &Findings, text: &mut String) {
     let _ = writeln!(
         text,
         "# It has {} and {}; `kitchen validate` shows the places:",
-        counted(errors, "error"),
-        counted(warnings, "warning")
+        count_of(errors, "error"),
+        count_of(warnings, "warning")
     );
     for problem in &findings.problems {
         let _ = writeln!(text, "# - {}", line(problem));

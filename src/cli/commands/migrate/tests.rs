@@ -27,11 +27,9 @@ fn migrated(config: &str, script: &str) -> String {
     };
     let config = config::load(&options).expect("a configuration");
     let matrix = Matrix::build(&config, &NoPlugins).expect("a matrix");
-    let findings = Findings {
-        problems: config.warnings.clone(),
-        config: Some(config),
-        matrix: Some(matrix),
-    };
+    let mut findings = Validation::default();
+    findings.problems.clone_from(&config.warnings);
+    (findings.config, findings.matrix) = (Some(config), Some(matrix));
     document(&findings, &scripts::read(dir.path()))
 }
 

@@ -1,7 +1,7 @@
 //! `kitchen plugin check`: the conformance suite against a plugin.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -15,9 +15,9 @@ use banquet_sdk_wire::message::{Examples, Partner};
 use clap::{Args, ValueEnum, ValueHint};
 use serde_json::Value;
 
-use super::known::{KINDS, registry};
 use crate::cli::error::{self, CliError};
 use crate::cli::exit::Exit;
+use crate::cli::loaded::working_directory;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::mask;
 
@@ -56,7 +56,7 @@ impl From<Which> for Kind {
 
 /// Checks it; a problem where a check did not hold.
 pub fn check(check: &Check) -> Result<Exit, CliError> {
-    let registry = registry()?;
+    let registry = crate::registry::of_project(&working_directory()?);
     let kind = kind(check, &registry)?;
     let examples = examples(check, kind, &registry)?;
     let root = tempfile::tempdir()?;
@@ -86,11 +86,11 @@ fn kind(check: &Check, registry: &Registry) -> Result<Kind, CliError> {
     }
     let name = &check.name;
     let has = |kind: &Kind| registry.names(*kind).iter().any(|known| known == name);
-    let kinds: Vec<Kind> = KINDS.into_iter().filter(has).collect();
+    let kinds: Vec<Kind> = Kind::ALL.into_iter().filter(has).collect();
     match kinds[..] {
         [kind] => Ok(kind),
         [] => {
-            let hints = KINDS.map(|kind| registry.unknown(kind, name).map(|it| it.hint()));
+            let hints = Kind::ALL.map(|kind| registry.unknown(kind, name).map(|it| it.hint()));
             let hints = hints.into_iter().flatten();
             Err(CliError::usage(
                 format!("there is no plugin {name:?}"),
@@ -108,16 +108,8 @@ fn kind(check: &Check, registry: &Registry) -> Result<Kind, CliError> {
 /// The settings to check with.
 fn examples(check: &Check, kind: Kind, registry: &Registry) -> Result<Examples, CliError> {
     if let Some(path) = &check.examples {
-        let wrong = |error: String| {
-            let message = format!("read the examples in {}: {error}", path.display());
-            CliError::usage(message, None::<String>)
-        };
-        let bytes = std::fs::read(path).map_err(|error| wrong(error.to_string()))?;
-        let text =
-            banquet_sdk_tools::text::decode(&bytes).map_err(|error| wrong(error.to_string()))?;
-        let value: Value =
-            serde_saphyr::from_str(&text).map_err(|error| wrong(error.to_string()))?;
-        return serde_json::from_value(value).map_err(|error| wrong(error.to_string()));
+        let doing = format!("read the examples in {}", path.display());
+        return read_examples(path).map_err(|error| CliError::failed(Exit::Usage, doing, error));
     }
     let Some(plugin) = registry.outside(kind, &check.name)? else {
         return Ok(Examples::default());
@@ -126,6 +118,11 @@ fn examples(check: &Check, kind: Kind, registry: &Registry) -> Result<Examples, 
     let hello = plugin.greet();
     let hello = hello.map_err(|error| error::plugin(&check.name, &error))?;
     Ok(hello.examples.clone())
+}
+
+fn read_examples(path: &Path) -> Result<Examples, Box<dyn std::error::Error>> {
+    let text = banquet_sdk_tools::text::decode(&std::fs::read(path)?)?;
+    Ok(serde_json::from_value(serde_saphyr::from_str(&text)?)?)
 }
 
 struct Bench<'a> {

@@ -1,6 +1,6 @@
 //! `kitchen plugin list`.
 
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use banquet_core::matrix::Kind;
@@ -8,10 +8,10 @@ use banquet_core::registry::Registry;
 use clap::Args;
 use serde::Serialize;
 
-use super::known::{KINDS, registry};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
-use crate::cli::terminal::mask;
+use crate::cli::loaded::working_directory;
+use crate::cli::terminal::{mask, table};
 
 #[derive(Args, Clone, Debug)]
 pub struct List {
@@ -20,7 +20,7 @@ pub struct List {
     pub json: bool,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 struct Row {
     kind: &'static str,
     name: String,
@@ -37,22 +37,18 @@ struct Row {
 
 /// Prints all plugins.
 pub fn list(list: &List) -> Result<Exit, CliError> {
-    let registry = registry()?;
-    let rows: Vec<Row> = KINDS
+    let registry = crate::registry::of_project(&working_directory()?);
+    let rows: Vec<Row> = Kind::ALL
         .into_iter()
         .flat_map(|kind| rows(&registry, kind))
         .collect();
-    let text = if list.json {
-        serde_json::to_string_pretty(&rows).unwrap_or_default() + "\n"
+    let mut out = mask::out_as(list.json);
+    if list.json {
+        let json = serde_json::to_string_pretty(&rows).unwrap_or_default();
+        writeln!(out, "{json}")?;
     } else {
-        table(&rows)
-    };
-    let mut out = if list.json {
-        mask::json_out()
-    } else {
-        mask::out()
-    };
-    out.write_all(text.as_bytes())?;
+        print_table(&rows, &mut out)?;
+    }
     Ok(Exit::Success)
 }
 
@@ -63,11 +59,8 @@ fn rows(registry: &Registry, kind: Kind) -> Vec<Row> {
         .map(|name| Row {
             kind: kind.key(),
             name: name.clone(),
-            path: None,
             version: Some(env!("CARGO_PKG_VERSION").into()),
-            protocol: None,
-            shadowed: false,
-            error: None,
+            ..Row::default()
         })
         .collect();
     for (name, paths) in registry.found(kind) {
@@ -85,10 +78,8 @@ fn outside(registry: &Registry, kind: Kind, name: &str, path: &Path, shadowed: b
         kind: kind.key(),
         name: name.into(),
         path: Some(path.into()),
-        version: None,
-        protocol: None,
         shadowed,
-        error: None,
+        ..Row::default()
     };
     // One that is not used is not started.
     if !shadowed && let Some(plugin) = registry.at(kind, name, path) {
@@ -103,9 +94,9 @@ fn outside(registry: &Registry, kind: Kind, name: &str, path: &Path, shadowed: b
     row
 }
 
-fn table(rows: &[Row]) -> String {
-    let head = ["Kind", "Name", "Version", "Protocol", "Origin"].map(str::to_owned);
-    let mut lines = vec![head];
+fn print_table(rows: &[Row], out: &mut impl Write) -> io::Result<()> {
+    let titles = ["Kind", "Name", "Version", "Protocol", "Origin"];
+    let mut lines = vec![table::plain(titles)];
     for row in rows {
         let origin = match &row.path {
             None => "built in".to_owned(),
@@ -116,31 +107,19 @@ fn table(rows: &[Row]) -> String {
             (None, true) => " (shadowed: not used)",
             (None, false) => "",
         };
-        let or_none = |it: &Option<String>| it.clone().unwrap_or_else(|| "-".into());
-        lines.push([
-            row.kind.into(),
-            row.name.clone(),
-            or_none(&row.version),
-            or_none(&row.protocol),
-            origin + remark,
-        ]);
+        lines.push(table::plain([
+            row.kind,
+            &row.name,
+            row.version.as_deref().unwrap_or("-"),
+            row.protocol.as_deref().unwrap_or("-"),
+            &(origin + remark),
+        ]));
     }
-    let width = |column: usize| {
-        let cells = lines.iter().map(|line| line[column].chars().count());
-        cells.max().unwrap_or_default()
-    };
-    let widths = [0, 1, 2, 3].map(width);
-    let mut text = String::new();
-    for [kind, name, version, protocol, origin] in &lines {
-        text += &format!(
-            "{kind:0$}  {name:1$}  {version:2$}  {protocol:3$}  {origin}\n",
-            widths[0], widths[1], widths[2], widths[3]
-        );
-    }
+    table::print(&lines, false, out)?;
     for row in rows {
         if let Some(error) = &row.error {
-            text += &format!("\n{} {}: {error}\n", row.kind, row.name);
+            writeln!(out, "\n{} {}: {error}", row.kind, row.name)?;
         }
     }
-    text
+    Ok(())
 }

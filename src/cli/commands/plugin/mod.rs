@@ -1,7 +1,6 @@
 //! `kitchen plugin`: the plugins that there are, whether one does what it must, and new ones.
 
 mod check;
-mod known;
 mod list;
 mod new;
 

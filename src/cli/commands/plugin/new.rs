@@ -78,7 +78,7 @@ fn is_of_name(byte: u8) -> bool {
 fn skeleton(kind: Kind, language: Language) -> Option<String> {
     macro_rules! text {
         ($name:literal) => {
-            include_str!(concat!("../skeletons/", $name))
+            include_str!(concat!("skeletons/", $name))
         };
     }
     let own = match (language, kind) {
@@ -109,28 +109,17 @@ fn write(path: &Path, text: &str) -> Result<(), CliError> {
             format!("{} is there already", path.display()),
             ["Nothing was written: choose another name, or move it."],
         ),
-        _ => CliError::usage(format!("write {}: {error}", path.display()), None::<String>),
+        _ => CliError::invalid(format!("write {}: {error}", path.display())),
     };
     if let Some(directory) = path.parent() {
         fs::create_dir_all(directory).map_err(wrong)?;
     }
-    let mut file = options().open(path).map_err(wrong)?;
-    file.write_all(text.as_bytes()).map_err(wrong)
-}
-
-#[cfg(unix)]
-fn options() -> fs::OpenOptions {
-    use std::os::unix::fs::OpenOptionsExt;
-    let mut options = fs::File::options();
-    options.write(true).create_new(true).mode(0o755);
-    options
-}
-
-#[cfg(not(unix))]
-fn options() -> fs::OpenOptions {
     let mut options = fs::File::options();
     options.write(true).create_new(true);
-    options
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o755);
+    let mut file = options.open(path).map_err(wrong)?;
+    file.write_all(text.as_bytes()).map_err(wrong)
 }
 
 #[cfg(test)]
@@ -140,7 +129,7 @@ mod tests {
     #[test]
     fn the_shell_plugin_of_the_repository_speaks_as_the_skeletons_do() {
         let make = include_str!("../../../../plugins/make/kitchen-provisioner-make");
-        assert!(make.contains(include_str!("../skeletons/protocol.sh")));
+        assert!(make.contains(include_str!("skeletons/protocol.sh")));
     }
 
     #[test]

@@ -2,15 +2,15 @@
 
 use std::io::{self, Write};
 
+use banquet_core::inspect::obstacle_problems;
 use banquet_core::plan::{Command, DestroyPolicy, Plan, Suspect, fewest};
 use banquet_core::run::{Options, Outcome};
 
-use super::act::{Shown, refuse, summarised};
 use crate::cli::args::Test;
-use crate::cli::error::CliError;
+use crate::cli::error::{CliError, refuse};
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
-use crate::cli::terminal::show::options;
+use crate::cli::run::Run;
 
 pub fn shrink(test: &Test) -> Result<Exit, CliError> {
     let loaded = Loaded::read_for_test(&test.common, &test.part)?;
@@ -28,12 +28,11 @@ pub fn shrink(test: &Test) -> Result<Exit, CliError> {
             command: Command::Test,
             tasks: vec![Suspect::only(these, &plan.tasks[0])],
         };
-        let shown = Shown {
-            report: options(&test.common, 1, &session.project().kitchen()),
-            out: Box::new(io::sink()),
-        };
+        let mut run = Run::new(session, plan, &test.common, 1);
+        run.options = goes.clone();
+        run.out = Box::new(io::sink());
         say(&format!("Testing with {} of {all} faults.", these.len()));
-        let (exit, subjects) = summarised(session, plan, goes.clone(), shown)?;
+        let (exit, subjects) = run.execute(session)?;
         // The same failure is one of the same step, which is a verdict or not.
         let kind = subjects.first().map(|it| {
             (
@@ -61,13 +60,13 @@ pub fn shrink(test: &Test) -> Result<Exit, CliError> {
 /// The test of the one selected cluster that has `chaos`.
 fn plan(loaded: &Loaded, test: &Test) -> Result<Plan, CliError> {
     let selection = loaded.choose_for(Command::Test, &test.names)?;
-    loaded.refuse(Command::Test, &selection)?;
+    refuse(loaded.session.preflight(Command::Test, &selection))?;
     let mut how = test.part.options(test.destroy);
     how.destroy = DestroyPolicy::Always;
     how.gate = loaded.is_gate;
     let mut plan = loaded.session.plan(&selection, Command::Test, &how)?;
     plan.tasks.retain(|task| !Suspect::all(task).is_empty());
-    refuse(&plan, loaded.session.configuration())?;
+    refuse(obstacle_problems(&plan, loaded.session.configuration()))?;
     match plan.tasks.len() {
         1 => Ok(plan),
         count => Err(CliError::usage(

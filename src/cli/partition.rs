@@ -8,12 +8,10 @@ use std::str::FromStr;
 use banquet_core::matrix::Selection;
 use banquet_core::state::Format;
 use banquet_sdk_tools::text;
-use clap::Args;
-use clap::ValueHint;
+use clap::{Args, ValueHint};
 use serde::Deserialize;
 
 use crate::cli::error::CliError;
-use crate::cli::exit::Exit;
 
 /// Which part of what is selected.
 #[derive(Args, Clone, Debug, Default)]
@@ -52,7 +50,7 @@ impl FromStr for Part {
 
 impl Split {
     /// What of a selection is in the part.
-    pub fn of(&self, selection: Selection) -> Result<Selection, CliError> {
+    pub fn of(&self, mut selection: Selection) -> Result<Selection, CliError> {
         let Some(part) = self.partition else {
             return Ok(selection);
         };
@@ -60,18 +58,12 @@ impl Split {
             Some(path) => times(path)?,
             None => HashMap::new(),
         };
-        let clusters = selection.clusters.iter().map(|it| it.name.as_str());
-        let instances = selection.instances.iter().map(|it| it.name.as_str());
-        let parts = split(clusters.chain(instances), part.of, &times);
+        let all = selection.clone();
+        let parts = split(all.names(), part.of, &times);
         let ours = |name: &str| parts.get(name) == Some(&(part.number - 1));
-        let mut clusters = selection.clusters.clone();
-        clusters.retain(|it| ours(&it.name));
-        let mut instances = selection.instances.clone();
-        instances.retain(|it| ours(&it.name));
-        Ok(Selection {
-            clusters,
-            instances,
-        })
+        selection.clusters.retain(|it| ours(&it.name));
+        selection.instances.retain(|it| ours(&it.name));
+        Ok(selection)
     }
 }
 
@@ -92,7 +84,7 @@ fn times(path: &Path) -> Result<HashMap<String, f64>, CliError> {
     let wrong = |error: String| {
         let message = format!("read times from {}: {error}", path.display());
         let hint = "It must be what `kitchen report --format json` printed.";
-        CliError::new(Exit::Usage, message, [hint])
+        CliError::usage(message, [hint])
     };
     let bytes = std::fs::read(path).map_err(|error| wrong(error.to_string()))?;
     let json = text::decode_lossy(&bytes);

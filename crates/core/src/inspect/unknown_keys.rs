@@ -3,15 +3,25 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use banquet_core::config;
-use banquet_core::config::{Config, Node, Problem};
-use banquet_core::matrix::actions::ACTIONS;
-use banquet_core::matrix::{Instance, Kind, Plugins, strangers};
-use banquet_core::registry::Registry;
-use banquet_core::run::check_hook;
+use crate::Session;
+use crate::config::{self, Config, Node, Problem, Severity};
+use crate::matrix::actions::ACTIONS;
+use crate::matrix::{Instance, Kind, Plugins, strangers};
+use crate::registry::Registry;
+use crate::run::check_hook;
+
+impl Session {
+    /// Warnings about hooks, and about settings of `instances`, that nothing reads.
+    pub fn unknown_keys(&self, instances: &[Arc<Instance>]) -> Vec<Problem> {
+        let mut found = unknown_keys(instances, self.registry(), self.configuration());
+        let hooks = hooks(self.configuration()).into_iter();
+        found.extend(hooks.filter(|it| it.severity == Severity::Warning));
+        found
+    }
+}
 
 /// Each key that a plugin of these instances does not know, once.
-pub fn unknown_keys(
+pub(super) fn unknown_keys(
     instances: &[Arc<Instance>],
     registry: &Registry,
     config: &Config,
@@ -42,7 +52,7 @@ pub fn unknown_keys(
 
 /// Hooks that cannot run, keys of `lifecycle` that no action has, and filters of suites and hooks that
 /// name no platform, so that what has them never runs.
-pub fn hooks(config: &Config) -> Vec<Problem> {
+pub(super) fn hooks(config: &Config) -> Vec<Problem> {
     let known: Vec<String> = ["pre", "post", "finally"]
         .iter()
         .flat_map(|timing| {

@@ -1,38 +1,71 @@
-//! What can be known to fail before anything is made: a `test` of everything is planned without a
-//! look at what there is, and what keeps it from running is reported with its place.
+//! Finds failures before any machine is created: plans a `test` without reading the state, and
+//! reports the plan's obstacles with their places in the files.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use banquet_core::config::{Config, Problem};
-use banquet_core::matrix::{Cluster, Instance, Matrix};
-use banquet_core::plan::{Command, Facts, Obstacle, Options, Planner, Subject};
-use banquet_core::registry::Registry;
-use banquet_core::state::Project;
 use banquet_sdk::{Section, Shell};
 
-/// What is described, and what is asked about it.
-pub struct Foresight<'a> {
+use crate::Session;
+use crate::config::{Config, Problem, Severity};
+use crate::matrix::{Cluster, Instance, Matrix, Selection};
+use crate::plan::{Command, Facts, Obstacle, Options, Plan, Planner, Subject};
+use crate::registry::Registry;
+use crate::state::Project;
+
+impl Session {
+    /// The errors for which `command` must not start on `selection`: the configuration is known to
+    /// fail, or to test nothing.
+    pub fn preflight(&self, command: Command, selection: &Selection) -> Vec<Problem> {
+        let mut problems = match command {
+            Command::Destroy | Command::Heal => return Vec::new(),
+            _ => self.matrix().refusals.clone(),
+        };
+        // The other commands work on existing machines, and check their own needs.
+        if matches!(command, Command::Create | Command::Converge | Command::Test) {
+            let preflight = Preflight {
+                config: self.configuration(),
+                matrix: self.matrix(),
+                registry: self.registry(),
+                project: self.project(),
+            };
+            let found = preflight.check_clusters(&selection.clusters).into_iter();
+            problems.extend(found.filter(|it| it.severity == Severity::Error));
+        }
+        problems
+    }
+}
+
+/// The obstacles of all tasks of `plan` as errors, each once.
+pub fn obstacle_problems(plan: &Plan, config: &Config) -> Vec<Problem> {
+    let mut seen = HashSet::new();
+    let obstacles = plan.tasks.iter().flat_map(|task| &task.obstacles);
+    obstacles
+        .map(|it| placed(Problem::error(&it.message), it, config))
+        .filter(|it| seen.insert((it.message.clone(), it.help.clone())))
+        .collect()
+}
+
+pub(super) struct Preflight<'a> {
     pub config: &'a Config,
     pub matrix: &'a Matrix,
     pub registry: &'a Registry,
     pub project: &'a Project,
 }
 
-impl Foresight<'_> {
+impl Preflight<'_> {
     /// What keeps clusters from being tested, as errors, and what may, as warnings.
-    pub fn of_clusters(&self, clusters: &[Arc<Cluster>]) -> Vec<Problem> {
+    pub fn check_clusters(&self, clusters: &[Arc<Cluster>]) -> Vec<Problem> {
         let subjects = clusters.iter().cloned().map(Subject::Cluster);
         self.problems(&Vec::from_iter(subjects), true)
     }
 
     /// What is wrong with the settings of instances of no cluster, as errors, and paths that these
     /// name and that are missing, as warnings.
-    pub fn of_instances(&self, instances: &[Arc<Instance>]) -> Vec<Problem> {
+    pub fn check_standalone_instances(&self) -> Vec<Problem> {
         let mut seen = HashSet::new();
-        let new = instances
-            .iter()
-            .filter(|it| has_new_settings(it, &mut seen));
+        let instances = self.matrix.instances.iter();
+        let new = instances.filter(|it| it.cluster.is_none() && has_new_settings(it, &mut seen));
         let subjects = new.cloned().map(Subject::Instance);
         self.problems(&Vec::from_iter(subjects), false)
     }
@@ -94,7 +127,7 @@ fn has_new_settings<'a>(instance: &'a Instance, seen: &mut Seen<'a>) -> bool {
 }
 
 /// `problem`, which `obstacle` is, with its place and what to do.
-pub fn placed(mut problem: Problem, obstacle: &Obstacle, config: &Config) -> Problem {
+fn placed(mut problem: Problem, obstacle: &Obstacle, config: &Config) -> Problem {
     if let Some(at) = &obstacle.at {
         problem.message = problem.message.replacen(&format!(" ({at})"), "", 1);
         problem = problem.at_origin(&config.sources, at, "here");

@@ -12,13 +12,12 @@ use banquet_core::run::{Cause, Options, Outcome, RunHandle, Stop};
 use banquet_core::verdict::rules::is_weak_pass;
 use serde::Serialize;
 
-use super::act::{load_for_test, obey, prepare_run, run_prepared, test_options};
 use crate::cli::args::{Shown, Test};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
+use crate::cli::run::prepare_test;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::mask;
-use crate::cli::terminal::signals::Signals;
 use crate::report::verdict::text::{count_of, path};
 use crate::report::{Style, safe};
 
@@ -47,20 +46,11 @@ struct Report {
 }
 
 pub fn mutate(test: &Test) -> Result<Exit, CliError> {
-    let loaded = load_for_test(test)?;
-    let (act, mut plan_options) = test_options(test, &loaded);
-    plan_options.reuse = Some(false);
-    let mut run = prepare_run(
-        &loaded,
-        Command::Test,
-        &act,
-        &plan_options,
-        test.require_tests,
-    )?;
+    let (loaded, mut run) = prepare_test(test)?;
     let is_json = test.pace.reporting.format == Some(Shown::Json);
     if is_json {
-        run.shown.report.style = Style::Lines;
-        run.shown.out = Box::new(io::stderr());
+        run.report.style = Style::Lines;
+        run.out = Box::new(io::stderr());
     }
     let tasks = run.plan.tasks.clone();
 
@@ -68,7 +58,7 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
         is_recorded: false,
         ..run.options.clone()
     };
-    let first_run = run_prepared(&loaded, run)?;
+    let first_run = run.execute(&loaded.session)?.0;
     let mut reports = Vec::new();
     if first_run == Exit::Success {
         reports = run_mutations(&loaded.session, &tasks, &options, test.pace.at_once())?;
@@ -78,7 +68,7 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
     if is_json {
         let result =
             serde_json::json!({"test_passed": first_run == Exit::Success, "mutations": reports});
-        writeln!(mask::json_out(), "{}", mask::json(result))?;
+        writeln!(mask::out_as(true), "{}", mask::json(result))?;
     } else if first_run == Exit::Success {
         print_summary(&reports)?;
     }
@@ -129,17 +119,9 @@ fn run_mutations(
         count_of(runner.total, "change")
     ));
     let workers = (0..concurrency.min(runner.total)).map(|worker| runner.work(worker));
-    let runtime = runtime()?;
-    let signals = {
-        let _entered = runtime.enter();
-        Signals::take()
-    };
-    let mut reports = runtime.block_on(async {
-        tokio::select! {
-            reports = futures::future::join_all(workers) => reports.into_iter().flatten().collect(),
-            () = obey(signals, &runner.stop) => Vec::new(),
-        }
-    });
+    let reports =
+        runtime()?.block_on_with_signals(futures::future::join_all(workers), &runner.stop);
+    let mut reports = Vec::from_iter(reports.into_iter().flatten());
     reports.sort_by_key(|(index, _)| *index);
     Ok(reports.into_iter().map(|(_, report)| report).collect())
 }

@@ -1,60 +1,22 @@
-//! `kitchen completions`: what shells know of this program. A shell asks it for every word, so that
+//! Answers the shell while a user types. It asks for every word, so that
 //! names of instances, clusters and steps are completed as the project has them now.
 
 use std::ffi::OsStr;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use banquet_core::config::LoadOptions;
 use banquet_core::matrix::{Matrix, StepNode};
 use banquet_core::record::Runs;
 use banquet_core::{Environment, Session, SessionOptions};
-use clap::{Args, ValueEnum};
 use clap_complete::CompleteEnv;
 use clap_complete::engine::CompletionCandidate;
-use clap_complete::env::{Bash, EnvCompleter, Fish, Powershell, Zsh};
-
-use crate::cli::error::CliError;
-use crate::cli::exit::Exit;
-use crate::cli::terminal::streams;
 
 /// The variable by which a shell asks.
-const VARIABLE: &str = "KITCHEN_COMPLETE";
-
-#[derive(Args, Clone, Debug)]
-pub struct Completions {
-    /// Shell that the completions are for
-    #[arg(value_enum)]
-    pub shell: Shell,
-}
-
-/// Shells that can ask.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-#[allow(missing_docs, reason = "names of shells")]
-pub enum Shell {
-    Bash,
-    Zsh,
-    Fish,
-    Powershell,
-}
+pub const VARIABLE: &str = "KITCHEN_COMPLETE";
 
 /// Answers a shell that asks what a word could be, and ends; does nothing where none asks.
 pub fn answer(command: fn() -> clap::Command) {
     CompleteEnv::with_factory(command).var(VARIABLE).complete();
-}
-
-/// Prints what a shell must know in order to ask.
-pub fn completions(completions: &Completions) -> Result<Exit, CliError> {
-    let shell: &dyn EnvCompleter = match completions.shell {
-        Shell::Bash => &Bash,
-        Shell::Zsh => &Zsh,
-        Shell::Fish => &Fish,
-        Shell::Powershell => &Powershell,
-    };
-    let mut script = Vec::new();
-    shell.write_registration(VARIABLE, "kitchen", "kitchen", "kitchen", &mut script)?;
-    streams::stdout().write_all(&script)?;
-    Ok(Exit::Success)
 }
 
 /// Names of clusters and instances that begin so.

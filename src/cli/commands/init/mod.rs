@@ -2,14 +2,14 @@
 //! (lib/kitchen/generator/init.rb). Files that are there are never overwritten, and a second call
 //! changes nothing.
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::private;
 use banquet_sdk_tools::text::{Encoding, decode_lossy};
 use clap::Args;
 
-use crate::cli::error::{CliError, no_colour};
+use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::terminal::streams;
 
@@ -58,7 +58,7 @@ end
 const SCHEMA: &str = "# yaml-language-server: $schema=.kitchen/schema.json\n---\n";
 
 /// The suites and steps of `--cluster`. Its machines need only a shell.
-const CLUSTER: &str = include_str!("skeletons/cluster.yml");
+const CLUSTER: &str = include_str!("cluster.yml");
 
 /// What a new user can do with that cluster.
 const NEXT: &str = "\
@@ -82,26 +82,19 @@ const TASKS: [&str; 3] = [
 
 /// Writes what is missing in the working directory.
 pub fn init(init: &Init) -> Result<Exit, CliError> {
-    let colours = io::stdout().is_terminal() && !no_colour();
+    let colours = streams::colours(None);
     let mut generator = Generator {
         root: PathBuf::from("."),
         report: Vec::new(),
     };
     let done = generator.run(init);
     for (status, path) in &generator.report {
-        match (colours, *status) {
-            (false, _) => writeln!(streams::stdout(), "{status:>12}  {path}")?,
-            (true, "create" | "append") => {
-                writeln!(
-                    streams::stdout(),
-                    "\u{1b}[1;32m{status:>12}\u{1b}[0m  {path}"
-                )?;
-            }
-            (true, _) => writeln!(
-                streams::stdout(),
-                "\u{1b}[1;34m{status:>12}\u{1b}[0m  {path}"
-            )?,
-        }
+        let label = match (colours, *status) {
+            (false, _) => format!("{status:>12}"),
+            (true, "create" | "append") => format!("\u{1b}[1;32m{status:>12}\u{1b}[0m"),
+            (true, _) => format!("\u{1b}[1;34m{status:>12}\u{1b}[0m"),
+        };
+        writeln!(streams::stdout(), "{label}  {path}")?;
     }
     let is_new = |(status, path): &(_, String)| *status == "create" && path == "kitchen.yml";
     if init.cluster && generator.report.iter().any(is_new) {
@@ -362,8 +355,7 @@ fn scalar(name: &str) -> Result<&str, CliError> {
 }
 
 fn failed(path: &str, error: &io::Error) -> CliError {
-    let message = format!("write {path}: {error}");
-    CliError::new(Exit::Infrastructure, message, None::<String>)
+    CliError::failed(Exit::Infrastructure, format!("write {path}"), error)
 }
 
 #[cfg(test)]

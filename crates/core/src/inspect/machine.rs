@@ -1,0 +1,94 @@
+//! Calls the plugins of one instance outside of a run.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::{Connection, Context, Error, MemoryStore, Result, State};
+use banquet_sdk_tools::Gather;
+use serde_json::Value;
+use tokio::time::Instant;
+
+use crate::matrix::limits::LAST_WORD;
+use crate::matrix::{Instance, Kind};
+use crate::{Session, plan, state};
+
+/// An instance with its state.
+#[non_exhaustive]
+pub struct Machine<'a> {
+    session: &'a Session,
+    pub instance: &'a Arc<Instance>,
+    /// A copy in memory: changes are not written.
+    pub state: State,
+    /// How long a plugin may take to answer. There is no limit at first.
+    pub limit: Option<Duration>,
+}
+
+impl Session {
+    /// Reads the state of `instance`, and adds the secrets in it to those of the session.
+    pub fn machine<'a>(&'a self, instance: &'a Arc<Instance>) -> Result<Machine<'a>, state::Error> {
+        let values = self.project().state_file(&instance.name).read()?;
+        let mut gather = Gather::default();
+        gather.tree(&Value::Object(values.clone()));
+        self.secrets().learn(gather);
+        Ok(Machine {
+            session: self,
+            instance,
+            state: State::new(values, Arc::new(MemoryStore::default())),
+            limit: None,
+        })
+    }
+}
+
+impl Machine<'_> {
+    /// Whether it was created and not destroyed.
+    pub fn exists(&self) -> bool {
+        let last_action = self.state.str("last_action");
+        last_action.is_some_and(|it| it != "destroy")
+    }
+
+    /// The context for a call of its plugin of this kind.
+    pub fn context(&self, kind: Kind) -> Context {
+        let section = self.instance.plugin(kind).section.shared();
+        let mut context = plan::context(self.session.project(), self.instance, section, "");
+        context.secrets = Arc::new(self.session.secrets().clone());
+        context.deadline = self.limit.map(|limit| Instant::now() + limit);
+        context
+    }
+
+    pub async fn connect(&self) -> Result<Box<dyn Connection>> {
+        let transport = self
+            .session
+            .registry()
+            .transport(&self.instance.transport.name);
+        let transport =
+            transport.map_err(|it| Error::config("", it.to_string()).hint(it.hint()))?;
+        let context = self.context(Kind::Transport);
+        let connecting = transport.connect(&context, &self.state);
+        let connected = self.within_limit(Kind::Transport, connecting).await;
+        connected.map_err(|error| self.name_in(error))
+    }
+
+    /// Puts the name of the instance in front of a plugin's error.
+    pub fn name_in(&self, mut error: Error) -> Error {
+        error.message = format!("{}: {}", self.instance.name, error.message);
+        error
+    }
+
+    /// Awaits a call of the plugin of this kind, and fails it if the limit passes.
+    pub(super) async fn within_limit<T>(
+        &self,
+        kind: Kind,
+        call: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
+        let Some(limit) = self.limit else {
+            return call.await;
+        };
+        let answer = tokio::time::timeout(limit + LAST_WORD, call).await;
+        answer.unwrap_or_else(|_| {
+            let (name, instance) = (&self.instance.plugin(kind).name, &self.instance.name);
+            let what = format!("an answer of {} {name} for {instance}", kind.key());
+            Err(Error::timeout(what, limit)
+                .hint("Look whether what it talks to still answers; --timeout gives it more time."))
+        })
+    }
+}

@@ -1,0 +1,200 @@
+//! Collects all errors and warnings of a configuration, instead of stopping at the first.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use banquet_sdk_tools::Gather;
+use serde::{Serialize, Serializer};
+use serde_json::{Value, json};
+
+use super::preflight::Preflight;
+use super::unknown_keys::{hooks, unknown_keys};
+use crate::SessionOptions;
+use crate::config::{self, Config, LoadOptions, Node, Problem, Problems, Severity, Span};
+use crate::matrix::{Instance, Kind, Matrix};
+use crate::plan::misnamed;
+use crate::registry::Registry;
+use crate::state::Project;
+
+/// The result of checking a configuration. It serialises as `kitchen validate --json` prints it.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Validation {
+    /// In the order of the files.
+    pub problems: Vec<Problem>,
+    /// Whether warnings make the configuration invalid.
+    pub strict: bool,
+    /// The part of the configuration that could be read.
+    pub config: Option<Config>,
+    /// The instances and clusters of that part.
+    pub matrix: Option<Matrix>,
+}
+
+impl Validation {
+    /// Checks the project that a session with these options would open.
+    pub fn check(options: &SessionOptions) -> Self {
+        let (config, list) = config::survey(&LoadOptions {
+            strict: false,
+            ..options.configuration.clone()
+        });
+        options.secrets.learn(secrets_in_sources(&list));
+        let mut problems = Problems { list };
+        let matrix = config.as_ref().map(|config| {
+            options.secrets.learn(config.secrets());
+            check_matrix(config, &options.registry, &mut problems.list)
+        });
+        // A mistake that an early check finds is often found again by a later one.
+        problems.remove_duplicates();
+        problems.list.sort_by_key(|problem| {
+            let place = problem.place();
+            place.map(|place| (place.span.file, place.span.line, place.span.column))
+        });
+        Self {
+            problems: problems.list,
+            strict: options.configuration.strict,
+            config,
+            matrix,
+        }
+    }
+
+    /// The number of problems with this severity.
+    pub fn count(&self, severity: Severity) -> usize {
+        let problems = self.problems.iter();
+        problems.filter(|it| it.severity == severity).count()
+    }
+
+    pub fn is_valid(&self) -> bool {
+        self.count(Severity::Error) == 0 && !(self.strict && self.count(Severity::Warning) > 0)
+    }
+}
+
+impl Serialize for Validation {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        json!({
+            "valid": self.is_valid(),
+            "errors": self.count(Severity::Error),
+            "warnings": self.count(Severity::Warning),
+            "problems": Value::from_iter(self.problems.iter().map(problem_json)),
+        })
+        .serialize(serializer)
+    }
+}
+
+fn problem_json(problem: &Problem) -> Value {
+    let place = problem.place();
+    json!({
+        "severity": match problem.severity {
+            Severity::Error => "error",
+            Severity::Warning | Severity::Advice => "warning",
+        },
+        "message": problem.message,
+        "help": problem.help,
+        "file": place.map(|place| &place.source.shown),
+        "line": place.map(|place| place.span.line),
+        "column": place.map(|place| place.span.column),
+    })
+}
+
+/// Likely secrets in the files that `problems` quote. The files need not be valid YAML.
+pub fn secrets_in_sources(problems: &[Problem]) -> Gather {
+    let mut gather = Gather::default();
+    let mut seen = HashSet::new();
+    for place in problems.iter().filter_map(Problem::place) {
+        if seen.insert(Arc::as_ptr(&place.source)) {
+            gather.lines(&place.source.text);
+        }
+    }
+    gather
+}
+
+/// Builds as much of the matrix as possible, and appends its problems.
+fn check_matrix(config: &Config, registry: &Registry, problems: &mut Vec<Problem>) -> Matrix {
+    problems.extend(hooks(config));
+    let (matrix, found) = Matrix::survey(config, registry);
+    problems.extend(found.list);
+    problems.extend(matrix.conflicts.iter().chain(&matrix.refusals).cloned());
+    let can_plan = problems.iter().all(|it| it.severity != Severity::Error);
+    problems.extend(unknown_plugins(&matrix.instances, registry, config));
+    problems.extend(unknown_keys(&matrix.instances, registry, config));
+    problems.extend(expressions(&matrix, config));
+    if can_plan {
+        let tests = Some(config.test_base_path.as_path());
+        let preflight = Preflight {
+            config,
+            matrix: &matrix,
+            registry,
+            project: &Project::new(&config.root, tests, &config.environment),
+        };
+        let mut found = preflight.check_clusters(&matrix.clusters);
+        found.extend(preflight.check_standalone_instances());
+        let known: HashSet<&String> = problems.iter().map(|it| &it.message).collect();
+        found.retain(|problem| !known.contains(&problem.message));
+        problems.extend(found);
+    }
+    matrix
+}
+
+/// Expressions that name nothing.
+fn expressions(matrix: &Matrix, config: &Config) -> Vec<Problem> {
+    let found = misnamed(matrix).into_iter().map(|it| {
+        let problem = Problem::error(it.wrong.to_string()).help(it.wrong.help);
+        match &it.at {
+            Some(at) => problem.at_origin(&config.sources, at, "here"),
+            None => problem,
+        }
+    });
+    found.collect()
+}
+
+/// Each plugin that instances use and this build does not have, once. One that nobody named (the
+/// transport of Windows) is a warning: the rest of the file may still be used.
+fn unknown_plugins(
+    instances: &[Arc<Instance>],
+    registry: &Registry,
+    config: &Config,
+) -> Vec<Problem> {
+    let mut seen = Vec::new();
+    let mut found = Vec::new();
+    for (instance, kind) in instances
+        .iter()
+        .flat_map(|it| Kind::ALL.map(|kind| (it, kind)))
+    {
+        let plugin = instance.plugin(kind);
+        let Some(unknown) = registry.unknown(kind, &plugin.name) else {
+            continue;
+        };
+        let key = (kind, plugin.name.as_str());
+        if seen.contains(&key) {
+            continue;
+        }
+        seen.push(key);
+        let problem = if plugin.named {
+            Problem::error(unknown.to_string())
+        } else {
+            Problem::warning(format!("{unknown}, which {} needs", instance.name))
+        };
+        let problem = problem.help(unknown.hint());
+        found.push(match place(config, kind, &plugin.name) {
+            Some(span) => problem.at(&config.sources, span, "not in this build"),
+            None => problem,
+        });
+    }
+    found
+}
+
+/// Where the configuration names a plugin: at the top, on a platform or on a suite.
+fn place(config: &Config, kind: Kind, name: &str) -> Option<Span> {
+    let lists = ["platforms", "suites"];
+    let items = lists
+        .into_iter()
+        .flat_map(|key| config::items(&config.tree, key));
+    let top = config.tree.get(kind.key()).map(|entry| &entry.node);
+    let sections = top
+        .into_iter()
+        .chain(items.filter_map(|item| item.get(kind.key())));
+    let named = |section: &Node| {
+        let written = section.get("name").unwrap_or(section);
+        (written.as_str() == Some(name)).then_some(written.span)
+    };
+    sections.into_iter().find_map(named)
+}

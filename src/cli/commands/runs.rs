@@ -1,0 +1,144 @@
+//! `kitchen runs`: lists the recorded runs.
+
+use std::io::{self, Write};
+use std::time::Duration;
+
+use banquet_core::record::Entry;
+use banquet_core::run::Cause;
+use banquet_core::verdict::progress::Progress;
+use clap::Args;
+use serde_json::{Value, json};
+
+use crate::cli::error::CliError;
+use crate::cli::exit::Exit;
+use crate::cli::records;
+use crate::cli::terminal::table::{self, Cell, GREEN, RED, WHITE};
+use crate::cli::terminal::{mask, streams};
+use crate::report::verdict::{Ended, Verdict};
+use crate::report::{SHORT, minutes};
+
+#[derive(Args, Clone, Debug)]
+pub struct Runs {
+    /// Print JSON, for programs
+    #[arg(short, long)]
+    pub json: bool,
+}
+
+/// Lists what was recorded, the newest first.
+pub fn runs(list: &Runs) -> Result<Exit, CliError> {
+    let entries = records::open()?.list();
+    let (mut rows, mut values) = (Vec::new(), Vec::new());
+    for entry in &entries {
+        let running = entry.is_open();
+        let verdict = match entry.verdict() {
+            Some(verdict) => Ok(verdict),
+            None => records::replay(entry).map(|replay| replay.verdict),
+        };
+        match verdict {
+            Ok(verdict) if list.json => values.push(value(entry, &verdict, running)),
+            Ok(verdict) => rows.push(row(entry, &verdict, running)),
+            // One record must not hide the others.
+            Err(error) => {
+                streams::say(format_args!("$$$$$$ {error}"));
+                values.push(unreadable_value(entry, &error, running));
+                rows.push(cells(entry, [""; 3], (UNREADABLE.into(), RED)));
+            }
+        }
+    }
+    if list.json {
+        mask::print_json(&values)?;
+    } else if rows.is_empty() {
+        streams::say("No run has been recorded here.");
+    } else {
+        let titles = ["Run", "Began UTC", "Command", "What", "Took", "Result"];
+        let mut out = io::BufWriter::new(mask::out());
+        table::print_titled(&titles, rows, streams::colours(None), &mut out)?;
+        out.flush()?;
+    }
+    Ok(Exit::Success)
+}
+
+/// Columns that names of subjects, and that the result, have at most.
+const NAMES: usize = 24;
+const RESULT: usize = 30;
+
+fn row(entry: &Entry, verdict: &Verdict, running: bool) -> Vec<Cell> {
+    let names: Vec<&str> = verdict.subjects.iter().map(|it| it.name.as_str()).collect();
+    let what = match names.len() {
+        0..=1 => names.join(""),
+        many => format!("{} and {} more", names[0], many - 1),
+    };
+    let cut = |text: &str, most| console::truncate_str(text, most, "…").into_owned();
+    let took = Duration::try_from_secs_f64(verdict.seconds).unwrap_or_default();
+    let (result, colour) = match (running, verdict.result) {
+        (true, _) => ("running".into(), WHITE),
+        (_, Ended::Passed) if verdict.flaky() => ("passed, flaky".into(), GREEN),
+        (_, Ended::Passed) => ("passed".into(), GREEN),
+        (_, result) => (failed(verdict, result), RED),
+    };
+    let details = [command(verdict), &cut(&what, NAMES), &minutes(took)];
+    cells(entry, details, (cut(&result, RESULT), colour))
+}
+
+fn cells(entry: &Entry, details: [&str; 3], result: Cell) -> Vec<Cell> {
+    let id = entry.run.chars().take(SHORT).collect();
+    let mut cells = table::plain([id, entry.at.strftime("%m-%d %H:%M").to_string()]);
+    cells.extend(table::plain(details));
+    cells.push(result);
+    cells
+}
+
+/// The result of a run whose record is damaged or has a newer format.
+const UNREADABLE: &str = "unreadable";
+
+/// It has all keys of [`value`].
+fn unreadable_value(entry: &Entry, error: &str, running: bool) -> Value {
+    let mut value = value(entry, &Verdict::of(&Progress::default()), running);
+    value["result"] = UNREADABLE.into();
+    value["error"] = error.into();
+    value
+}
+
+/// `failed: 2 wait web`: with the step, else the action, that failed first; where there is none,
+/// with the cause.
+fn failed(verdict: &Verdict, result: Ended) -> String {
+    match (verdict.failed().first(), verdict.cause) {
+        (Some((_, part)), _) => format!("{}: {}", result.word(), part.headline()),
+        (None, Some(cause)) if cause != Cause::Interrupted => {
+            format!("{}: {}", result.word(), cause.word())
+        }
+        _ => result.word().into(),
+    }
+}
+
+fn value(entry: &Entry, verdict: &Verdict, running: bool) -> Value {
+    let subjects: Vec<Value> = verdict
+        .subjects
+        .iter()
+        .map(|it| json!({"name": it.name, "result": it.result, "seconds": it.seconds}))
+        .collect();
+    let failed: Vec<Value> = verdict
+        .failed()
+        .iter()
+        .map(|(subject, part)| {
+            json!({"subject": subject.name, "step": part.step, "title": part.title, "instance": part.instance})
+        })
+        .collect();
+    json!({
+        "run": entry.run,
+        "started": entry.at,
+        "command": command(verdict),
+        "running": running,
+        "result": verdict.result,
+        "cause": verdict.cause,
+        "failed": failed,
+        "flaky": verdict.flaky(),
+        "seconds": verdict.seconds,
+        "subjects": subjects,
+        "record": entry.events(),
+    })
+}
+
+fn command(verdict: &Verdict) -> &str {
+    verdict.subjects.first().map_or("", |it| &it.command)
+}
