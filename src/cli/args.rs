@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use banquet_core::plan::{self, DestroyPolicy};
 use clap::{Args, ValueEnum, ValueHint};
-use clap_completion::engine::ArgValueCompleter;
+use clap_complete::engine::ArgValueCompleter;
 
 use super::completion;
 use super::partition::Split;

@@ -99,7 +99,7 @@ pub fn remove<I: IntoIterator<Item = Snapshot>>(
     } else {
         Lock::take(&kitchen, subject, "snapshot", None)?
     };
-    let removed = choose().into_iter().try_for_each(|snapshot| {
+    let removed: banquet_sdk::Result<()> = choose().into_iter().try_for_each(|snapshot| {
         runtime.block_on(store.remove(&snapshot))?;
         let name = safe(&snapshot.name, false);
         mask::note(&format!("       Removed snapshot {name} of {subject}."));

@@ -134,7 +134,7 @@ mod tests {
 
     #[test]
     fn every_kind_has_a_skeleton_and_a_transport_none_in_shell() {
-        for kind in super::super::known::KINDS {
+        for kind in Kind::ALL {
             assert!(skeleton(kind, Language::Python).is_some());
             let sh = skeleton(kind, Language::Sh).is_some();
             assert_eq!(sh, kind != Kind::Transport);
