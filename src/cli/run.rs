@@ -130,7 +130,6 @@ impl Run {
             reports: report.files.iter().map(|it| it.1.clone()).collect(),
             is_recorded: settings.record,
             seed: pace.seed.unwrap_or(run.options.seed),
-            ..run.options
         };
         Ok(run)
     }
