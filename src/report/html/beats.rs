@@ -2,14 +2,14 @@
 //! follow.
 
 use std::collections::HashMap;
-use std::fmt::{self, Write};
 
 use banquet_core::run::{Event, EventKind};
 use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{self, Heartbeat, Outage, Subject, duration};
 use banquet_sdk::wording::time;
+use maud::{Markup, html};
 
-use super::markup::{Clock, Safe, moment, took};
+use super::markup::{Clock, Text, moment, took};
 
 /// Outages that are marked, and those, the longest, that are listed at once.
 const MANY: usize = 100;
@@ -68,78 +68,61 @@ impl Plots {
 }
 
 /// All heartbeats of the subject at `index`.
-pub fn write(
-    page: &mut String,
-    index: usize,
-    subject: &Subject,
-    plots: &Plots,
-    clock: Clock,
-) -> fmt::Result {
-    for (number, heartbeat) in subject.heartbeats.iter().enumerate() {
-        let plot = plots.0.get(&(index, number));
-        one(page, subject, heartbeat, plot, clock)?;
+pub fn render(index: usize, subject: &Subject, plots: &Plots, clock: Clock) -> Markup {
+    html! {
+        @for (number, heartbeat) in subject.heartbeats.iter().enumerate() {
+            @let plot = plots.0.get(&(index, number));
+            div.lane.beats {
+                div.name {
+                    b { (Text(&heartbeat.title)) }
+                    small {
+                        (heartbeat.sent) " sent, "
+                        span class=[(heartbeat.lost > 0).then_some("loss")] {
+                            (heartbeat.lost)
+                            @if heartbeat.workload { " failed or unknown" } @else { " lost" }
+                        }
+                        (latencies(heartbeat))
+                    }
+                }
+                div.track {
+                    @for outage in heartbeat.outages.iter().take(MANY) { (outage_mark(outage, clock)) }
+                    @if let Some(plot) = plot { (plot.latency_chart(&heartbeat.title)) }
+                    (strikes(subject, clock))
+                }
+            }
+            @if let Some(plot) = plot.filter(|_| heartbeat.workload) { (plot.rate_lane(clock)) }
+            (outage_list(heartbeat, clock))
+        }
     }
-    Ok(())
 }
 
-fn one(
-    page: &mut String,
-    subject: &Subject,
-    heartbeat: &Heartbeat,
-    plot: Option<&Plot>,
-    clock: Clock,
-) -> fmt::Result {
-    let Heartbeat { sent, lost, .. } = heartbeat;
-    write!(
-        page,
-        "<div class=\"lane beats\"><div class=\"name\"><b>{0}</b><small>{sent} sent, <span{1}>{lost} {3}</span>{2}</small></div>\
-         <div class=\"track\">",
-        Safe(&heartbeat.title),
-        if *lost > 0 { " class=\"loss\"" } else { "" },
-        latencies(heartbeat),
-        if heartbeat.workload {
-            "failed or unknown"
-        } else {
-            "lost"
+fn outage_mark(outage: &Outage, clock: Clock) -> Markup {
+    let from = clock.seconds(outage.since);
+    let (place, width) = clock.place(from, from + outage.seconds);
+    html! {
+        i.outage style=(place) title=(Text(&describe(outage, clock))) {
+            @if width > WIDE { span { (took(outage.seconds)) " down" } }
         }
-    )?;
-    for outage in heartbeat.outages.iter().take(MANY) {
-        let from = clock.seconds(outage.since);
-        let left = clock.percent(from);
-        let width = clock.percent(from + outage.seconds) - left;
-        write!(
-            page,
-            "<i class=\"outage\" style=\"left:{left:.3}%;width:{width:.3}%\" title=\"{}\">",
-            Safe(&words(outage, from))
-        )?;
-        if width > WIDE {
-            write!(page, "<span>{} down</span>", took(outage.seconds))?;
-        }
-        page.push_str("</i>");
     }
-    if let Some(plot) = plot {
-        plot.write(page, &heartbeat.title)?;
-    }
-    strikes(page, subject, clock)?;
-    page.push_str("</div></div>\n");
-    if let Some(plot) = plot.filter(|_| heartbeat.workload) {
-        plot.rate(page, clock)?;
-    }
+}
+
+/// The longest outages, with the others folded below them.
+fn outage_list(heartbeat: &Heartbeat, clock: Clock) -> Markup {
     let mut outages: Vec<&Outage> = heartbeat.outages.iter().take(MANY).collect();
     outages.sort_by(|a, b| b.seconds.total_cmp(&a.seconds));
     let (longest, others) = outages.split_at(outages.len().min(LISTED));
-    listed(page, heartbeat, longest, clock)?;
-    if !others.is_empty() {
-        let all = heartbeat.outages.len();
-        writeln!(
-            page,
-            "<details><summary>{} more outages</summary>",
-            all - LISTED
-        )?;
-        listed(page, heartbeat, others, clock)?;
-        page.push_str("</details>\n");
+    let line = |outage: &Outage| {
+        html! { p.outages { (Text(&heartbeat.title)) ": " (Text(&describe(outage, clock))) } }
+    };
+    html! {
+        @for outage in longest { (line(outage)) }
+        @if !others.is_empty() {
+            details {
+                summary { (heartbeat.outages.len() - LISTED) " more outages" }
+                @for outage in others { (line(outage)) }
+            }
+        }
     }
-    Ok(())
 }
 
 /// `, half within 1.2ms, 99% within 41ms`
@@ -156,50 +139,32 @@ fn latencies(heartbeat: &Heartbeat) -> String {
 }
 
 /// Where each fault was in force, with its words where there is room for them.
-fn strikes(page: &mut String, subject: &Subject, clock: Clock) -> fmt::Result {
-    let mut room = f64::MIN;
-    for fault in subject.faults.iter().take(MANY) {
-        let from = clock.seconds(fault.set);
-        let left = clock.percent(from);
-        write!(
-            page,
-            "<i class=\"strike\" style=\"left:{left:.3}%\" title=\"{} at {}\">",
-            Safe(&fault.what),
-            moment(from)
-        )?;
-        if left > room {
-            room = left + 2.0 * WIDE;
-            write!(page, "<span>{}</span>", Safe(&fault.what))?;
+fn strikes(subject: &Subject, clock: Clock) -> Markup {
+    let mut free_from = f64::MIN;
+    let mut claim_room = |left: f64| {
+        let is_free = left > free_from;
+        if is_free {
+            free_from = left + 2.0 * WIDE;
         }
-        page.push_str("</i>");
+        is_free
+    };
+    html! {
+        @for fault in subject.faults.iter().take(MANY) {
+            @let (from, name) = (clock.seconds(fault.set), Text(&fault.what));
+            @let left = clock.percent(from);
+            i.strike style=(format!("left:{left:.3}%")) title={ (name) " at " (moment(from)) } {
+                @if claim_room(left) { span { (name) } }
+            }
+        }
     }
-    Ok(())
 }
 
-fn listed(
-    page: &mut String,
-    heartbeat: &Heartbeat,
-    outages: &[&Outage],
-    clock: Clock,
-) -> fmt::Result {
-    for outage in outages {
-        let from = clock.seconds(outage.since);
-        writeln!(
-            page,
-            "<p class=\"outages\">{}: {}</p>",
-            Safe(&heartbeat.title),
-            Safe(&words(outage, from))
-        )?;
-    }
-    Ok(())
-}
-
-fn words(outage: &Outage, from: f64) -> String {
+fn describe(outage: &Outage, clock: Clock) -> String {
     let follows = outage.follows.as_ref();
     format!(
         "down for {} from {}, {} lost{}: {}",
         took(outage.seconds),
-        moment(from),
+        moment(clock.seconds(outage.since)),
         outage.lost,
         follows.map_or_else(String::new, |fault| format!(", after `{fault}`")),
         outage.error
@@ -208,42 +173,44 @@ fn words(outage: &Outage, from: f64) -> String {
 
 impl Plot {
     /// A lane with the operations that succeed in a second.
-    fn rate(&self, page: &mut String, clock: Clock) -> fmt::Result {
+    fn rate_lane(&self, clock: Clock) -> Markup {
         let top = f64::from(self.answers.into_iter().fold(1, u32::max));
-        write!(
-            page,
-            "<div class=\"lane beats\"><div class=\"name\">rate</div><div class=\"track\">\
-             <svg viewBox=\"0 0 100 {HEIGHT}\" preserveAspectRatio=\"none\" role=\"img\" \
-             aria-label=\"Rate of operations\"><path class=\"latency\" d=\"M0 {HEIGHT}"
-        )?;
-        for count in &self.answers[..100] {
-            write!(
-                page,
-                "V{:.1}h1",
-                HEIGHT - f64::from(*count) / top * (HEIGHT - 8.0) - 2.0
-            )?;
+        let counts = self.answers[..100].iter();
+        let steps = counts.map(|count| format!("V{:.1}h1", y_of(f64::from(*count), top)));
+        html! {
+            div.lane.beats {
+                div.name { "rate" }
+                div.track {
+                    svg viewBox={ "0 0 100 " (HEIGHT) } preserveAspectRatio="none" role="img"
+                        aria-label="Rate of operations"
+                    {
+                        path.latency d={ "M0 " (HEIGHT) @for step in steps { (step) } } {}
+                    }
+                    span.top { (format!("{:.0} a second", top * 100.0 / clock.seconds)) }
+                }
+            }
         }
-        writeln!(
-            page,
-            "\"/></svg><span class=\"top\">{:.0} a second</span></div></div>",
-            top * 100.0 / clock.seconds
-        )
     }
 
     /// The slowest answer of each column as a line, lost beats as strokes from top to bottom.
-    fn write(&self, page: &mut String, title: &str) -> fmt::Result {
+    fn latency_chart(&self, title: &str) -> Markup {
         let slowest = self.slowest.iter().flatten();
         let top = slowest.fold(1.0_f64, |a, b| a.max(*b));
-        write!(
-            page,
-            "<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" preserveAspectRatio=\"none\" role=\"img\" \
-             aria-label=\"Latency of {}, up to {top:.0} ms\"><path class=\"lost\" d=\"",
-            Safe(title)
-        )?;
-        for (column, _) in self.lost.iter().enumerate().filter(|(_, lost)| **lost) {
-            write!(page, "M{column} 0V{HEIGHT}")?;
+        let label = format!("{top:.0} ms");
+        let lost = (0..=WIDTH).filter(|column| self.lost[*column]);
+        html! {
+            svg viewBox={ "0 0 " (WIDTH) " " (HEIGHT) } preserveAspectRatio="none" role="img"
+                aria-label={ "Latency of " (Text(title)) ", up to " (label) }
+            {
+                path.lost d={ @for column in lost { "M" (column) " 0V" (HEIGHT) } } {}
+                path.latency d=(self.latency_path(top)) {}
+            }
+            span.top { (label) }
         }
-        page.push_str("\"/><path class=\"latency\" d=\"");
+    }
+
+    fn latency_path(&self, top: f64) -> String {
+        let mut path = String::new();
         let mut pen = 'M';
         let mut last = 0;
         for (column, slow) in self.slowest.iter().enumerate() {
@@ -253,12 +220,16 @@ impl Plot {
                 pen = 'M';
             }
             last = column;
-            let height = HEIGHT - slow / top * (HEIGHT - 8.0) - 2.0;
             // A beat between two that were lost is a dot: a line without length and round ends.
             let dot = if pen == 'M' { "h0" } else { "" };
-            write!(page, "{pen}{column} {height:.1}{dot}")?;
+            path += &format!("{pen}{column} {:.1}{dot}", y_of(*slow, top));
             pen = 'L';
         }
-        write!(page, "\"/></svg><span class=\"top\">{top:.0} ms</span>")
+        path
     }
+}
+
+/// The vertical coordinate of `value` in a plot that goes up to `top`.
+fn y_of(value: f64, top: f64) -> f64 {
+    HEIGHT - value / top * (HEIGHT - 8.0) - 2.0
 }

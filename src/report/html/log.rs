@@ -2,14 +2,13 @@
 //! can be linked to; the script makes a filtered list of the same text.
 
 use std::collections::VecDeque;
-use std::fmt::{self, Write};
 
 use banquet_core::run::{Event, EventKind};
 use banquet_core::verdict::progress::Progress;
 use banquet_sdk::Stream;
+use maud::{Markup, Render, html};
 
-use super::escaped::escaped;
-use super::markup::Clock;
+use super::markup::{Clock, Text};
 use crate::report::line::Level;
 use crate::report::renderer::Renderer;
 use crate::report::text::safe;
@@ -120,7 +119,6 @@ impl Gathered {
         let lines = all.flat_map(|said| said.text.split('\n').map(move |text| Line { said, text }));
         Log {
             lines: lines.collect(),
-            bytes: self.bytes_first + self.bytes_last,
             left_out: self.left_out,
         }
     }
@@ -129,8 +127,6 @@ impl Gathered {
 #[derive(Debug)]
 pub struct Log<'a> {
     lines: Vec<Line<'a>>,
-    /// Bytes of all lines.
-    pub bytes: usize,
     left_out: usize,
 }
 
@@ -140,55 +136,47 @@ struct Line<'a> {
     text: &'a str,
 }
 
-impl Line<'_> {
-    fn write(&self, page: &mut String) -> fmt::Result {
+/// Tab-separated fields, which `page.js` parses.
+impl Render for Line<'_> {
+    fn render(&self) -> Markup {
         let text = safe(self.text, false);
-        let shown = &text[..text.floor_char_boundary(LONGEST)];
+        let (shown, rest) = text.split_at(text.floor_char_boundary(LONGEST));
         let Said { at, level, who, .. } = self.said;
-        write!(
-            page,
-            "{at:.3}\t{}\t{level}\t{}",
-            escaped(who),
-            escaped(shown)
-        )?;
-        match text.len() - shown.len() {
-            0 => writeln!(page),
-            rest => writeln!(page, " … ({rest} bytes more)"),
+        html! {
+            (format!("{at:.3}")) "\t" (Text(who)) "\t" (level) "\t" (Text(shown))
+            @if !rest.is_empty() { " … (" (rest.len()) " bytes more)" }
+            "\n"
         }
     }
 }
 
 impl Log<'_> {
-    /// The piece in which this moment is.
-    pub fn anchor(&self, at: f64) -> String {
+    /// A link to the lines of `who` at the time `at`. Without scripts, it leads to their piece.
+    pub fn link(&self, at: f64, who: &str, label: &str) -> Markup {
         let line = self.lines.partition_point(|line| line.said.at < at);
-        format!("l{}", line.min(self.lines.len().saturating_sub(1)) / PIECE)
-    }
-
-    /// The section of the log.
-    pub fn write(&self, page: &mut String) -> fmt::Result {
-        page.push_str(
-            "<section id=\"log\" aria-labelledby=\"h-log\">\n<h2 id=\"h-log\">Log</h2>\n",
-        );
-        if self.left_out > 0 {
-            writeln!(
-                page,
-                "<p class=\"remark\">{} lines in the middle are left out here; .kitchen/logs has them.</p>",
-                self.left_out
-            )?;
-        }
-        if self.lines.is_empty() {
-            page.push_str("<p class=\"none\">Nothing was said.</p>\n");
-        }
-        page.push_str("<div id=\"plain\">\n");
-        for (index, piece) in self.lines.chunks(PIECE).enumerate() {
-            write!(page, "<pre id=\"l{index}\">")?;
-            for line in piece {
-                line.write(page)?;
+        let piece = line.min(self.lines.len().saturating_sub(1)) / PIECE;
+        html! {
+            a href={ "#l" (piece) } class="jump" data-at=(format!("{at:.3}")) data-who=(Text(who)) {
+                (label)
             }
-            page.push_str("</pre>\n");
         }
-        page.push_str("</div>\n</section>\n");
-        Ok(())
+    }
+}
+
+impl Render for Log<'_> {
+    fn render(&self) -> Markup {
+        html! {
+            @if self.left_out > 0 {
+                p.remark {
+                    (self.left_out) " lines in the middle are left out here; .kitchen/logs has them."
+                }
+            }
+            @if self.lines.is_empty() { p.none { "Nothing was said." } }
+            div id="plain" {
+                @for (index, piece) in self.lines.chunks(PIECE).enumerate() {
+                    pre id={ "l" (index) } { @for line in piece { (line) } }
+                }
+            }
+        }
     }
 }

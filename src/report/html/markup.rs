@@ -1,13 +1,11 @@
 //! How times, texts and results are written on the page.
 
-use std::fmt;
-use std::fmt::{Display, Formatter, Write};
 use std::time::Duration;
 
 use banquet_core::verdict::{Ended, Verdict};
 use jiff::Timestamp;
+use maud::{Markup, Render, html};
 
-use super::escaped::escaped;
 use crate::report::text::{elapsed, minutes, safe};
 
 /// The clock of the page: it begins with the run.
@@ -36,34 +34,49 @@ impl Clock {
     pub(super) fn percent(self, seconds: f64) -> f64 {
         (seconds / self.seconds * 100.0).clamp(0.0, 100.0)
     }
-}
 
-/// Text that cannot become markup.
-pub(super) struct Safe<'a>(pub &'a str);
-
-impl Display for Safe<'_> {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        for (index, line) in self.0.split('\n').enumerate() {
-            if index > 0 {
-                f.write_char('\n')?;
-            }
-            f.write_str(&escaped(&safe(line, false)))?;
-        }
-        Ok(())
+    /// The CSS that places an interval on a track, and its width in percent.
+    pub(super) fn place(self, from: f64, to: f64) -> (String, f64) {
+        let left = self.percent(from);
+        let width = self.percent(to) - left;
+        (format!("left:{left:.3}%;width:{width:.3}%"), width)
     }
 }
 
-/// How something ended, as the name of a style and as a word.
-pub(super) struct Class(pub Ended, pub bool);
+/// Text from a user or a machine. Maud escapes it. This type also removes terminal escape sequences,
+/// control characters, and the two code points that documents may not contain.
+pub(super) struct Text<'a>(pub &'a str);
 
-impl Display for Class {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        f.write_str(match (self.0, self.1) {
-            (Ended::Passed, true) => "flaky",
-            (Ended::NotRun, _) => "notrun",
-            (Ended::Partly, _) => "partly",
-            (result, _) => result.word(),
-        })
+impl Render for Text<'_> {
+    fn render_to(&self, page: &mut String) {
+        for (index, line) in self.0.split('\n').enumerate() {
+            if index > 0 {
+                page.push('\n');
+            }
+            for piece in safe(line, false).split(['\u{fffe}', '\u{ffff}']) {
+                piece.render_to(page);
+            }
+        }
+    }
+}
+
+/// A top-level section with a heading.
+pub(super) fn section(id: &str, title: &str, content: impl Render) -> Markup {
+    html! {
+        section id=(id) aria-labelledby={ "h-" (id) } {
+            h2 id={ "h-" (id) } { (title) }
+            (content)
+        }
+    }
+}
+
+/// The CSS class of a result, which is also its label.
+pub(super) fn result_class(result: Ended, flaky: bool) -> &'static str {
+    match result {
+        Ended::Passed if flaky => "flaky",
+        Ended::NotRun => "notrun",
+        Ended::Partly => "partly",
+        result => result.word(),
     }
 }
 
@@ -83,5 +96,23 @@ pub(super) fn moment(seconds: f64) -> String {
     match seconds {
         ..60.0 => format!("+{seconds:.3} s"),
         _ => format!("+{}", minutes(whole)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_never_becomes_markup() {
+        for (text, escaped) in [
+            ("</a><script>", "&lt;/a&gt;&lt;script&gt;"),
+            ("\"><c d='&'\n", "&quot;&gt;&lt;c d='&amp;'\n"),
+            ("\u{0}\u{1b}[31m\u{fffe}]]>", "]]&gt;"),
+            ("plain ü", "plain ü"),
+        ] {
+            let page = html! { p title=(Text(text)) { (Text(text)) } };
+            assert_eq!(page.0, format!("<p title=\"{escaped}\">{escaped}</p>"));
+        }
     }
 }

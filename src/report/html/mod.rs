@@ -2,18 +2,17 @@
 //! them. The style and the script lie beside this file and are put into the page.
 
 mod beats;
-mod escaped;
 mod failures;
 mod log;
 mod markup;
 mod steps;
 mod timeline;
 
-use std::fmt::{self, Write};
 use std::io;
 use std::path::Path;
 
 use banquet_core::record;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::renderer::Renderer;
 use super::replay::Replay;
@@ -21,7 +20,7 @@ use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{Ended, Verdict};
 use beats::Plots;
 use log::{Gathered, Log};
-use markup::{Class, Clock, Safe, took};
+use markup::{Clock, Text, result_class, section, took};
 
 const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
@@ -37,11 +36,7 @@ pub fn html(replay: &Replay, path: Option<&Path>) -> io::Result<String> {
         Some(path) => read(path, clock)?,
         None => Default::default(),
     };
-    let log = gathered.log();
-    let mut page = String::with_capacity(log.bytes * 5 / 4 + (256 << 10));
-    // Writing to memory cannot fail.
-    let _ = write(&mut page, replay, &log, &plots, clock);
-    Ok(page)
+    Ok(page(replay, &gathered.log(), &plots, clock).into_string())
 }
 
 /// What of the record at `path` is in no verdict: all that was said, and every beat.
@@ -57,67 +52,47 @@ fn read(path: &Path, clock: Clock) -> io::Result<(Gathered, Plots)> {
     Ok((log, plots))
 }
 
-fn write(
-    page: &mut String,
-    replay: &Replay,
-    log: &Log,
-    plots: &Plots,
-    clock: Clock,
-) -> fmt::Result {
+fn page(replay: &Replay, log: &Log, plots: &Plots, clock: Clock) -> Markup {
     let verdict = &replay.verdict;
     let title = headline(verdict);
-    write!(
-        page,
-        "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-         <meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">\n\
-         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-         <meta name=\"color-scheme\" content=\"light dark\">\n\
-         <title>{}: {}</title>\n<style>\n{STYLE}</style>\n</head>\n<body data-seconds=\"{:.3}\">\n",
-        Safe(&title),
-        verdict.result.word(),
-        clock.seconds
-    )?;
-    head(page, verdict, &title)?;
-    page.push_str("<main>\n");
-    failures::write(page, replay, log, clock)?;
-    warnings(page, verdict)?;
-    page.push_str("<section id=\"timeline\" aria-labelledby=\"h-timeline\">\n");
-    page.push_str("<h2 id=\"h-timeline\">Timeline</h2>\n");
-    timeline::legend(page)?;
-    for (index, subject) in verdict.subjects.iter().enumerate() {
-        timeline::write(page, index, subject, plots, clock)?;
+    html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta http-equiv="Content-Security-Policy" content=(POLICY);
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="color-scheme" content="light dark";
+                title { (Text(&title)) ": " (verdict.result.word()) }
+                style { "\n" (PreEscaped(STYLE)) }
+            }
+            body data-seconds=(format!("{:.3}", clock.seconds)) {
+                (page_header(verdict, &title))
+                main {
+                    (section("failures", "Failures", failures::render(replay, log, clock)))
+                    @if verdict.warning_count() > 0 {
+                        (section("warnings", "Warnings", warnings(verdict)))
+                    }
+                    (section("timeline", "Timeline", timeline::render(verdict, plots, clock)))
+                    (section("steps", "Steps", steps::render(replay, log, clock)))
+                    (section("log", "Log", log))
+                }
+                script { "\n" (PreEscaped(SCRIPT)) }
+            }
+        }
+        "\n"
     }
-    page.push_str("</section>\n<section id=\"steps\" aria-labelledby=\"h-steps\">\n");
-    page.push_str("<h2 id=\"h-steps\">Steps</h2>\n");
-    for (index, subject) in verdict.subjects.iter().enumerate() {
-        steps::write(page, index, subject, log, clock, &replay.link_base)?;
-    }
-    page.push_str("</section>\n");
-    log.write(page)?;
-    page.push_str("</main>\n<script>\n");
-    page.push_str(SCRIPT);
-    page.push_str("</script>\n</body>\n</html>\n");
-    Ok(())
 }
 
-fn warnings(page: &mut String, verdict: &Verdict) -> fmt::Result {
-    if verdict.warning_count() == 0 {
-        return Ok(());
-    }
-    page.push_str("<section id=\"warnings\" aria-labelledby=\"h-warnings\">\n<h2 id=\"h-warnings\">Warnings</h2>\n");
-    for subject in &verdict.subjects {
-        for warning in &subject.warnings {
-            let text = format!("{}: {warning}", subject.name);
-            writeln!(
-                page,
-                "<pre class=\"message\">{}</pre>\n<p class=\"hint\">{}</p>",
-                Safe(&text),
-                Safe(&warning.help)
-            )?;
+fn warnings(verdict: &Verdict) -> Markup {
+    html! {
+        @for subject in &verdict.subjects {
+            @for warning in &subject.warnings {
+                pre.message { (Text(&format!("{}: {warning}", subject.name))) }
+                p.hint { (Text(&warning.help)) }
+            }
         }
     }
-    page.push_str("</section>\n");
-    Ok(())
 }
 
 /// `web-centos-7`, `3 of 12 did not pass`.
@@ -135,13 +110,36 @@ fn headline(verdict: &Verdict) -> String {
     }
 }
 
-fn head(page: &mut String, verdict: &Verdict, title: &str) -> fmt::Result {
-    let class = Class(verdict.result, verdict.flaky());
-    writeln!(
-        page,
-        "<header class=\"{class}\">\n<p class=\"badge {class}\">{class}</p>"
-    )?;
-    writeln!(page, "<h1>{}</h1>\n<dl class=\"facts\">", Safe(title))?;
+fn page_header(verdict: &Verdict, title: &str) -> Markup {
+    let class = result_class(verdict.result, verdict.flaky());
+    html! {
+        header class=(class) {
+            p class={ "badge " (class) } { (class) }
+            h1 { (Text(title)) }
+            dl.facts {
+                @for (name, value) in facts(verdict) {
+                    @if !value.is_empty() && value != "0" {
+                        div { dt { (name) } dd { (Text(&value)) } }
+                    }
+                }
+            }
+            @if verdict.result == Ended::Unfinished {
+                p.remark {
+                    "The record of this run has no end: it was killed, its disk was full, or it "
+                    "goes on. It is shown as far as it goes."
+                }
+            }
+            nav aria-label="Parts of the report" {
+                a href="#failures" { "Failures" } " "
+                a href="#timeline" { "Timeline" } " "
+                a href="#steps" { "Steps" } " "
+                a href="#log" { "Log" }
+            }
+        }
+    }
+}
+
+fn facts(verdict: &Verdict) -> [(&'static str, String); 9] {
     let command = verdict.subjects.first().map_or("", |it| &it.command);
     let began = verdict
         .started
@@ -167,7 +165,7 @@ fn head(page: &mut String, verdict: &Verdict, title: &str) -> fmt::Result {
         .collect();
     let tests = verdict.subjects.iter().flat_map(|it| &it.tests);
     let flaky = parts().filter(|it| it.flaky).count() + tests.filter(|it| it.flaky).count();
-    for (name, value) in [
+    [
         ("Command", format!("kitchen {command}")),
         ("Began", began.unwrap_or_default()),
         ("Took", took(verdict.seconds)),
@@ -177,22 +175,5 @@ fn head(page: &mut String, verdict: &Verdict, title: &str) -> fmt::Result {
         ("Flaky", flaky.to_string()),
         ("Warnings", verdict.warning_count().to_string()),
         ("Run", verdict.run.clone()),
-    ] {
-        if !value.is_empty() && value != "0" {
-            writeln!(page, "<div><dt>{name}</dt><dd>{}</dd></div>", Safe(&value))?;
-        }
-    }
-    page.push_str("</dl>\n");
-    if verdict.result == Ended::Unfinished {
-        page.push_str(
-            "<p class=\"remark\">The record of this run has no end: it was killed, its disk was \
-             full, or it goes on. It is shown as far as it goes.</p>\n",
-        );
-    }
-    page.push_str(
-        "<nav aria-label=\"Parts of the report\"><a href=\"#failures\">Failures</a> \
-         <a href=\"#timeline\">Timeline</a> <a href=\"#steps\">Steps</a> \
-         <a href=\"#log\">Log</a></nav>\n</header>\n",
-    );
-    Ok(())
+    ]
 }
