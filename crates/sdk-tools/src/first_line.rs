@@ -2,7 +2,7 @@
 //! interpreter that is not there. Shells say neither: they say `not found`.
 
 use std::io::Read;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use banquet_sdk::{Connection, Exec, ExitStatus};
 
@@ -155,9 +155,7 @@ fn is_here(program: &str) -> bool {
     if program.contains('/') {
         return Path::new(program).is_file();
     }
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let mut places = std::env::split_paths(&path).map(|place: PathBuf| place.join(program));
-    places.any(|path| path.is_file())
+    crate::tool::on_path(program).is_some()
 }
 
 fn carriage_return(name: &str) -> Vec<String> {

@@ -9,14 +9,17 @@ pub mod cleanup;
 #[cfg(feature = "cloud")]
 pub mod cloud;
 pub mod container;
+pub mod encoding;
 pub mod escapes;
-#[cfg(unix)]
-mod family;
+pub mod files;
 pub mod first_line;
 #[cfg(feature = "http")]
 pub mod http;
 pub mod links;
 pub mod lookup;
+// Shared by the built-in drivers, and not meant for other plugins.
+#[doc(hidden)]
+pub mod netlink;
 pub mod no_proxy;
 pub mod on_machine;
 pub mod outside;
@@ -25,6 +28,7 @@ pub mod peer_files;
 pub mod powershell;
 pub mod private;
 pub mod process;
+pub mod procfs;
 pub mod removal;
 pub mod ruby;
 pub mod scratch;

@@ -168,21 +168,16 @@ pub fn hidden_in(directory: &Path) -> Result<Vec<PathBuf>> {
 /// Every file below `directory`, and whether its name begins with a dot; not below directories of
 /// such names.
 fn walk(directory: &Path) -> Result<Vec<(PathBuf, bool)>> {
+    if !directory.is_dir() {
+        return Ok(Vec::new());
+    }
     let mut found = Vec::new();
-    let mut open = vec![directory.to_path_buf()];
-    while let Some(next) = open.pop() {
-        if !next.is_dir() {
-            continue;
-        }
-        for entry in std::fs::read_dir(&next)? {
-            let entry = entry?;
-            let (path, hidden) = (entry.path(), !is_visible(&entry.file_name()));
-            // Not through links, which may lead in circles.
-            match path.is_dir() && !path.is_symlink() {
-                true if hidden => {}
-                true => open.push(path),
-                false => found.push((path, hidden)),
-            }
+    for entry in crate::files::walk(directory, |it| {
+        is_visible(it.file_name()) || !it.file_type().is_dir()
+    }) {
+        let entry = entry?;
+        if !entry.file_type().is_dir() {
+            found.push((entry.path().to_owned(), !is_visible(entry.file_name())));
         }
     }
     Ok(found)

@@ -30,10 +30,7 @@ pub fn open_keys(section: &Section, root: &Path, pointers: &[&str]) -> Vec<Findi
     for pointer in pointers {
         for (pointer, value) in values(section, pointer) {
             let Some(path) = value.as_str() else { continue };
-            let file = match path.strip_prefix("~/") {
-                Some(below) => std::env::home_dir().unwrap_or_default().join(below),
-                None => root.join(path),
-            };
+            let file = crate::files::locate(path, root);
             if is_open(&file) {
                 let description = description(section, &pointer, value);
                 found.push(Finding {

@@ -66,13 +66,9 @@ pub fn kept(text: String) -> Result<String> {
 
 /// Removes the report of an earlier run, which says nothing about this one; there need be none.
 pub fn forget(path: &Path) -> Result<()> {
-    match std::fs::remove_file(path) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            let message = format!("remove the old report {}: {error}", path.display());
-            Err(Error::machine(message))
-        }
-        _ => Ok(()),
-    }
+    crate::files::remove_if_exists(path).map_err(|error| {
+        Error::machine(format!("remove the old report {}: {error}", path.display()))
+    })
 }
 
 /// The text of a report file. Invalid bytes are replaced, unless an XML declaration names Latin-1.

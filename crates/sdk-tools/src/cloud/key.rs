@@ -1,6 +1,5 @@
 //! The temporary key pair of a run. The workstation makes it, so its private half never travels.
 
-use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Shell};
@@ -8,6 +7,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use ssh_key::private::{Ed25519Keypair, RsaKeypair};
 use ssh_key::{LineEnding, PrivateKey};
+
+use crate::files;
 
 /// The end of the name of a key pair for Windows.
 pub const WINDOWS: &str = "__rsa";
@@ -83,12 +84,8 @@ pub fn file(cx: &Context, name: &str) -> Result<PathBuf> {
 
 /// Removes the private key `name` from the workstation, if it is there.
 pub fn forget(cx: &Context, name: &str) -> Result<()> {
-    match file(cx, name).map(std::fs::remove_file) {
-        Ok(Err(error)) if error.kind() != ErrorKind::NotFound => {
-            Err(Error::from(error).while_doing("remove the private key"))
-        }
-        _ => Ok(()),
-    }
+    let removed = file(cx, name).map_or(Ok(()), |file| files::remove_if_exists(&file));
+    removed.map_err(|error| Error::from(error).while_doing("remove the private key"))
 }
 
 /// Returns false if another member has written the file first.
@@ -101,14 +98,8 @@ fn generate(file: &Path, kind: KeyType) -> Result<bool> {
     };
     let directory = file.parent().unwrap_or(file);
     crate::private::directory(directory)?;
-    let mut written = tempfile::NamedTempFile::new_in(directory)?;
-    written.write_all(key.to_openssh(LineEnding::LF).map_err(broken)?.as_bytes())?;
-    written.as_file().sync_all()?;
-    match written.persist_noclobber(file) {
-        Ok(_) => Ok(true),
-        Err(error) if error.error.kind() == ErrorKind::AlreadyExists => Ok(false),
-        Err(error) => Err(error.error.into()),
-    }
+    let text = key.to_openssh(LineEnding::LF).map_err(broken)?;
+    Ok(files::create_new(file, text.as_bytes())?)
 }
 
 fn broken(error: impl std::fmt::Display) -> Error {

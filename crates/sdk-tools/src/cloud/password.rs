@@ -44,8 +44,7 @@ where
         .str("ssh_key")
         .or_else(|| cx.transport_setting("ssh_key")?.as_str());
     let file = file.ok_or_else(|| failed("there is no private key".into()))?;
-    let home = file.strip_prefix("~/").zip(std::env::home_dir());
-    let path = home.map_or_else(|| cx.root.join(file), |(rest, home)| home.join(rest));
+    let path = crate::files::locate(file, &cx.root);
     let text = std::fs::read_to_string(path).map_err(|error| failed(format!("{file}: {error}")))?;
     let key =
         parse(&text).ok_or_else(|| failed(format!("{file} is no RSA key without a passphrase")))?;

@@ -68,9 +68,10 @@ fn append_all(
 ) -> std::io::Result<()> {
     append(archive, path, name, keep)?;
     if path.symlink_metadata()?.is_dir() {
-        for entry in std::fs::read_dir(path)? {
-            let entry = entry?;
-            append_all(archive, &entry.path(), &name.join(entry.file_name()), keep)?;
+        for entry in crate::files::walk(path, |_| true) {
+            let inner = entry?.into_path();
+            let relative = inner.strip_prefix(path).unwrap_or(&inner);
+            append(archive, &inner, &name.join(relative), keep)?;
         }
     }
     Ok(())

@@ -366,7 +366,7 @@ pub fn kill(id: u32, ends: Ends) {
     #[cfg(unix)]
     {
         use rustix::process::{Pid, Signal, kill_process};
-        let family = crate::family::descendants(id);
+        let family = crate::procfs::descendants(id);
         kill_group(id);
         let pids = family.into_iter();
         for pid in pids.filter_map(|id| Pid::from_raw(id.cast_signed())) {

@@ -9,7 +9,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::Result;
@@ -57,9 +56,7 @@ pub fn with_clean_scripts(
     for path in affected.iter().copied().chain([directory]) {
         hash.update(path.as_os_str().as_encoded_bytes());
     }
-    let name = hash.finalize()[..8]
-        .iter()
-        .fold(String::new(), |name, byte| format!("{name}{byte:02x}"));
+    let name = crate::encoding::hex(&hash.finalize()[..8]);
     // The copies stay, because a script may outlive its command in the background.
     let copies = Copies {
         place: std::path::absolute(kitchen_dir)?.join("scripts").join(name),
@@ -322,10 +319,7 @@ impl Copies<'_> {
 
     /// Replaces the file atomically, because another command may be reading it.
     fn write(&self, name: &str, bytes: &[u8]) -> Result<()> {
-        let mut file = tempfile::NamedTempFile::new_in(&self.place)?;
-        file.write_all(bytes)?;
-        file.persist(self.place.join(name)).map_err(|it| it.error)?;
-        Ok(())
+        Ok(crate::files::replace(&self.place.join(name), bytes)?)
     }
 }
 

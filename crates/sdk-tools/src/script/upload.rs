@@ -78,7 +78,10 @@ struct File {
 fn find_changes(roots: &[PathBuf], program: Option<&Path>) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let mut files = Vec::new();
     for root in roots {
-        list_files(root, root, &mut files);
+        // An upload of the whole project contains the scratch directory.
+        let below = crate::files::walk(root, |entry| entry.file_name() != ".kitchen").flatten();
+        files.extend(read_file(root, root));
+        files.extend(below.filter_map(|entry| read_file(root, entry.path())));
     }
     let (mut changes, mut run_names) = (BTreeMap::new(), BTreeSet::<String>::new());
     loop {
@@ -115,30 +118,20 @@ fn find_changes(roots: &[PathBuf], program: Option<&Path>) -> Result<BTreeMap<Pa
 }
 
 /// Files that cannot be read are left to the upload, which reports them.
-fn list_files(root: &Path, path: &Path, files: &mut Vec<File>) {
+fn read_file(root: &Path, path: &Path) -> Option<File> {
     if path != root && path.is_symlink() {
-        let target = path.canonicalize().ok().zip(root.canonicalize().ok());
+        let target = path.canonicalize().ok()?;
         // A link within the tree leads to the clean copy of its target.
-        if target.is_none_or(|(target, root)| target.is_dir() || target.starts_with(root)) {
-            return;
+        if target.starts_with(root.canonicalize().ok()?) {
+            return None;
         }
     }
-    if let Some(head) = Head::read(path) {
-        let mut parts = path.strip_prefix(root).unwrap_or(path).iter();
-        let is_fixture = parts.any(|part| FIXTURE_DIRECTORIES.iter().any(|it| part == *it));
-        let path = path.into();
-        return files.push(File {
-            path,
-            head,
-            is_fixture,
-        });
-    }
-    for entry in fs::read_dir(path).into_iter().flatten().flatten() {
-        // An upload of the whole project contains the scratch directory.
-        if entry.file_name() != ".kitchen" {
-            list_files(root, &entry.path(), files);
-        }
-    }
+    let mut parts = path.strip_prefix(root).unwrap_or(path).iter();
+    Some(File {
+        head: Head::read(path)?,
+        path: path.into(),
+        is_fixture: parts.any(|part| FIXTURE_DIRECTORIES.iter().any(|it| part == *it)),
+    })
 }
 
 /// Copies `from` with its modes and links, and with `changes` in place of their files.

@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 use super::forms::forms;
 use super::matcher::Around;
 use super::names::{self, Says};
+use crate::encoding::percent_decode;
 
 /// Keys whose values name users.
 const USERS: [&str; 2] = ["user", "username"];
@@ -329,30 +330,9 @@ fn addresses(text: &str) -> impl Iterator<Item = String> {
             None if web && login.len() >= 16 => login,
             _ => return Vec::new(),
         };
-        let decoded = decoded(password);
+        let decoded = percent_decode(password);
         vec![password.to_owned(), decoded]
     })
-}
-
-/// With `%40` as `@`.
-fn decoded(text: &str) -> String {
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text;
-    while let Some(first) = rest.chars().next() {
-        let code = rest.get(1..3).filter(|_| first == '%');
-        match code.and_then(|code| u8::from_str_radix(code, 16).ok()) {
-            Some(byte) => {
-                bytes.push(byte);
-                rest = &rest[3..];
-            }
-            None => {
-                let length = first.len_utf8();
-                bytes.extend_from_slice(&rest.as_bytes()[..length]);
-                rest = &rest[length..];
-            }
-        }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 /// The values of `NAME=value`, `--name=value` and `--name value` in a command line whose names are

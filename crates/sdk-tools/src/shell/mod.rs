@@ -6,6 +6,15 @@ use shell_words::quote;
 
 use crate::powershell;
 
+/// `text` as one word of a POSIX shell, always in single quotes. Without them, bash would expand
+/// `{a,b}`, which [`shell_words::quote`] leaves bare.
+pub fn single_quote(text: &str) -> String {
+    match quote(text) {
+        bare if bare == text => format!("'{bare}'"),
+        quoted => quoted.into_owned(),
+    }
+}
+
 /// Makes commands in the language of a [`Shell`]. All paths are paths of the machine.
 pub trait Commands {
     /// `words` as arguments of a script. In PowerShell, `-Name` stays the name of a parameter.

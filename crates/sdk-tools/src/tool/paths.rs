@@ -1,5 +1,6 @@
 //! Where files are found on the workstation.
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Finding, Result};
@@ -56,23 +57,20 @@ pub async fn optional_directory(
 /// The program of this name on the workstation, or at this path; none where there is none that may
 /// be executed.
 pub fn on_path(program: &str) -> Option<PathBuf> {
-    let runs = |path: &PathBuf| {
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::PermissionsExt;
-            std::fs::metadata(path)
-                .is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
-        }
-        #[cfg(not(unix))]
-        path.is_file()
-    };
+    on_given_path(program, std::env::var_os("PATH"))
+}
+
+/// As [`on_path`], with `path` in place of the variable `PATH`.
+pub fn on_given_path(program: &str, path: Option<impl AsRef<OsStr>>) -> Option<PathBuf> {
     if program.contains(std::path::MAIN_SEPARATOR) {
-        return Some(PathBuf::from(program)).filter(runs);
+        return Some(PathBuf::from(program)).filter(|file| is_executable(file));
     }
-    let path = std::env::var_os("PATH")?;
-    std::env::split_paths(&path)
-        .map(|directory| directory.join(program))
-        .find(runs)
+    which::which_in_global(program, path).ok()?.next()
+}
+
+/// Whether `file` is a file that this user may execute.
+pub fn is_executable(file: &Path) -> bool {
+    which::which(Path::new(".").join(file)).is_ok()
 }
 
 /// Fails unless `program` is on the workstation, saying where it was sought; `install` says how it
@@ -172,5 +170,26 @@ mod tests {
         assert_eq!(error.hints, ["Install it."]);
         let error = needs("./no/such", "").unwrap_err();
         assert_eq!(error.message, "find ./no/such on the workstation");
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn only_an_executable_file_counts_as_the_program() {
+        use std::os::unix::fs::PermissionsExt;
+        let root = tempfile::tempdir().unwrap();
+        let places = ["directory", "plain", "executable"].map(|it| root.path().join(it));
+        std::fs::create_dir_all(places[0].join("tool")).unwrap();
+        for (place, mode) in places[1..].iter().zip([0o644, 0o755]) {
+            let file = place.join("tool");
+            std::fs::create_dir(place).unwrap();
+            std::fs::write(&file, "").unwrap();
+            std::fs::set_permissions(&file, PermissionsExt::from_mode(mode)).unwrap();
+        }
+        let search = |places: &[PathBuf]| on_given_path("tool", std::env::join_paths(places).ok());
+        let (plain, executable) = (places[1].join("tool"), places[2].join("tool"));
+        assert_eq!(search(&places[..2]), None);
+        assert_eq!(search(&places).as_ref(), Some(&executable));
+        assert_eq!(on_path(plain.to_str().unwrap()), None);
+        assert_eq!(on_path(executable.to_str().unwrap()), Some(executable));
     }
 }

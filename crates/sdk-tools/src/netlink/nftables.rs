@@ -1,0 +1,104 @@
+//! Messages and expressions of nftables. The numbers are those of `linux/netfilter/nf_tables.h`.
+
+use super::{APPEND, CREATE, attribute, message, nested, text};
+
+pub const NEW_TABLE: u8 = 0;
+pub const DELETE_TABLE: u8 = 2;
+const NEW_CHAIN: u8 = 3;
+const NEW_RULE: u8 = 6;
+const BATCH_BEGIN: u16 = 16;
+const BATCH_END: u16 = 17;
+const SUBSYSTEM: u8 = 10;
+
+/// The register that every expression reads or writes.
+pub const REGISTER: u32 = 1;
+pub const META_PROTOCOL: u32 = 16;
+pub const NETWORK_HEADER: u32 = 1;
+pub const EQUAL: u32 = 0;
+pub const UNEQUAL: u32 = 1;
+pub const TCP: u8 = 6;
+
+/// The encoded expressions of a rule, or some of them.
+pub type Expressions = Vec<u8>;
+
+/// Makes the messages about one table.
+pub struct Table {
+    pub name: &'static str,
+    pub family: u8,
+    /// Flags for every message, such as [`ACKNOWLEDGE`](super::ACKNOWLEDGE).
+    pub flags: u16,
+}
+
+impl Table {
+    pub fn request(&self, kind: u8, flags: u16, attributes: &[Vec<u8>]) -> Vec<u8> {
+        let kind = u16::from_be_bytes([SUBSYSTEM, kind]);
+        let (header, name) = ([self.family, 0, 0, 0], text(1, self.name));
+        message(
+            kind,
+            flags | self.flags,
+            &[&header, &name, &attributes.concat()],
+        )
+    }
+
+    /// One message for the chain, and one for each rule. `hook` is empty or from [`hook`].
+    pub fn chain(&self, name: &str, hook: &[u8], rules: &[Expressions]) -> Vec<u8> {
+        let mut messages = self.request(NEW_CHAIN, CREATE, &[text(3, name), hook.to_vec()]);
+        for rule in rules {
+            let rule = [text(2, name), nested(4, std::slice::from_ref(rule))];
+            messages.extend(self.request(NEW_RULE, CREATE | APPEND, &rule));
+        }
+        messages
+    }
+}
+
+/// Makes `messages` take effect together or not at all.
+pub fn transaction(messages: &[Vec<u8>]) -> Vec<u8> {
+    let edge = |kind| message(kind, 0, &[&[0, 0, 0, SUBSYSTEM]]);
+    [edge(BATCH_BEGIN), messages.concat(), edge(BATCH_END)].concat()
+}
+
+/// The attributes that attach a chain of the type `kind` to a hook.
+pub fn hook(kind: &str, number: u32, priority: i32) -> Vec<u8> {
+    let place = nested(4, &numbers(&[number, priority.cast_unsigned()]));
+    [place, text(7, kind)].concat()
+}
+
+/// Matches packets whose property `key` is `wanted`.
+pub fn meta(key: u32, wanted: &[u8]) -> Expressions {
+    let load = expression("meta", &numbers(&[REGISTER, key]));
+    [load, compare(EQUAL, wanted)].concat()
+}
+
+pub fn load(header: u32, offset: u32, length: u32) -> Expressions {
+    expression("payload", &numbers(&[REGISTER, header, offset, length]))
+}
+
+/// Clears the bits of the register that are not in `bits`.
+pub fn mask(bits: &[u8]) -> Expressions {
+    let mut attributes = numbers(&[REGISTER, REGISTER, bits.len() as u32]);
+    attributes.extend([value(4, bits), value(5, &vec![0; bits.len()])]);
+    expression("bitwise", &attributes)
+}
+
+pub fn compare(operator: u32, bytes: &[u8]) -> Expressions {
+    let attributes = [number(1, REGISTER), number(2, operator), value(3, bytes)];
+    expression("cmp", &attributes)
+}
+
+pub fn expression(name: &str, attributes: &[Vec<u8>]) -> Expressions {
+    nested(1, &[text(1, name), nested(2, attributes)])
+}
+
+pub fn value(kind: u16, bytes: &[u8]) -> Vec<u8> {
+    nested(kind, &[attribute(1, bytes)])
+}
+
+pub fn number(kind: u16, value: u32) -> Vec<u8> {
+    attribute(kind, &value.to_be_bytes())
+}
+
+/// The attributes 1, 2, 3 and so on, with these values.
+pub fn numbers(values: &[u32]) -> Vec<Vec<u8>> {
+    let values = (1..).zip(values);
+    values.map(|(kind, value)| number(kind, *value)).collect()
+}
