@@ -4,29 +4,31 @@ use std::io;
 use std::net::Ipv4Addr;
 use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd};
 
+use banquet_sdk_tools::netlink::{
+    ACKNOWLEDGE, CREATE, EXCLUSIVE, attribute, error_codes, message, messages, text,
+};
 use rustix::net::{
-    AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType, netdevice, recv, send,
+    AddressFamily, Protocol, RecvFlags, SendFlags, SocketFlags, SocketType, netdevice, recv, send,
     socket_with,
 };
 
 /// A way to the network namespace that the process was in when it was opened.
 pub struct Netlink(OwnedFd);
 
-pub const ACKNOWLEDGED: u16 = (libc::NLM_F_REQUEST | libc::NLM_F_ACK) as u16;
-const NEW: u16 = ACKNOWLEDGED | (libc::NLM_F_CREATE | libc::NLM_F_EXCL) as u16;
+const NEW: u16 = CREATE | EXCLUSIVE;
+const VETH_INFO_PEER: u16 = 1;
 /// Index of the loopback link in every network namespace.
 pub const LOOPBACK: u32 = 1;
 
 impl Netlink {
     pub fn open() -> io::Result<Self> {
-        let socket = socket_with(
-            AddressFamily::NETLINK,
-            SocketType::RAW,
-            SocketFlags::CLOEXEC,
-            // Protocol 0: routes.
-            None,
-        )?;
-        Ok(Self(socket))
+        // Protocol 0: routes.
+        Self::with_protocol(None)
+    }
+
+    pub fn with_protocol(protocol: Option<Protocol>) -> io::Result<Self> {
+        let (family, flags) = (AddressFamily::NETLINK, SocketFlags::CLOEXEC);
+        Ok(Self(socket_with(family, SocketType::RAW, flags, protocol)?))
     }
 
     /// The index of link `name`.
@@ -37,13 +39,8 @@ impl Netlink {
 
     /// A new bridge.
     pub fn add_bridge(&self, name: &str) -> io::Result<()> {
-        let mut message = Message::new(libc::RTM_NEWLINK, NEW);
-        message.link(0, 0);
-        message.text(libc::IFLA_IFNAME, name);
-        message.nest(libc::IFLA_LINKINFO, |info| {
-            info.text(libc::IFLA_INFO_KIND, "bridge");
-        });
-        self.ask(message)
+        let info = attribute(libc::IFLA_LINKINFO, &text(libc::IFLA_INFO_KIND, "bridge"));
+        self.request(libc::RTM_NEWLINK, NEW, &[&named_link(name, 0), &info])
     }
 
     /// A new pair of links: `name` here, up and a port of bridge `bridge`; `peer` with the address
@@ -56,185 +53,110 @@ impl Netlink {
         mac: [u8; 6],
         other: BorrowedFd<'_>,
     ) -> io::Result<()> {
-        let mut message = Message::new(libc::RTM_NEWLINK, NEW);
-        message.link(0, libc::IFF_UP as u32);
-        message.text(libc::IFLA_IFNAME, name);
-        message.attribute(libc::IFLA_MASTER, &bridge.to_ne_bytes());
-        message.nest(libc::IFLA_LINKINFO, |info| {
-            info.text(libc::IFLA_INFO_KIND, "veth");
-            info.nest(libc::IFLA_INFO_DATA, |data| {
-                const VETH_INFO_PEER: u16 = 1;
-                data.nest(VETH_INFO_PEER, |far| {
-                    far.link(0, 0);
-                    far.text(libc::IFLA_IFNAME, peer);
-                    far.attribute(libc::IFLA_ADDRESS, &mac);
-                    far.attribute(libc::IFLA_NET_NS_FD, &other.as_raw_fd().to_ne_bytes());
-                });
-            });
-        });
-        self.ask(message)
+        let far = [
+            named_link(peer, 0),
+            attribute(libc::IFLA_ADDRESS, &mac),
+            attribute(libc::IFLA_NET_NS_FD, &other.as_raw_fd().to_ne_bytes()),
+        ];
+        let data = attribute(
+            libc::IFLA_INFO_DATA,
+            &attribute(VETH_INFO_PEER, &far.concat()),
+        );
+        let info = [text(libc::IFLA_INFO_KIND, "veth"), data].concat();
+        let near = [
+            named_link(name, libc::IFF_UP as u32),
+            attribute(libc::IFLA_MASTER, &bridge.to_ne_bytes()),
+            attribute(libc::IFLA_LINKINFO, &info),
+        ];
+        self.request(libc::RTM_NEWLINK, NEW, &[&near.concat()])
     }
 
     /// Removes link `name`, and with it the other end of a pair.
     pub fn remove(&self, name: &str) -> io::Result<()> {
-        let mut message = Message::new(libc::RTM_DELLINK, ACKNOWLEDGED);
-        message.link(0, 0);
-        message.text(libc::IFLA_IFNAME, name);
-        self.ask(message)
+        self.request(libc::RTM_DELLINK, 0, &[&named_link(name, 0)])
     }
 
     /// Switches a link on.
     pub fn up(&self, index: u32) -> io::Result<()> {
-        let mut message = Message::new(libc::RTM_NEWLINK, ACKNOWLEDGED);
-        message.link(index, libc::IFF_UP as u32);
-        self.ask(message)
+        self.request(libc::RTM_NEWLINK, 0, &[&link(index, libc::IFF_UP as u32)])
     }
 
     /// Gives a link an address.
     pub fn add_address(&self, index: u32, address: Ipv4Addr, prefix: u8) -> io::Result<()> {
-        let mut message = Message::new(libc::RTM_NEWADDR, NEW);
-        message.raw(&[libc::AF_INET as u8, prefix, 0, libc::RT_SCOPE_UNIVERSE]);
-        message.raw(&index.to_ne_bytes());
-        message.attribute(libc::IFA_LOCAL, &address.octets());
-        message.attribute(libc::IFA_ADDRESS, &address.octets());
-        self.ask(message)
+        let body: [&[u8]; 4] = [
+            &[libc::AF_INET as u8, prefix, 0, libc::RT_SCOPE_UNIVERSE],
+            &index.to_ne_bytes(),
+            &attribute(libc::IFA_LOCAL, &address.octets()),
+            &attribute(libc::IFA_ADDRESS, &address.octets()),
+        ];
+        self.request(libc::RTM_NEWADDR, NEW, &body)
     }
 
     /// Sends all that has no better way to `gateway`.
     pub fn add_default_route(&self, gateway: Ipv4Addr) -> io::Result<()> {
-        let mut message = Message::new(libc::RTM_NEWROUTE, NEW);
-        message.raw(&[libc::AF_INET as u8, 0, 0, 0]);
-        message.raw(&[
-            libc::RT_TABLE_MAIN,
-            libc::RTPROT_STATIC,
-            libc::RT_SCOPE_UNIVERSE,
-            libc::RTN_UNICAST,
-        ]);
-        message.raw(&0u32.to_ne_bytes());
-        message.attribute(libc::RTA_GATEWAY, &gateway.octets());
-        self.ask(message)
+        let body: [&[u8]; 4] = [
+            &[libc::AF_INET as u8, 0, 0, 0, libc::RT_TABLE_MAIN],
+            &[
+                libc::RTPROT_STATIC,
+                libc::RT_SCOPE_UNIVERSE,
+                libc::RTN_UNICAST,
+            ],
+            &[0; 4],
+            &attribute(libc::RTA_GATEWAY, &gateway.octets()),
+        ];
+        self.request(libc::RTM_NEWROUTE, NEW, &body)
     }
 
     /// What the routes of this namespace do with `to`: `RTN_UNICAST`, `RTN_LOCAL`, …
     pub fn kind_of_route(&self, to: Ipv4Addr) -> io::Result<u8> {
-        let mut message = Message::new(libc::RTM_GETROUTE, libc::NLM_F_REQUEST as u16);
-        message.raw(&[libc::AF_INET as u8, 32, 0, 0]);
-        message.raw(&[0; 8]);
-        message.attribute(libc::RTA_DST, &to.octets());
-        send(&self.0, &message.finish(), SendFlags::empty())?;
-        let mut buffer = [0; 4096];
-        let (_, read) = recv(&self.0, &mut buffer[..], RecvFlags::empty())?;
-        route_kind(&buffer[..read])
-    }
-
-    /// Sends a message and reads what the kernel says to it.
-    fn ask(&self, message: Message) -> io::Result<()> {
-        send(&self.0, &message.finish(), SendFlags::empty())?;
-        let mut buffer = [0; 4096];
-        let (_, read) = recv(&self.0, &mut buffer[..], RecvFlags::empty())?;
-        acknowledgements(&buffer[..read]).map(drop)
-    }
-}
-
-/// The type of the route that the kernel's answer describes.
-fn route_kind(answer: &[u8]) -> io::Result<u8> {
-    // The message's type stands in its 5th and 6th byte, the route's in the 8th after the header.
-    let route = answer.get(4..6) == Some(&libc::RTM_NEWROUTE.to_ne_bytes());
-    match (route, answer.get(16 + 7)) {
-        (true, Some(kind)) => Ok(*kind),
-        _ => Err(acknowledgements(answer)
-            .err()
-            .unwrap_or_else(|| io::Error::other("the kernel gave another answer than a route"))),
-    }
-}
-
-/// How many messages the kernel says it has done; an error where it says that it has not.
-pub fn acknowledgements(mut answers: &[u8]) -> io::Result<usize> {
-    let mut count = 0;
-    while !answers.is_empty() {
-        let number = |at: usize| {
-            let bytes = answers.get(at..at + 4)?;
-            Some(u32::from_ne_bytes(bytes.try_into().ok()?))
-        };
-        // A header of 16 bytes that starts with the length, then the error's number, negative.
-        let (Some(length), Some(code)) = (number(0), number(16)) else {
-            return Err(io::Error::other("the kernel's answer is cut off"));
-        };
-        if code != 0 {
-            return Err(io::Error::from_raw_os_error(-code.cast_signed()));
+        let destination = attribute(libc::RTA_DST, &to.octets());
+        let body: [&[u8]; 3] = [&[libc::AF_INET as u8, 32], &[0; 10], &destination];
+        send(
+            &self.0,
+            &message(libc::RTM_GETROUTE, 0, &body),
+            SendFlags::empty(),
+        )?;
+        match messages(&self.receive()?).next() {
+            // The route's type is its 8th byte.
+            Some((libc::RTM_NEWROUTE, route)) if route.len() > 7 => Ok(route[7]),
+            _ => Err(io::Error::other(
+                "the kernel gave another answer than a route",
+            )),
         }
-        count += 1;
-        let next = (length as usize).next_multiple_of(4).max(20);
-        answers = answers.get(next..).unwrap_or_default();
-    }
-    Ok(count)
-}
-
-/// A message that is being written.
-pub struct Message(Vec<u8>);
-
-impl Message {
-    pub fn new(kind: u16, flags: u16) -> Self {
-        let mut message = Self(vec![0; 4]);
-        message.raw(&kind.to_ne_bytes());
-        message.raw(&flags.to_ne_bytes());
-        message.raw(&[0; 8]);
-        message
     }
 
-    pub fn raw(&mut self, bytes: &[u8]) {
-        self.0.extend_from_slice(bytes);
+    fn request(&self, kind: u16, flags: u16, body: &[&[u8]]) -> io::Result<()> {
+        self.send_all(&message(kind, flags | ACKNOWLEDGE, body), 1)
     }
 
-    /// The fixed part of a message about a link; the flags that are given are set.
-    fn link(&mut self, index: u32, flags: u32) {
-        self.raw(&[0; 4]);
-        self.raw(&index.to_ne_bytes());
-        self.raw(&flags.to_ne_bytes());
-        self.raw(&flags.to_ne_bytes());
+    /// Sends messages, and waits for this number of acknowledgements.
+    pub fn send_all(&self, batch: &[u8], mut expected: usize) -> io::Result<()> {
+        send(&self.0, batch, SendFlags::empty())?;
+        while expected > 0 {
+            match error_codes(&self.receive()?).count() {
+                0 => return Err(io::Error::other("the kernel's answer is cut off")),
+                count => expected = expected.saturating_sub(count),
+            }
+        }
+        Ok(())
     }
 
-    pub fn attribute(&mut self, kind: u16, value: &[u8]) {
-        self.nest(kind, |inner| inner.raw(value));
-    }
-
-    pub fn text(&mut self, kind: u16, value: &str) {
-        self.nest(kind, |inner| {
-            inner.raw(value.as_bytes());
-            inner.raw(&[0]);
-        });
-    }
-
-    pub fn nest(&mut self, kind: u16, fill: impl FnOnce(&mut Self)) {
-        let start = self.0.len();
-        self.raw(&[0; 2]);
-        self.raw(&kind.to_ne_bytes());
-        fill(self);
-        let length = (self.0.len() - start) as u16;
-        self.0[start..start + 2].copy_from_slice(&length.to_ne_bytes());
-        self.0.resize(self.0.len().next_multiple_of(4), 0);
-    }
-
-    pub fn finish(mut self) -> Vec<u8> {
-        let length = self.0.len() as u32;
-        self.0[..4].copy_from_slice(&length.to_ne_bytes());
-        self.0
+    /// The next replies of the kernel. Fails if one of them is an error.
+    fn receive(&self) -> io::Result<Vec<u8>> {
+        let mut buffer = [0; 8192];
+        let (_, read) = recv(&self.0, &mut buffer[..], RecvFlags::empty())?;
+        match error_codes(&buffer[..read]).find(|code| *code != 0) {
+            Some(code) => Err(io::Error::from_raw_os_error(code.cast_signed())),
+            None => Ok(buffer[..read].to_vec()),
+        }
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// The fixed part of a message about a link. The given flags are set, and the others are kept.
+fn link(index: u32, flags: u32) -> Vec<u8> {
+    [0, index, flags, flags].map(u32::to_ne_bytes).concat()
+}
 
-    #[test]
-    fn attributes_nest_and_are_padded() {
-        let mut message = Message::new(16, 5);
-        message.nest(18, |info| info.text(1, "veth"));
-        let bytes = message.finish();
-        assert_eq!(bytes.len(), 16 + 4 + 4 + 8);
-        assert_eq!(bytes[..4], 32u32.to_ne_bytes());
-        assert_eq!(bytes[16..18], 16u16.to_ne_bytes());
-        assert_eq!(bytes[20..22], 9u16.to_ne_bytes());
-        assert_eq!(&bytes[24..32], b"veth\0\0\0\0");
-    }
+fn named_link(name: &str, flags: u32) -> Vec<u8> {
+    [link(0, flags), text(libc::IFLA_IFNAME, name)].concat()
 }

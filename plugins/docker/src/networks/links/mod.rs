@@ -4,12 +4,11 @@
 //! The messages make the same table and queues as the script of `banquet_sdk_tools::links`, so
 //! either one can heal what the other has set.
 
-mod netlink;
 mod queues;
 mod rules;
 
 use banquet_sdk::{Context, Error, LinkFault, Links, Result};
-use banquet_sdk_tools::links;
+use banquet_sdk_tools::{links, netlink};
 
 use crate::config::settings::Settings;
 use crate::engine::endpoint::{Endpoint, Surroundings};
@@ -58,7 +57,7 @@ async fn apply(cx: &Context, helper: &Session, wanted: &Links) -> Result<()> {
             &rules::batch(wanted, &links::shared_limits(cx, wanted)),
         )
         .await;
-    netlink::check(&replies?).map_err(|error| {
+    check_replies(&replies?).map_err(|error| {
         Error::unsupported(format!("the kernel of the engine refused the nftables rules: {error}"))
             .hint("Update the engine's kernel. Or add `cap_add: NET_ADMIN` to the driver and iptables to the image.")
     })?;
@@ -67,7 +66,7 @@ async fn apply(cx: &Context, helper: &Session, wanted: &Links) -> Result<()> {
         if messages.is_empty() {
             return Ok::<_, Error>(Ok(()));
         }
-        Ok(netlink::check(
+        Ok(check_replies(
             &helper.netlink(netlink::ROUTE, &messages).await?,
         ))
     };
@@ -83,4 +82,18 @@ async fn apply(cx: &Context, helper: &Session, wanted: &Links) -> Result<()> {
     .hint(
         "Delays need the modules sch_prio and sch_netem. `drop`, `pause` and `partition` do not.",
     ))
+}
+
+/// Describes the first error in `replies`. The workstation's own texts would be those of another
+/// system's numbers.
+fn check_replies(replies: &[u8]) -> std::io::Result<()> {
+    let reason = match netlink::error_codes(replies).find(|code| *code != 0) {
+        None => return Ok(()),
+        Some(1) => "not permitted".into(),
+        Some(2) => "a module is missing".into(),
+        Some(17) => "it exists already".into(),
+        Some(95) => "not supported".into(),
+        Some(code) => format!("Linux error {code}"),
+    };
+    Err(std::io::Error::other(reason))
 }

@@ -6,8 +6,9 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use banquet_sdk::{Delay, Filter, Links};
-
-use super::netlink::{CREATE, DUMP, EXCLUSIVE, attribute, message, messages, text, word};
+use banquet_sdk_tools::netlink::{
+    CREATE, DUMP, EXCLUSIVE, attribute, message, messages, text, word,
+};
 
 const NEW_QUEUE: u16 = 36;
 const DELETE_QUEUE: u16 = 37;

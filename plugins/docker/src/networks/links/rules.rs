@@ -5,29 +5,23 @@ use std::net::{IpAddr, Ipv6Addr};
 
 use banquet_sdk::{Filter, Links};
 use banquet_sdk_tools::links::SharedLimit;
+use banquet_sdk_tools::netlink::nftables::{
+    self, DELETE_TABLE, EQUAL, Expressions, META_PROTOCOL, NETWORK_HEADER, NEW_TABLE, REGISTER,
+    TCP, Table, UNEQUAL, compare, expression, load, mask, meta, number, numbers,
+};
+use banquet_sdk_tools::netlink::{CREATE, attribute, nested, text};
 
-use super::netlink::{APPEND, CREATE, attribute, message, nested, text};
-
-const TABLE: &str = "banquet_links";
+const TABLE: Table = Table {
+    name: "banquet_links",
+    family: INET,
+    flags: 0,
+};
 const PRIORITY: i32 = -300;
 
-const BATCH_BEGIN: u16 = 16;
-const BATCH_END: u16 = 17;
-const SUBSYSTEM: u8 = 10;
-const NEW_TABLE: u8 = 0;
-const DELETE_TABLE: u8 = 2;
-const NEW_CHAIN: u8 = 3;
-const NEW_RULE: u8 = 6;
-
-const REGISTER: u32 = 1;
+const INET: u8 = 1;
 const META_FAMILY: u32 = 15;
-const META_PROTOCOL: u32 = 16;
-const NETWORK_HEADER: u32 = 1;
 const TRANSPORT_HEADER: u32 = 2;
-const EQUAL: u32 = 0;
-const UNEQUAL: u32 = 1;
 const LESS: u32 = 2;
-const TCP: u8 = 6;
 const UDP: u8 = 17;
 const ICMPV6: u8 = 58;
 const IPV4: u8 = 2;
@@ -57,52 +51,24 @@ impl Hook {
     }
 }
 
-/// The encoded expressions of a rule, or some of them.
-type Expressions = Vec<u8>;
-
 /// One transaction that replaces the table.
 pub fn batch(links: &Links, limits: &[SharedLimit]) -> Vec<u8> {
-    let edge = |kind| message(kind, 0, &[&[0, 0, 0, SUBSYSTEM]]);
-    let table = |kind, flags| request(kind, flags, &[]);
+    let table = |kind, flags| TABLE.request(kind, flags, &[]);
     // Only a table that exists can be deleted.
-    let mut messages = vec![
-        edge(BATCH_BEGIN),
-        table(NEW_TABLE, CREATE),
-        table(DELETE_TABLE, 0),
-    ];
+    let mut messages = vec![table(NEW_TABLE, CREATE), table(DELETE_TABLE, 0)];
     if links.filters.contains(&Filter::Dns) || !peer_rules(Hook::Input, links, limits).is_empty() {
         messages.push(table(NEW_TABLE, CREATE));
         for (index, (_, rate)) in limits.iter().enumerate() {
             let rule = [[exceeds(*rate), verdict(DROP, None)].concat()];
-            messages.extend(HOOKS.map(|hook| chain(&hook.limit_chain(index), &[], &rule)));
+            messages.extend(HOOKS.map(|hook| TABLE.chain(&hook.limit_chain(index), &[], &rule)));
         }
         for hook in HOOKS {
-            let place = nested(4, &numbers(&[hook as u32, PRIORITY.cast_unsigned()]));
+            let place = nftables::hook("filter", hook as u32, PRIORITY);
             let rules = [general_rules(hook, links), peer_rules(hook, links, limits)].concat();
-            messages.push(chain(hook.name(), &[place, text(7, "filter")], &rules));
+            messages.push(TABLE.chain(hook.name(), &place, &rules));
         }
     }
-    messages.push(edge(BATCH_END));
-    messages.concat()
-}
-
-fn chain(name: &str, attributes: &[Vec<u8>], rules: &[Expressions]) -> Vec<u8> {
-    let mut messages = request(NEW_CHAIN, CREATE, &[text(3, name), attributes.concat()]);
-    for rule in rules {
-        let rule = [text(2, name), nested(4, std::slice::from_ref(rule))];
-        messages.extend(request(NEW_RULE, CREATE | APPEND, &rule));
-    }
-    messages
-}
-
-/// A message about our table in the family `inet`.
-fn request(kind: u8, flags: u16, attributes: &[Vec<u8>]) -> Vec<u8> {
-    let kind = u16::from_be_bytes([SUBSYSTEM, kind]);
-    message(
-        kind,
-        flags,
-        &[&[1, 0, 0, 0], &text(1, TABLE), &attributes.concat()],
-    )
+    nftables::transaction(&messages)
 }
 
 /// Neighbour discovery passes, as ARP does. So do packets to the machine itself, which can have taken
@@ -202,12 +168,10 @@ fn chance(percent: f64) -> Expressions {
 /// Answers TCP packets with a reset, unless they are one.
 fn reset() -> Expressions {
     let (flags_offset, reset_flag, with_tcp_reset) = (13, 4, 1);
-    let mut mask = numbers(&[REGISTER, REGISTER, 1]);
-    mask.extend([value(4, &[reset_flag]), value(5, &[0])]);
     [
         meta(META_PROTOCOL, &[TCP]),
         load(TRANSPORT_HEADER, flags_offset, 1),
-        expression("bitwise", &mask),
+        mask(&[reset_flag]),
         compare(EQUAL, &[0]),
         expression("reject", &numbers(&[with_tcp_reset])),
     ]
@@ -232,43 +196,4 @@ fn verdict(code: i32, chain: Option<&str>) -> Expressions {
     let chain = chain.map(|name| text(2, name)).unwrap_or_default();
     let verdict = nested(2, &[nested(2, &[number(1, code.cast_unsigned()), chain])]);
     expression("immediate", &[number(1, verdict_register), verdict])
-}
-
-fn meta(key: u32, wanted: &[u8]) -> Expressions {
-    [
-        expression("meta", &numbers(&[REGISTER, key])),
-        compare(EQUAL, wanted),
-    ]
-    .concat()
-}
-
-fn load(header: u32, offset: u32, length: u32) -> Expressions {
-    expression("payload", &numbers(&[REGISTER, header, offset, length]))
-}
-
-fn compare(operator: u32, bytes: &[u8]) -> Expressions {
-    expression(
-        "cmp",
-        &[number(1, REGISTER), number(2, operator), value(3, bytes)],
-    )
-}
-
-fn expression(name: &str, attributes: &[Vec<u8>]) -> Expressions {
-    nested(1, &[text(1, name), nested(2, attributes)])
-}
-
-fn value(kind: u16, bytes: &[u8]) -> Vec<u8> {
-    nested(kind, &[attribute(1, bytes)])
-}
-
-fn number(kind: u16, value: u32) -> Vec<u8> {
-    attribute(kind, &value.to_be_bytes())
-}
-
-/// The attributes 1, 2, 3 and so on, with these values.
-fn numbers(values: &[u32]) -> Vec<Vec<u8>> {
-    (1..)
-        .zip(values)
-        .map(|(kind, value)| number(kind, *value))
-        .collect()
 }
