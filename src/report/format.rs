@@ -31,10 +31,7 @@ pub enum Format {
 /// is taken away, so that it is not taken for this one's.
 pub fn prepare(path: &Path) -> io::Result<()> {
     beside(path)?;
-    match std::fs::remove_file(path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => Ok(()),
-    }
+    banquet_sdk_tools::files::remove_if_exists(path)
 }
 
 /// Puts a file at `path`, whole or not at all.

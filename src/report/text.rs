@@ -9,6 +9,7 @@ pub use banquet_core::verdict::text::{
 };
 use banquet_sdk::names::is_harmful;
 use banquet_sdk_tools::escapes::{self, Piece};
+pub use banquet_sdk_tools::text::capitalize as capital;
 
 /// A duration in Test Kitchen's form (lib/kitchen/util.rb): `(1m2.50s)` without the brackets.
 pub fn minutes(duration: Duration) -> String {
@@ -25,15 +26,6 @@ pub fn elapsed(duration: Duration) -> String {
         60..3600 => format!("{}m{:02}s", seconds / 60, seconds % 60),
         _ => format!("{}h{:02}m", seconds / 3600, seconds % 3600 / 60),
     }
-}
-
-/// With a capital letter in front.
-pub fn capital(word: &str) -> String {
-    let mut letters = word.chars();
-    letters
-        .next()
-        .map(|first| first.to_uppercase().chain(letters).collect())
-        .unwrap_or_default()
 }
 
 /// What a member is after an action.

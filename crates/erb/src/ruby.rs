@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Line, Output, Stdin, Stream, async_trait};
 use banquet_sdk_tools::process;
+use banquet_sdk_tools::tool::on_given_path;
 
 use super::environment::Environment;
 
@@ -81,16 +82,7 @@ pub enum Answer {
 
 /// The program `ruby` on the search path.
 pub fn find(environment: &Environment) -> Option<PathBuf> {
-    let names: &[&str] = if cfg!(windows) {
-        &["ruby.exe"]
-    } else {
-        &["ruby"]
-    };
-    let folders = std::env::split_paths(environment.variable("PATH")?).collect::<Vec<_>>();
-    let mut candidates = folders
-        .iter()
-        .flat_map(|folder| names.iter().map(move |name| folder.join(name)));
-    candidates.find(|path| path.is_file())
+    on_given_path("ruby", environment.variable("PATH"))
 }
 
 /// Lets the program at `ruby` render `template`, the text of `file`.

@@ -109,10 +109,7 @@ fn copy_file(source: &Path, target: &Path) -> io::Result<()> {
 
 #[cfg(unix)]
 fn copy_link(source: &Path, target: &Path) -> io::Result<()> {
-    match fs::remove_file(target) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
+    banquet_sdk_tools::files::remove_if_exists(target)?;
     std::os::unix::fs::symlink(fs::read_link(source)?, target)
 }
 

@@ -7,6 +7,7 @@ use banquet_sdk::{
     Context, Error, ExitStatus, Line, Output, Result, State, Stdin, Stream, async_trait,
 };
 use banquet_sdk_tools::process::{self, Collect, MAX_LINE};
+use banquet_sdk_tools::tool::on_path;
 use banquet_sdk_tools::{Secrets, script};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -237,11 +238,7 @@ pub fn program(cx: &Context, word: &str) -> Result<PathBuf> {
             Err(missing(format!("at {}", path.display())))
         };
     }
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&path)
-        .flat_map(|dir| [dir.join(word), dir.join(format!("{word}.exe"))])
-        .find(|file| file.is_file());
-    found.ok_or_else(|| missing("on the PATH".into()))
+    on_path(word).ok_or_else(|| missing("on the PATH".into()))
 }
 
 fn head(text: &str) -> String {

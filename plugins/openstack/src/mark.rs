@@ -5,6 +5,7 @@
 use banquet_sdk::names::{Claim, LONGEST};
 use banquet_sdk::{Error, Identity, Result};
 use banquet_sdk_tools::cloud::key;
+use banquet_sdk_tools::encoding;
 
 const LONGEST_TAG: usize = 60;
 /// Room for the id of a run.
@@ -76,22 +77,11 @@ pub fn tag(key: &str, value: &str) -> String {
 }
 
 fn escape(text: &str) -> String {
-    let escaped = text.bytes().map(|byte| match byte {
-        b'-' | b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' => char::from(byte).to_string(),
-        _ => format!("_{byte:02x}"),
-    });
-    escaped.collect()
+    encoding::escape(text, '_', b"-")
 }
 
 fn unescape(text: &str) -> Option<String> {
-    let mut parts = text.split('_');
-    let mut bytes = parts.next()?.as_bytes().to_vec();
-    for part in parts {
-        let (code, rest) = part.split_at_checked(2)?;
-        bytes.push(u8::from_str_radix(code, 16).ok()?);
-        bytes.extend(rest.bytes());
-    }
-    String::from_utf8(bytes).ok()
+    encoding::unescape(text, '_')
 }
 
 #[cfg(test)]

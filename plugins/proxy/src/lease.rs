@@ -2,11 +2,13 @@
 //! can make. It outlives the kitchen that made it, as the instance does.
 
 use std::fs;
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use banquet_sdk::{Error, Identity, Result};
+use banquet_sdk_tools::encoding::escape;
+use banquet_sdk_tools::files;
 use serde::{Deserialize, Serialize};
 
 /// A host in somebody's hands.
@@ -51,17 +53,8 @@ impl Leases {
     /// Takes the host unless somebody has it; then gives that lease. Ours is taken already.
     pub fn take(&self, lease: &Lease) -> Result<Option<Lease>> {
         let file = self.file(&lease.host);
-        let taken = fs::create_dir_all(&self.0).and_then(|()| {
-            let mut written = tempfile::NamedTempFile::new_in(&self.0)?;
-            written.write_all(&serde_json::to_vec(lease)?)?;
-            written.as_file().sync_all()?;
-            // Fails where the file exists, whoever was faster.
-            match written.persist_noclobber(&file) {
-                Ok(_) => Ok(true),
-                Err(error) if error.error.kind() == io::ErrorKind::AlreadyExists => Ok(false),
-                Err(error) => Err(error.error),
-            }
-        });
+        let taken = fs::create_dir_all(&self.0)
+            .and_then(|()| files::create_new(&file, &serde_json::to_vec(lease)?));
         if taken.map_err(|error| during("write", &file, &error))? {
             return Ok(None);
         }
@@ -79,12 +72,7 @@ impl Leases {
         for lease in self.all()? {
             if lease.is_of(identity) {
                 let file = self.file(&lease.host);
-                match fs::remove_file(&file) {
-                    Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                        return Err(during("remove", &file, &error));
-                    }
-                    _ => {}
-                }
+                files::remove_if_exists(&file).map_err(|error| during("remove", &file, &error))?;
             }
         }
         Ok(())
@@ -92,22 +80,10 @@ impl Leases {
 
     /// Every lease of this directory.
     pub fn all(&self) -> Result<Vec<Lease>> {
-        let entries = match fs::read_dir(&self.0) {
-            Ok(entries) => entries,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            Err(error) => return Err(during("read", &self.0, &error)),
-        };
+        let paths = files::with_extension(&self.0, "lease");
         let mut leases = Vec::new();
-        for entry in entries {
-            let path = entry
-                .map_err(|error| during("read", &self.0, &error))?
-                .path();
-            if path
-                .extension()
-                .is_some_and(|extension| extension == "lease")
-            {
-                leases.extend(read(&path)?);
-            }
+        for path in paths.map_err(|error| during("read", &self.0, &error))? {
+            leases.extend(read(&path)?);
         }
         Ok(leases)
     }
@@ -115,29 +91,15 @@ impl Leases {
     /// Where the lease of `host` is: every character that may mean something to a file system as
     /// its number.
     pub fn file(&self, host: &str) -> PathBuf {
-        let name: String = host
-            .bytes()
-            .map(|byte| match byte {
-                b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' => {
-                    char::from(byte).to_string()
-                }
-                other => format!("%{other:02x}"),
-            })
-            .collect();
+        let name = escape(host, '%', b"-.");
         self.0.join(format!("{name}.lease"))
     }
 }
 
 /// None where it was given back meanwhile.
 fn read(file: &Path) -> Result<Option<Lease>> {
-    let text = match fs::read(file) {
-        Ok(text) => text,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(during("read", file, &error)),
-    };
-    serde_json::from_slice(&text)
-        .map(Some)
-        .map_err(|error| during("read", file, &error.into()))
+    let parsed = fs::read(file).and_then(|text| Ok(serde_json::from_slice(&text)?));
+    files::if_exists(parsed).map_err(|error| during("read", file, &error))
 }
 
 fn during(what: &str, path: &Path, error: &io::Error) -> Error {

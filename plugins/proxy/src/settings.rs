@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Power, Result, State, lenient};
+use banquet_sdk_tools::files;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -221,10 +222,7 @@ impl Settings {
         if let Some(directory) = &self.lease_directory {
             return Ok(cx.root.join(directory));
         }
-        std::env::var_os("XDG_STATE_HOME")
-            .map(PathBuf::from)
-            .filter(|path| path.is_absolute())
-            .or_else(|| Some(std::env::home_dir()?.join(".local/state")))
+        files::state_home()
             .map(|state| state.join("banquet/leases"))
             .ok_or_else(|| {
                 Error::config("/lease_directory", "there is no home directory for leases")

@@ -3,9 +3,11 @@
 
 use std::ffi::OsString;
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 
 use banquet_sdk::Identity;
 use banquet_sdk::names::Claim;
+use banquet_sdk_tools::procfs::{process_ids, stat_of};
 use rustix::process::{Pid, PidfdFlags, pidfd_open};
 
 use crate::HELPER;
@@ -127,18 +129,10 @@ impl Labels {
 
 /// All helpers of this user that live, with their labels.
 pub fn scan() -> Vec<(Process, Labels)> {
-    let Ok(entries) = fs::read_dir("/proc") else {
-        return Vec::new();
-    };
     let own = rustix::process::geteuid().as_raw();
-    entries
-        .flatten()
-        .filter_map(|entry| {
-            use std::os::unix::fs::MetadataExt;
-            let pid: u32 = entry.file_name().to_str()?.parse().ok()?;
-            if entry.metadata().ok()?.uid() != own {
-                return None;
-            }
+    process_ids()
+        .filter(|pid| fs::metadata(format!("/proc/{pid}")).is_ok_and(|it| it.uid() == own))
+        .filter_map(|pid| {
             let labels = labels_of(pid)?;
             let start = stat_of(pid)?.start;
             Some((Process { pid, start }, labels))
@@ -155,34 +149,6 @@ pub fn labels_of(pid: u32) -> Option<Labels> {
         .split(|byte| *byte == 0)
         .map(|argument| OsString::from_vec(argument.to_vec()));
     Labels::parse(arguments.skip(1))
-}
-
-/// What `/proc/PID/stat` reports.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Stat {
-    /// One letter: R, S, D, T (stopped), Z, …
-    pub state: char,
-    pub parent: u32,
-    pub session: u32,
-    /// Clock ticks from boot to its start.
-    pub start: u64,
-}
-
-/// What `/proc/PID/stat` says about `pid` (a number or `self`); none where it is gone.
-pub fn stat_of(pid: impl std::fmt::Display) -> Option<Stat> {
-    parse_stat(&fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)
-}
-
-/// Reads a line of `/proc/PID/stat`.
-pub fn parse_stat(line: &str) -> Option<Stat> {
-    // The command's name stands in parentheses and may itself contain some.
-    let fields: Vec<&str> = line[line.rfind(')')? + 1..].split_whitespace().collect();
-    Some(Stat {
-        state: fields.first()?.chars().next()?,
-        parent: fields.get(1)?.parse().ok()?,
-        session: fields.get(3)?.parse().ok()?,
-        start: fields.get(19)?.parse().ok()?,
-    })
 }
 
 impl Process {
@@ -250,14 +216,6 @@ mod tests {
         let plain = Labels::of_group("keep", &identity(None), "x");
         assert!(plain.is_of_instance(&identity(None)));
         assert!(!plain.is_of_cluster(&identity(None)));
-    }
-
-    #[test]
-    fn a_stat_line_with_a_wicked_name() {
-        let line = "42 (a) S 1 (b)) T 7 42 40 0 -1 4194560 0 0 0 0 0 0 0 0 20 0 1 0 8899 0 0";
-        let stat = parse_stat(line).unwrap();
-        assert_eq!((stat.state, stat.parent), ('T', 7));
-        assert_eq!((stat.session, stat.start), (40, 8899));
     }
 
     #[test]

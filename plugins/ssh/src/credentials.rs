@@ -2,8 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::files::expand_home;
+
 use crate::config::Config;
-use crate::ssh_config::{HostSettings, expand_home};
+use crate::ssh_config::HostSettings;
 
 /// The key files that are tried if no setting names any, below the home directory.
 const USUAL_KEYS: [&str; 6] = [

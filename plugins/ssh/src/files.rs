@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Exec, ExitStatus, Line, Result, Stream};
 use banquet_sdk_tools::outside::archive::{LeftOut, Rules, unpack_all};
+use banquet_sdk_tools::shell::single_quote;
 use bytes::Bytes;
 use tokio::sync::mpsc;
 
 use crate::connection::SshConnection;
 use crate::exec::{Input, Sink, Text};
 use crate::local::{self, Entry};
-use crate::script::quote;
 use crate::sent::{self, File, Files};
 
 /// Chunks of a stream that may wait for the other side.
@@ -77,7 +77,7 @@ impl SshConnection {
         if names.is_empty() {
             return Ok(String::new());
         }
-        let directory = quote(remote);
+        let directory = single_quote(remote);
         let command = format!("cd {directory} && xargs -0 {STAT} 2>/dev/null {then}");
         let list: String = names.iter().map(|name| format!("./{name}\0")).collect();
         let mut text = Text::default();
@@ -92,14 +92,14 @@ impl SshConnection {
         entries: Vec<Entry>,
         remote: &str,
     ) -> Result<(BTreeMap<String, String>, BTreeMap<String, String>)> {
-        let directory = quote(remote);
+        let directory = single_quote(remote);
         let mut command = format!("mkdir -p -- {directory} && cd {directory} && tar -xzpf -");
         let is_short = entries.iter().map(|it| it.name.len() + 5).sum::<usize>() <= FEW;
         if is_short {
             // Saves a round trip; the archive's exit code is what counts.
             let names: Vec<_> = entries
                 .iter()
-                .map(|it| quote(&format!("./{}", it.name)))
+                .map(|it| single_quote(&format!("./{}", it.name)))
                 .collect();
             let names = names.join(" ");
             command.push_str(&format!(" && {{ {STAT} {names} 2>/dev/null || :; }}"));
@@ -134,7 +134,7 @@ impl SshConnection {
         if name.is_empty() {
             return Err(Error::machine(format!("{what}: it has no name")));
         }
-        let (directory, name) = (quote(directory), quote(&format!("./{name}")));
+        let (directory, name) = (single_quote(directory), single_quote(&format!("./{name}")));
         let exec = Exec::new(format!("cd {directory} && tar -cf - {name}"));
         let (sender, chunks) = mpsc::channel(CHUNKS);
         let mut sink = Fetched {

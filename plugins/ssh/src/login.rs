@@ -4,9 +4,9 @@
 use std::process::Command;
 
 use banquet_sdk::LoginCommand;
+use banquet_sdk_tools::shell::single_quote;
 
 use crate::config::{Config, HostKeys};
-use crate::script::quote;
 use crate::target::{Proxy, Target, shown};
 
 /// The command line for `target`.
@@ -84,7 +84,7 @@ fn proxy_command(target: &Target, config: &Config, index: usize) -> Option<Strin
             format!("{host}:{}", hop.port),
         ];
         words.extend(before);
-        let words: Vec<String> = words.iter().map(|word| quote(word)).collect();
+        let words: Vec<String> = words.iter().map(|word| single_quote(word)).collect();
         // ssh expands percent signs once for each command around it.
         return Some(words.join(" ").replace('%', "%%"));
     }

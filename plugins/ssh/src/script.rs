@@ -5,6 +5,8 @@
 //! process left behind, which keeps the streams open, holds nobody up.
 
 use banquet_sdk::{Exec, Identity};
+use banquet_sdk_tools::encoding::hex;
+use banquet_sdk_tools::shell::single_quote;
 use sha2::{Digest, Sha256};
 
 /// A shell line for the server, with the mark in its answer.
@@ -69,7 +71,7 @@ impl Script {
         let mut input = password.map_or(String::new(), |password| format!("{password}\n"));
         if !exec.environment.is_empty() {
             for (name, value) in &exec.environment {
-                input.push_str(&format!("export {name}={}\n", quote(value)));
+                input.push_str(&format!("export {name}={}\n", single_quote(value)));
             }
             input.push_str(&format!("{token}\n"));
             body.push_str(&VARIABLES.replace("END", token));
@@ -80,8 +82,8 @@ impl Script {
             Some(user) => {
                 // `sudo` may read a terminal itself, and then loses the end of the input.
                 let begin = if on_terminal { begin + "cat | " } else { begin };
-                let user = quote(user);
-                let body = quote(&format!("printf ' %s' $$\n{body}"));
+                let user = single_quote(user);
+                let body = single_quote(&format!("printf ' %s' $$\n{body}"));
                 match (login.user, password) {
                     // A minimal machine has no sudo.
                     ("root", _) => format!("{begin}exec su -s /bin/sh {user} -c {body}"),
@@ -105,8 +107,7 @@ pub(crate) struct Label(String);
 impl Label {
     pub fn of(identity: &Identity) -> Self {
         let hash = Sha256::digest(format!("{}/{}", identity.project, identity.instance));
-        let digits: String = hash[..8].iter().map(|byte| format!("{byte:02x}")).collect();
-        Self(format!("kitchen-{digits}"))
+        Self(format!("kitchen-{}", hex(&hash[..8])))
     }
 
     /// Adds it to the script, as a comment.
@@ -149,11 +150,6 @@ fn line(script: &str) -> String {
     line
 }
 
-/// A shell word that stands for `text`, whatever is in it.
-pub(crate) fn quote(text: &str) -> String {
-    format!("'{}'", text.replace('\'', r"'\''"))
-}
-
 /// Ends the processes `ids` and their groups; some of them may be another user's.
 pub(crate) fn kill(ids: &[u32], login: &Login<'_>) -> Script {
     let all: Vec<String> = ids.iter().map(|id| format!("-{id} {id}")).collect();
@@ -163,7 +159,7 @@ pub(crate) fn kill(ids: &[u32], login: &Login<'_>) -> Script {
         None => "sudo -n",
     };
     // The shell's own kill: not every machine has another.
-    let root = quote(&kill);
+    let root = single_quote(&kill);
     let command = format!("{kill}; [ \"$(id -u)\" = 0 ] || {sudo} sh -c {root}");
     Script::new(&Exec::new(command), login)
 }

@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::Result;
+use banquet_sdk_tools::encoding::hex;
 use sha2::{Digest, Sha256};
 
 use crate::local::{Entry, Kind, hash};
@@ -86,11 +87,7 @@ pub(crate) fn digest(files: &Files) -> String {
             digest.update(part);
         }
     }
-    let mut text = String::new();
-    for byte in digest.finalize() {
-        let _ = write!(text, "{byte:02x}");
-    }
-    text
+    hex(&digest.finalize())
 }
 
 /// The entries that must be sent. Of `known`, whose hashes are compared with the content, those

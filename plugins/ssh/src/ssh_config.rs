@@ -4,6 +4,8 @@
 
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::files::expand_home;
+
 /// What the configuration says of one host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct HostSettings {
@@ -293,14 +295,6 @@ fn wild(pattern: &str, text: &str) -> bool {
             }
             _ => false,
         },
-    }
-}
-
-/// `~/…` below the home directory.
-pub(crate) fn expand_home(path: &str, home: Option<&Path>) -> PathBuf {
-    match (path.strip_prefix("~/"), home) {
-        (Some(rest), Some(home)) => home.join(rest),
-        _ => PathBuf::from(path),
     }
 }
 

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::files::expand_home;
 
 use crate::config::{Config, HostKeys};
 use crate::credentials::{Credentials, agent_socket};
 use crate::jump::Jump;
-use crate::ssh_config::{self, HostSettings, expand_home, is_yes};
+use crate::ssh_config::{self, HostSettings, is_yes};
 
 /// How to reach and enter an instance. Two equal ones may share a connection.
 #[derive(Clone, PartialEq)]

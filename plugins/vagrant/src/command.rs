@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Output, Result, Stdin};
+use banquet_sdk_tools::files::expand_home;
 use banquet_sdk_tools::process;
 use tokio::process::Command;
 
@@ -155,10 +156,7 @@ pub fn new(settings: &Settings) -> Command {
         program.split_whitespace().collect()
     };
     let first = words.first().copied().unwrap_or(program);
-    let mut command = match first.strip_prefix("~/").zip(std::env::home_dir()) {
-        Some((rest, home)) => Command::new(home.join(rest)),
-        None => Command::new(first),
-    };
+    let mut command = Command::new(expand_home(first, std::env::home_dir().as_deref()));
     command.args(words.iter().skip(1));
     for name in RUBY_VARIABLES {
         command.env_remove(name);
@@ -219,8 +217,7 @@ fn leftovers(root: &Path) -> Vec<i32> {
         has("environ", &|entry| entry == mark)
             && has("cmdline", &|word| word == b"--machine-readable")
     };
-    let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-    let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    let pids = banquet_sdk_tools::procfs::process_ids().map(u32::cast_signed);
     pids.filter(is_ours).collect()
 }
 

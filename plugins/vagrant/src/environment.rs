@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::files;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -115,19 +116,10 @@ impl Environment {
 
     /// The records of all machines, by name.
     pub fn records(&self) -> Result<Vec<Record>> {
-        let entries = match fs::read_dir(self.root.join("machines")) {
-            Ok(entries) => entries,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            Err(error) => return Err(self.failed("list the machines of", &error)),
-        };
+        let paths = files::with_extension(&self.root.join("machines"), "json");
         let mut records: Vec<Record> = Vec::new();
-        for entry in entries {
-            let path = entry
-                .map_err(|error| self.failed("list the machines of", &error))?
-                .path();
-            if path.extension().is_some_and(|it| it == "json") {
-                records.extend(read(&path)?);
-            }
+        for path in paths.map_err(|error| self.failed("list the machines of", &error))? {
+            records.extend(read(&path)?);
         }
         records.sort_by(|a, b| a.machine.cmp(&b.machine));
         Ok(records)
@@ -164,12 +156,8 @@ impl Environment {
 
     /// Removes a file beside the Vagrantfile, if it exists.
     pub fn remove_file(&self, name: &str) -> Result<()> {
-        match fs::remove_file(self.root.join(name)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(self.failed(&format!("remove {name} of"), &error))
-            }
-            _ => Ok(()),
-        }
+        files::remove_if_exists(&self.root.join(name))
+            .map_err(|error| self.failed(&format!("remove {name} of"), &error))
     }
 
     /// What Vagrant calls the machine; none where it has not made it.
@@ -188,12 +176,8 @@ impl Environment {
     /// Forgets a machine, and what Vagrant keeps of it.
     pub fn forget(&self, machine: &str) -> Result<()> {
         remove_tree(&self.data(machine))?;
-        match fs::remove_file(self.record_file(machine)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(self.failed("forget a machine of", &error))
-            }
-            _ => Ok(()),
-        }
+        files::remove_if_exists(&self.record_file(machine))
+            .map_err(|error| self.failed("forget a machine of", &error))
     }
 
     /// Removes the directory.
@@ -203,13 +187,8 @@ impl Environment {
 }
 
 fn remove_tree(path: &Path) -> Result<()> {
-    match fs::remove_dir_all(path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(Error::machine(format!(
-            "remove {}: {error}",
-            path.display()
-        ))),
-        _ => Ok(()),
-    }
+    let removed = files::if_exists(fs::remove_dir_all(path)).map(drop);
+    removed.map_err(|error| Error::machine(format!("remove {}: {error}", path.display())))
 }
 
 /// A file of ours; none where there is none, or where it is not one of this version's.

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 
 use banquet_sdk::Identity;
 use banquet_sdk::names::Claim;
+use banquet_sdk_tools::encoding::hex;
 
 const PREFIX: &str = "org.banquet.vagrant";
 
@@ -16,8 +17,7 @@ pub fn name(base: &str, identity: &Identity) -> String {
         .take(40)
         .collect();
     let hash = hash(&[&identity.project, base, &identity.run]);
-    let hash: String = hash[..6].iter().map(|byte| format!("{byte:02x}")).collect();
-    format!("banquet-{clean}-{hash}")
+    format!("banquet-{clean}-{}", hex(&hash[..6]))
 }
 
 /// A hash of several texts.

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::files;
 use serde::{Deserialize, Serialize};
 
 use crate::environment::Environment;
@@ -189,10 +190,7 @@ fn directory(cx: &Context) -> Result<PathBuf> {
     if let Some(directory) = MoreSettings::of(cx)?.lease_directory {
         return Ok(Settings::path(cx, &directory).into());
     }
-    std::env::var_os("XDG_STATE_HOME")
-        .map(PathBuf::from)
-        .filter(|path| path.is_absolute())
-        .or_else(|| Some(std::env::home_dir()?.join(".local/state")))
+    files::state_home()
         .map(|state| state.join("banquet/vagrant-addresses"))
         .ok_or_else(|| {
             Error::config("/lease_directory", "there is no home directory for leases")

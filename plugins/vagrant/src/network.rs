@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use banquet_sdk::{Context, Error, Identity, Peer, Peers, Result};
+use banquet_sdk_tools::procfs::parse_routes;
 use serde::{Deserialize, Serialize};
 
 use crate::labels;
@@ -202,20 +203,16 @@ enum RouteKind {
     BusyBridge,
 }
 
-/// Parses `/proc/net/route`, which is little-endian hexadecimal. Vagrant leaves the bridges of
-/// destroyed machines behind and reuses them, so idle ones are left out.
+/// Parses `/proc/net/route`. Vagrant leaves the bridges of destroyed machines behind and
+/// reuses them, so idle ones are left out.
 fn routes(table: &str, is_busy: impl Fn(&str) -> bool) -> Vec<Route> {
-    let number = |text: &str| u32::from_str_radix(text, 16).ok().map(u32::swap_bytes);
-    let routes = table.lines().skip(1).filter_map(|line| {
-        let words: Vec<&str> = line.split_whitespace().collect();
-        let (name, network, mask) = (words.first()?, words.get(1)?, words.get(7)?);
-        let (network, mask) = (number(network)?, number(mask)?);
+    let routes = parse_routes(table).filter_map(|(name, network, mask)| {
         let kind = if PROVIDER_BRIDGES.iter().any(|it| name.starts_with(it)) {
             is_busy(name).then_some(RouteKind::BusyBridge)?
         } else {
             RouteKind::Foreign
         };
-        (mask != 0).then_some(Route {
+        Some(Route {
             network,
             mask,
             kind,

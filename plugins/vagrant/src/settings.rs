@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::{self, List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::files::locate;
 use banquet_sdk_tools::peer_files::to_one_name;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -279,11 +280,9 @@ impl Settings {
 
     /// A file of the project.
     pub fn path(cx: &Context, path: &Path) -> String {
-        let text = path.to_string_lossy();
-        match text.strip_prefix("~/").zip(std::env::home_dir()) {
-            Some((rest, home)) => home.join(rest).display().to_string(),
-            None => cx.root.join(path).display().to_string(),
-        }
+        locate(&path.to_string_lossy(), &cx.root)
+            .display()
+            .to_string()
     }
 }
 

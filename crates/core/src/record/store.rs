@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use banquet_sdk::names::RunId;
+use banquet_sdk_tools::files::walk;
 use banquet_sdk_tools::private;
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
@@ -145,18 +146,8 @@ impl Runs {
 
 /// The bytes of all files below `directory`.
 fn size(directory: &Path) -> u64 {
-    let files = std::fs::read_dir(directory).into_iter().flatten().flatten();
-    files
-        .filter_map(|file| {
-            file.metadata().ok().map(|it| {
-                if it.is_dir() {
-                    size(&file.path())
-                } else {
-                    it.len()
-                }
-            })
-        })
-        .sum()
+    let entries = walk(directory, |_| true).filter_map(|entry| entry.ok()?.metadata().ok());
+    entries.filter(|it| !it.is_dir()).map(|it| it.len()).sum()
 }
 
 impl Entry {

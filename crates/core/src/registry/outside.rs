@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::Error;
+use banquet_sdk_tools::tool::is_executable;
 use banquet_sdk_wire::Plugin;
 use banquet_sdk_wire::message::PluginKind;
 
@@ -153,20 +154,6 @@ impl Drop for Outside {
 pub fn executable(kind: Kind, name: &str) -> String {
     let (kind, suffix) = (kind.key(), std::env::consts::EXE_SUFFIX);
     format!("kitchen-{kind}-{name}{suffix}")
-}
-
-fn is_executable(path: &Path) -> bool {
-    let Ok(metadata) = path.metadata() else {
-        return false;
-    };
-    #[cfg(unix)]
-    let executable = {
-        use std::os::unix::fs::PermissionsExt;
-        metadata.permissions().mode() & 0o111 != 0
-    };
-    #[cfg(not(unix))]
-    let executable = true;
-    metadata.is_file() && executable
 }
 
 fn wire(kind: Kind) -> PluginKind {

@@ -21,6 +21,7 @@ pub use record::{Broken, ClusterRecord, Damage, Ended, Site};
 use std::io::Write;
 use std::path::Path;
 
+use banquet_sdk_tools::files::remove_if_exists;
 use banquet_sdk_tools::scratch;
 
 use banquet_sdk_tools::outside::file as outside;
@@ -84,10 +85,5 @@ fn listed(directory: &Path) -> Result<Vec<std::fs::DirEntry>, Error> {
 }
 
 fn remove_if_there(path: &Path) -> Result<(), Error> {
-    match std::fs::remove_file(path) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(Error::unwritable(path, error))
-        }
-        _ => Ok(()),
-    }
+    remove_if_exists(path).map_err(|error| Error::unwritable(path, error))
 }

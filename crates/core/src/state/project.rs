@@ -246,16 +246,7 @@ fn mark(_: &Path) -> String {
 
 /// A name that is unique in the world, in the form of a UUID (version 4), as Test Kitchen's ids.
 pub fn unique_id() -> String {
-    let bits = rand::random::<u128>() & !(0xf << 76) & !(0x3 << 62) | (4 << 76) | (2 << 62);
-    let hex = format!("{bits:032x}");
-    let parts = [
-        &hex[..8],
-        &hex[8..12],
-        &hex[12..16],
-        &hex[16..20],
-        &hex[20..],
-    ];
-    parts.join("-")
+    banquet_sdk_tools::encoding::uuid(rand::random())
 }
 
 #[cfg(test)]

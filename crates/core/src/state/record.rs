@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::files::if_exists;
 use jiff::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -260,12 +261,8 @@ impl ClusterRecord {
             // A link is no directory, and nothing behind it is touched.
             let is_directory = entry.file_type().is_ok_and(|kind| kind.is_dir());
             if name == cluster && is_directory {
-                match std::fs::remove_dir_all(&path) {
-                    Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                        return Err(Error::unwritable(&path, error));
-                    }
-                    _ => {}
-                }
+                if_exists(std::fs::remove_dir_all(&path))
+                    .map_err(|it| Error::unwritable(&path, it))?;
             } else if name == file.as_str() || name == cluster {
                 remove_if_there(&path)?;
             }

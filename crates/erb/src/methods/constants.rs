@@ -1,5 +1,6 @@
 //! Constants, and the methods of classes and modules.
 
+use banquet_sdk_tools::encoding::uuid;
 use rand::RngExt as _;
 
 use super::super::machine::{Blk, Machine};
@@ -159,19 +160,7 @@ fn random(machine: &mut Machine, name: &str, args: &[Value]) -> Eval<Option<Valu
                 .collect::<String>(),
         ),
         "alphanumeric" => Value::str(letters(bytes, &mut random)),
-        "uuid" => {
-            let bits =
-                (random.random::<u128>() & !(0xf << 76) & !(0x3 << 62)) | (4 << 76) | (2 << 62);
-            let hex = format!("{bits:032x}");
-            let parts = [
-                &hex[..8],
-                &hex[8..12],
-                &hex[12..16],
-                &hex[16..20],
-                &hex[20..],
-            ];
-            Value::str(parts.join("-"))
-        }
+        "uuid" => Value::str(uuid(random.random())),
         "random_number" | "rand" => return super::chance::random(args).map(Some),
         _ => return Ok(None),
     }))

@@ -1,6 +1,5 @@
 //! The transport: reaches containers through their engine.
 
-use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,6 +9,7 @@ use banquet_sdk::{
     Status, Target, Transport, async_trait, lenient,
 };
 use banquet_sdk_tools::container::LOGIN;
+use banquet_sdk_tools::tool::on_path;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
@@ -205,7 +205,7 @@ impl Transport for DockerTransport {
             Some(program) => program.clone(),
             None => ["docker", "podman"]
                 .into_iter()
-                .find(|program| on_path(program))
+                .find(|program| on_path(program).is_some())
                 .map(String::from)
                 .ok_or_else(|| {
                     Error::machine("find docker or podman for a terminal in the container")
@@ -316,12 +316,6 @@ fn engine_arguments(program: &str, endpoint: &Endpoint) -> Vec<String> {
         }
     }
     arguments
-}
-
-fn on_path(program: &str) -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let mut names = std::env::split_paths(&path).map(|dir: PathBuf| dir.join(program));
-    names.any(|file| file.is_file() || file.with_extension("exe").is_file())
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 use std::collections::HashMap;
 
 use banquet_sdk::{Identity, Orphan, Result};
+use banquet_sdk_tools::encoding::hex;
 use bollard::models::ImageSummary;
 use bollard::query_parameters::{ImportImageOptions, ListImagesOptionsBuilder, RemoveImageOptions};
 use futures::TryStreamExt;
@@ -85,10 +86,7 @@ fn archive(
     program: &[u8],
 ) -> Result<Vec<u8>> {
     let layer = files::archive(&[(PROGRAM, program)], 0o755)?;
-    let digest: String = Sha256::digest(&layer)
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect();
+    let digest = hex(&Sha256::digest(&layer));
     let config = json!({
         "architecture": architecture,
         "os": "linux",

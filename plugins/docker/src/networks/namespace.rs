@@ -2,8 +2,9 @@
 //! and needs root on the machine of the engine.
 
 use std::fs;
-use std::path::Path;
 
+use banquet_sdk_tools::procfs::has_capabilities;
+use banquet_sdk_tools::tool::{on_given_path, on_path};
 use bollard::models::ContainerInspectResponse;
 
 use crate::engine::endpoint::Endpoint;
@@ -30,7 +31,7 @@ pub fn prefix(endpoint: &Endpoint, found: &ContainerInspectResponse) -> Option<V
 
 /// Whether the kitchen could enter the containers, if the engine is on this machine.
 pub fn may_enter(endpoint: &Endpoint) -> bool {
-    endpoint.host.starts_with("unix://") && has_capabilities() && has_program("nsenter")
+    endpoint.host.starts_with("unix://") && has_capabilities(CAPABILITIES) && has_program("nsenter")
 }
 
 /// Whether the workstation has the programs that set and remove all network faults.
@@ -39,15 +40,5 @@ pub fn has_fault_tools() -> bool {
 }
 
 fn has_program(name: &str) -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let system = ["/usr/sbin", "/sbin"].map(|it| Path::new(it).to_owned());
-    let mut directories = std::env::split_paths(&path).chain(system);
-    directories.any(|directory| directory.join(name).is_file())
-}
-
-fn has_capabilities() -> bool {
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let effective = status.lines().find_map(|line| line.strip_prefix("CapEff:"));
-    let effective = effective.and_then(|bits| u64::from_str_radix(bits.trim(), 16).ok());
-    effective.is_some_and(|bits| bits & CAPABILITIES == CAPABILITIES)
+    on_path(name).is_some() || on_given_path(name, Some("/usr/sbin:/sbin")).is_some()
 }

@@ -3,11 +3,12 @@
 
 use banquet_sdk::{Context, Error, Power, Result, State};
 use banquet_sdk_tools::process::Collect;
+use banquet_sdk_tools::shell::single_quote;
 
 use super::member::Member;
 use super::settings::Settings;
 use super::{create, manifest, remove};
-use crate::pod::{OFF, PAUSED, Phase, Pod, quoted};
+use crate::pod::{OFF, PAUSED, Phase, Pod};
 
 /// Why members with these settings cannot be switched so.
 pub fn lacks(cx: &Context, settings: &Settings, power: Power) -> Option<Error> {
@@ -70,7 +71,7 @@ async fn inside(member: &Member<'_>, pod: &Pod, power: Power) -> Result<()> {
     let code = format!(
         "off={OFF} paused={PAUSED} boots={} run_command={}\n{}is_alone && power_{}",
         if settings.boots() { "yes" } else { "" },
-        quoted(settings.run_command.as_deref().unwrap_or_default()),
+        single_quote(settings.run_command.as_deref().unwrap_or_default()),
         include_str!("power.sh"),
         format!("{power:?}").to_lowercase(),
     );

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::lenient::{List, Seconds, Text, Texts};
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::files::locate;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -167,13 +168,7 @@ impl Settings {
     }
 
     pub fn access(&self, cx: &Context) -> Access {
-        let file = self
-            .kubeconfig
-            .as_ref()
-            .map(|path| match path.strip_prefix("~/") {
-                Some(below) => std::env::home_dir().unwrap_or_default().join(below),
-                None => cx.root.join(path),
-            });
+        let file = self.kubeconfig.as_ref().map(|path| locate(path, &cx.root));
         Access {
             files: Vec::from_iter(file),
             context: self.context.clone().map(|name| name.0),

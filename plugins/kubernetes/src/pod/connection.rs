@@ -11,9 +11,10 @@ use banquet_sdk::{
 use banquet_sdk_tools::container::WATCH;
 use banquet_sdk_tools::container::archive::{self, PACK, UNPACK};
 use banquet_sdk_tools::process::{Collect, LineSplitter};
+use banquet_sdk_tools::shell::single_quote;
 use tokio::io::{AsyncRead, AsyncWriteExt, empty};
 
-use super::exec::{Event, OFF, PAUSED, Running, quoted};
+use super::exec::{Event, OFF, PAUSED, Running};
 use super::handle::Pod;
 
 /// What the shell returns in place of an exit code if the pod is off or paused.
@@ -225,7 +226,7 @@ fn supervised(code: &str, length: u64) -> String {
 
 /// Code that runs `code` with these arguments.
 fn call(code: &str, arguments: &[&str]) -> String {
-    let arguments: Vec<_> = arguments.iter().map(|it| quoted(it)).collect();
+    let arguments: Vec<_> = arguments.iter().map(|it| single_quote(it)).collect();
     format!("set -- {}; {code}", arguments.join(" "))
 }
 
@@ -239,7 +240,7 @@ fn command(exec: &Exec) -> Result<String> {
                 "{name:?} is no name of a variable of the shell"
             )));
         }
-        code += &format!("export {name}={}; ", quoted(value));
+        code += &format!("export {name}={}; ", single_quote(value));
     }
     code += &call(
         "",

@@ -8,6 +8,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use banquet_sdk::{Error, ExitStatus, Result, Stream};
+use banquet_sdk_tools::shell::single_quote;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, Sink, SinkExt, StreamExt};
@@ -99,7 +100,7 @@ impl<'a> Running<'a> {
         let (sink, messages) = connection.into_stream().split();
         let line = format!(
             "eval {}\n",
-            quoted(code).replace('\n', r#"'"$kitchen_newline"'"#)
+            single_quote(code).replace('\n', r#"'"$kitchen_newline"'"#)
         );
         let failure = async move {
             tokio::select! {
@@ -197,9 +198,4 @@ async fn feed(
         tokio::time::sleep(PING).await;
         let _ = sink.send(Message::Ping(Vec::new().into())).await;
     }
-}
-
-/// `text` as one word of the shell, always in single quotes.
-pub fn quoted(text: &str) -> String {
-    format!("'{}'", text.replace('\'', r"'\''"))
 }

@@ -7,6 +7,6 @@ mod marker;
 mod phase;
 
 pub use connection::ToPod;
-pub use exec::{OFF, PAUSED, quoted};
+pub use exec::{OFF, PAUSED};
 pub use handle::Pod;
 pub use phase::{Phase, is_on_lost_node, is_prepared};

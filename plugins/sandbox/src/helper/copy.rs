@@ -5,6 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::files::if_exists;
 use banquet_sdk_tools::outside::archive::Rules;
 use rustix::thread::ThreadNameSpaceType;
 
@@ -40,12 +41,9 @@ pub fn pack(socket: &OwnedFd, target: Target, paths: &[PathBuf]) -> Result<()> {
 /// Removes the layer of an instance that is gone.
 pub fn forget(socket: &OwnedFd, keeper: Target, layer: &str) -> Result<()> {
     sys::join_target(keeper, ThreadNameSpaceType::MOUNT)?;
-    match fs::remove_dir_all(Path::new(LAYERS).join(layer)) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(error).doing("remove the instance's layer")
-        }
-        _ => answer(socket, &Answer::Done),
-    }
+    let removed = if_exists(fs::remove_dir_all(Path::new(LAYERS).join(layer)));
+    removed.doing("remove the instance's layer")?;
+    answer(socket, &Answer::Done)
 }
 
 /// Connects to `port` from inside: by the address that peers use, else by the loopback.

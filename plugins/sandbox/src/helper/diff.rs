@@ -2,6 +2,7 @@
 
 use std::os::fd::OwnedFd;
 
+use banquet_sdk_tools::encoding::unescape;
 use rustix::fs::{Dir, FileType, Mode, OFlags, ResolveFlags, open, openat2};
 use rustix::io::Errno;
 use rustix::thread::ThreadNameSpaceType;
@@ -70,15 +71,8 @@ fn mount_point(part: &str) -> Option<String> {
     match part {
         "root" | "upper-root" => Some(String::new()),
         "upper-etc" => Some("/etc".into()),
-        _ => {
-            let mut bytes = Vec::new();
-            for piece in part.strip_prefix("upper-%")?.split('%') {
-                let (code, rest) = piece.split_at_checked(2)?;
-                bytes.push(u8::from_str_radix(code, 16).ok()?);
-                bytes.extend(rest.bytes());
-            }
-            String::from_utf8(bytes).ok()
-        }
+        _ if part.starts_with("upper-%") => unescape(part.strip_prefix("upper-")?, '%'),
+        _ => None,
     }
 }
 

@@ -7,6 +7,7 @@ use std::net::Ipv4Addr;
 use std::os::fd::OwnedFd;
 use std::path::Path;
 
+use banquet_sdk_tools::procfs::parse_stat;
 use rustix::mount::{MountFlags, MountPropagationFlags, mount, mount_change};
 use rustix::process::{getegid, geteuid, pivot_root};
 use rustix::thread::UnshareFlags;
@@ -15,7 +16,6 @@ use super::failure::{Doing, Failure, Result, answer, refuse};
 use super::netlink::{LOOPBACK, Netlink};
 use super::sys::{self, Fork};
 use super::{owners, rootfs};
-use crate::labels::parse_stat;
 use crate::store::{ETC, HOST, LAYERS, NOTHING};
 use crate::wire::{Answer, Process, Target};
 

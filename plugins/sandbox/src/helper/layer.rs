@@ -12,6 +12,7 @@ use std::os::fd::OwnedFd;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chroot, lchown, symlink};
 use std::path::Path;
 
+use banquet_sdk_tools::files::walk;
 use rustix::fs::{AtFlags, CWD, FileType, Mode, Timespec, Timestamps, XattrFlags};
 use rustix::thread::ThreadNameSpaceType;
 use serde::{Deserialize, Serialize};
@@ -88,25 +89,17 @@ fn enter(transfer: &Transfer) -> Result<()> {
 
 fn write_all(mut out: impl Write, own_users: bool) -> io::Result<()> {
     out.write_all(&wire::frame(&own_users)?)?;
-    let (mut directories, mut linked) = (vec![OsString::from("/")], HashMap::new());
-    while let Some(directory) = directories.pop() {
-        for found in fs::read_dir(directory)? {
-            let path = found?.path();
-            if path.to_string_lossy().starts_with("/work-") {
-                continue;
-            }
-            let entry = Entry::of(&path, &mut linked)?;
-            out.write_all(&wire::frame(&entry)?)?;
-            match entry.content {
-                Content::Directory => directories.push(entry.path),
-                Content::File(_, ranges) => {
-                    let mut file = File::open(path)?;
-                    for (start, length) in ranges {
-                        file.seek(SeekFrom::Start(start))?;
-                        copy(&mut file, &mut out, length)?;
-                    }
-                }
-                _ => {}
+    let mut linked = HashMap::new();
+    let is_work = |path: &Path| path.to_string_lossy().starts_with("/work-");
+    for found in walk(Path::new("/"), |it| !is_work(it.path())) {
+        let path = found?.into_path();
+        let entry = Entry::of(&path, &mut linked)?;
+        out.write_all(&wire::frame(&entry)?)?;
+        if let Content::File(_, ranges) = entry.content {
+            let mut file = File::open(path)?;
+            for (start, length) in ranges {
+                file.seek(SeekFrom::Start(start))?;
+                copy(&mut file, &mut out, length)?;
             }
         }
     }

@@ -6,6 +6,7 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::encoding::escape;
 use rustix::fs::{CWD, OFlags, XattrFlags, setxattr};
 use rustix::mount::{MountAttrFlags, UnmountFlags, unmount};
 use rustix::process::{fchdir, pivot_root};
@@ -314,13 +315,7 @@ fn system_mounts(table: &str) -> Vec<String> {
 
 /// A name for a layer that holds nothing but letters, digits and `%`.
 fn name_of(point: &str) -> String {
-    point
-        .bytes()
-        .map(|byte| match byte {
-            b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => char::from(byte).to_string(),
-            other => format!("%{other:02x}"),
-        })
-        .collect()
+    escape(point, '%', &[])
 }
 
 /// Spaces, tabs, line ends and backslashes stand in the list of mounts as octal numbers.

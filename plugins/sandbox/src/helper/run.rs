@@ -6,6 +6,7 @@ use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::process::Stdio;
 
+use banquet_sdk_tools::procfs::{process_ids, stat_of};
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::pipe::{PipeFlags, pipe_with};
@@ -15,7 +16,6 @@ use rustix::thread::ThreadNameSpaceType;
 use super::failure::{Doing, Result, answer};
 use super::shell;
 use super::sys::{self, Fork, Member};
-use crate::labels::stat_of;
 use crate::wire::{self, Answer, Run};
 
 /// Runs the command until it ends, or until the kitchen is gone.
@@ -141,11 +141,7 @@ fn kill_tree(root: Pid) {
     let root = root.as_raw_nonzero().get().cast_unsigned();
     let mut dead = std::collections::BTreeSet::new();
     loop {
-        let all: Vec<_> = std::fs::read_dir("/proc")
-            .into_iter()
-            .flatten()
-            .flatten()
-            .filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok())
+        let all: Vec<_> = process_ids()
             .filter_map(|pid| Some((pid, stat_of(pid)?)))
             .collect();
         let mut tree = std::collections::BTreeSet::from([root]);

@@ -98,15 +98,7 @@ impl Member {
 /// Whether this process may mount and make namespaces as it is (capability `SYS_ADMIN`).
 pub fn is_admin() -> bool {
     const SYS_ADMIN: u64 = 1 << 21;
-    fs::read_to_string("/proc/self/status")
-        .ok()
-        .and_then(|status| {
-            let line = status
-                .lines()
-                .find_map(|line| line.strip_prefix("CapEff:"))?;
-            u64::from_str_radix(line.trim(), 16).ok()
-        })
-        .is_some_and(|effective| effective & SYS_ADMIN != 0)
+    banquet_sdk_tools::procfs::has_capabilities(SYS_ADMIN)
 }
 
 /// Makes a user namespace in which this process is `inside` (user and group).

@@ -4,6 +4,7 @@ use std::fs;
 use std::sync::Arc;
 
 use banquet_sdk::{Context, Driver, Error, Finding, Result, State};
+use banquet_sdk_tools::text::capitalize;
 
 use super::limits::{self, Limits};
 use crate::Config;
@@ -36,7 +37,7 @@ pub fn explain(message: &str, errno: Option<i32>) -> Error {
         );
     }
     findings.into_iter().fold(error, |error, fault| {
-        error.hint(format!("{}. {}", capitalised(&fault.message), fault.advice))
+        error.hint(format!("{}. {}", capitalize(&fault.message), fault.advice))
     })
 }
 
@@ -105,14 +106,6 @@ fn settings() -> Vec<Finding> {
         }
     }
     findings
-}
-
-fn capitalised(text: &str) -> String {
-    let mut letters = text.chars();
-    letters
-        .next()
-        .map(|first| first.to_uppercase().chain(letters).collect())
-        .unwrap_or_default()
 }
 
 #[cfg(test)]

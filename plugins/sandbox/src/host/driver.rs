@@ -9,6 +9,7 @@ use banquet_sdk::{
     PluginInfo, Power, Residue, Result, Snapshots, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::outside::file::{INSTANT, within};
+use banquet_sdk_tools::procfs::stat_of;
 use banquet_sdk_tools::{links, weaker};
 use rustix::process::Signal;
 
@@ -17,7 +18,7 @@ use super::group::{Group, Keeper, PREFIX};
 use super::limits::{self, Limits};
 use super::subids::Users;
 use super::{doctor, hosts, image, keys, names, owners, processes};
-use crate::labels::{self, Labels, new_id, stat_of};
+use crate::labels::{self, Labels, new_id};
 use crate::wire::{Boot, Request, Target, Transfer};
 use crate::{Config, HELPER};
 

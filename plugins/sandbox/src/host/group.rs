@@ -8,6 +8,7 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::procfs::parse_routes;
 use serde::{Deserialize, Serialize};
 
 use super::client::Helper;
@@ -256,10 +257,7 @@ impl Group {
 
 /// Removes a file; success where there is none.
 fn remove(path: &Path) -> Result<()> {
-    match fs::remove_file(path) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.into()),
-        _ => Ok(()),
-    }
+    Ok(banquet_sdk_tools::files::remove_if_exists(path)?)
 }
 
 fn is_of_group(cx: &Context, labels: &Labels) -> bool {
@@ -281,22 +279,10 @@ const NETWORKS: [[u8; 2]; 6] = [
 
 /// The first network that the workstation has no way into; `routes` is `/proc/net/route`.
 fn free_network(routes: &str) -> [u8; 2] {
-    let hex = |text: &str| u32::from_str_radix(text, 16).ok().map(u32::swap_bytes);
-    let taken: Vec<(u32, u32)> = routes
-        .lines()
-        .skip(1)
-        .filter_map(|line| {
-            let fields: Vec<&str> = line.split_whitespace().collect();
-            Some((hex(fields.get(1)?)?, hex(fields.get(7)?)?))
-        })
-        .filter(|(_, mask)| *mask != 0)
-        .collect();
     let free = |network: &&[u8; 2]| {
         let start = u32::from_be_bytes([network[0], network[1], 0, 0]);
         let own = 0xffff_0000;
-        taken
-            .iter()
-            .all(|(to, mask)| (start & mask & own) != (to & mask & own))
+        parse_routes(routes).all(|(_, to, mask)| (start & mask & own) != (to & mask & own))
     };
     *NETWORKS.iter().find(free).unwrap_or(&NETWORKS[0])
 }

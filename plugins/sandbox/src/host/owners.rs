@@ -46,9 +46,7 @@ pub async fn of_archive(cx: &Context, rootfs: &str, unpacked: &Path) -> Result<O
         if !list.exists() {
             let text = serde_json::to_vec(&read_owners(archive::open(&path)?)?)?;
             // Several members can get here at once.
-            let fresh = tempfile::NamedTempFile::new_in(list.with_file_name(""))?;
-            fs::write(&fresh, text)?;
-            fresh.persist(&list)?;
+            banquet_sdk_tools::files::replace(&list, &text)?;
         }
         io::Result::Ok(list)
     });

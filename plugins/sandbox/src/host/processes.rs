@@ -6,9 +6,10 @@ use std::os::fd::OwnedFd;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::procfs::stat_of;
 use rustix::process::{Signal, pidfd_send_signal};
 
-use crate::labels::{self, Labels, stat_of};
+use crate::labels::{self, Labels};
 use crate::wire::Process;
 
 /// How long the kernel may take to end a killed process and its namespaces.

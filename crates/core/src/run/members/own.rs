@@ -22,9 +22,8 @@ pub(crate) fn directory_of_own(kitchen: &Kitchen) -> io::Result<Option<PathBuf>>
         return Ok(None);
     };
     let own = still_there(program);
-    let path = kitchen.environment.variable("PATH").unwrap_or_default();
-    let found = std::env::split_paths(path).map(|directory| directory.join(NAME));
-    let found = found.filter(|file| file.is_file()).find_map(|it| real(&it));
+    let path = kitchen.environment.variable("PATH");
+    let found = banquet_sdk_tools::tool::on_given_path(NAME, path).and_then(|it| real(&it));
     if found.is_some() && found == real(&own) {
         return Ok(None);
     }

@@ -316,13 +316,6 @@ impl Subject {
         }
     }
 
-    /// The suite of a member; of what is no member its name.
-    pub fn suite_of<'a>(&'a self, member: &'a str) -> &'a str {
-        let index = self.by_member.get(member);
-        let suite = index.and_then(|index| self.suites.get(*index));
-        suite.map_or(member, String::as_str)
-    }
-
     fn start(&mut self, place: &Place, what: &str, step: bool, since: Timestamp) {
         // The title of a step says its round, where it has several.
         if !self.running.has(place, what, step) {

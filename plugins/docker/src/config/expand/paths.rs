@@ -3,6 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 use banquet_sdk::{Error, Result};
+use banquet_sdk_tools::files::locate;
 
 use crate::config::settings::Settings;
 
@@ -42,14 +43,6 @@ fn absolute(source: &str, root: &Path) -> String {
         }
     }
     path.display().to_string()
-}
-
-/// The path of a file that the configuration names: relative to `root`, or to the home with `~`.
-pub fn locate(path: &str, root: &Path) -> PathBuf {
-    match (Path::new(path).strip_prefix("~"), std::env::home_dir()) {
-        (Ok(rest), Some(home)) => home.join(rest),
-        _ => root.join(path),
-    }
 }
 
 fn read(key: &str, path: &str, root: &Path) -> Result<String> {

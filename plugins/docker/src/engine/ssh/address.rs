@@ -1,5 +1,7 @@
 //! `ssh://[USER@]HOST[:PORT][/SOCKET]`, as the `docker` command reads it.
 
+use banquet_sdk_tools::encoding::percent_decode;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
     pub user: Option<String>,
@@ -45,21 +47,6 @@ impl Address {
         let host = ["--".into(), self.host.clone()];
         user.chain(port).chain([host]).flatten().collect()
     }
-}
-
-fn percent_decode(text: &str) -> String {
-    let mut pieces = text.split('%');
-    let mut bytes = Vec::from(pieces.next().unwrap_or_default());
-    for piece in pieces {
-        let code = piece.get(..2).map(|it| u8::from_str_radix(it, 16));
-        let (byte, rest) = match code {
-            Some(Ok(byte)) => (byte, &piece[2..]),
-            _ => (b'%', piece),
-        };
-        bytes.push(byte);
-        bytes.extend(rest.bytes());
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 #[cfg(test)]

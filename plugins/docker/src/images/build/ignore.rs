@@ -4,6 +4,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::files::walk;
 use banquet_sdk_tools::text::decode_lossy;
 use regex::Regex;
 
@@ -64,21 +65,12 @@ impl Ignored {
     /// Everything below `root` that is not ignored, directories before what is in them.
     pub fn list(&self, root: &Path) -> io::Result<Vec<PathBuf>> {
         let takes_back = self.0.iter().any(|(_, ignores)| !ignores);
+        let relative = |path: &Path| path.strip_prefix(root).unwrap_or(path).to_owned();
         let mut found = Vec::new();
-        let mut directories = vec![PathBuf::new()];
-        while let Some(directory) = directories.pop() {
-            for entry in std::fs::read_dir(root.join(&directory))? {
-                let entry = entry?;
-                let path = directory.join(entry.file_name());
-                let ignored = self.ignores(&path);
-                if entry.file_type()?.is_dir() && (!ignored || takes_back) {
-                    directories.push(path.clone());
-                }
-                if !ignored {
-                    found.push(path);
-                }
-            }
+        for entry in walk(root, |it| takes_back || !self.ignores(&relative(it.path()))) {
+            found.push(relative(entry?.path()));
         }
+        found.retain(|path| !takes_back || !self.ignores(path));
         found.sort();
         Ok(found)
     }

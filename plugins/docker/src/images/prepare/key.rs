@@ -3,13 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::files::locate;
 use banquet_sdk_tools::private;
 use rsa::RsaPrivateKey;
 use rsa::pkcs1::{DecodeRsaPrivateKey, EncodeRsaPrivateKey, LineEnding};
 use ssh_key::private::RsaKeypair;
 use ssh_key::{PrivateKey, PublicKey};
-
-use crate::config::expand::paths::locate;
 
 #[derive(Clone, Debug)]
 pub struct KeyFiles {
