@@ -87,7 +87,6 @@ impl Progress {
                 suites: suites.clone(),
                 command: command.clone(),
                 by_path: indices(steps.iter().map(|it| it.step.clone())),
-                by_member: indices(members.iter().cloned()),
                 steps: steps.iter().filter(|it| it.step.len() == 1).count(),
                 planned: steps.clone(),
                 items: items.clone(),

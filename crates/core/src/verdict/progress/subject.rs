@@ -55,9 +55,8 @@ pub struct Subject {
     pub(super) expected_failures: HashSet<Vec<usize>>,
     /// Actions outside of steps and steps that have begun.
     pub(super) begun: usize,
-    /// Indices in `planned` and in `members`, and how many steps are in no block.
+    /// Indices in `planned`, and how many steps are in no block.
     pub(super) by_path: HashMap<Vec<usize>, usize>,
-    pub(super) by_member: HashMap<String, usize>,
     pub(super) steps: usize,
     /// How it ended, and how long it took.
     pub ended: Option<(Outcome, Duration)>,
@@ -153,7 +152,6 @@ impl Subject {
             expected_failures: HashSet::new(),
             begun: 0,
             by_path: HashMap::new(),
-            by_member: HashMap::new(),
             steps: 0,
             ended: None,
         }
