@@ -9,6 +9,7 @@ pub use banquet_core::verdict::text::{
 };
 use banquet_sdk::names::is_harmful;
 use banquet_sdk_tools::escapes::{self, Piece};
+pub use banquet_sdk_tools::text::capitalize as capital;
 
 /// A duration in Test Kitchen's form (lib/kitchen/util.rb): `(1m2.50s)` without the brackets.
 pub fn minutes(duration: Duration) -> String {

@@ -15,7 +15,9 @@ mod workstation;
 pub use environment::{text_variables, variables};
 pub use failure::{exit_error, indent_lines, shorten_line};
 pub use guest::{Guest, PACKAGES};
-pub use paths::{doctor, lookup, needs, on_path, optional_directory, required};
+pub use paths::{
+    doctor, is_executable, lookup, needs, on_given_path, on_path, optional_directory, required,
+};
 pub use settings::Base;
 pub use stage::Stage;
 pub use sudo::{Sudo, prefixed};

@@ -142,8 +142,13 @@ mod tests {
     #[test]
     fn lost_characters_are_refused_only_in_operations() {
         for value in ["é", "я", "上"] {
-            for bytes in in_utf16(&format!("\u{FEFF}ok 1 add k {value}\n")) {
+            let line = format!("ok 1 add k {value}");
+            for bytes in in_utf16(&format!("{line}\n")) {
                 assert_eq!(decode(&bytes), Err(NOT_ASCII), "{value}");
+            }
+            // After a byte order mark, the transport decodes the output itself.
+            for bytes in in_utf16(&format!("\u{FEFF}{line}\n")) {
+                assert_eq!(decode(&bytes), Ok(vec![line.clone()]));
             }
         }
         for bytes in in_utf16("\u{FEFF}connected to café\nok 1 add k 1\n") {

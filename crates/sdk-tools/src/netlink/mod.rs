@@ -1,12 +1,13 @@
 //! Writes and reads netlink messages for a little-endian Linux, whatever the workstation is.
 
-use std::io;
+pub mod nftables;
 
 /// Numbers of protocols.
 pub const ROUTE: u8 = 0;
 pub const NETFILTER: u8 = 12;
 
 /// Flags of a message.
+pub const ACKNOWLEDGE: u16 = 4;
 pub const EXCLUSIVE: u16 = 0x200;
 pub const DUMP: u16 = 0x300;
 pub const CREATE: u16 = 0x400;
@@ -17,7 +18,7 @@ const HEADER: usize = 16;
 const ERROR: u16 = 2;
 const NESTED: u16 = 0x8000;
 
-/// A request without acknowledgement: the kernel replies only to a failure or a dump.
+/// A request. Without [`ACKNOWLEDGE`], the kernel replies only to a failure or a query.
 pub fn message(kind: u16, flags: u16, body: &[&[u8]]) -> Vec<u8> {
     let body = body.concat();
     let length = ((HEADER + body.len()) as u32).to_le_bytes();
@@ -57,18 +58,23 @@ pub fn messages(mut replies: &[u8]) -> impl Iterator<Item = (u16, &[u8])> {
     })
 }
 
-/// Fails with the first error in `replies`.
-pub fn check(replies: &[u8]) -> io::Result<()> {
+/// The Linux error number of each acknowledgement in `replies`. Zero means success.
+pub fn error_codes(replies: &[u8]) -> impl Iterator<Item = u32> {
     let errors = messages(replies).filter(|(kind, _)| *kind == ERROR);
-    let mut codes = errors.filter_map(|(_, body)| Some(word(body, 0)?.wrapping_neg()));
-    // The workstation's own texts would be those of another system's numbers.
-    let reason = match codes.find(|code| *code != 0) {
-        None => return Ok(()),
-        Some(1) => "not permitted".into(),
-        Some(2) => "a module is missing".into(),
-        Some(17) => "it exists already".into(),
-        Some(95) => "not supported".into(),
-        Some(code) => format!("Linux error {code}"),
-    };
-    Err(io::Error::other(reason))
+    errors.filter_map(|(_, body)| Some(word(body, 0)?.wrapping_neg()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn attributes_nest_and_are_padded() {
+        let bytes = message(16, ACKNOWLEDGE, &[&nested(18, &[text(1, "veth")])]);
+        assert_eq!(bytes.len(), 16 + 4 + 4 + 8);
+        assert_eq!(bytes[..8], [32, 0, 0, 0, 16, 0, 5, 0]);
+        assert_eq!(bytes[16..18], 16u16.to_le_bytes());
+        assert_eq!(bytes[20..22], 9u16.to_le_bytes());
+        assert_eq!(&bytes[24..32], b"veth\0\0\0\0");
+    }
 }
