@@ -20,12 +20,6 @@ pub fn keys(schema: &Value) -> Vec<Key> {
     keys_of(schema, schema)
 }
 
-/// As [`keys`], of the definition `name` in `schema`.
-pub fn keys_in(schema: &Value, name: &str) -> Vec<Key> {
-    let found = schema.pointer(&format!("/$defs/{name}"));
-    found.map_or_else(Vec::new, |map| keys_of(schema, map))
-}
-
 fn keys_of(root: &Value, map: &Value) -> Vec<Key> {
     let mut keys = Vec::new();
     for (name, property) in properties(map) {

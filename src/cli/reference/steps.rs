@@ -1,10 +1,9 @@
 //! The reference of steps: its parts in order, for every form in which it is shown.
 
 use banquet_core::matrix::actions::{ACTIONS, Form};
-use banquet_core::matrix::{OPTIONS, VERDICT_OPTIONS};
+use banquet_core::matrix::schema;
 
 use super::key::{self, Key};
-use crate::cli::commands::schema;
 
 /// A part of the reference.
 pub enum Part {
@@ -29,68 +28,45 @@ const OWN_KEYS: &str = "`provisioner`, `verifier` and `transport` of a step take
     exists when the step runs.";
 
 pub fn parts() -> Vec<Part> {
-    let schema = schema::config_schema();
-    let all = key::keys_in(&schema, "Step");
+    let with_keys = |form: &Form| (*form, key::keys(&schema::of_form(form)));
+    let lines = ACTIONS.iter().filter(|form| form.is_line());
+    let mut actions: Vec<_> = lines.map(with_keys).collect();
+    let blocks = ACTIONS.iter().filter(|form| form.is_key());
     let mut parts = vec![
         Part::Words(FORMS),
         Part::Chapter("Options of every step and block"),
-        Part::Keys(named(&all, &[&OPTIONS[..], &VERDICT_OPTIONS].concat())),
+        Part::Keys(key::keys(&schema::of_options())),
+        Part::Chapter("Keys of several actions"),
+        Part::Keys(take_shared_keys(&mut actions)),
         Part::Words(OWN_KEYS),
-        Part::Chapter("Actions"),
     ];
-    for form in ACTIONS.iter().filter(|form| form.is_line()) {
-        parts.push(Part::Form(*form));
-        parts.push(Part::Keys(named(&all, form.keys)));
+    for (title, forms) in [
+        ("Actions", actions),
+        ("Blocks, heartbeats, chaos", blocks.map(with_keys).collect()),
+    ] {
+        parts.push(Part::Chapter(title));
+        for (form, keys) in forms {
+            parts.push(Part::Form(form));
+            parts.extend((!keys.is_empty()).then_some(Part::Keys(keys)));
+        }
     }
-    parts.push(Part::Chapter("Blocks, heartbeats, chaos"));
-    for form in ACTIONS.iter().filter(|form| form.is_key()) {
-        parts.push(Part::Form(*form));
-        let definition = match form.word {
-            "rolling" => "Rolling",
-            "heartbeat" => "Heartbeat",
-            "chaos" => "Chaos",
-            "workload" => "Workload",
-            _ => continue,
-        };
-        parts.push(Part::Keys(key::keys_in(&schema, definition)));
-    }
-    parts.retain(|part| !matches!(part, Part::Keys(keys) if keys.is_empty()));
     parts
 }
 
-/// The keys of these names and those within them, said of the action itself.
-fn named(all: &[Key], names: &[&str]) -> Vec<Key> {
-    let of = |name: &&str| {
-        let within = format!("{name}.");
-        let name = (*name).to_owned();
-        all.iter()
-            .filter(move |key| key.name == name || key.name.starts_with(&within))
-    };
-    let keys = names.iter().flat_map(of).cloned();
-    keys.map(|key| Key {
-        meaning: without_subject(&key.meaning),
-        ..key
-    })
-    .collect()
-}
-
-/// "A wait step: until …" is "Until …" where the wait step is the subject anyway.
-fn without_subject(meaning: &str) -> String {
-    let rest = meaning
-        .strip_prefix(['A'])
-        .and_then(|it| it.split_once(": "));
-    match rest {
-        Some((subject, rest))
-            if subject.ends_with(" step") || subject.ends_with(" fault") || subject == " fault" =>
-        {
-            let mut letters = rest.chars();
-            let first: String = letters
-                .next()
-                .into_iter()
-                .flat_map(char::to_uppercase)
-                .collect();
-            format!("{first}{}", letters.as_str())
+/// Removes the keys that several actions have, and returns each once, with a list of these actions.
+fn take_shared_keys(actions: &mut [(Form, Vec<Key>)]) -> Vec<Key> {
+    let all: Vec<Key> = actions.iter().flat_map(|it| it.1.clone()).collect();
+    let mut shared = Vec::new();
+    for key in all {
+        let users = actions.iter().filter(|(_, keys)| keys.contains(&key));
+        let words: Vec<_> = users.map(|(form, _)| format!("`{}`", form.word)).collect();
+        if words.len() > 1 {
+            for (_, keys) in &mut *actions {
+                keys.retain(|it| *it != key);
+            }
+            let meaning = format!("{} In {}.", key.meaning, words.join(", "));
+            shared.push(Key { meaning, ..key });
         }
-        _ => meaning.to_owned(),
     }
+    shared
 }

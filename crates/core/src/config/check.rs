@@ -5,25 +5,14 @@ use std::collections::HashSet;
 use banquet_sdk::names::is_harmful;
 use banquet_sdk::{Origin, Section};
 
-use super::legacy::{CHEF_DATA, CHEF_PATHS};
+use super::file_keys::{CHEF_DATA, CHEF_PATHS, MULTISUITE, PLATFORM, SECTIONS, SUITE, TOP};
+use super::key::Key;
 use super::node::{Map, Node, named_map};
 use super::problem::{Problem, Problems};
 use super::source::{Sources, Span};
 
 /// Sections that name a plugin.
 const PLUGINS: [&str; 4] = ["driver", "provisioner", "verifier", "transport"];
-
-/// Keys that stand at the top, on a platform and on a suite.
-const ANYWHERE: [&str; 8] = [
-    "driver",
-    "driver_config",
-    "driver_plugin",
-    "provisioner",
-    "verifier",
-    "transport",
-    "busser",
-    "lifecycle",
-];
 
 /// Which keys a level knows.
 #[derive(Clone, Copy)]
@@ -47,43 +36,16 @@ impl Keys {
 
     /// The names of the keys.
     pub fn known(self) -> Vec<&'static str> {
-        let own: &[&str] = match self {
-            Self::Top => &[
-                "platforms",
-                "suites",
-                "multisuites",
-                "supersuites",
-                "kitchen",
-                "report",
-                "secrets",
-                "reuse",
-                "snapshots",
-                "faults",
-            ],
-            Self::Platform => &["name", "os_type", "shell_type"],
-            Self::Suite => &[
-                "name", "includes", "excludes", "roles", "start", "ready", "process", "collect",
-                "mutate",
-            ],
-            Self::Multisuite => {
-                return vec![
-                    "name",
-                    "includes",
-                    "excludes",
-                    "steps",
-                    "create",
-                    "roles",
-                    "accept_warnings",
-                ];
-            }
-        };
-        let mut known = [own, &ANYWHERE].concat();
+        self.declared().iter().map(|key| key.name).collect()
+    }
+
+    pub(crate) fn declared(self) -> Vec<Key> {
         match self {
-            Self::Platform => known.extend(CHEF_DATA),
-            Self::Suite => known.extend(CHEF_DATA.iter().chain(&CHEF_PATHS)),
-            _ => {}
+            Self::Top => [TOP, SECTIONS].concat(),
+            Self::Platform => [PLATFORM, SECTIONS, CHEF_DATA].concat(),
+            Self::Suite => [SUITE, SECTIONS, CHEF_DATA, CHEF_PATHS].concat(),
+            Self::Multisuite => MULTISUITE.to_vec(),
         }
-        known
     }
 }
 

@@ -1,23 +1,18 @@
 //! Old forms of keys moved to where they belong today, step by step as Test Kitchen does
 //! (data_munger.rb, LegacyConfigNormalizer).
 
+use super::file_keys;
+use super::key::key_names;
 use super::merge::merged;
 use super::node::{Entry, Map, Node, Value, named_map};
 use super::problem::Problem;
 use super::source::Sources;
 
 /// Keys of a suite that are settings of its provisioner.
-pub const CHEF_PATHS: [&str; 6] = [
-    "data_path",
-    "data_bags_path",
-    "encrypted_data_bag_secret_key_path",
-    "environments_path",
-    "nodes_path",
-    "roles_path",
-];
+const CHEF_PATHS: [&str; file_keys::CHEF_PATHS.len()] = key_names(file_keys::CHEF_PATHS);
 
 /// Keys of a suite or platform that are settings of its provisioner.
-pub const CHEF_DATA: [&str; 4] = ["attributes", "run_list", "named_run_list", "policy_group"];
+const CHEF_DATA: [&str; file_keys::CHEF_DATA.len()] = key_names(file_keys::CHEF_DATA);
 
 type Done = Result<(), Problem>;
 

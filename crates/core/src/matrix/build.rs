@@ -11,6 +11,7 @@ use super::levels::{Item, Levels, items};
 use super::names::{filter, joined, name_span};
 use super::plugins::Plugins;
 use super::{clusters, inheritance, limits, misread, size, steps};
+use crate::config::file_keys::PROGRAM;
 use crate::config::{self, Config, Error, Node, Problem, Problems, Sources};
 
 impl Matrix {
@@ -44,7 +45,8 @@ impl Matrix {
         matrix.keeping = Keeping::of(config, &mut problems);
         if let Some(section) = config.tree.get("kitchen").and_then(|it| it.node.as_map()) {
             matrix.gate =
-                super::fields::Fields::new(section, &config.sources, &mut problems).flag("gate");
+                super::fields::Fields::new(section, PROGRAM, &config.sources, &mut problems)
+                    .flag("gate");
         }
         matrix.conflicts = conflicts(&matrix, &suites, &platforms, &config.sources);
         clusters::add(

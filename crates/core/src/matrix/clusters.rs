@@ -15,6 +15,8 @@ use super::plugins::Plugins;
 use super::step::StepNode;
 use super::step::{Action, Step};
 use super::steps::{Cast, Parsed, Reader, Suites};
+use crate::config::file_keys::{CREATE, MULTISUITE};
+use crate::config::key::key_names;
 use crate::config::{
     self, Config, Entry, Keys, Map, Node, Problem, Problems, Severity, Sources, Span, keys_of,
     named_item, section,
@@ -220,7 +222,12 @@ fn read<'a>(node: &'a Node, reader: &mut Reader<'_>) -> Option<Multisuite<'a>> {
     let name = node.get("name")?.as_str()?;
     keys_of(map, Keys::Multisuite, reader.sources, reader.problems);
     created(map, reader.sources, reader.problems);
-    read_accepted_codes(&mut Fields::new(map, reader.sources, reader.problems));
+    read_accepted_codes(&mut Fields::new(
+        map,
+        MULTISUITE,
+        reader.sources,
+        reader.problems,
+    ));
     let filter = filter(node, reader.sources, reader.problems)?;
     let strange = reader.strangers(node);
     let steps = node.get("steps").and_then(Node::as_list);
@@ -253,7 +260,7 @@ fn read<'a>(node: &'a Node, reader: &mut Reader<'_>) -> Option<Multisuite<'a>> {
 
 /// Keys of `create:` that nothing reads are errors, as those of the multisuite are.
 fn created(map: &Map, sources: &Sources, problems: &mut Problems) {
-    const KNOWN: [&str; 2] = ["retries", "recover"];
+    const KNOWN: [&str; CREATE.len()] = key_names(CREATE);
     let create = map.get("create").and_then(|entry| entry.node.as_map());
     for (key, entry) in create.into_iter().flatten() {
         if !KNOWN.contains(&key.as_str()) {

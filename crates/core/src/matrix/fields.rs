@@ -7,7 +7,8 @@ use banquet_sdk::wording::commands;
 use serde_json::Value as Json;
 
 use super::misread::{self, Quantity};
-use super::step::TimeLimit;
+use super::time_limit::TimeLimit;
+use crate::config::key::Key;
 use crate::config::{Entry, Map, Node, Problem, Problems, Sources, Value};
 
 type Parser<T> = fn(&str) -> Result<T, ParseError>;
@@ -15,6 +16,8 @@ type Parser<T> = fn(&str) -> Result<T, ParseError>;
 /// The keys of one map. A value of the wrong kind is reported, and then counts as not given.
 pub struct Fields<'a, 'p> {
     map: &'a Map,
+    /// The keys that may be read.
+    declared: Vec<&'static [Key]>,
     /// In the order in which they were asked for, each once.
     taken: Vec<&'static str>,
     sources: &'p Sources,
@@ -22,21 +25,52 @@ pub struct Fields<'a, 'p> {
 }
 
 impl<'a, 'p> Fields<'a, 'p> {
-    /// All keys of `map`.
-    pub fn new(map: &'a Map, sources: &'p Sources, problems: &'p mut Problems) -> Self {
+    /// All keys of `map`, of which `keys` may be read.
+    pub fn new(
+        map: &'a Map,
+        keys: &'static [Key],
+        sources: &'p Sources,
+        problems: &'p mut Problems,
+    ) -> Self {
         Self {
             map,
+            declared: vec![keys],
             taken: Vec::new(),
             sources,
             problems,
         }
     }
 
-    /// The value of `key`.
-    pub fn take(&mut self, key: &'static str) -> Option<&'a Node> {
+    /// Allows reading `keys` too.
+    pub fn declare(&mut self, keys: &'static [Key]) {
+        self.declared.push(keys);
+    }
+
+    fn declaration(&self, name: &str) -> Option<&'static Key> {
+        self.declared
+            .iter()
+            .copied()
+            .flatten()
+            .find(|key| key.name == name)
+    }
+
+    /// The keys that are declared for the map at `key`.
+    pub fn inner_keys(&self, key: &str) -> &'static [Key] {
+        self.declaration(key)
+            .map_or(&[], |it| it.value.inner_keys())
+    }
+
+    /// Marks a key that the caller has already read from the map.
+    pub fn skip(&mut self, key: &'static str) {
         if !self.taken.contains(&key) {
             self.taken.push(key);
         }
+    }
+
+    /// The value of `key`. In tests it panics if the key is not declared, whether or not it is given.
+    pub fn take(&mut self, key: &'static str) -> Option<&'a Node> {
+        debug_assert!(self.declaration(key).is_some(), "`{key}` is not declared");
+        self.skip(key);
         self.map.get(key).map(|entry| &entry.node)
     }
 
@@ -175,8 +209,8 @@ impl<'a, 'p> Fields<'a, 'p> {
     }
 
     /// The keys of another map, whose problems go to the same place.
-    pub fn other(&mut self, map: &'a Map) -> Fields<'a, '_> {
-        Fields::new(map, self.sources, self.problems)
+    pub fn other(&mut self, map: &'a Map, keys: &'static [Key]) -> Fields<'a, '_> {
+        Fields::new(map, keys, self.sources, self.problems)
     }
 
     /// A regular expression, as text.
@@ -227,7 +261,7 @@ impl<'a, 'p> Fields<'a, 'p> {
     pub fn inner(&mut self, key: &'static str) -> Option<Fields<'a, '_>> {
         let node = self.take(key)?;
         match node.as_map() {
-            Some(map) => Some(Fields::new(map, self.sources, self.problems)),
+            Some(map) => Some(self.other(map, self.inner_keys(key))),
             None => self.wrong(key, node, "a map"),
         }
     }
@@ -279,6 +313,19 @@ impl<'a, 'p> Fields<'a, 'p> {
         };
         self.problems.push(problem.at(self.sources, span, label));
         None
+    }
+}
+
+/// Why a step is incomplete, and what to write.
+pub struct Incomplete {
+    pub message: String,
+    pub help: String,
+}
+
+pub fn incomplete(message: impl Into<String>, help: impl Into<String>) -> Incomplete {
+    Incomplete {
+        message: message.into(),
+        help: help.into(),
     }
 }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::fields::Fields;
+use crate::config::file_keys::TOP;
 use crate::config::{Config, Problems};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
@@ -37,7 +38,7 @@ impl Default for Keeping {
 impl Keeping {
     pub(super) fn of(config: &Config, problems: &mut Problems) -> Self {
         let (mut top, mut all) = (
-            Fields::new(&config.tree, &config.sources, problems),
+            Fields::new(&config.tree, TOP, &config.sources, problems),
             Self::default(),
         );
         if top.take("reuse").is_none_or(|it| it.as_map().is_none()) {

@@ -2,6 +2,7 @@
 //! Pure data; called by the plan and the command line, calls the configuration only.
 
 mod acceptance;
+mod action;
 mod build;
 mod by_suite;
 mod cluster;
@@ -26,6 +27,7 @@ mod overrides;
 pub mod pattern;
 mod plugins;
 mod salvage;
+pub mod schema;
 mod select;
 mod settings;
 mod size;
@@ -33,11 +35,13 @@ mod step;
 mod steps;
 #[cfg(test)]
 pub(crate) mod tests;
+mod time_limit;
 #[cfg(test)]
 mod values_tests;
 mod weak_pass;
 mod workload;
 
+pub(crate) use action::definition::Runner;
 pub use by_suite::BySuite;
 pub use cluster::{Cluster, Matrix};
 pub use fault::{Chaos, Choice, Fault, Inside, OwnFault, Packets, Share};

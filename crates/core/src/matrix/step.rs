@@ -1,16 +1,15 @@
 //! The steps of a multisuite, as written.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Origin, Section};
 
-use super::fault::{Chaos, Choice, Fault};
-use super::heartbeat::Heartbeat;
+pub use super::action::{Action, Condition, Expect};
+use super::fault::Choice;
 use super::kind::Kind;
+pub use super::time_limit::TimeLimit;
 use super::weak_pass::WarningCode;
-use super::workload::Workload;
 
 /// A step or a block of steps.
 #[derive(Clone, Debug)]
@@ -238,27 +237,6 @@ pub struct Repeat {
     pub until_failure: bool,
 }
 
-/// A limit of time, and where it is set.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TimeLimit {
-    pub length: Duration,
-    /// For people: the key and its place (`timeout`, kitchen.yml:9:14).
-    pub from: Arc<str>,
-    /// Whether it is that of all steps, `kitchen: {step_timeout: …}`.
-    pub common: bool,
-}
-
-impl TimeLimit {
-    /// A limit that `from` sets for one thing.
-    pub fn new(length: Duration, from: impl Into<Arc<str>>) -> Self {
-        Self {
-            length,
-            from: from.into(),
-            common: false,
-        }
-    }
-}
-
 /// What every step can have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StepOptions {
@@ -333,103 +311,6 @@ pub struct FailureReason {
     pub contains: Option<String>,
     /// A regular expression.
     pub matches: Option<String>,
-}
-
-/// What a step does.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Action {
-    /// Makes the member now.
-    Create,
-    /// Runs its provisioner.
-    Converge,
-    /// Prepares it for its verifier.
-    Setup,
-    /// Runs its verifier.
-    Verify,
-    Destroy,
-    /// Runs a command on the member.
-    Exec {
-        /// The command line; may hold expressions.
-        command: String,
-        /// Variables of the command; values may hold expressions.
-        environment: BTreeMap<String, String>,
-        /// What must come of it.
-        expect: Expect,
-    },
-    /// Runs a command on the workstation.
-    Run {
-        /// The command line; may hold expressions.
-        command: String,
-        /// Working directory, relative to the project.
-        cwd: Option<String>,
-        /// Variables; values may hold expressions.
-        environment: BTreeMap<String, String>,
-    },
-    /// Polls until a condition holds.
-    Wait {
-        condition: Condition,
-        /// Pause between two looks.
-        interval: Duration,
-    },
-    /// Lets time pass.
-    Sleep(Duration),
-    /// Breaks something, or switches a member.
-    Fault {
-        fault: Fault,
-        /// For so long, after which it is undone; none: until it is healed.
-        lasts: Option<Duration>,
-    },
-    /// Undoes all faults but those of power: those of the members that it names, else all.
-    Heal,
-    /// Saves all disks of the cluster under this name.
-    Snapshot(String),
-    /// Brings the cluster back to the snapshot of this name.
-    Restore(String),
-    /// Sets faults by chance.
-    Chaos(Chaos),
-    /// Asks over and over while other steps run.
-    Heartbeat(Heartbeat),
-    /// Runs a client, and checks its history.
-    Workload(Workload),
-    /// Copies these paths of the member to the files of the run.
-    Fetch(Vec<String>),
-}
-
-/// What must come of a command.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Expect {
-    /// The exit code with which the command must end.
-    pub exit_code: i32,
-    /// Standard output contains this; may hold expressions.
-    pub contains: Option<String>,
-    /// Standard output matches this regular expression.
-    pub matches: Option<String>,
-}
-
-/// What `wait` waits for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Condition {
-    /// The member accepts connections on this port.
-    Port(u16),
-    /// A GET answers with a status below 400, or with `status` and `body` where given.
-    Http {
-        /// URL, or a path of the member (`/health`, `:8080/health`); may hold expressions.
-        url: String,
-        /// The status asked for.
-        status: Option<u16>,
-        /// The body matches this regular expression.
-        body: Option<String>,
-    },
-    /// This command exits with 0 on the member; may hold expressions.
-    Command(String),
-    /// This file exists on the member; may hold expressions.
-    File(String),
-    /// A line of this file on the member matches.
-    Log {
-        /// Path on the member; may hold expressions.
-        file: String,
-        matches: String,
-    },
 }
 
 /// Calls `see` with every single step of `node`, in order.

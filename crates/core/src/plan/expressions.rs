@@ -242,17 +242,6 @@ pub(crate) fn texts(action: &Action) -> Vec<&str> {
                 .chain(body.as_deref())
                 .collect(),
         },
-        Action::Create
-        | Action::Converge
-        | Action::Setup
-        | Action::Verify
-        | Action::Destroy
-        | Action::Snapshot(_)
-        | Action::Restore(_)
-        | Action::Sleep(_)
-        | Action::Fault { .. }
-        | Action::Fetch(_)
-        | Action::Heal
-        | Action::Chaos(_) => Vec::new(),
+        other => other.expression_texts(),
     }
 }

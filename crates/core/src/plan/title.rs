@@ -96,14 +96,13 @@ pub(super) fn described(step: &Step, most: usize) -> String {
         } => brief(command, most),
         Action::Wait { condition, .. } => self::condition(condition),
         Action::Workload(workload) => brief(&workload.command, most),
-        Action::Fetch(paths) => brief(&paths.join(" "), most),
         Action::Verify if most == CASE => step.options.tests_dir.clone().unwrap_or_default(),
         Action::Heartbeat(beat) if most == CASE => match &beat.probe {
             Probe::Http { url, .. } => url.clone(),
             Probe::Tcp(target) => target.clone(),
             Probe::Exec(command) => brief(command, most),
         },
-        _ => String::new(),
+        other => brief(&other.title_detail(), most),
     };
     if asked.is_empty() {
         step.text.clone()

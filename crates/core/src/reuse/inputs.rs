@@ -212,13 +212,11 @@ impl<'a> Reader<'a> {
 
     fn step(&mut self, step: &Step) {
         let root = &self.store.project.root;
+        if let Some(reason) = step.action.kind().form().never_reused {
+            self.refuse(reason);
+        }
         match &step.action {
-            Action::Snapshot(_) | Action::Restore(_) => self.refuse("it uses a snapshot"),
-            Action::Fetch(_) => self.refuse("each run has its own files"),
-            Action::Workload(workload) => {
-                self.refuse("each run has its own history");
-                self.mentioned(&json!(workload.command), root);
-            }
+            Action::Workload(workload) => self.mentioned(&json!(workload.command), root),
             Action::Run {
                 command,
                 cwd,

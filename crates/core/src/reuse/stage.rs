@@ -24,15 +24,8 @@ impl Stage {
     /// Whether machines still count as what they were, after it has `passed` or failed. Tests are
     /// trusted to leave nothing behind, unless they have `reuse: false`.
     pub fn only_looks(&self, passed: bool) -> bool {
-        let looks = |step: &Step| match step.action {
-            Action::Setup
-            | Action::Verify
-            | Action::Wait { .. }
-            | Action::Sleep(_)
-            | Action::Fetch(_)
-            | Action::Heartbeat(_)
-            | Action::Snapshot(_) => true,
-            _ => step.options.idempotent && passed,
+        let looks = |step: &Step| {
+            step.action.kind().form().is_read_only || (step.options.idempotent && passed)
         };
         self.node.as_ref().is_some_and(|node| {
             let may_fail = node

@@ -1,19 +1,13 @@
 //! The schema of kitchen.yml: its own keys, and those of every plugin of this build.
 
-use banquet_core::matrix::Kind;
+use banquet_core::matrix::{self, Kind};
 use banquet_core::registry::Registry;
+use schemars::Schema;
 use schemars::transform::{RecursiveTransform, Transform};
-use schemars::{Schema, schema_for};
 use serde_json::{Map, Value, json};
 
-use super::settings::Kitchen;
-
-const KINDS: [Kind; 4] = [
-    Kind::Driver,
-    Kind::Transport,
-    Kind::Provisioner,
-    Kind::Verifier,
-];
+const DESCRIPTION: &str = "A project of clusters and machines to test. <https://kitchen.ci> describes \
+    the keys that are Test Kitchen's; multisuites are Banquet's.";
 
 const QUOTED_NUMBER: &str = r"[-+]?[0-9.][0-9.,_]*([eE][-+]?[0-9]+)?";
 const QUOTED_BOOLEAN: &str =
@@ -46,14 +40,15 @@ fn allow_quotes(schema: &mut Schema) {
 }
 
 /// The whole schema.
-pub fn schema(registry: &Registry) -> Schema {
-    let mut schema = schema_for!(Kitchen);
+fn schema(registry: &Registry) -> Schema {
+    let mut schema = Schema::from(matrix::schema::of_file());
     schema.insert("title".into(), "kitchen.yml".into());
+    schema.insert("description".into(), DESCRIPTION.into());
     let mut definitions = match schema.remove("$defs") {
         Some(Value::Object(definitions)) => definitions,
         _ => Map::new(),
     };
-    for kind in KINDS {
+    for kind in Kind::ALL {
         let names = registry.names(kind);
         definitions.insert(kind.key().into(), section(kind, &names));
         for name in &names {

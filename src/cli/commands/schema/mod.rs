@@ -1,8 +1,6 @@
 //! `kitchen schema`: what files may hold, as JSON Schema.
 
 mod config;
-mod settings;
-mod step;
 #[cfg(test)]
 mod tests;
 
@@ -53,11 +51,6 @@ pub fn schema(print: &Print) -> Result<Exit, CliError> {
 /// A schema as text.
 pub fn text(what: What) -> String {
     format!("{:#}\n", of(what).to_value())
-}
-
-/// The schema of kitchen.yml, with the types that the reference shows.
-pub fn config_schema() -> serde_json::Value {
-    config::schema(&crate::registry::builtin()).to_value()
 }
 
 fn of(what: What) -> Schema {

@@ -55,10 +55,10 @@ impl Reader<'_> {
         kind: Kind,
     ) -> Option<Parsed> {
         let filter = filter(node, self.sources, self.problems)?;
-        let mut fields = Fields::new(map, self.sources, self.problems);
+        let mut fields = Fields::new(map, &[], self.sources, self.problems);
         let options = options(&mut fields);
         for key in keys.iter().copied() {
-            fields.take(key);
+            fields.skip(key);
         }
         fields.finish("a block");
         let options = match options {

@@ -1,11 +1,60 @@
-//! `exec`, `run` and `fetch`.
+//! `exec` and `run`.
 
 use std::collections::BTreeMap;
 
-use super::super::fields::Fields;
+use super::super::fields::{Fields, Incomplete, incomplete};
 use super::super::step::{Action, Expect};
-use super::options::{Incomplete, incomplete};
 use crate::config::Value;
+use crate::config::key::{Key, key, keys};
+use crate::matrix::action::form::{Effect, Form, TRANSPORT};
+use crate::matrix::kind::Kind;
+
+const ENVIRONMENT: Key = key! {
+    /// Variables of the command.
+    environment: Map(&SCALAR)
+};
+
+pub(super) const EXEC: Form = Form {
+    meaning: "Runs a command on the member. Every other key is a setting of the \
+              transport for this step.",
+    declared_keys: keys! {
+        /// The command, for a shell of the member.
+        command: Text;
+        ENVIRONMENT;
+        /// The expected result. A number is an exit code.
+        expect: Either(&[Integer, Object(keys! {
+            /// The exit code.
+            exit_code: Integer, default "0";
+            /// Text in the standard output.
+            contains: TEXT_OR_NUMBER;
+            /// A regular expression that matches the standard output.
+            matches: Text;
+        })]), default "0";
+        TRANSPORT;
+    },
+    example: "- step: exec web1\n  command: uptime\n  expect: {exit_code: 0, matches: 'load average: \\d'}",
+    needs: Some("command: COMMAND"),
+    plugins: &[Kind::Transport],
+    effect: Effect::Checks,
+    group: "exec",
+    ..Form::new("exec MEMBERS")
+};
+
+pub(super) const RUN: Form = Form {
+    meaning: "Runs a command on the workstation, which reaches the members. It must exit with 0.",
+    declared_keys: keys! {
+        /// The command, for a shell.
+        command: Text;
+        /// Directory of the command, relative to the project.
+        cwd: Text, default "the project";
+        ENVIRONMENT;
+    },
+    example: "- step: run\n  command: curl --fail http://{{peers.web1.address}}:8080/",
+    needs: Some("command: COMMAND"),
+    effect: Effect::Checks,
+    group: "exec",
+    ..Form::new("run")
+};
 
 pub(super) fn exec(_: &str, fields: &mut Fields<'_, '_>) -> Result<Action, Incomplete> {
     Ok(Action::Exec {
@@ -27,16 +76,6 @@ pub(super) fn run(rest: &str, fields: &mut Fields<'_, '_>) -> Result<Action, Inc
         command: command("run", fields)?,
         cwd: fields.text("cwd"),
         environment: environment(fields),
-    })
-}
-
-pub(super) fn fetch(_: &str, fields: &mut Fields<'_, '_>) -> Result<Action, Incomplete> {
-    let paths = fields.texts("path").filter(|it| !it.is_empty());
-    paths.map(Action::Fetch).ok_or_else(|| {
-        incomplete(
-            "`fetch` without a `path`",
-            "write `path: /var/log` below it",
-        )
     })
 }
 

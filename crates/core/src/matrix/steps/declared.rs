@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::Reader;
 use super::actions::Form;
+use crate::config::file_keys::{MULTISUITE, TOP};
 use crate::config::{Config, Map, Node, Problem, Problems};
 use crate::matrix::fault::OwnFault;
 use crate::matrix::fields::Fields;
@@ -24,7 +25,7 @@ fn entries<T>(
     let mut found = BTreeMap::new();
     for (name, entry) in all.into_iter().flatten() {
         let one = entry.node.as_map().and_then(|map| {
-            let mut keys = outer.other(map);
+            let mut keys = outer.other(map, outer.inner_keys(key));
             let one = read(name, &mut keys);
             keys.finish(&format!("`{name}`"));
             one
@@ -50,7 +51,7 @@ impl Reader<'_> {
                 );
             }
         }
-        let mut top = Fields::new(&config.tree, &config.sources, problems);
+        let mut top = Fields::new(&config.tree, TOP, &config.sources, problems);
         entries(
             &mut top,
             "faults",
@@ -90,7 +91,7 @@ impl Reader<'_> {
                 );
             }
         }
-        let mut fields = Fields::new(multisuite, self.sources, self.problems);
+        let mut fields = Fields::new(multisuite, MULTISUITE, self.sources, self.problems);
         self.roles = entries(&mut fields, "roles", "`{command: COMMAND}`", |_, keys| {
             keys.command("command")
         });

@@ -6,8 +6,8 @@ use banquet_sdk::Power;
 use banquet_sdk::values::{parse_duration, parse_percentage, parse_rate, parse_signal};
 
 use super::super::fault::{Chaos, Fault, Inside, Packets};
-use super::super::fields::Fields;
-use super::options::{Incomplete, incomplete};
+use super::super::fields::{Fields, Incomplete, incomplete};
+use super::fault_forms::CHAOS_FAULT_KEYS;
 
 /// Longest schedule of `chaos`. A week with one fault a second fits.
 const MAX_CHAOS_FAULTS: u128 = 1_000_000;
@@ -212,7 +212,7 @@ fn faults(fields: &mut Fields<'_, '_>, read: ReadFault<'_>) -> Result<Vec<Fault>
     let mut faults = Vec::new();
     for item in list {
         if let Some(map) = item.as_map() {
-            let mut keys = fields.other(map);
+            let mut keys = fields.other(map, CHAOS_FAULT_KEYS);
             faults.push(one(&keys.text("fault").unwrap_or_default(), &mut keys)?);
             keys.finish("a fault of `chaos`");
         } else {

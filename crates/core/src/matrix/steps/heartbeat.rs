@@ -2,13 +2,63 @@
 
 use std::time::Duration;
 
-use super::super::fields::Fields;
+use super::super::fields::{Fields, Incomplete, incomplete};
 use super::super::heartbeat::{Heartbeat, Probe};
-use super::options::{Incomplete, incomplete};
+use super::wait::{HTTP_BODY, HTTP_STATUS};
+use crate::config::key::{Key, key_names, keys};
+use crate::matrix::action::form::{Effect, Form};
+use crate::matrix::kind::Kind;
+
+pub(super) const HEARTBEAT: Form = Form {
+    meaning: "Sends requests at fixed moments, and counts the lost ones. In `during`, it \
+              ends with the steps; elsewhere it needs a `count` or a `timeout`.",
+    example: "- heartbeat: {tcp: \"{{peers.db.address}}:5432\", every: 100ms, count: 50, max_outage: 1s}",
+    plugins: &[Kind::Transport],
+    effect: Effect::Checks,
+    group: "heartbeat",
+    block_keys: keys! {
+        /// Sends requests at fixed moments, and counts the lost ones.
+        heartbeat: Named("Heartbeat", &Object(KEYS));
+    },
+    is_read_only: true,
+    ..Form::new("heartbeat: {…}")
+};
+
+const KEYS: &[Key] = keys! {
+    /// A URL that must answer.
+    http: Either(&[Text, Object(keys! {
+        /// The URL that is requested.
+        url: Text, required;
+        /// The method.
+        method: Text, default "GET";
+        HTTP_STATUS; HTTP_BODY;
+    })]);
+    /// `HOST:PORT` that must accept connections.
+    tcp: Text;
+    /// A command that must exit with 0.
+    exec: Text;
+    /// The suite that sends the requests.
+    from: Text, default "the workstation";
+    /// Time between two requests.
+    every: DURATION, default "1s";
+    /// Number of requests.
+    count: Count, default "until the steps have ended";
+    /// A request without an answer after this time is lost.
+    timeout: DURATION, default "2s";
+    /// Number of requests that can wait for an answer at the same time. Further requests start
+    /// later, and their latency grows.
+    concurrency: U16, default "1000";
+    /// Number of requests that can be lost.
+    allow_failures: Count, default "0; with `max_outage` alone any number";
+    /// Longest time from a lost request to the next one with an answer.
+    max_outage: DURATION, default "any";
+    /// 99 of 100 answers must arrive within this time.
+    max_latency: DURATION, default "any";
+};
 
 /// An answer that takes longer is lost, unless the heartbeat says otherwise.
 const TIMEOUT: Duration = Duration::from_secs(2);
-const PROBES: [&str; 3] = ["http", "tcp", "exec"];
+const PROBES: [&str; 3] = key_names(KEYS);
 
 /// The settings of a heartbeat.
 pub(super) fn heartbeat(fields: &mut Fields<'_, '_>) -> Result<Heartbeat, Incomplete> {

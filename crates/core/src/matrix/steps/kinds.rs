@@ -5,7 +5,7 @@ use banquet_sdk::Power;
 use super::actions::{ACTIONS, ActionKind, Effect, Form};
 use crate::matrix::fault::{Fault, Inside, Packets};
 use crate::matrix::kind::Kind;
-use crate::matrix::step::{Action, Shape, Step, StepNode};
+use crate::matrix::step::{Shape, Step, StepNode};
 
 impl ActionKind {
     pub fn form(self) -> &'static Form {
@@ -32,37 +32,12 @@ impl Form {
 
     /// Whether it is written as a line, `ACTION SUITE`.
     pub fn is_line(&self) -> bool {
-        self.line.is_some()
+        self.line().is_some()
     }
 
     /// Whether it is the key of a map.
     pub fn is_key(&self) -> bool {
-        self.line.is_none() && !self.usage.is_empty()
-    }
-}
-
-impl Action {
-    /// Which of all actions it is.
-    pub fn kind(&self) -> ActionKind {
-        match self {
-            Self::Create => ActionKind::Create,
-            Self::Converge => ActionKind::Converge,
-            Self::Setup => ActionKind::Setup,
-            Self::Verify => ActionKind::Verify,
-            Self::Destroy => ActionKind::Destroy,
-            Self::Exec { .. } => ActionKind::Exec,
-            Self::Run { .. } => ActionKind::Run,
-            Self::Wait { .. } => ActionKind::Wait,
-            Self::Sleep(_) => ActionKind::Sleep,
-            Self::Fault { fault, .. } => fault.kind(),
-            Self::Snapshot(_) => ActionKind::Snapshot,
-            Self::Restore(_) => ActionKind::Restore,
-            Self::Workload(_) => ActionKind::Workload,
-            Self::Fetch(_) => ActionKind::Fetch,
-            Self::Heal => ActionKind::Heal,
-            Self::Chaos(_) => ActionKind::Chaos,
-            Self::Heartbeat(_) => ActionKind::Heartbeat,
-        }
+        self.line().is_none() && !self.usage.is_empty()
     }
 }
 

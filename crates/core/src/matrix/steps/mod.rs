@@ -4,14 +4,16 @@
 
 pub mod actions;
 mod block;
+mod block_forms;
 mod cast;
 mod command;
 mod declared;
 mod fault;
-mod form;
+mod fault_forms;
 mod group;
 mod heartbeat;
 mod kinds;
+mod lifecycle;
 mod members;
 mod names;
 mod options;
@@ -29,13 +31,14 @@ use std::sync::Arc;
 
 use super::Instance;
 use super::fault::OwnFault;
+use super::fields::Incomplete;
 use super::names::{Filter, strangers};
 use super::plugins::Plugins;
 use super::step::TimeLimit;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span, nearest};
 
 pub use cast::Cast;
-use options::Incomplete;
+pub(super) use options::{OPTION_KEYS, STEP_KEY};
 pub use options::{OPTIONS, VERDICT_OPTIONS};
 pub use parsed::Parsed;
 pub use service::service;

@@ -1,32 +1,70 @@
 //! What every step and block may have.
 
-use super::super::fields::Fields;
+use super::super::fields::{Fields, Incomplete, incomplete};
 use super::super::step::{Repeat, StepOptions};
+use crate::config::key::{Key, key, key_names, keys};
 use crate::matrix::acceptance::read_accepted_codes;
 use crate::matrix::step::FailureReason;
 
+/// The key of a map that is a single step.
+pub(crate) const STEP_KEY: Key = key! {
+    /// The step as a line: an action and what it concerns (`converge web`, `run`, `sleep 5s`). Keys
+    /// beside it that are not listed are settings of the plugin that the action uses.
+    step: Text
+};
+
+/// Options of every step and block. Add new ones at the end.
+pub(crate) const OPTION_KEYS: &[Key] = keys! {
+    /// A label for reports, `--from` and `--until`. A verify step uses the test directory with this
+    /// name, if it has tests.
+    name: Text;
+    /// Time limit for one attempt.
+    timeout: DURATION, default "`step_timeout` of `kitchen`, otherwise none; wait: 60s";
+    /// Number of further attempts after a failure. A step that passes on a later attempt is flaky.
+    retries: Count, default "0";
+    /// Pause before each further attempt.
+    retry_wait: DURATION, default "0";
+    /// Number of rounds. Every round must pass.
+    repeat: Count, default "1";
+    /// Stops at the first round that fails. It needs `repeat` or `timeout`, and passes if no round
+    /// fails.
+    until: Word("failure");
+    /// A failure is only a warning.
+    allow_failure: Flag, default "false";
+    /// The step must fail. A map gives the reason.
+    expect_failure: Either(&[Flag, Object(keys! {
+        /// The exit code of its command.
+        exit_code: Integer;
+        /// Text in its standard output or standard error.
+        contains: TEXT_OR_NUMBER;
+        /// A regular expression that matches its standard output or standard error.
+        matches: Text;
+    })]), default "false";
+    /// With `--reuse`, a later run can go on after this step.
+    checkpoint: Flag, default "false";
+    /// `false`: with `--reuse`, this step and all after it still run.
+    reuse: Flag, default "true";
+    /// More files and directories on which the step depends, for `--reuse` and `kitchen watch`.
+    reads: NAMES;
+    /// Platforms that run it.
+    includes: NAMES, default "all";
+    /// Platforms that do not run it.
+    excludes: NAMES, default "none";
+    /// Codes of the warnings about weak passes that are not reported for this step.
+    accept_warnings: NAMES;
+    /// `false`: `kitchen test --mutate` never leaves out this step.
+    mutate: Flag, default "true";
+};
+
 /// Options of every step and block.
-pub const OPTIONS: [&str; 13] = [
-    "name",
-    "timeout",
-    "retries",
-    "retry_wait",
-    "repeat",
-    "until",
-    "allow_failure",
-    "expect_failure",
-    "checkpoint",
-    "reuse",
-    "reads",
-    "includes",
-    "excludes",
-];
+pub const OPTIONS: [&str; 13] = key_names(OPTION_KEYS);
 
 /// Further options. They are apart because the length of [`OPTIONS`] is a part of its public type.
-pub const VERDICT_OPTIONS: [&str; 2] = ["accept_warnings", "mutate"];
+pub const VERDICT_OPTIONS: [&str; 2] = key_names(OPTION_KEYS.split_at(OPTIONS.len()).1);
 
 /// Takes the options out of `fields`.
 pub(super) fn options(fields: &mut Fields<'_, '_>) -> Result<StepOptions, Incomplete> {
+    fields.declare(OPTION_KEYS);
     fields.take("includes");
     fields.take("excludes");
     let limit = fields.limit("timeout");
@@ -147,18 +185,5 @@ fn repeat(
             until_failure: false,
         })),
         (None, None) => Ok(None),
-    }
-}
-
-/// Why a step is incomplete, and what to write.
-pub(super) struct Incomplete {
-    pub message: String,
-    pub help: String,
-}
-
-pub(super) fn incomplete(message: impl Into<String>, help: impl Into<String>) -> Incomplete {
-    Incomplete {
-        message: message.into(),
-        help: help.into(),
     }
 }

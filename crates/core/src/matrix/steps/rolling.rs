@@ -6,24 +6,17 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex};
 
 use super::Reader;
+use super::block_forms::ROLLING_KEYS;
 use super::names::{is_pattern, meant};
 use super::parsed::{Body, Kind, Parsed};
+use crate::config::key::key_names;
 use crate::config::{Map, Node, Span, Value};
 use crate::matrix::fields::Fields;
 use crate::matrix::names::Filter;
 use crate::matrix::step::{Rollout, StepOptions};
 
 /// Keys of `rolling` that are not those of its step.
-const OWN: [&str; 8] = [
-    "max_unavailable",
-    "wait",
-    "canary",
-    "min_in_service",
-    "before",
-    "after",
-    "on_failure",
-    "back",
-];
+const OWN: [&str; ROLLING_KEYS.len() - 3] = key_names(ROLLING_KEYS.split_at(3).1);
 
 impl Reader<'_> {
     /// A turn for each suite that `step` or `over` may mean.
@@ -87,7 +80,7 @@ impl Reader<'_> {
     }
 
     fn rollout(&mut self, inner: &Map, span: Span) -> Option<Rollout> {
-        let mut fields = Fields::new(inner, self.sources, self.problems);
+        let mut fields = Fields::new(inner, ROLLING_KEYS, self.sources, self.problems);
         let [max_unavailable, canary, min_in_service] =
             [("max_unavailable", 1), ("canary", 0), ("min_in_service", 0)]
                 .map(|(key, default)| fields.number(key).unwrap_or(default));

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use super::wait::wait;
+use super::options::OPTION_KEYS;
+use super::wait::{WAIT, wait};
+use crate::config::file_keys::SUITE;
 use crate::config::{Node, Problems, Sources};
 use crate::matrix::fields::Fields;
 use crate::matrix::instance::Service;
@@ -24,9 +26,11 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
         origin: node.get(key).and_then(|it| sources.origin(it.span)),
         ..Step::new(format!("`{key}` of {suite}"), action, suite)
     };
-    let mut fields = Fields::new(map, sources, problems);
+    let mut fields = Fields::new(map, SUITE, sources, problems);
     let mut limit = TimeLimit::new(READY_WITHIN, "the default of `timeout` in `ready`");
     if let Some((written, mut inner)) = node.get("ready").zip(fields.inner("ready")) {
+        inner.declare(WAIT.declared_keys);
+        inner.declare(OPTION_KEYS);
         limit = inner.limit("timeout").unwrap_or(limit);
         let action = wait(suite, &mut inner)
             .ok()

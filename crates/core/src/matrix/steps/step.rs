@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use super::super::Instance;
 use super::super::fault::Fault;
-use super::super::fields::Fields;
+use super::super::fields::{Fields, Incomplete, incomplete};
 use super::super::names::filter;
 use super::super::overrides::Keyed;
 use super::super::step::{Action, Step, StepOptions, TimeLimit};
 use super::actions::{ActionKind, Form, Line, words};
 use super::names::{is_pattern, plain, share};
-use super::options::{Incomplete, idempotent, incomplete, options};
+use super::options::{STEP_KEY, idempotent, options};
 use super::parsed::{Body, Parsed};
 use super::wait::CONDITIONS;
 use super::{Reader, fault, heartbeat, workload};
@@ -38,7 +38,7 @@ impl Reader<'_> {
         let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
         let rest = rest.trim();
         match Form::named(word) {
-            Some(form) if matches!(form.line, Some(Line::Suite(_))) && self.is_group(rest) => {
+            Some(form) if matches!(form.line(), Some(Line::Suite(_))) && self.is_group(rest) => {
                 self.group(form, rest, span, (node, map))
             }
             _ => self.single_step(word, rest, span, (node, map), further),
@@ -62,7 +62,7 @@ impl Reader<'_> {
             return self.no_action(word, text, span);
         };
         let (mut suite, mut groups) = (None, Vec::new());
-        match form.line {
+        match form.line() {
             Some(Line::Suite(_)) => suite = Some(self.suite(word, rest, span)?),
             Some(Line::Alone(_)) => {}
             _ => groups = self.groups(word, rest, span)?,
@@ -79,8 +79,13 @@ impl Reader<'_> {
                 keys.extend(map.clone());
                 keys
             });
-        let mut fields = Fields::new(ready.as_ref().unwrap_or(map), self.sources, self.problems);
-        fields.take("step");
+        let mut fields = Fields::new(
+            ready.as_ref().unwrap_or(map),
+            form.declared_keys,
+            self.sources,
+            self.problems,
+        );
+        fields.skip(STEP_KEY.name);
         let read = options(&mut fields).and_then(|mut options| {
             if form.keys.contains(&"idempotent") {
                 idempotent(&mut fields, &mut options)?;
@@ -89,7 +94,7 @@ impl Reader<'_> {
                 options.tests_dir = fields.text("tests_dir");
                 options.allow_empty = fields.flag("allow_empty");
             }
-            let action = match form.line {
+            let action = match form.line() {
                 Some(line) => line.read(rest, &mut fields)?,
                 None => Action::Fault {
                     fault: Fault::Own(self.faults[word].clone()),
@@ -146,12 +151,15 @@ impl Reader<'_> {
     /// `chaos: {…}` with options beside it.
     pub(super) fn chaos(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
         let own = self.faults;
-        let read = self.keyed("chaos", map, node, |inner, _| {
+        let read = self.keyed(ActionKind::Chaos, map, node, |inner, _| {
             let members = inner.words("members").unwrap_or_default();
             let fault = |word: &str, keys: &mut Fields<'_, '_>| match Form::named(word)
-                .and_then(|it| it.line)
+                .and_then(|it| Some((it.line()?, it.declared_keys)))
             {
-                Some(Line::Fault(read)) => Some(read(keys)),
+                Some((Line::Fault(read), declared)) => {
+                    keys.declare(declared);
+                    Some(read(keys))
+                }
                 _ => own.get(word).map(|it| Ok(Fault::Own(it.clone()))),
             };
             let action = Action::Chaos(fault::chaos(inner, &fault)?);
@@ -172,7 +180,7 @@ impl Reader<'_> {
     /// `heartbeat: {…}` with options beside it.
     pub(super) fn heartbeat(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
         let beside = self.beside;
-        let read = self.keyed("heartbeat", map, node, |inner, options| {
+        let read = self.keyed(ActionKind::Heartbeat, map, node, |inner, options| {
             let from = inner.text("from");
             let beat = heartbeat::heartbeat(inner)?;
             if beat.count.is_none() && !beside && options.timeout.is_none() {
@@ -198,7 +206,7 @@ impl Reader<'_> {
         {
             inner.insert("check".into(), check);
         }
-        let (step, span, _) = self.keyed("workload", &map, node, |inner, _| {
+        let (step, span, _) = self.keyed(ActionKind::Workload, &map, node, |inner, _| {
             Ok((
                 Action::Workload(workload::workload(inner)?),
                 inner.text("from"),
@@ -211,11 +219,11 @@ impl Reader<'_> {
         self.parsed(step, node, span)
     }
 
-    /// A step that is the key `word` of a map, with options beside it.
+    /// A step that is the key of a map, with options beside it.
     #[allow(clippy::type_complexity, reason = "named by its one use")]
     fn keyed(
         &mut self,
-        word: &'static str,
+        kind: ActionKind,
         map: &Map,
         node: &Node,
         read: impl FnOnce(
@@ -223,10 +231,11 @@ impl Reader<'_> {
             &StepOptions,
         ) -> Result<(Action, Option<String>, Vec<String>), Incomplete>,
     ) -> Option<(Step, Span, Vec<String>)> {
+        let word = kind.word();
         let span = map.get(word).map_or(node.span, |entry| entry.key);
         let (beside, common) = (self.beside, self.limit);
         let before = self.problems.list.len();
-        let mut fields = Fields::new(map, self.sources, self.problems);
+        let mut fields = Fields::new(map, kind.form().block_keys, self.sources, self.problems);
         let options = options(&mut fields);
         fields.take(word);
         let read = options.and_then(|options| {

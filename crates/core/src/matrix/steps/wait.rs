@@ -1,12 +1,59 @@
-//! `wait`, with how HTTP is asked, and `sleep`.
+//! `wait` and its conditions.
 
 use std::time::Duration;
 
-use banquet_sdk::values::{ParseError, parse_duration};
-
-use super::super::fields::Fields;
+use super::super::fields::{Fields, Incomplete, incomplete};
 use super::super::step::{Action, Condition};
-use super::options::{Incomplete, incomplete};
+use crate::config::key::{Key, key, key_names, keys};
+use crate::matrix::action::form::{Effect, Form, TRANSPORT};
+use crate::matrix::kind::Kind;
+
+pub(super) const HTTP_STATUS: Key = key! {
+    /// The status of the answer.
+    status: U16, default "any below 400"
+};
+
+pub(super) const HTTP_BODY: Key = key! {
+    /// A regular expression that the answer's body matches.
+    body: Text
+};
+
+pub(super) const WAIT: Form = Form {
+    meaning: "Waits until one of `port`, `http`, `command`, `file` and `log` holds; without \
+              one, until the suite is `ready`. Every other key \
+              is a setting of the transport for this step.",
+    declared_keys: keys! {
+        /// Until this port accepts connections.
+        port: U16;
+        /// Until this URL answers.
+        http: Either(&[Text, Object(keys! {
+            /// The URL, or the member's part of one: `/health` (port 80), `:8080/health`.
+            url: Text, required;
+            HTTP_STATUS; HTTP_BODY;
+        })]);
+        /// Until this shell command exits with 0.
+        command: Text;
+        /// Until this file exists.
+        file: Text;
+        /// Until a line of a file matches.
+        log: Object(keys! {
+            /// The file on the member.
+            file: Text, required;
+            /// A regular expression that a line of it matches.
+            matches: Text, required;
+        });
+        /// Pause between two checks.
+        interval: DURATION, default "500ms";
+        TRANSPORT;
+    },
+    example: "- step: wait db\n  port: 5432\n  timeout: 30s\n- step: wait web1\n  http: {url: \":8080/health\", status: 200, body: ^ok}\n- step: wait db\n  log: {file: /var/log/db.log, matches: ready to accept}",
+    needs: Some("port: 80"),
+    plugins: &[Kind::Transport],
+    effect: Effect::Checks,
+    group: "wait",
+    is_read_only: true,
+    ..Form::new("wait MEMBERS")
+};
 
 pub(super) fn wait(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Action, Incomplete> {
     Ok(Action::Wait {
@@ -17,19 +64,7 @@ pub(super) fn wait(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Action, I
     })
 }
 
-pub(super) fn sleep(length: &str, _: &mut Fields<'_, '_>) -> Result<Action, Incomplete> {
-    let parsed = parse_duration(length);
-    if let Some(length) = parsed.as_ref().ok().filter(|it| !it.is_zero()) {
-        return Ok(Action::Sleep(*length));
-    }
-    let reason = parsed.as_ref().err().and_then(ParseError::reason);
-    Err(incomplete(
-        format!("`{length}` is not a length of time above 0"),
-        reason.unwrap_or("write a length such as `sleep 2s`, `sleep 500ms`, `sleep 1m30s`"),
-    ))
-}
-
-pub(super) const CONDITIONS: [&str; 5] = ["port", "http", "command", "file", "log"];
+pub(super) const CONDITIONS: [&str; 5] = key_names(WAIT.declared_keys);
 
 fn condition(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Condition, Incomplete> {
     let given: Vec<_> = CONDITIONS

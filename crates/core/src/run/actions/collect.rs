@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banquet_sdk::Discard;
+use banquet_sdk::{Connection, Discard};
 use banquet_sdk_tools::private;
 use banquet_sdk_tools::shell::Commands;
 use futures::StreamExt;
@@ -45,47 +45,44 @@ pub(crate) async fn report(job: &Job<'_>, place: &Place, path: &Path) {
     .await;
 }
 
-/// Copies each of `paths` to the same path below the directory of the member.
-pub(crate) async fn fetch(
+/// Copies `path` to the same path below the directory of the member.
+pub(crate) async fn collect_path(
     job: &Job<'_>,
     member: &Member,
-    work: &Work,
-    paths: &[String],
+    connection: &dyn Connection,
+    path: &str,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let connection = connect(job, member, work, &member.state(), scope).await?;
-    for path in paths {
-        let mut names: Vec<_> = path
-            .split(['/', '\\', ':'])
-            .filter(|it| !matches!(*it, "" | "." | ".."))
-            .collect();
-        let name = names.pop().unwrap_or_default();
-        let parent = directory(job, Path::new(&member.instance.name).join(names.join("/")))?;
-        if let Err(error) = connection.download(&[path], &parent).await {
-            // A file that the service never wrote is no fault of the infrastructure.
-            let exists = connection
-                .exec(&member.instance.shell().exists(path), &Discard)
-                .await;
-            let is_missing = exists.is_ok_and(|status| status.0 == 1);
-            let failure = Failure::of(Cause::Infrastructure, error);
-            return Err(if is_missing {
-                Failure {
-                    cause: Cause::Verify,
-                    ..failure
-                }
-            } else {
-                failure
-            });
-        }
-        let mut files = Vec::new();
-        list(&parent.join(name), &mut files);
-        if files.len() > LINKED {
-            files = vec![parent.join(name)];
-        }
-        files.sort();
-        for file in files {
-            report(job, &job.place(&member.instance, scope), &file).await;
-        }
+    let mut names: Vec<_> = path
+        .split(['/', '\\', ':'])
+        .filter(|it| !matches!(*it, "" | "." | ".."))
+        .collect();
+    let name = names.pop().unwrap_or_default();
+    let parent = directory(job, Path::new(&member.instance.name).join(names.join("/")))?;
+    if let Err(error) = connection.download(&[path], &parent).await {
+        // A file that the service never wrote is no fault of the infrastructure.
+        let exists = connection
+            .exec(&member.instance.shell().exists(path), &Discard)
+            .await;
+        let is_missing = exists.is_ok_and(|status| status.0 == 1);
+        let failure = Failure::of(Cause::Infrastructure, error);
+        return Err(if is_missing {
+            Failure {
+                cause: Cause::Verify,
+                ..failure
+            }
+        } else {
+            failure
+        });
+    }
+    let mut files = Vec::new();
+    list(&parent.join(name), &mut files);
+    if files.len() > LINKED {
+        files = vec![parent.join(name)];
+    }
+    files.sort();
+    for file in files {
+        report(job, &job.place(&member.instance, scope), &file).await;
     }
     Ok(())
 }
@@ -136,11 +133,12 @@ async fn collect_one(job: &Job<'_>, member: &Member) {
         "that of `collect`",
     )));
     let work = Work::of(Action::Create, &member.instance, job.task);
-    for path in member.instance.service.collect.chunks(1) {
-        if let Err(failure) = scope
-            .limit(&path[0], fetch(job, member, &work, path, &scope))
-            .await
-        {
+    for path in &member.instance.service.collect {
+        let copy = async {
+            let connection = connect(job, member, &work, &member.state(), &scope).await?;
+            collect_path(job, member, &*connection, path, &scope).await
+        };
+        if let Err(failure) = scope.limit(path, copy).await {
             job.warn(&format!(
                 "`collect` of {}: {}",
                 member.instance.name, failure.message

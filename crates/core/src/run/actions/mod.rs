@@ -13,4 +13,5 @@ pub(crate) mod gossip;
 pub(crate) mod hooks;
 pub(crate) mod machines;
 pub(crate) mod snapshot;
+pub(crate) mod step_runner;
 pub(crate) mod verify;

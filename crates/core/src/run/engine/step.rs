@@ -4,15 +4,15 @@ use futures::FutureExt;
 
 use super::infrastructure::until_interruption;
 use super::job::Job;
-use super::scope::{Scope, sleep};
+use super::scope::Scope;
 use super::work::Work;
 use crate::event::Failure;
 use crate::matrix::{Action, Step};
 use crate::run::actions::action::action;
-use crate::run::actions::collect::fetch;
 use crate::run::actions::command::{exec, run_step};
 use crate::run::actions::gossip::{gossip, late_gossip};
 use crate::run::actions::snapshot;
+use crate::run::actions::step_runner::StepRunner;
 use crate::run::fault::{
     chaos, cover_new_addresses, fault_step, heal_step, lost, none_outlives, relink_all,
 };
@@ -82,7 +82,6 @@ async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(),
     let watched = |work| until_interruption(job, job.of_step(step).ok(), work).boxed();
     let of_driver = |failure: Failure| failure.of_driver(step);
     match &step.action {
-        Action::Sleep(duration) => limited(sleep(*duration).boxed()).await,
         Action::Run {
             command,
             cwd,
@@ -116,15 +115,15 @@ async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(),
         Action::Chaos(plan) => chaos(job, step, plan, scope).boxed().await,
         Action::Heartbeat(beat) => watched(heartbeat(job, step, beat, scope).boxed()).await,
         Action::Workload(client) => limited(workload(job, step, client, scope).boxed()).await,
-        Action::Fetch(paths) => {
-            let member = job.living(step)?;
-            let work = Work::step(step, &member.instance, job.task);
-            scope
-                .limit(&step.text, fetch(job, member, &work, paths, scope).boxed())
-                .await
-        }
         Action::Converge | Action::Setup | Action::Verify => {
             act(job, job.living(step)?, step, scope).boxed().await
+        }
+        defined => {
+            if step.suite.is_some() {
+                job.living(step)?;
+            }
+            let runner = StepRunner { job, step, scope };
+            scope.limit(&step.text, defined.run(&runner).boxed()).await
         }
     }
 }

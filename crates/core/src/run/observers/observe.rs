@@ -2,6 +2,7 @@
 
 use super::http;
 use crate::event::{Cause, Failure};
+use crate::matrix::actions::Effect;
 use crate::matrix::{Action, Condition, Step};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -116,17 +117,8 @@ pub(crate) fn target_member(
 
 /// Whether a store could lose data by this step, so that a workload must read again after it.
 pub(crate) fn can_lose_data(step: &Step) -> bool {
-    matches!(
-        step.action,
-        Action::Converge
-            | Action::Exec { .. }
-            | Action::Run { .. }
-            | Action::Restore(_)
-            | Action::Create
-            | Action::Destroy
-            | Action::Fault { .. }
-            | Action::Chaos(_)
-    )
+    let is_harmless = matches!(step.action, Action::Heal | Action::Workload(_));
+    !is_harmless && !step.action.kind().form().is_read_only
 }
 
 /// A time limit that ends the user's own code is a failure of that code. It stays a timeout, which
@@ -136,15 +128,10 @@ pub(crate) fn blame_timeout(
     action: &Action,
     member: Option<&Member>,
 ) -> Failure {
+    let form = action.kind().form();
     let cause = match action {
         Action::Converge => Cause::Converge,
-        Action::Verify
-        | Action::Exec { .. }
-        | Action::Run { .. }
-        | Action::Wait { .. }
-        | Action::Sleep(_)
-        | Action::Heartbeat(_)
-        | Action::Workload(_) => Cause::Verify,
+        _ if form.effect == Effect::Checks || form.timeout_fails_test => Cause::Verify,
         _ => return failure,
     };
     let was_reached = member.is_none_or(|member| member.connection.is_established());

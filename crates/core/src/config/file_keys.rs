@@ -1,0 +1,198 @@
+//! The keys of kitchen.yml outside of steps and of plugins.
+
+use super::key::{Key, Type, keys};
+
+/// The top level of a file, without [`SECTIONS`].
+pub(crate) const TOP: &[Key] = keys! {
+    /// Operating systems and images. A suite on a platform is an instance.
+    platforms: List(&Ref("Platform"));
+    /// What is installed and tested on one machine.
+    suites: List(&Ref("Suite"));
+    /// Clusters: several suites, created, converged and verified step by step.
+    multisuites: List(&Ref("Multisuite"));
+    /// Another name of `multisuites`.
+    supersuites: List(&Ref("Multisuite"));
+    /// Settings of the program itself.
+    kitchen: OpenObject(PROGRAM);
+    /// What is written of runs.
+    report: Ref("Report");
+    /// Names of keys and variables of the workstation whose values are never shown, beside those
+    /// that are named like secrets (`password`, `API_TOKEN`, `DB_PASS`). The files' lists add up.
+    secrets: List(&Text);
+    /// Whether `test` does nothing again that is still valid, as with `--reuse`.
+    reuse: Either(&[Flag, Object(keys! {
+        /// Work that is older is done again.
+        for: DURATION, default "24h";
+    })]), default "false";
+    /// Limits for the snapshots of each cluster.
+    snapshots: Object(keys! {
+        /// Their number.
+        keep: Count, default "3";
+        /// Their age.
+        for: DURATION, default "7d";
+        /// Their size together, such as `500MB`.
+        bytes: Any, default "10GB";
+    });
+    /// Your own faults by their names. Steps and `chaos` use them like the others.
+    faults: Map(&Object(keys! {
+        /// Sets the fault.
+        set: Text, required;
+        /// Ends it. It must also work if `set` has not finished.
+        undo: Text, required;
+        /// Must succeed after `set`: the fault is in force.
+        check: Text;
+        /// Must succeed before `set`: the member can have the fault.
+        needs: Text;
+        /// The commands run on the workstation.
+        local: Flag, default "false";
+        /// Time limit of each command.
+        timeout: DURATION, default "60s";
+    }));
+};
+
+pub(crate) const PROGRAM: &[Key] = keys! {
+    /// Directory of the tests, relative to the project.
+    test_base_path: Text, default "test/integration";
+    /// The least important messages to show: debug, info, warn, error, fatal.
+    log_level: Text;
+    /// Time limit for one attempt of each step that has no `timeout`.
+    step_timeout: DURATION, default "no limit";
+    /// Time limit for a driver that destroys a machine, or what the members of a cluster share.
+    destroy_timeout: DURATION, default "15m";
+    /// Whether `kitchen test` runs as with `--gate`.
+    gate: Flag, default "false";
+};
+
+/// Keys of the top level, of platforms and of suites. Maps are merged deeply, and the suite wins.
+pub(crate) const SECTIONS: &[Key] = keys! {
+    /// The driver, which creates and destroys the machines.
+    driver: Ref("driver");
+    /// Old form: settings of the driver.
+    driver_config: ANY_MAP;
+    /// Old form: the driver's name.
+    driver_plugin: Text;
+    /// The provisioner, which configures the machines.
+    provisioner: Ref("provisioner");
+    /// Runs tests on machines.
+    verifier: Ref("verifier");
+    /// Reaches machines. Most drivers select their own.
+    transport: Ref("transport");
+    /// Old form: settings of the verifier.
+    busser: Any;
+    /// Commands before and after each action. Text alone is a command on the workstation.
+    lifecycle: PatternMap(
+        "^(pre|post|finally)_(create|converge|setup|verify|destroy)$",
+        &Either(&[Text, HOOK, List(&Either(&[Text, HOOK])), Null]),
+    );
+};
+
+const HOOK: Type = Type::Named("HookSettings", &Type::OpenObject(HOOK_KEYS));
+
+const HOOK_KEYS: &[Key] = keys! {
+    /// A command on the workstation.
+    local: Text;
+    /// A command on the instance.
+    remote: Text;
+    /// Variables of the command.
+    environment: ANY_MAP;
+    /// Directory of a local command.
+    cwd: Text;
+    /// User of a local command.
+    user: Text;
+    /// Whether an instance that cannot be reached is only a warning.
+    skippable: Flag;
+    /// Platforms for which it runs.
+    includes: NAMES;
+    /// Platforms for which it does not.
+    excludes: NAMES;
+};
+
+pub(crate) const PLATFORM: &[Key] = keys! {
+    /// Its name (`debian-12`).
+    name: Text, required;
+    /// `unix` or `windows`; guessed from the name.
+    os_type: Text;
+    /// `bourne` or `powershell`; guessed from the name.
+    shell_type: Text;
+};
+
+pub(crate) const SUITE: &[Key] = keys! {
+    /// Its name (`web`).
+    name: Text, required;
+    /// Platforms on which it is an instance.
+    includes: NAMES, default "all";
+    /// Platforms on which it is not.
+    excludes: NAMES;
+    /// Roles of the member, for its peers: `{{#each peers.role.ROLE}}`.
+    roles: NAMES;
+    /// Commands that start its services after `start`, `reboot` and `restore`.
+    start: NAMES;
+    /// When the member is in service, with the keys of a wait step: `{port: 5432}`.
+    ready: ANY_MAP;
+    /// A regular expression for the processes of the service, for `process: true` of a fault.
+    process: Text;
+    /// Paths that are copied to the files of a run that fails; or `{paths: […], when: always}`.
+    collect: Either(&[Any, Object(keys! {
+        /// Files and directories on the member.
+        paths: NAMES;
+        /// `failure` or `always`.
+        when: Text, default "failure";
+    })]);
+    /// `false`: `kitchen test --mutate` leaves this suite alone.
+    mutate: Flag, default "true";
+};
+
+/// Keys of a suite or a platform that are settings of its provisioner.
+pub(crate) const CHEF_DATA: &[Key] = keys! {
+    /// Attributes, moved to the provisioner.
+    attributes: Any;
+    /// Run list, moved to the provisioner.
+    run_list: Any;
+    /// Name of a run list of the policy, moved to the provisioner.
+    named_run_list: Any;
+    /// Policy group, moved to the provisioner.
+    policy_group: Any;
+};
+
+/// Keys of a suite that are settings of its provisioner.
+pub(crate) const CHEF_PATHS: &[Key] = keys! {
+    /// Directory with data, moved to the provisioner.
+    data_path: Any;
+    /// Directory with data bags, moved to the provisioner.
+    data_bags_path: Any;
+    /// File with the secret of encrypted data bags, moved to the provisioner.
+    encrypted_data_bag_secret_key_path: Any;
+    /// Directory with environments, moved to the provisioner.
+    environments_path: Any;
+    /// Directory with nodes, moved to the provisioner.
+    nodes_path: Any;
+    /// Directory with roles, moved to the provisioner.
+    roles_path: Any;
+};
+
+pub(crate) const MULTISUITE: &[Key] = keys! {
+    /// Its name; on a platform it is a cluster `NAME-PLATFORM`.
+    name: Text, required;
+    /// Platforms on which it is a cluster.
+    includes: NAMES, default "all";
+    /// Platforms on which it is not.
+    excludes: NAMES;
+    /// What is done, in order. The first failure ends the test.
+    steps: List(&STEP), required;
+    /// What happens when a member does not come up.
+    create: OpenObject(CREATE);
+    /// Roles that are asked for when a fault needs them: `kill role:leader`.
+    roles: Map(&Object(keys! {
+        /// Runs on each member. It succeeds on those with the role, or prints the suite that has it.
+        command: Text, required;
+    }));
+    /// Codes of the warnings about weak passes that are not reported for this multisuite.
+    accept_warnings: NAMES;
+};
+
+pub(crate) const CREATE: &[Key] = keys! {
+    /// Number of further attempts to create it.
+    retries: Count;
+    /// What to try before: `reboot`.
+    recover: Text;
+};
