@@ -6,7 +6,7 @@ use banquet_sdk::values::{self, ParseError, SizeBase};
 use banquet_sdk::wording::commands;
 use serde_json::Value as Json;
 
-use super::misread::{self, Quantity};
+use super::notation::{self, Quantity};
 use super::time_limit::TimeLimit;
 use crate::config::key::Key;
 use crate::config::{Entry, Map, Node, Problem, Problems, Sources, Value};
@@ -139,7 +139,7 @@ impl<'a, 'p> Fields<'a, 'p> {
         parse: Parser<T>,
     ) -> Option<T> {
         let node = self.take(key)?;
-        let warning = misread::warning(key, node, quantity, self.sources);
+        let warning = notation::warning(key, node, quantity, self.sources);
         self.problems.list.extend(warning);
         self.parse_value(key, node, parse)
     }
@@ -150,7 +150,7 @@ impl<'a, 'p> Fields<'a, 'p> {
         let Value::Scalar(number @ Json::Number(_)) = &node.value else {
             return self.parse_value(key, node, parse);
         };
-        let warning = misread::spelling_warning(key, node, self.sources);
+        let warning = notation::spelling_warning(key, node, self.sources);
         self.problems.list.extend(warning);
         let written = self.sources.spelling(node.span, number);
         parse(&written).map_or_else(

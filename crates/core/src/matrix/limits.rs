@@ -7,7 +7,7 @@ use banquet_sdk::values::{ParseError, parse_duration};
 
 use super::duration;
 use super::fields::sentence;
-use super::misread::{self, Quantity};
+use super::notation::{self, Quantity};
 use super::step::TimeLimit;
 use crate::config::{Config, Problem, Problems, nearest};
 
@@ -64,7 +64,7 @@ fn limit(config: &Config, name: &str, default: &str, problems: &mut Problems) ->
         )));
         return None;
     };
-    let warning = misread::warning(name, &entry.node, Quantity::Duration, &config.sources);
+    let warning = notation::warning(name, &entry.node, Quantity::Duration, &config.sources);
     problems.list.extend(warning);
     let place = config.sources.place(entry.node.span);
     let place = place.map(|place| format!(", {}", place.shown()));

@@ -22,6 +22,7 @@ mod levels;
 pub mod limits;
 mod misread;
 mod names;
+mod notation;
 mod omissions;
 mod overrides;
 pub mod pattern;

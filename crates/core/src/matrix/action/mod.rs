@@ -4,6 +4,8 @@
 pub(crate) mod definition;
 pub(super) mod form;
 pub(super) mod table;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use super::super::super::tests::load;
 use super::super::super::{Matrix, NoPlugins, StepNode};
-use super::super::options::{OPTIONS, VERDICT_OPTIONS};
-use super::super::{MAPS, wait};
+use super::super::options::{OPTION_KEYS, OPTIONS, VERDICT_OPTIONS};
+use super::super::wait;
 use super::*;
+use crate::config::file_keys::{MULTISUITE, SUITE, TOP};
+use crate::config::key::Key;
 
 const BASE: &str = "platforms: [{name: p}]\n\
     suites: [{name: web1}, {name: web2, roles: [web]}, {name: db}]\n\
@@ -160,43 +162,92 @@ fn the_reader_takes_from_a_step_the_keys_that_are_reported_and_no_others() {
     }
 }
 
-/// The keys that the sources of the reader name, as `fields.text("command")` does.
+/// `Fields::take` enforces this whenever a test reads a step.
 #[test]
-fn no_key_of_the_reader_is_missing_from_what_is_reported() {
-    let sources = [
-        include_str!("options.rs"),
-        include_str!("step.rs"),
-        include_str!("command.rs"),
-        include_str!("wait.rs"),
-    ];
-    let pattern = r#"(?:fields|inner)\s*\.\s*(?:take|text|command|flag|number|duration|pattern|words|inner)(?:::<\w+>)?\("([a-z_]+)"\)"#;
-    let pattern = regex::Regex::new(pattern).expect("a pattern");
-    let own = lines().flat_map(|form| form.keys);
-    let inner = [
-        "exit_code",
-        "contains",
-        "matches",
-        "url",
-        "status",
-        "body",
-        "files",
-        "except",
-    ];
-    let of_heartbeat = ["from", "members"];
-    let reported: BTreeSet<&str> = own
-        .copied()
-        .chain(OPTIONS)
-        .chain(VERDICT_OPTIONS)
-        .chain(MAPS)
-        .chain(inner)
-        .chain(of_heartbeat)
-        .collect();
-    let found: BTreeSet<&str> = sources
-        .iter()
-        .flat_map(|source| pattern.captures_iter(source))
-        .filter_map(|captures| captures.get(1).map(|key| key.as_str()))
-        .collect();
-    assert!(found.len() > 15, "{found:?}");
-    let silent: Vec<_> = found.difference(&reported).collect();
-    assert!(silent.is_empty(), "{silent:?}");
+#[cfg(debug_assertions)]
+#[should_panic(expected = "`colour` is not declared")]
+fn reading_an_undeclared_key_panics() {
+    let config = load(BASE).unwrap();
+    let mut problems = Default::default();
+    Fields::new(&config.tree, OPTION_KEYS, &config.sources, &mut problems).text("colour");
+}
+
+/// Gives each of `keys`, and each key inside of them, a value that no key takes. The parser must
+/// refuse the value, and not the key. `parse` puts `key: value` in its place.
+fn assert_all_are_parsed(keys: &[Key], parse: &dyn Fn(&str, &str) -> String) {
+    for key in keys {
+        let errors = parse(key.name, "[[{}]]");
+        let is_unknown = errors.contains("unknown key") || errors.contains("has no effect");
+        assert!(!errors.is_empty() && !is_unknown, "{}: {errors}", key.name);
+        assert_all_are_parsed(key.value.inner_keys(), &|name, value| {
+            parse(key.name, &format!("{{{name}: {value}}}"))
+        });
+    }
+}
+
+/// `base`, a YAML map, with `key` set to `value`.
+fn with_value(base: &str, key: &str, value: &str) -> serde_json::Value {
+    let mut map: serde_json::Value = serde_saphyr::from_str(base).expect(base);
+    map[key] = serde_saphyr::from_str(value).expect(value);
+    map
+}
+
+#[test]
+fn every_declared_key_of_a_step_is_parsed() {
+    let errors = |step: String| read(&format!("- {step}")).err().unwrap_or_default();
+    assert_all_are_parsed(OPTION_KEYS, &|key, value| {
+        errors(with_value("step: sleep 1s", key, value).to_string())
+    });
+    for form in lines() {
+        assert_all_are_parsed(form.declared_keys, &|key, value| {
+            let step = with(form, if form.word == "wait" { key } else { "name" });
+            errors(with_value(&step.replacen('-', " ", 1), key, value).to_string())
+        });
+    }
+    for (kind, base, beside) in [
+        (ActionKind::Heartbeat, "{count: 1}", ""),
+        (ActionKind::Workload, "{command: a}", ", check: set"),
+        (
+            ActionKind::Chaos,
+            "{faults: kill, for: 1m, min_in_service: 0}",
+            "",
+        ),
+        (ActionKind::Rolling, "{over: web1, steps: [sleep 1s]}", ""),
+    ] {
+        let keys = kind.form().block_keys[0].value.inner_keys();
+        assert_all_are_parsed(keys, &|key, value| {
+            let mut inner = with_value(base, key, value);
+            if kind == ActionKind::Heartbeat && !["http", "tcp", "exec"].contains(&key) {
+                inner["exec"] = "a".into();
+            }
+            // `step` takes the place of `over`.
+            if key == "step" {
+                inner.as_object_mut().unwrap().shift_remove("over");
+            }
+            errors(format!("{{{}: {inner}{beside}}}", kind.word()))
+        });
+    }
+}
+
+#[test]
+fn every_declared_key_of_faults_roles_and_limits_is_parsed() {
+    let suite = "platforms: [{name: p}]\nsuites: [{name: a, collect: MAP}]";
+    let multisuite = format!("{BASE}  roles: {{leader: MAP}}");
+    for (keys, name, file) in [
+        (TOP, "reuse", "reuse: MAP"),
+        (TOP, "snapshots", "snapshots: MAP"),
+        (TOP, "faults", "faults: {own: MAP}"),
+        (SUITE, "collect", suite),
+        (MULTISUITE, "roles", &multisuite),
+    ] {
+        let outer = keys.iter().find(|key| key.name == name).unwrap();
+        for key in outer.value.inner_keys() {
+            let config = load(&file.replace("MAP", &format!("{{{}: [[1]]}}", key.name))).unwrap();
+            let errors = format!("{:?}", Matrix::build(&config, &NoPlugins).err());
+            assert!(
+                errors.contains(&format!("`{}` must be", key.name)),
+                "{name}: {errors}"
+            );
+        }
+    }
 }
