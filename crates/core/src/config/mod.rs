@@ -23,6 +23,7 @@ mod source;
 mod spelling;
 #[cfg(test)]
 mod tests;
+mod texts;
 mod yaml;
 
 use std::path::{Path, PathBuf};
@@ -39,6 +40,7 @@ pub use loaded::Config;
 pub(crate) use merge::merge_entry;
 pub(crate) use node::{escaped, section};
 pub use options::LoadOptions;
+pub(crate) use texts::for_each_text;
 
 /// Reads, merges and checks a configuration. All problems are reported at once.
 pub fn load(options: &LoadOptions) -> Result<Config, Error> {

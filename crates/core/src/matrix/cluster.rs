@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use banquet_sdk::{Origin, Section};
 
-use super::by_suite::BySuite;
+use super::by_suite::{BySuite, Found};
 use super::instance::Instance;
 use super::keeping::Keeping;
 use super::omissions::Omission;
@@ -69,29 +69,25 @@ impl Cluster {
             || nodes.any(|node| node.options().accepted_warnings.contains(&code))
     }
 
+    fn index(&self) -> &Found {
+        self.by_suite.of(&self.members, &self.steps)
+    }
+
     /// The member of suite `suite`.
     pub fn member(&self, suite: &str) -> Option<&Arc<Instance>> {
-        let index = self
-            .by_suite
-            .of(&self.members, &self.steps)
-            .members
-            .get(suite);
+        let index = self.index().members.get(suite);
         index.and_then(|index| self.members.get(*index))
     }
 
     /// The suites of the members, in order, and the roles that any of them has.
     pub fn names(&self) -> (Arc<Vec<String>>, Arc<Vec<String>>) {
-        let found = self.by_suite.of(&self.members, &self.steps);
+        let found = self.index();
         (found.suites.clone(), found.roles.clone())
     }
 
     /// The steps that verify the member of suite `suite`, in order.
     pub fn verifies(&self, suite: &str) -> &[Arc<Step>] {
-        let steps = self
-            .by_suite
-            .of(&self.members, &self.steps)
-            .verifies
-            .get(suite);
+        let steps = self.index().verifies.get(suite);
         steps.map_or(&[], Vec::as_slice)
     }
 }

@@ -5,15 +5,13 @@ use std::sync::Arc;
 
 use super::acceptance::read_accepted_codes;
 use super::cluster::{Cluster, Matrix};
-use super::fields::Fields;
-use super::fields::unknown;
+use super::fields::{Fields, unknown};
 use super::levels::Item;
 use super::limits;
 use super::names::{Filter, filter, joined, name_span};
 use super::omissions::Omission;
 use super::plugins::Plugins;
-use super::step::StepNode;
-use super::step::{Action, Step};
+use super::step::{Action, Step, StepNode};
 use super::steps::{Cast, Parsed, Reader, Suites};
 use crate::config::file_keys::{CREATE, MULTISUITE};
 use crate::config::key::key_names;

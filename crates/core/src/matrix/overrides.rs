@@ -1,13 +1,14 @@
 //! The settings that a step changes for its own action, and what is wrong with them.
 
 use banquet_sdk::Section;
+use indexmap::IndexSet;
 use serde_json::Value as Json;
 
 use super::step::Step;
 use super::steps::OPTIONS;
 use super::steps::actions::Form;
 use super::{Instance, Kind, PluginUse, Plugins, misread};
-use crate::config::{Entry, Map, Node, Problem, Sources, nearest};
+use crate::config::{Entry, Map, Node, Problem, Sources, escaped, nearest};
 
 /// Keys of a step that hold settings of one kind of plugin: as everywhere in the file, and as the
 /// RFC has them.
@@ -74,7 +75,7 @@ fn overrides_of(kind: Kind, first: bool, overrides: &Section) -> Section {
             }
             (None, _) if first => {
                 over.values.insert(key.clone(), value.clone());
-                let pointer = format!("/{}", key.replace('~', "~0").replace('/', "~1"));
+                let pointer = format!("/{}", escaped(key));
                 lift_origins(overrides, &pointer, &pointer, &mut over);
             }
             _ => {}
@@ -250,12 +251,9 @@ impl Keyed<'_> {
                 "{} {name} does not know the key `{key}`, nor is it an option of a `{word}` step",
                 kind.key()
             );
-            let mut all: Vec<&str> = self.own().collect();
+            let mut all: IndexSet<&str> = self.own().collect();
             all.extend(known.iter().map(String::as_str));
-            return Some(
-                self.at(Problem::error(message), entry)
-                    .suggest(key, once(all)),
-            );
+            return Some(self.at(Problem::error(message), entry).suggest(key, all));
         }
         None
     }
@@ -324,8 +322,8 @@ impl Keyed<'_> {
             let what = kind.key();
             let problem = Problem::error(format!("{what} {name} does not know the key `{key}`"));
             let problem = problem.at(self.sources, entry.key, "nothing reads this");
-            let known = known.iter().map(String::as_str).collect();
-            return Some(problem.suggest(key, once(known)));
+            let known: IndexSet<_> = known.iter().map(String::as_str).collect();
+            return Some(problem.suggest(key, known));
         }
         None
     }
@@ -357,17 +355,6 @@ impl Keyed<'_> {
         let mut plugins = self.members.iter().map(|member| member.plugin(kind));
         plugins.any(|it| it.name == name && it.section.values.contains_key(key))
     }
-}
-
-/// Each key once, in order.
-fn once(keys: Vec<&str>) -> Vec<&str> {
-    let mut seen = Vec::with_capacity(keys.len());
-    for key in keys {
-        if !seen.contains(&key) {
-            seen.push(key);
-        }
-    }
-    seen
 }
 
 fn is_driver_key(member: &Instance, key: &str, plugins: &dyn Plugins) -> bool {

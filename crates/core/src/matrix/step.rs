@@ -99,6 +99,16 @@ impl Block {
         number.unwrap_or(index + 1)
     }
 
+    /// A copy with what `change` makes of each child.
+    pub(crate) fn map_children(&self, mut change: impl FnMut(&StepNode) -> StepNode) -> StepNode {
+        let mut block = self.clone();
+        block.shape = self
+            .shape
+            .filtered(&mut |child| Some(change(child)))
+            .unwrap_or(block.shape);
+        StepNode::Block(Arc::new(block))
+    }
+
     /// The steps that are left out of it; none where all of it is run.
     pub fn left_out(&self) -> &[String] {
         self.part.as_ref().map_or(&[], |part| &part.left_out)
@@ -214,6 +224,11 @@ impl Step {
             rolling: false,
             origin: None,
         }
+    }
+
+    /// Whether it is this action on this suite.
+    pub(crate) fn does(&self, action: &Action, suite: &str) -> bool {
+        self.action == *action && self.suite.as_deref() == Some(suite)
     }
 
     /// Whether the run decides which of its suites take part.

@@ -29,6 +29,7 @@ impl Planner<'_> {
     /// Notes in `task` all that keeps it from running.
     pub(super) fn check(&self, task: &mut Task, command: Command) {
         let mut found = std::mem::take(&mut task.obstacles);
+
         let forgets = |items: &[Item]| {
             let first = items.first();
             matches!(first, Some(Item::All { action: Action::Destroy, members })
@@ -94,9 +95,7 @@ impl Planner<'_> {
         let block = match node {
             StepNode::Block(block) => block,
             StepNode::Step(step) => {
-                let suite = step.suite.as_deref().unwrap_or_default();
-                let member = task.cluster.as_ref().and_then(|it| it.member(suite));
-                let member = member.map(AsRef::as_ref);
+                let member = task.member_of(step).map(AsRef::as_ref);
                 maker.before(&step.action, member, found);
                 let first = found.len();
                 self.step(task, step, maker, found);
@@ -118,21 +117,14 @@ impl Planner<'_> {
     }
 
     fn step(&self, task: &Task, step: &Arc<Step>, maker: &mut Maker, found: &mut Vec<Obstacle>) {
-        let suite = step.suite.as_deref().unwrap_or_default();
-        let cluster = task.cluster.as_ref();
         self.fault(task, step, found);
         self.tests_dir(step, found);
-        if let Some(member) = cluster.and_then(|cluster| cluster.member(suite)) {
+        if let Some(member) = task.member_of(step) {
             let member = member.for_step(step);
             // A verifier may test from the workstation. If it does not, the run refuses it.
             if member.has_no_machine() && step.checks() && step.action != Action::Verify {
                 let Error { message, hints, .. } = no_machine();
-                found.push(Obstacle {
-                    message,
-                    hints,
-                    of_files: true,
-                    ..Obstacle::default()
-                });
+                found.push(Obstacle::new(message, hints).in_files());
             }
             let step_at = At {
                 task,
@@ -192,15 +184,8 @@ impl Planner<'_> {
             Kind::Verifier => self.registry.verifier(name).err(),
         };
         if let Some(unknown) = unknown {
-            let obstacle = Obstacle {
-                message: unknown.to_string(),
-                hints: vec![unknown.hint()],
-                of_files: true,
-                ..Obstacle::default()
-            };
-            if !found.contains(&obstacle) {
-                found.push(obstacle);
-            }
+            let obstacle = Obstacle::new(unknown.to_string(), vec![unknown.hint()]).in_files();
+            obstacle.add_to(found);
         }
     }
 
@@ -335,11 +320,10 @@ impl Planner<'_> {
         };
         let cx = context(self.project, instance, used.section.shared(), "");
         if let Err(error) = provisioner.reports_changes(&cx) {
-            found.push(Obstacle {
-                message: format!("`idempotent` on {}: {}", instance.name, error.message),
-                hints: error.hints,
-                ..Obstacle::default()
-            });
+            found.push(Obstacle::new(
+                format!("`idempotent` on {}: {}", instance.name, error.message),
+                error.hints,
+            ));
         }
     }
 

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use super::inputs::inputs;
 use super::planner::Planner;
-use super::request::DestroyPolicy;
-use super::request::{Command, Error, Options};
+use super::request::{Command, DestroyPolicy, Error, Options};
 use super::task::{Item, Subject, Task};
 use super::title::{legacy_title, title};
 use super::{Obstacle, fault};
@@ -20,25 +19,11 @@ impl Planner<'_> {
         command: Command,
         options: &Options,
     ) -> Result<Task, Error> {
-        let mut task = Task {
-            subject: Subject::Cluster(cluster.clone()),
-            cluster: Some(cluster.clone()),
-            left: Vec::new(),
-            reuse: false,
-            items: Vec::new(),
-            cleanup: None,
-            tests: HashMap::new(),
-            warnings: Vec::new(),
-            obstacles: Vec::new(),
-            doubts: Vec::new(),
-            shadowed: HashMap::new(),
-            gaps: Vec::new(),
-            weak_passes: Vec::new(),
-            resumes: options.resume,
-        };
+        let mut task = Task::new(Subject::Cluster(cluster.clone()), Some(cluster.clone()));
+        task.resumes = options.resume;
         let members = &cluster.members;
         match command {
-            Command::Create => self.creation(cluster, initial(cluster), &mut task),
+            Command::Create => self.creation(initial(cluster), &mut task),
             Command::Converge => self.converge(cluster, &mut task),
             Command::Setup => {
                 self.must_exist(members.iter(), &mut task);
@@ -59,7 +44,7 @@ impl Planner<'_> {
                 } else {
                     task.items
                         .push(all(Action::Destroy, self.all_there_is(cluster)));
-                    self.creation(cluster, initial(cluster), &mut task);
+                    self.creation(initial(cluster), &mut task);
                 }
                 let (mut from, until) = self.range(cluster, options)?;
                 if options.resume && from <= until {
@@ -88,7 +73,7 @@ impl Planner<'_> {
     }
 
     /// The phases of creation.
-    fn creation(&self, _cluster: &Cluster, members: Vec<Arc<Instance>>, task: &mut Task) {
+    fn creation(&self, members: Vec<Arc<Instance>>, task: &mut Task) {
         if !members.is_empty() {
             task.items.push(Item::Gossip(members.clone()));
             task.items.push(all(Action::Create, members));
@@ -102,7 +87,7 @@ impl Planner<'_> {
         missing.retain(|member| !self.facts.exists(&member.name));
         let gossiped = self.facts.records.get(&cluster.name);
         if !missing.is_empty() || !gossiped.is_some_and(|record| record.gossiped) {
-            self.creation(cluster, missing, task);
+            self.creation(missing, task);
         }
     }
 
@@ -221,11 +206,10 @@ impl Planner<'_> {
     fn must_exist<'m>(&self, members: impl Iterator<Item = &'m Arc<Instance>>, task: &mut Task) {
         for member in members.filter(|member| !self.facts.exists(&member.name)) {
             let cluster = task.subject.name();
-            task.obstacles.push(Obstacle {
-                message: format!("{} was never created", member.name),
-                hints: vec![format!("Run `kitchen converge {cluster}` before.")],
-                ..Obstacle::default()
-            });
+            task.obstacles.push(Obstacle::new(
+                format!("{} was never created", member.name),
+                vec![format!("Run `kitchen converge {cluster}` before.")],
+            ));
         }
     }
 
@@ -323,12 +307,7 @@ pub(super) fn late(cluster: &Cluster) -> HashSet<String> {
 }
 
 fn contains(item: &Item, wanted: &impl Fn(&Step) -> bool) -> bool {
-    let Item::Step { node, .. } = item else {
-        return false;
-    };
-    let mut found = false;
-    each(node, &mut |step| found |= wanted(step));
-    found
+    matches!(item, Item::Step { node, .. } if node.has(wanted))
 }
 
 /// The steps that `keep` keeps, each under its own number; blocks that become empty vanish.

@@ -7,7 +7,7 @@ use banquet_sdk::{Context, Discard, Environment, Identity, Platform, Plugins, Se
 use banquet_sdk_tools::Secrets;
 use tokio_util::sync::CancellationToken;
 
-use crate::matrix::Instance;
+use crate::matrix::{Instance, Kind};
 use crate::state::Project;
 
 /// A context with the given settings, without peers, limits or output. The variables are those of
@@ -44,6 +44,21 @@ pub fn context(
             .into(),
         ..context_of(project, identity, section)
     }
+}
+
+/// The [`context`] of the instance's plugin of this kind, with its settings as they are written.
+pub(crate) fn plugin_context(
+    project: &Project,
+    instance: &Instance,
+    kind: Kind,
+    run: &str,
+) -> Context {
+    context(
+        project,
+        instance,
+        instance.plugin(kind).section.shared(),
+        run,
+    )
 }
 
 /// A context for what `identity` names, of which the configuration need not know.

@@ -5,13 +5,12 @@ use std::sync::{Arc, LazyLock};
 
 use banquet_sdk::{Origin, Section};
 use regex::Regex;
-use serde_json::Value;
 
 use super::Obstacle;
 use super::planner::Planner;
 use super::request::Command;
 use super::task::{Subject, Task};
-use crate::config::escaped;
+use crate::config::for_each_text;
 use crate::expression::{Names, Wrong, exact, read};
 use crate::matrix::{
     Action, Checker, Cluster, Condition, Instance, Kind, Matrix, Probe, Step, each,
@@ -124,47 +123,11 @@ impl Search {
     }
 
     fn section(&mut self, section: &Section, names: &Names, is_read: fn(&str) -> bool) {
-        for (key, value) in &section.values {
-            self.value(
-                value,
-                &format!("/{}", escaped(key)),
-                section,
-                names,
-                is_read,
-            );
-        }
-    }
-
-    fn value(
-        &mut self,
-        value: &Value,
-        pointer: &str,
-        section: &Section,
-        names: &Names,
-        is_read: fn(&str) -> bool,
-    ) {
-        match value {
-            Value::String(text) if text.contains("{{") && is_read(text) => {
+        for_each_text(section, &mut |text, pointer| {
+            if text.contains("{{") && is_read(text) {
                 self.text(text, names, section.origin(pointer));
             }
-            Value::Array(list) => {
-                for (index, item) in list.iter().enumerate() {
-                    self.value(item, &format!("{pointer}/{index}"), section, names, is_read);
-                }
-            }
-            Value::Object(map) => {
-                for (key, item) in map {
-                    self.value(
-                        item,
-                        &format!("{pointer}/{}", escaped(key)),
-                        section,
-                        names,
-                        is_read,
-                    );
-                }
-            }
-            _ => {}
-        }
+        });
     }
 
     fn text(&mut self, text: &str, names: &Names, at: Option<&Origin>) {

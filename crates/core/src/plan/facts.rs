@@ -56,11 +56,7 @@ impl Facts {
     }
 
     fn broken(&mut self, name: &str, error: &crate::state::Error) {
-        let obstacle = Obstacle {
-            message: error.to_string(),
-            hints: error.hints(),
-            ..Obstacle::default()
-        };
+        let obstacle = Obstacle::new(error.to_string(), error.hints());
         self.broken.insert(name.into(), obstacle);
     }
 

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use banquet_sdk::wording::time;
 use banquet_sdk::{Driver, Error, InsideFault, LinkFault, Power, Shell};
 
+use super::context::plugin_context;
 use super::planner::Planner;
 use super::task::Task;
-use super::{Obstacle, Strike, context, strikes};
+use super::{Obstacle, Strike, strikes};
 use crate::matrix::{
-    Action, Checker, Cluster, Fault, Heartbeat, Inside, Instance, Kind, Packets, Probe, Step,
+    Action, Checker, Cluster, Fault, Heartbeat, Inside, Instance, Kind, Packets, Probe, Shape,
+    Step, StepNode,
 };
-use crate::matrix::{Shape, StepNode};
 
 /// So many faults of a chaos are listed.
 const SHOWN: usize = 20;
@@ -55,9 +56,7 @@ impl Planner<'_> {
                 };
                 if let Some(mut obstacle) = obstacle {
                     obstacle.message = format!("`{}`: {}", step.text, obstacle.message);
-                    if !found.contains(&obstacle) {
-                        found.push(obstacle);
-                    }
+                    obstacle.add_to(found);
                 }
             }
         }
@@ -70,7 +69,7 @@ impl Planner<'_> {
             Inside::Fill { path, .. } => InsideFault::Fill(path.clone()),
             Inside::Stress { .. } | Inside::Clock { .. } => return None,
         };
-        let cx = context(self.project, member, member.driver.section.shared(), "");
+        let cx = plugin_context(self.project, member, Kind::Driver, "");
         driver.lacks_inside(&cx, &fault)
     }
 
@@ -100,7 +99,7 @@ impl Planner<'_> {
                     .hint("Set this fault on its Linux peer, or use `partition`."),
             ));
         }
-        let cx = context(self.project, member, member.driver.section.shared(), "");
+        let cx = plugin_context(self.project, member, Kind::Driver, "");
         driver.lacks_link(&cx, fault).map(obstacle)
     }
 
@@ -116,7 +115,7 @@ impl Planner<'_> {
             Power::Pause => Some(Power::Resume),
             Power::Start | Power::Reboot | Power::Resume => None,
         };
-        let cx = context(self.project, member, member.driver.section.shared(), "");
+        let cx = plugin_context(self.project, member, Kind::Driver, "");
         let lacks = |power| {
             if driver.capabilities().power.contains(&power) {
                 driver.lacks_power(&cx, power).map(obstacle)
@@ -134,7 +133,7 @@ impl Planner<'_> {
 
 /// The client of a workload needs a POSIX shell.
 fn on_windows(task: &Task, step: &Step) -> Option<Obstacle> {
-    let member = task.cluster.as_ref()?.member(step.suite.as_ref()?)?;
+    let member = task.member_of(step)?;
     (member.shell() != Shell::Posix).then(|| {
         let message = format!(
             "a workload cannot run on {}, which has Windows",
@@ -218,11 +217,7 @@ pub(super) fn exact(length: std::time::Duration) -> String {
 }
 
 fn obstacle(error: Error) -> Obstacle {
-    Obstacle {
-        message: error.message,
-        hints: error.hints,
-        ..Obstacle::default()
-    }
+    Obstacle::new(error.message, error.hints)
 }
 
 /// The driver does not have `power` at all.
@@ -258,11 +253,10 @@ fn cannot(driver: &dyn Driver, member: &Instance, power: Power) -> Obstacle {
         let can: Vec<_> = can.power.into_iter().map(word).collect();
         format!("It can {}.", can.join(", "))
     };
-    Obstacle {
-        message: format!("driver {name} cannot {what}{}", instead.unwrap_or_default()),
-        hints: vec![hint],
-        ..Obstacle::default()
-    }
+    Obstacle::new(
+        format!("driver {name} cannot {what}{}", instead.unwrap_or_default()),
+        vec![hint],
+    )
 }
 
 /// The faults that the steps before number `from` leave in force, with their numbers, in order.

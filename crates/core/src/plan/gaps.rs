@@ -26,9 +26,7 @@ impl Planner<'_> {
                 }
                 Item::Step { number, node } => node.visit(&mut vec![*number], &mut |path, node| {
                     if let StepNode::Step(step) = node
-                        && let Some((cluster, suite)) =
-                            task.cluster.as_ref().zip(step.suite.as_ref())
-                        && let Some(member) = cluster.member(suite)
+                        && let Some(member) = task.member_of(step)
                     {
                         gaps.extend(self.gaps_of_action(
                             task,
@@ -150,20 +148,14 @@ impl Planner<'_> {
 
     /// Members whose first converge comes before the first step of a run that begins in the middle.
     fn unconverged_members(&self, task: &Task, cluster: &Cluster) -> Vec<Gap> {
-        let first = task.items.iter().find_map(|item| match item {
-            Item::Step { number, .. } => Some(*number),
-            _ => None,
-        });
-        let skipped = &cluster.steps[..first.map_or(0, |number| number - 1)];
+        let skipped = &cluster.steps[..task.first_step().map_or(0, |number| number - 1)];
         let gap = |member: &Arc<Instance>| {
             let last_action = self
                 .facts
                 .last_actions
                 .get(&member.name)
                 .map(String::as_str);
-            let converges = |step: &Step| {
-                step.action == Action::Converge && step.suite.as_ref() == Some(&member.suite)
-            };
+            let converges = |step: &Step| step.does(&Action::Converge, &member.suite);
             let index = skipped.iter().position(|node| node.has(&converges))?;
             matches!(last_action, None | Some("create" | "destroy")).then(|| Gap::NotConverged {
                 instance: member.name.clone(),
@@ -172,9 +164,7 @@ impl Planner<'_> {
         };
         // A member that a skipped step has destroyed was converged in its time.
         let is_destroyed = |member: &Instance| {
-            let destroys = |step: &Step| {
-                step.action == Action::Destroy && step.suite.as_ref() == Some(&member.suite)
-            };
+            let destroys = |step: &Step| step.does(&Action::Destroy, &member.suite);
             skipped.iter().any(|node| node.has(&destroys))
         };
         cluster

@@ -1,10 +1,9 @@
 //! Test Kitchen's state machine (lib/kitchen/instance.rb, `FSM`).
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::planner::Planner;
-use super::request::{Command, DestroyPolicy, Error, Options};
+use super::request::{Command, Error, Options};
 use super::task::{Item, Subject, Task};
 use crate::matrix::{Action, Instance};
 
@@ -41,63 +40,34 @@ impl Planner<'_> {
         }
         let last = self.facts.last_actions.get(&instance.name);
         let last = last.map(String::as_str);
-        let (actions, cleanup) = match command {
+        let all = |actions: Vec<Action>| {
+            let members = || vec![instance.clone()];
+            let item = |action| Item::All {
+                action,
+                members: members(),
+            };
+            actions.into_iter().map(item).collect()
+        };
+        let (items, cleanup) = match command {
             Command::Test if options.failed && !self.facts.failed.contains(&instance.name) => {
                 (Vec::new(), None)
             }
-            Command::Snapshot => {
-                return Ok(self.task(
-                    instance,
-                    vec![Item::Snapshot(options.snapshot.clone())],
-                    None,
-                ));
-            }
-            Command::Restore => {
-                return Ok(self.task(
-                    instance,
-                    vec![Item::Restore(options.snapshot.clone())],
-                    None,
-                ));
-            }
             Command::Test if options.keeps_machines() => {
-                (actions(last, "verify"), Some(options.destroy))
+                (all(actions(last, "verify")), Some(options.destroy))
             }
-            Command::Test => (ORDER.to_vec(), Some(options.destroy)),
-            Command::Heal => return Ok(self.task(instance, vec![Item::Heal], None)),
-            other => (actions(last, other.word()), None),
+            Command::Test => (all(ORDER.to_vec()), Some(options.destroy)),
+            Command::Snapshot => (vec![Item::Snapshot(options.snapshot.clone())], None),
+            Command::Restore => (vec![Item::Restore(options.snapshot.clone())], None),
+            Command::Heal => (vec![Item::Heal], None),
+            other => (all(actions(last, other.word())), None),
         };
-        let all = |action| Item::All {
-            action,
-            members: vec![instance.clone()],
-        };
-        Ok(self.task(instance, actions.into_iter().map(all).collect(), cleanup))
-    }
-
-    fn task(
-        &self,
-        instance: &Arc<Instance>,
-        items: Vec<Item>,
-        cleanup: Option<DestroyPolicy>,
-    ) -> Task {
-        Task {
-            subject: Subject::Instance(instance.clone()),
-            cluster: instance.cluster.as_ref().and_then(|name| {
-                let clusters = &self.matrix.clusters;
-                clusters.iter().find(|it| it.name == *name).cloned()
-            }),
-            left: Vec::new(),
-            reuse: false,
+        let mut clusters = self.matrix.clusters.iter();
+        let cluster = clusters.find(|it| instance.cluster.as_ref() == Some(&it.name));
+        Ok(Task {
             items,
             cleanup,
-            tests: HashMap::new(),
-            warnings: Vec::new(),
-            obstacles: Vec::new(),
-            doubts: Vec::new(),
-            shadowed: HashMap::new(),
-            gaps: Vec::new(),
-            weak_passes: Vec::new(),
-            resumes: false,
-        }
+            ..Task::new(Subject::Instance(instance.clone()), cluster.cloned())
+        })
     }
 }
 

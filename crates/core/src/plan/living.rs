@@ -4,13 +4,12 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
-use banquet_sdk::{Origin, Section};
-use serde_json::Value;
+use banquet_sdk::Origin;
 
 use super::Obstacle;
 use super::expressions::texts;
 use super::task::Task;
-use crate::config::escaped;
+use crate::config::for_each_text;
 use crate::expression::{Names, exact, peers};
 use crate::matrix::{Action, Block, Cluster, Shape, Step, StepNode, each};
 
@@ -129,30 +128,10 @@ impl Walk<'_> {
         }
         if let (Some(member), Some(kind)) = (member, step.action.kind().user_code()) {
             let member = member.for_step(step);
-            self.section(step, &member.plugin(kind).section, &names);
-        }
-    }
-
-    fn section(&mut self, step: &Step, section: &Section, names: &Names) {
-        for (key, value) in &section.values {
-            self.value(step, value, &format!("/{}", escaped(key)), (section, names));
-        }
-    }
-
-    fn value(&mut self, step: &Step, value: &Value, at: &str, of: (&Section, &Names)) {
-        match value {
-            Value::String(text) => self.text(step, text, of.1, of.0.origin(at)),
-            Value::Array(list) => {
-                for (index, item) in list.iter().enumerate() {
-                    self.value(step, item, &format!("{at}/{index}"), of);
-                }
-            }
-            Value::Object(map) => {
-                for (key, item) in map {
-                    self.value(step, item, &format!("{at}/{}", escaped(key)), of);
-                }
-            }
-            _ => {}
+            let section = &member.plugin(kind).section;
+            for_each_text(section, &mut |text, pointer| {
+                self.text(step, text, &names, section.origin(pointer))
+            });
         }
     }
 
@@ -177,8 +156,6 @@ impl Walk<'_> {
             of_files: true,
             missing: false,
         };
-        if !self.found.contains(&obstacle) {
-            self.found.push(obstacle);
-        }
+        obstacle.add_to(self.found);
     }
 }

@@ -1,8 +1,7 @@
 //! Where the tests of a verify are looked for: the names of directories, whether there must be a
 //! test, and what is there before anything runs.
 
-use std::path::PathBuf;
-use std::path::{Component, Path};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::Tests;
@@ -134,10 +133,8 @@ impl Planner<'_> {
                     members,
                 } => wanted.extend(members.iter().map(|it| (it.clone(), None))),
                 Item::Step { node, .. } => each(node, &mut |step| {
-                    let suite = step.suite.as_deref().unwrap_or_default();
-                    let cluster = task.cluster.as_ref();
                     if step.action == Action::Verify
-                        && let Some(member) = cluster.and_then(|it| it.member(suite))
+                        && let Some(member) = task.member_of(step)
                     {
                         let member = Arc::new(member.for_step(step));
                         wanted.push((member, Some(step.clone())));

@@ -55,9 +55,7 @@ impl Maker {
 
     /// Records a problem that does not stop the task.
     pub fn warn(&mut self, warning: Obstacle) {
-        if !self.doubts.contains(&warning) {
-            self.doubts.push(warning);
-        }
+        warning.add_to(&mut self.doubts);
     }
 
     /// Whether a hook or a `run` step has run on the workstation by now.
@@ -140,9 +138,7 @@ impl Maker {
         for obstacle in new {
             let stops = !obstacle.missing || !(self.alone || self.may_have);
             let list = if stops { &mut *found } else { &mut self.doubts };
-            if !list.contains(&obstacle) {
-                list.push(obstacle);
-            }
+            obstacle.add_to(list);
         }
     }
 }

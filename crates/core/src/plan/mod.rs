@@ -35,6 +35,7 @@ mod workstation;
 pub(crate) use chaos::strikes;
 pub use chaos::{Strike, schedule};
 pub use cluster::number;
+pub(crate) use context::plugin_context;
 pub use context::{context, context_of};
 pub use expressions::{Misnamed, misnamed};
 pub(crate) use expressions::{mentions_port, texts};

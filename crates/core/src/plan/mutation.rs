@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::request::DestroyPolicy;
 use super::task::{Item, Subject, Task};
-use crate::matrix::{Action, Block, Cluster, Fault, Instance, Step, StepNode};
+use crate::matrix::{Action, Cluster, Fault, Instance, Step, StepNode};
 use crate::registry::Registry;
 
 /// One change to a test. A good test fails with it.
@@ -113,7 +113,7 @@ impl Mutation {
 /// The first numbered step with a check after the member's first converge, or after its creation.
 fn first_check_after_setup(cluster: &Cluster, suite: &str) -> usize {
     let position = |action: Action| {
-        let is_it = |step: &Step| step.action == action && step.suite.as_deref() == Some(suite);
+        let is_it = |step: &Step| step.does(&action, suite);
         cluster.steps.iter().position(|node| node.has(&is_it))
     };
     let start = position(Action::Converge)
@@ -152,23 +152,14 @@ fn without_step(node: &StepNode, path: &[usize]) -> StepNode {
         }));
     };
     let mut position = 0;
-    let shape = block.shape.filtered(&mut |child| {
+    block.map_children(|child| {
         position += 1;
-        Some(if position == *number {
+        if position == *number {
             without_step(child, rest)
         } else {
             child.clone()
-        })
-    });
-    shape.map_or_else(
-        || node.clone(),
-        |shape| {
-            StepNode::Block(Arc::new(Block {
-                shape,
-                ..Block::clone(block)
-            }))
-        },
-    )
+        }
+    })
 }
 
 impl Task {

@@ -21,6 +21,29 @@ pub struct Obstacle {
 }
 
 impl Obstacle {
+    pub(crate) fn new(message: String, hints: Vec<String>) -> Self {
+        Self {
+            message,
+            hints,
+            ..Self::default()
+        }
+    }
+
+    /// Sets `of_files`.
+    pub(crate) fn in_files(self) -> Self {
+        Self {
+            of_files: true,
+            ..self
+        }
+    }
+
+    /// Adds it to `found`, unless that has it already.
+    pub(crate) fn add_to(self, found: &mut Vec<Self>) {
+        if !found.contains(&self) {
+            found.push(self);
+        }
+    }
+
     /// What a plugin says of its settings `used`, by its key where it names one.
     pub(super) fn of(kind: Kind, used: &PluginUse, error: Error) -> Self {
         let key = error.key.as_deref().unwrap_or_default();

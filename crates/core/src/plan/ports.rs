@@ -7,6 +7,7 @@ use banquet_sdk::{Peers, Section};
 use serde_json::Value;
 
 use super::expressions::{mentions_port, texts};
+use crate::config::for_each_text;
 use crate::expression::{Endpoint, Names, Owner, host_and_port, parse_port, read};
 use crate::matrix::{Action, Cluster, Condition, Instance, Probe, Step, each};
 
@@ -111,15 +112,7 @@ pub fn owners<'a>(cluster: &'a Cluster, owner: &Owner, own: Option<&Instance>) -
 /// All strings in the values of `section`.
 pub fn section_texts(section: &Section) -> Vec<&str> {
     let mut texts = Vec::new();
-    let mut pending: Vec<&Value> = section.values.values().collect();
-    while let Some(value) = pending.pop() {
-        match value {
-            Value::String(text) => texts.push(text.as_str()),
-            Value::Array(list) => pending.extend(list),
-            Value::Object(map) => pending.extend(map.values()),
-            _ => {}
-        }
-    }
+    for_each_text(section, &mut |text, _| texts.push(text));
     texts
 }
 

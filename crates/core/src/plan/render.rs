@@ -10,6 +10,7 @@ use serde_json::Value;
 use super::request::DestroyPolicy;
 use super::task::{Item, Plan, Task};
 use super::title::{condition, title};
+use crate::config::escaped;
 use crate::matrix::{Action, Instance, Kind, Shape, Step, StepNode, StepOptions};
 
 /// Members, phases and steps; what each resolves to; where each configured value was written.
@@ -75,12 +76,7 @@ impl Printer<'_> {
 
     fn member(&mut self, member: &Instance) {
         self.line(2, &member.name);
-        for kind in [
-            Kind::Driver,
-            Kind::Transport,
-            Kind::Provisioner,
-            Kind::Verifier,
-        ] {
+        for kind in Kind::ALL {
             let used = member.plugin(kind);
             let default = if used.named { "" } else { " (default)" };
             self.line(3, format_args!("{} {}{default}", kind.key(), used.name));
@@ -105,7 +101,7 @@ impl Printer<'_> {
         let secrets = Secrets::of(found);
         let mut leaves = Vec::new();
         for (key, value) in &section.values {
-            collect(key, &format!("/{}", escape(key)), value, &mut leaves);
+            collect(key, &format!("/{}", escaped(key)), value, &mut leaves);
         }
         for (name, pointer, value) in leaves {
             let value = value.to_string();
@@ -209,10 +205,8 @@ impl Printer<'_> {
 
     /// What a step resolves to.
     fn step(&mut self, depth: usize, task: &Task, step: &Step, number: &str) {
-        let suite = step.suite.as_deref().unwrap_or_default();
         let cluster = task.cluster.as_ref();
-        let member = cluster.and_then(|cluster| cluster.member(suite));
-        let member = member.map(|member| member.for_step(step));
+        let member = task.member_of(step).map(|member| member.for_step(step));
         if step.is_fault() || matches!(step.action, Action::Heartbeat(_) | Action::Workload(_)) {
             let path: Vec<usize> = number.split('.').filter_map(|it| it.parse().ok()).collect();
             let lines = super::fault::described(step, cluster.map(AsRef::as_ref), &path);
@@ -221,42 +215,34 @@ impl Printer<'_> {
             }
             return;
         }
-        match (&step.action, member) {
-            (Action::Converge, Some(member)) => {
-                self.line(
-                    depth,
-                    format_args!("{}: provisioner {}", member.name, member.provisioner.name),
-                );
-            }
+        let name = member.as_ref().map_or("workstation", |it| &it.name);
+        let detail = match (&step.action, &member) {
             (Action::Verify, Some(member)) => {
-                self.verify(depth, task, &member, Some(step));
+                self.verify(depth, task, member, Some(step));
+                None
             }
-            (Action::Exec { command, .. }, Some(member)) => {
-                self.line(depth, format_args!("{}: {command}", member.name));
+            (Action::Converge, Some(member)) => {
+                Some(format!("provisioner {}", member.provisioner.name))
             }
-            (Action::Run { command, .. }, _) => {
-                self.line(depth, format_args!("workstation: {command}"));
+            (Action::Exec { command, .. }, Some(_)) | (Action::Run { command, .. }, _) => {
+                Some(command.clone())
             }
             (
                 Action::Wait {
-                    condition,
+                    condition: it,
                     interval,
                 },
-                Some(member),
-            ) => {
-                let what = self::condition(condition);
-                self.line(
-                    depth,
-                    format_args!("{}: {what}, asked every {}", member.name, time(*interval)),
-                );
-            }
-            (_, Some(member)) => {
-                self.line(
-                    depth,
-                    format_args!("{}: driver {}", member.name, member.driver.name),
-                );
-            }
-            (_, None) => {}
+                Some(_),
+            ) => Some(format!(
+                "{}, asked every {}",
+                condition(it),
+                time(*interval)
+            )),
+            (_, Some(member)) => Some(format!("driver {}", member.driver.name)),
+            (_, None) => None,
+        };
+        if let Some(detail) = detail {
+            self.line(depth, format_args!("{name}: {detail}"));
         }
         self.section(depth, &step.overrides);
     }
@@ -304,14 +290,10 @@ fn collect(name: &str, pointer: &str, value: &Value, into: &mut Vec<(String, Str
     match value {
         Value::Object(map) if !map.is_empty() => {
             for (key, value) in map {
-                let pointer = format!("{pointer}/{}", escape(key));
+                let pointer = format!("{pointer}/{}", escaped(key));
                 collect(&format!("{name}.{key}"), &pointer, value, into);
             }
         }
         other => into.push((name.into(), pointer.into(), other.clone())),
     }
-}
-
-fn escape(key: &str) -> String {
-    key.replace('~', "~0").replace('/', "~1")
 }

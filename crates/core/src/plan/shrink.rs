@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::chaos::{Strike, schedule};
 use super::fault::{exact, keys};
 use super::task::{Item, Task};
-use crate::matrix::{Action, Block, Step, StepNode, each};
+use crate::matrix::{Action, Step, StepNode, each};
 
 /// One fault in the schedule of a `chaos` step.
 #[derive(Clone, Debug)]
@@ -101,18 +101,7 @@ fn reduced(node: &StepNode, these: &[Suspect]) -> StepNode {
             );
             StepNode::Step(Arc::new(new))
         }
-        StepNode::Block(block) => block
-            .shape
-            .filtered(&mut |it| Some(reduced(it, these)))
-            .map_or_else(
-                || node.clone(),
-                |shape| {
-                    StepNode::Block(Arc::new(Block {
-                        shape,
-                        ..Block::clone(block)
-                    }))
-                },
-            ),
+        StepNode::Block(block) => block.map_children(|it| reduced(it, these)),
     }
 }
 

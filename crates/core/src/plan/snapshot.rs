@@ -2,21 +2,16 @@
 
 use banquet_sdk::{Error, Snapshots};
 
-use super::context;
+use super::context::plugin_context;
 use super::obstacle::Obstacle;
 use super::planner::Planner;
 use super::task::{Item, Task};
-use crate::matrix::{Action, Instance, Shape, StepNode};
+use crate::matrix::{Action, Instance, Kind, Shape, StepNode};
 
 impl Planner<'_> {
     pub(super) fn snapshots(&self, task: &Task, found: &mut Vec<Obstacle>) {
         let mut refuse = |error: Error| {
-            found.push(Obstacle {
-                message: error.message,
-                hints: error.hints,
-                of_files: true,
-                ..Obstacle::default()
-            });
+            found.push(Obstacle::new(error.message, error.hints).in_files());
         };
         let mut is_asked = false;
         for item in &task.items {
@@ -58,12 +53,7 @@ impl Planner<'_> {
                 .hint("docs/loop.md lists the drivers that have."),
             );
         }
-        driver.lacks_snapshots(&context(
-            self.project,
-            member,
-            member.driver.section.shared(),
-            "",
-        ))
+        driver.lacks_snapshots(&plugin_context(self.project, member, Kind::Driver, ""))
     }
 }
 

@@ -6,8 +6,7 @@ use std::sync::Arc;
 
 use super::obstacle::Obstacle;
 use super::request::{Command, DestroyPolicy};
-use crate::matrix::WeakPass;
-use crate::matrix::{Action, Cluster, Instance, StepNode};
+use crate::matrix::{Action, Cluster, Instance, Step, StepNode, WeakPass};
 use crate::state::Broken;
 
 /// What is worked on.
@@ -112,6 +111,39 @@ pub(crate) enum Gap {
 }
 
 impl Task {
+    /// A task without any work.
+    pub(super) fn new(subject: Subject, cluster: Option<Arc<Cluster>>) -> Self {
+        Self {
+            subject,
+            cluster,
+            left: Vec::new(),
+            reuse: false,
+            items: Vec::new(),
+            cleanup: None,
+            tests: HashMap::new(),
+            warnings: Vec::new(),
+            obstacles: Vec::new(),
+            doubts: Vec::new(),
+            shadowed: HashMap::new(),
+            gaps: Vec::new(),
+            weak_passes: Vec::new(),
+            resumes: false,
+        }
+    }
+
+    /// The number of the first step that it runs.
+    pub(crate) fn first_step(&self) -> Option<usize> {
+        self.items.iter().find_map(|item| match item {
+            Item::Step { number, .. } => Some(*number),
+            _ => None,
+        })
+    }
+
+    /// The member that `step` acts on.
+    pub(crate) fn member_of(&self, step: &Step) -> Option<&Arc<Instance>> {
+        self.cluster.as_ref()?.member(step.suite.as_ref()?)
+    }
+
     /// For a gate: turns the weak passes that the plan shows into obstacles.
     pub(crate) fn refuse_weak_passes(&mut self) {
         for warning in std::mem::take(&mut self.weak_passes) {
@@ -165,11 +197,7 @@ impl Task {
         self.items.iter().any(|item| match item {
             Item::All { action, .. } => *action == Action::Verify,
             Item::Step { node, .. } => node.checks(),
-            Item::Gossip(_)
-            | Item::LateGossip
-            | Item::Heal
-            | Item::Snapshot(_)
-            | Item::Restore(_) => false,
+            _ => false,
         })
     }
 

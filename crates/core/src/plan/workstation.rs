@@ -20,11 +20,10 @@ pub(super) fn report_missing_tool(
         return;
     };
     let plugin = &instance.plugin(kind).name;
-    let obstacle = Obstacle {
-        message: format!("{} {plugin}: {}", kind.key(), error.message),
-        hints: error.hints,
-        ..Obstacle::default()
-    };
+    let obstacle = Obstacle::new(
+        format!("{} {plugin}: {}", kind.key(), error.message),
+        error.hints,
+    );
     let converges_workstation = matches!(instance.transport.name.as_str(), "exec" | "localhost")
         && instance.provisioner.name != "dummy";
     if maker.has_run_local_command() || (kind == Kind::Verifier && converges_workstation) {

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::path::PathBuf;
 
 use banquet_sdk_tools::private;
 use serde::{Deserialize, Serialize};
@@ -29,19 +28,15 @@ impl FailedRun {
         }
     }
 
-    pub fn path(marks: &Marks) -> PathBuf {
-        marks.failed()
-    }
-
     pub fn read(marks: &Marks) -> Option<Self> {
-        let text = std::fs::read(Self::path(marks)).ok()?;
+        let text = std::fs::read(marks.failed()).ok()?;
         serde_json::from_slice(&text)
             .ok()
             .filter(|it: &Self| it.format == FORMAT)
     }
 
     pub fn write(&self, marks: &Marks) -> io::Result<()> {
-        private::replace(&Self::path(marks), &serde_json::to_vec(self)?)
+        private::replace(&marks.failed(), &serde_json::to_vec(self)?)
     }
 
     /// The index of the stage that failed, if `inputs` are unchanged up to it. They begin with the creation.

@@ -15,7 +15,7 @@ use super::stage::Stage;
 use crate::matrix::{
     Action, Condition, Heartbeat, Instance, Kind, Probe, Shape, Step, StepNode, StepOptions, each,
 };
-use crate::plan::{Item, Sought, Task, context, title};
+use crate::plan::{Item, Sought, Task, context, plugin_context, title};
 use crate::snapshots::Store;
 
 /// The inputs of one stage.
@@ -118,10 +118,10 @@ impl<'a> Reader<'a> {
                 continue;
             };
             match driver
-                .image_version(&context(
+                .image_version(&plugin_context(
                     self.store.project,
                     member,
-                    member.driver.section.shared(),
+                    Kind::Driver,
                     run,
                 ))
                 .await
@@ -168,12 +168,7 @@ impl<'a> Reader<'a> {
             self.plugin(member, Kind::Transport, None);
             self.hooks(member, "create");
             // Chef's run lists reach the peers, and its version reaches the driver dokken.
-            let cx = context(
-                self.store.project,
-                member,
-                member.provisioner.section.shared(),
-                "",
-            );
+            let cx = plugin_context(self.store.project, member, Kind::Provisioner, "");
             let declared = self
                 .store
                 .registry

@@ -123,7 +123,7 @@ impl Marks {
     }
 
     /// The file with the inputs of the last test that failed.
-    pub(super) fn failed(&self) -> PathBuf {
+    pub(crate) fn failed(&self) -> PathBuf {
         self.current.with_extension("failed")
     }
 

@@ -9,6 +9,7 @@ mod events;
 mod fault;
 mod kitchen;
 mod members;
+mod mutex;
 mod observers;
 mod reuse;
 

@@ -120,13 +120,7 @@ impl Reader<'_> {
             self.problems.push(problem);
         }
         self.problems.list.extend(warnings);
-        let (options, action) = match read {
-            Ok(read) => read,
-            Err(wrong) if !self.has_error_since(before) => {
-                return self.incomplete(&wrong, span);
-            }
-            Err(_) => return None,
-        };
+        let (options, action) = self.complete(read, before, span)?;
         self.changes_members |= matches!(action, Action::Create | Action::Destroy);
         let step = Step {
             text: text.to_owned(),
@@ -255,13 +249,7 @@ impl Reader<'_> {
             Ok((options, read))
         });
         fields.finish("a step");
-        let (options, (action, suite, names)) = match read {
-            Ok(read) => read,
-            Err(wrong) if !self.has_error_since(before) => {
-                return self.incomplete(&wrong, span);
-            }
-            Err(_) => return None,
-        };
+        let (options, (action, suite, names)) = self.complete(read, before, span)?;
         let step = Step {
             text: options.name.clone().unwrap_or_else(|| word.into()),
             action,
@@ -276,10 +264,14 @@ impl Reader<'_> {
         Some((step, span, names))
     }
 
-    /// Whether any but the first `count` problems is an error.
-    fn has_error_since(&self, count: usize) -> bool {
+    /// Reports an incomplete step, unless an error after the first `count` problems explains it.
+    fn complete<T>(&mut self, read: Result<T, Incomplete>, count: usize, span: Span) -> Option<T> {
         let mut added = self.problems.list.iter().skip(count);
-        added.any(|it| it.severity == Severity::Error)
+        let is_explained = added.any(|it| it.severity == Severity::Error);
+        match read {
+            Err(wrong) if !is_explained => self.incomplete(&wrong, span),
+            read => read.ok(),
+        }
     }
 
     fn parsed(&mut self, step: Step, node: &Node, span: Span) -> Option<Parsed> {

@@ -4,14 +4,13 @@ use std::sync::atomic::Ordering;
 
 use banquet_sdk::State;
 use futures::FutureExt;
-use tokio::time::Instant;
 
 use super::converge::converge;
 use super::create::create;
 use super::destroy::destroy;
 use super::hooks;
 use super::verify::run_tests;
-use crate::event::{Cause, EventKind, Failure, Outcome};
+use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::Action;
 use crate::run::engine::infrastructure::blame_infrastructure;
 use crate::run::engine::job::{BESIDE, Job};
@@ -36,12 +35,7 @@ pub(crate) async fn action(
     if work.action == Action::Verify && !is_set_up(member) {
         let setup = Work {
             action: Action::Setup,
-            instance: work.instance.clone(),
-            overrides: work.overrides.clone(),
-            tests: work.tests.clone(),
-            idempotent: false,
-            files_except: None,
-            rolling: work.rolling,
+            ..work.clone()
         };
         with_events(job, member, &setup, scope).await?;
     }
@@ -56,7 +50,6 @@ async fn with_events(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let (place, action) = (job.place(&work.instance, scope), work.action.kind());
-    let started = Instant::now();
     let attempt = Attempt::on(member);
     job.send(EventKind::Attempted {
         place: place.clone(),
@@ -67,24 +60,9 @@ async fn with_events(
         session: attempt.session.clone(),
     })
     .await;
-    job.send(EventKind::ActionStarted {
-        place: place.clone(),
-        action,
-    })
-    .await;
-    let ended = hooked(job, member, work, &attempt, scope).await;
-    let outcome = match &ended {
-        Ok(()) => Outcome::Passed,
-        Err(failure) => job.failed(failure.clone()),
-    };
-    job.send(EventKind::ActionFinished {
-        place,
-        action,
-        outcome,
-        duration: started.elapsed(),
-    })
-    .await;
-    ended
+    let work = hooked(job, member, work, &attempt, scope).boxed();
+    job.report_action(place, action, work, |failure| job.failed(failure))
+        .await
 }
 
 /// The action between its hooks; `finally_` hooks run whatever happened

@@ -1,7 +1,9 @@
 //! What the attempts of a converge with `idempotent` have changed. A later attempt must not hide it.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
+
+use crate::run::mutex::locked;
 
 /// The facts of each path of a machine.
 pub(crate) type FileFacts = BTreeMap<String, BTreeSet<String>>;
@@ -18,25 +20,21 @@ struct State {
 }
 
 impl Baselines {
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub fn keep_files(&self, step: &[usize], files: FileFacts) {
-        self.state().files.insert(step.to_vec(), files);
+        locked(&self.0).files.insert(step.to_vec(), files);
     }
 
     pub fn take_files(&self, step: &[usize]) -> Option<FileFacts> {
-        self.state().files.remove(step)
+        locked(&self.0).files.remove(step)
     }
 
     pub fn mark_changed(&self, step: &[usize]) {
-        self.state().changed.push(step.to_vec());
+        locked(&self.0).changed.push(step.to_vec());
     }
 
     /// The number of times that `step`, or a step in it, has changed something.
     pub fn count_changes(&self, step: &[usize]) -> usize {
-        self.state()
+        locked(&self.0)
             .changed
             .iter()
             .filter(|it| it.starts_with(step))
@@ -45,6 +43,6 @@ impl Baselines {
 
     /// The failure of `step` was expected or allowed, so it does not keep a block around it from a retry.
     pub fn forgive(&self, step: &[usize]) {
-        self.state().changed.retain(|it| !it.starts_with(step));
+        locked(&self.0).changed.retain(|it| !it.starts_with(step));
     }
 }

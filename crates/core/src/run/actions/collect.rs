@@ -5,15 +5,13 @@ use std::time::Duration;
 
 use banquet_sdk::{Connection, Discard};
 use banquet_sdk_tools::private;
-use banquet_sdk_tools::shell::Commands;
-use futures::StreamExt;
+use futures::FutureExt;
 
 use crate::event::{Cause, EventKind, Failure, Place};
-use crate::matrix::{Action, TimeLimit};
+use crate::matrix::TimeLimit;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::engine::work::Work;
-use crate::run::members::connect::connect;
+use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 
 /// Reports link so many files of one path. For more, they link the directory.
@@ -117,13 +115,8 @@ pub(crate) fn sources<'a>(job: &'a Job<'_>, passed: bool) -> Vec<&'a Member> {
 
 /// A path that cannot be copied gives a warning.
 pub(crate) async fn collect(job: &Job<'_>, members: Vec<&Member>) {
-    let work: Vec<_> = members
-        .into_iter()
-        .map(|member| collect_one(job, member))
-        .collect();
-    futures::stream::iter(work)
-        .buffer_unordered(job.run.options.members.max(1))
-        .count()
+    let _ = job
+        .for_each(members, |member| collect_one(job, member).map(Ok))
         .await;
 }
 
@@ -132,10 +125,9 @@ async fn collect_one(job: &Job<'_>, member: &Member) {
         Duration::from_secs(120),
         "that of `collect`",
     )));
-    let work = Work::of(Action::Create, &member.instance, job.task);
     for path in &member.instance.service.collect {
         let copy = async {
-            let connection = connect(job, member, &work, &member.state(), &scope).await?;
+            let connection = connect_member(job, member, &scope).await?;
             collect_path(job, member, &*connection, path, &scope).await
         };
         if let Err(failure) = scope.limit(path, copy).await {

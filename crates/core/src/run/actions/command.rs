@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::Shell;
-use banquet_sdk::{Exec, ExitStatus, Line, Output, Stdin, async_trait};
+use banquet_sdk::{Exec, ExitStatus, Line, Output, Shell, Stdin, async_trait};
 use banquet_sdk_tools::first_line;
 use banquet_sdk_tools::process::{self, Collect};
 use banquet_sdk_tools::script::Host;
@@ -21,6 +20,7 @@ use crate::run::engine::work::Work;
 use crate::run::events::sink::Printed;
 use crate::run::members::connect::{connect, local_prefix};
 use crate::run::members::member::Member;
+use crate::run::observers::http::pattern_of_step;
 
 /// Shows what a command prints, and keeps the end of it for the expectation.
 struct Both {
@@ -80,10 +80,7 @@ pub(crate) async fn exec(
         stop_on_error_in_gate(&line, cx.shell(), &cx.environment)
     };
     let exec = Exec::new(line).env(&cx.environment);
-    let status = connection
-        .exec(&exec, &output)
-        .await
-        .map_err(|error| Failure::of(Cause::Infrastructure, error))?;
+    let status = connection.exec(&exec, &output).await?;
     scope.capture(Some(status.0), "");
     let Err(mut failure) = expected(expect, status, output, &expressions, step) else {
         return Ok(());
@@ -172,12 +169,7 @@ fn expected(
     }
     if let Some(wanted) = &expect.matches {
         let wanted = &expressions.text(wanted, step.origin.as_ref())?;
-        let expression = regex::RegexBuilder::new(wanted)
-            .multi_line(true)
-            .build()
-            .map_err(|error| {
-                Failure::new(Cause::Config, format!("{}: {wanted:?}: {error}", step.text))
-            })?;
+        let expression = pattern_of_step(wanted, step)?;
         if !expression.is_match(&out) {
             return Err(failure(format!(
                 "standard output does not match {wanted:?}"

@@ -57,11 +57,7 @@ async fn provision(
     scope: &Scope,
 ) -> Result<Changes, Failure> {
     let instance = &work.instance;
-    let provisioner = job
-        .run
-        .kitchen
-        .registry
-        .provisioner(&instance.provisioner.name)?;
+    let provisioner = job.registry().provisioner(&instance.provisioner.name)?;
     let cx = context(job, work, Kind::Provisioner, state, scope).await?;
     let failure = |error: Error| {
         let answered = error

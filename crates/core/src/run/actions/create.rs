@@ -44,13 +44,19 @@ pub(crate) async fn create(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let recovery = recovery(job)?;
+    let creation = Creation {
+        job,
+        member,
+        work,
+        scope,
+    };
     let mut anew = 0;
     loop {
-        let Err(mut failure) = made(job, member, work, state, scope).await else {
+        let Err(mut failure) = creation.make(state).await else {
             return Ok(());
         };
         if is_worth(&failure) && recovery.recover.is_some() {
-            match rebooted(job, member, work, state, scope, &failure).await {
+            match creation.reboot(state, &failure).await {
                 Ok(()) => return Ok(()),
                 Err(still) => failure = still,
             }
@@ -59,7 +65,7 @@ pub(crate) async fn create(
             return Err(failure);
         }
         anew += 1;
-        retried(job, work, scope, "made anew", failure).await;
+        creation.report_retry("made anew", failure).await;
         destroy(job, member, work, state, scope).await?;
     }
 }
@@ -83,79 +89,55 @@ fn recovery(job: &Job<'_>) -> Result<Recovery, Failure> {
     })
 }
 
-/// Made; as the member of a cluster also reachable.
-async fn made(
-    job: &Job<'_>,
-    member: &Member,
-    work: &Work,
-    state: &mut State,
-    scope: &Scope,
-) -> Result<(), Failure> {
-    let driver = job
-        .run
-        .kitchen
-        .registry
-        .driver(&work.instance.driver.name)?;
-    let cx = context(job, work, Kind::Driver, state, scope).await?;
-    member.connection.forget().await;
-    driver
-        .create(&cx, state)
-        .await
-        .map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))?;
-    for (key, value) in state.values() {
-        if let Some(value) = value.as_str() {
-            cx.output.debug(|| format!("state {key}: {value}")).await;
+/// The creation of one machine.
+struct Creation<'a> {
+    job: &'a Job<'a>,
+    member: &'a Member,
+    work: &'a Work,
+    scope: &'a Scope,
+}
+
+impl Creation<'_> {
+    /// Creates the machine. A member of a cluster must also be reachable.
+    async fn make(&self, state: &mut State) -> Result<(), Failure> {
+        let (job, work, scope) = (self.job, self.work, self.scope);
+        let driver = job.registry().driver(&work.instance.driver.name)?;
+        let cx = context(job, work, Kind::Driver, state, scope).await?;
+        self.member.connection.forget().await;
+        let created = driver.create(&cx, state).await;
+        created.map_err(|error| Failure::driver(error, &cx))?;
+        for (key, value) in state.values() {
+            if let Some(value) = value.as_str() {
+                cx.output.debug(|| format!("state {key}: {value}")).await;
+            }
         }
+        // As in Test Kitchen, an instance outside of clusters connects when an action needs it.
+        if matches!(job.task.subject, Subject::Cluster(_)) {
+            connect(job, self.member, work, state, scope).await?;
+        }
+        Ok(())
     }
-    reachable(job, member, work, state, scope).await
-}
 
-async fn reachable(
-    job: &Job<'_>,
-    member: &Member,
-    work: &Work,
-    state: &State,
-    scope: &Scope,
-) -> Result<(), Failure> {
-    match job.task.subject {
-        Subject::Cluster(_) => connect(job, member, work, state, scope).await.map(drop),
-        // As in Test Kitchen: the first action that needs the way finds it.
-        Subject::Instance(_) => Ok(()),
+    async fn reboot(&self, state: &mut State, failure: &Failure) -> Result<(), Failure> {
+        let (job, work) = (self.job, self.work);
+        let driver = job.registry().driver(&work.instance.driver.name)?;
+        if !driver.capabilities().power.contains(&Power::Reboot) {
+            return Err(failure.clone());
+        }
+        self.report_retry("rebooted", failure.clone()).await;
+        let cx = context(job, work, Kind::Driver, state, self.scope).await?;
+        let rebooted = driver.power(&cx, state, Power::Reboot).await;
+        rebooted.map_err(|error| Failure::driver(error, &cx))?;
+        self.make(state).await
     }
-}
 
-async fn rebooted(
-    job: &Job<'_>,
-    member: &Member,
-    work: &Work,
-    state: &mut State,
-    scope: &Scope,
-    failure: &Failure,
-) -> Result<(), Failure> {
-    let driver = job
-        .run
-        .kitchen
-        .registry
-        .driver(&work.instance.driver.name)?;
-    if !driver.capabilities().power.contains(&Power::Reboot) {
-        return Err(failure.clone());
+    async fn report_retry(&self, remedy: &str, failure: Failure) {
+        let event = EventKind::ActionRetried {
+            place: self.job.place(&self.work.instance, self.scope),
+            action: self.work.action.kind(),
+            remedy: remedy.into(),
+            failure,
+        };
+        self.job.send(event).await;
     }
-    retried(job, work, scope, "rebooted", failure.clone()).await;
-    let cx = context(job, work, Kind::Driver, state, scope).await?;
-    let error = |error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver);
-    driver
-        .power(&cx, state, Power::Reboot)
-        .await
-        .map_err(error)?;
-    made(job, member, work, state, scope).await
-}
-
-async fn retried(job: &Job<'_>, work: &Work, scope: &Scope, remedy: &str, failure: Failure) {
-    job.send(EventKind::ActionRetried {
-        place: job.place(&work.instance, scope),
-        action: work.action.kind(),
-        remedy: remedy.into(),
-        failure,
-    })
-    .await;
 }

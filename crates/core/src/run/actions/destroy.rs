@@ -30,11 +30,7 @@ pub(crate) async fn destroy(
     state: &mut State,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let driver = job
-        .run
-        .kitchen
-        .registry
-        .driver(&work.instance.driver.name)?;
+    let driver = job.registry().driver(&work.instance.driver.name)?;
     let own = work.instance.driver.name == member.instance.driver.name;
     crate::run::fault::abandon(job, member, scope).await;
     if own && unlink(job, member, scope).await {
@@ -96,8 +92,7 @@ async fn destroying(
             format!(": {error}")
         }
         Ok(ended) => {
-            return ended
-                .map_err(|error| Failure::plugin(Cause::Infrastructure, error, cx, Kind::Driver));
+            return ended.map_err(|error| Failure::driver(error, cx));
         }
     };
     cleanup::settled().await;
@@ -151,7 +146,7 @@ pub(crate) async fn dissolve(job: &Job<'_>, scope: &Scope) -> Result<(), Failure
     let members = job.members.iter().map(|member| &member.instance);
     for instance in members.chain(&job.made_otherwise) {
         let name = instance.driver.name.as_str();
-        if let Ok(driver) = job.run.kitchen.registry.driver(name) {
+        if let Ok(driver) = job.registry().driver(name) {
             let shared = (instance.cluster.as_deref(), name);
             drivers.entry(shared).or_insert((driver, instance));
         }

@@ -9,7 +9,7 @@ use banquet_sdk_tools::cases;
 use banquet_sdk_tools::tool::Watch;
 
 use super::baselines::FileFacts;
-use crate::event::{Cause, Failure};
+use crate::event::Failure;
 use crate::matrix::Kind;
 use crate::run::engine::context::context;
 use crate::run::engine::job::Job;
@@ -66,25 +66,15 @@ impl Files {
         let counts = |path: &String| !except.iter().any(|it| Path::new(path).starts_with(it));
         let state = member.state();
         let cx = context(job, work, Kind::Driver, &state, scope).await?;
-        let failed = |error| Failure::of(Cause::Infrastructure, error);
-        let mut paths = job
-            .driver_of(member)?
-            .diff(&cx, &state)
-            .await
-            .map_err(failed)?;
+        let mut paths = job.driver_of(member)?.diff(&cx, &state).await?;
         paths.retain(|path| path.starts_with('/') && counts(path));
         let connection = connect(job, member, work, &state, scope).await?;
         let printed: Watch<'_, String> = Watch::new(&Discard, cases::keep);
-        let status = connection
-            .exec(&describe(&paths), &printed)
-            .await
-            .map_err(failed)?;
+        let status = connection.exec(&describe(&paths), &printed).await?;
         status
             .into_result("read the files of the machine")
-            .map_err(|error| {
-                failed(error.hint("This needs root, find, md5sum, readlink, stat and xargs."))
-            })?;
-        let mut files = Self::read(paths, &cases::kept(printed.seen()).map_err(failed)?);
+            .map_err(|it| it.hint("This needs root, find, md5sum, readlink, stat and xargs."))?;
+        let mut files = Self::read(paths, &cases::kept(printed.seen())?);
         // A directory is listed as soon as something in it is written.
         let is_above = |path: &String| except.iter().any(|it| Path::new(it).starts_with(path));
         files.0.retain(|path, _| counts(path) && !is_above(path));

@@ -5,17 +5,15 @@ use std::time::Duration;
 
 use banquet_sdk::{Peers, State};
 use banquet_sdk_tools::process::Collect;
-use banquet_sdk_tools::shell::Commands;
 use futures::StreamExt;
-use tokio::time::Instant;
 
-use crate::event::{Cause, EventKind, Failure, Outcome};
+use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::{Action, ActionKind, Instance, Kind};
-use crate::run::engine::context::context;
+use crate::run::engine::context::{context, driver_context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
-use crate::run::members::connect::connect;
+use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 use crate::run::members::peer_files::{PeerFiles, is_host_name};
 
@@ -33,11 +31,9 @@ pub(crate) async fn gossip(
     for instance in members {
         let member = job.members.member(instance)?;
         let phase = async {
-            let driver = job.run.kitchen.registry.driver(&instance.driver.name)?;
-            let mut state = member.state();
-            let work = Work::of(Action::Create, instance, job.task);
-            let cx = context(job, &work, Kind::Driver, &state, scope).await?;
-            let error = |error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver);
+            let driver = job.driver_of(member)?;
+            let (mut state, cx) = driver_context(job, member, scope).await?;
+            let error = |error| Failure::driver(error, &cx);
             driver
                 .gossip(&cx, &peers, &mut state)
                 .await
@@ -67,17 +63,10 @@ pub(crate) async fn late_gossip(job: &Job<'_>, scope: &Scope) -> Result<(), Fail
     let known = job.members.known();
     let files = PeerFiles::new(&known.peers);
     let (awake, silent): (Vec<_>, Vec<_>) = job.members.living().partition(answers);
-    let work = awake.iter();
-    let work: Vec<_> = work
-        .map(|member| async { Box::pin(inform(job, member, &known.peers, &files, scope)).await })
-        .collect();
-    let mut running = futures::stream::iter(work).buffer_unordered(at_once);
-    let mut ended = Ok(());
-    while let Some(as_phase) = running.next().await {
-        ended = ended.and(as_phase);
-    }
-    drop(running);
-    ended?;
+    job.for_each(awake, |member| {
+        inform(job, member, &known.peers, &files, scope)
+    })
+    .await?;
     // Who is off or frozen hears of it later.
     Ok(job.ledger.set_all_heard(silent.is_empty())?)
 }
@@ -89,10 +78,9 @@ async fn learn_host_name(job: &Job<'_>, member: &Member, scope: &Scope) {
     if state.str("host_name").is_some() {
         return;
     }
-    let work = Work::of(Action::Create, &member.instance, job.task);
     let command = member.instance.shell().host_name();
     let asking = async {
-        let connection = connect(job, member, &work, &state, scope).await.ok()?;
+        let connection = connect_member(job, member, scope).await.ok()?;
         let said = Collect::default();
         let status = connection.exec(&command, &said).await.ok()?;
         status.success().then(|| said.into_parts().0)
@@ -117,16 +105,14 @@ async fn inform(
 ) -> Result<(), Failure> {
     let instance = &member.instance;
     let phase = async {
-        let driver = job.run.kitchen.registry.driver(&instance.driver.name)?;
-        let mut state = member.state();
-        let work = Work::of(Action::Create, instance, job.task);
-        let cx = context(job, &work, Kind::Driver, &state, scope).await?;
-        let error = |error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver);
+        let driver = job.driver_of(member)?;
+        let (mut state, cx) = driver_context(job, member, scope).await?;
+        let error = |error| Failure::driver(error, &cx);
         driver
             .late_gossip(&cx, peers, &mut state)
             .await
             .map_err(error)?;
-        introduce(job, &work, &mut state, scope).await?;
+        introduce(job, member, &mut state, scope).await?;
         state.checkpoint().map_err(error)?;
         let capabilities = driver.capabilities();
         if instance.is_workstation(&*driver)
@@ -134,7 +120,7 @@ async fn inform(
         {
             return Ok(());
         }
-        let connection = connect(job, member, &work, &state, scope).await?;
+        let connection = connect_member(job, member, scope).await?;
         files
             .write(&*connection, cx.shell(), !capabilities.names_resolve)
             .await
@@ -149,15 +135,13 @@ pub(crate) async fn remind(job: &Job<'_>, member: &Member, scope: &Scope) -> Res
     if driver.capabilities().names_resolve || job.is_workstation(&member.instance) {
         return Ok(());
     }
-    let state = member.state();
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
-    let error = |error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver);
+    let (state, cx) = driver_context(job, member, scope).await?;
+    let error = |error| Failure::driver(error, &cx);
     let files = PeerFiles::new(&cx.peers);
     if files.offer_to(&*driver, &cx, &state).await.map_err(error)? {
         return Ok(());
     }
-    let connection = connect(job, member, &work, &state, scope).await?;
+    let connection = connect_member(job, member, scope).await?;
     let applied = files.write(&*connection, cx.shell(), true).await;
     applied.map_err(error)
 }
@@ -165,13 +149,13 @@ pub(crate) async fn remind(job: &Job<'_>, member: &Member, scope: &Scope) -> Res
 /// The member's provisioner leaves word for those of the others.
 async fn introduce(
     job: &Job<'_>,
-    work: &Work,
+    member: &Member,
     state: &mut State,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let registry = &job.run.kitchen.registry;
+    let work = &Work::of(Action::Create, &member.instance, job.task);
     // One that this build does not have fails the converge, if there is any.
-    let Ok(provisioner) = registry.provisioner(&work.instance.provisioner.name) else {
+    let Ok(provisioner) = job.registry().provisioner(&work.instance.provisioner.name) else {
         return Ok(());
     };
     let cx = context(job, work, Kind::Provisioner, state, scope).await?;
@@ -189,24 +173,7 @@ pub(crate) async fn as_phase(
     scope: &Scope,
     work: impl Future<Output = Result<(), Failure>>,
 ) -> Result<(), Failure> {
-    let (place, started) = (job.place(instance, scope), Instant::now());
-    job.send(EventKind::ActionStarted {
-        place: place.clone(),
-        action,
-    })
-    .await;
-    let ended = scope.limit(action.word(), work).await;
-    let outcome = match &ended {
-        Ok(()) => Outcome::Passed,
-        Err(failure) => Outcome::Failed(failure.clone()),
-    };
-    let duration = started.elapsed();
-    job.send(EventKind::ActionFinished {
-        place,
-        action,
-        outcome,
-        duration,
-    })
-    .await;
-    ended
+    let work = scope.limit(action.word(), work);
+    job.report_action(job.place(instance, scope), action, work, Outcome::Failed)
+        .await
 }

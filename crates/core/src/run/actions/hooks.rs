@@ -53,12 +53,17 @@ pub(crate) async fn run(
         if !hook.filter.lets(&work.instance.platform) {
             continue;
         }
+        let call = HookCall {
+            job,
+            member,
+            work,
+            hook: &hook,
+        };
         match (&hook.local, &hook.remote) {
-            (Some(command), _) => local(job, member, work, &hook, &command.0, scope).await?,
+            (Some(command), _) => call.local(&command.0, scope).await?,
             (None, Some(command)) => {
-                remote(job, member, work, &hook, &command.0, scope)
-                    .await
-                    .map_err(|failure| named(failure, &key))?;
+                let result = call.remote(&command.0, scope).await;
+                result.map_err(|failure| failure.prefixed(&key))?;
             }
             (None, None) => {
                 return Err(Failure::new(
@@ -149,27 +154,6 @@ fn text(value: &Value) -> String {
     }
 }
 
-/// What a hook is given. While a cluster is made nobody has heard of the others yet: its hooks are
-/// given all members, with what is known of each by then.
-async fn hook_context(
-    job: &Job<'_>,
-    work: &Work,
-    hook: &Hook,
-    state: &State,
-    scope: &Scope,
-) -> Result<Context, Failure> {
-    let mut cx = context(job, work, Kind::Transport, state, scope).await?;
-    if is_creating_cluster(job, work, scope) {
-        cx.environment
-            .share(job.members.variables(&job.members.peers()));
-    }
-    for (name, value) in &hook.environment {
-        cx.environment
-            .insert(name.as_str(), expand(job, work, &text(value), scope)?);
-    }
-    Ok(cx)
-}
-
 fn is_creating_cluster(job: &Job<'_>, work: &Work, scope: &Scope) -> bool {
     work.action == Action::Create && scope.step.is_empty() && job.task.cluster.is_some()
 }
@@ -186,108 +170,106 @@ fn expand(job: &Job<'_>, work: &Work, text: &str, scope: &Scope) -> Result<Strin
     expressions.with_ports(scope).setting(text, None)
 }
 
-async fn local(
-    job: &Job<'_>,
-    member: &Member,
-    work: &Work,
-    hook: &Hook,
-    command: &str,
-    scope: &Scope,
-) -> Result<(), Failure> {
-    let values = hook.environment.values().filter_map(Value::as_str);
-    let local = LocalCommand {
-        texts: values.chain([command]).collect(),
-        own: Some(&work.instance),
-        cwd: hook.cwd.as_deref(),
-        ..LocalCommand::default()
-    };
-    let access = Access::open(job, local, scope).await?;
-    let command = expand(job, work, command, &access.scope)?;
-    let result = run_local(job, member, work, hook, &command, &access.scope).await;
-    access.close(job, result).await
+/// One hook around one action.
+struct HookCall<'a> {
+    job: &'a Job<'a>,
+    member: &'a Member,
+    work: &'a Work,
+    hook: &'a Hook,
 }
 
-async fn run_local(
-    job: &Job<'_>,
-    member: &Member,
-    work: &Work,
-    hook: &Hook,
-    command: &str,
-    scope: &Scope,
-) -> Result<(), Failure> {
-    let state = member.state();
-    let mut cx = hook_context(job, work, hook, &state, scope).await?;
-    if cx.environment.get(HOST_NAME).is_none() {
-        cx.environment.insert(HOST_NAME, "");
-    }
-    let directory = match &hook.cwd {
-        Some(cwd) => cx.root.join(cwd),
-        None => cx.root.clone(),
-    };
-    let line = Host::workstation(&cx.kitchen_dir, &directory).prepare(command)?;
-    if hook.user.is_some() && line != command {
-        let message = format!(
-            "hook `{command}`: its script was saved for Windows, and `user` cannot read a clean copy"
-        );
-        return Err(Failure::new(Cause::Config, message)
-            .hint("Save the script as UTF-8 without a byte order mark, with LF line ends."));
-    }
-    let mut process = process::local_command(&cx, &hook.line(&line));
-    if hook.cwd.is_some() {
-        process.current_dir(&directory);
-    }
-    process::run(process, &Stdin::Empty, &*cx.output)
-        .await
-        .and_then(|status| {
-            let ended = status.into_result(&format!("hook `{command}`"));
-            ended.map_err(|error| {
-                error.with_hints(first_line::of_command(command, &directory, status))
-            })
-        })
-        .map_err(|error| Failure::of(cause(&work.action), error))
-}
-
-async fn remote(
-    job: &Job<'_>,
-    member: &Member,
-    work: &Work,
-    hook: &Hook,
-    command: &str,
-    scope: &Scope,
-) -> Result<(), Failure> {
-    if !member.lives() {
-        if hook.skippable {
-            return Ok(());
+impl HookCall<'_> {
+    /// What a hook is given. While a cluster is made nobody has heard of the others yet: its hooks are
+    /// given all members, with what is known of each by then.
+    async fn context(&self, state: &State, scope: &Scope) -> Result<Context, Failure> {
+        let Self { job, work, .. } = *self;
+        let mut cx = context(job, work, Kind::Transport, state, scope).await?;
+        if is_creating_cluster(job, work, scope) {
+            cx.environment
+                .share(job.members.variables(&job.members.peers()));
         }
-        return Err(Failure::new(
-            Cause::Config,
-            format!("the remote hook `{command}` cannot run: the instance does not exist then"),
-        )
-        .hint("Set `skippable: true`, or hook another phase."));
+        for (name, value) in &self.hook.environment {
+            cx.environment
+                .insert(name.as_str(), expand(job, work, &text(value), scope)?);
+        }
+        Ok(cx)
     }
-    let state = member.state();
-    let mut cx = hook_context(job, work, hook, &state, scope).await?;
-    name_peers_file(job, &work.instance, &mut cx);
-    let connection = connect(job, member, work, &state, scope).await?;
-    let command = &expand(job, work, command, scope)?;
-    let exec = Exec::new(Host::instance(&cx).prepare(command)?).env(&cx.environment);
-    let status = connection
-        .exec(&exec, &*cx.output)
-        .await
-        .map_err(|error| Failure::of(Cause::Infrastructure, error))?;
-    if status.success() || hook.skippable {
-        return Ok(());
-    }
-    let Err(error) = status.into_result(&format!("hook `{command}`")) else {
-        return Ok(());
-    };
-    let why = first_line::on_machine(cx.shell(), command, &*connection, status).await;
-    Err(Failure::of(cause(&work.action), error.with_hints(why)))
-}
 
-fn named(mut failure: Failure, key: &str) -> Failure {
-    failure.message = format!("{key}: {}", failure.message);
-    failure
+    async fn local(&self, command: &str, scope: &Scope) -> Result<(), Failure> {
+        let (job, work, hook) = (self.job, self.work, self.hook);
+        let values = hook.environment.values().filter_map(Value::as_str);
+        let local = LocalCommand {
+            texts: values.chain([command]).collect(),
+            own: Some(&work.instance),
+            cwd: hook.cwd.as_deref(),
+            ..LocalCommand::default()
+        };
+        let access = Access::open(job, local, scope).await?;
+        let command = expand(job, work, command, &access.scope)?;
+        let result = self.run_local(&command, &access.scope).await;
+        access.close(job, result).await
+    }
+
+    async fn run_local(&self, command: &str, scope: &Scope) -> Result<(), Failure> {
+        let (member, work, hook) = (self.member, self.work, self.hook);
+        let state = member.state();
+        let mut cx = self.context(&state, scope).await?;
+        if cx.environment.get(HOST_NAME).is_none() {
+            cx.environment.insert(HOST_NAME, "");
+        }
+        let directory = match &hook.cwd {
+            Some(cwd) => cx.root.join(cwd),
+            None => cx.root.clone(),
+        };
+        let line = Host::workstation(&cx.kitchen_dir, &directory).prepare(command)?;
+        if hook.user.is_some() && line != command {
+            let message = format!(
+                "hook `{command}`: its script was saved for Windows, and `user` cannot read a clean copy"
+            );
+            return Err(Failure::new(Cause::Config, message)
+                .hint("Save the script as UTF-8 without a byte order mark, with LF line ends."));
+        }
+        let mut process = process::local_command(&cx, &hook.line(&line));
+        if hook.cwd.is_some() {
+            process.current_dir(&directory);
+        }
+        process::run(process, &Stdin::Empty, &*cx.output)
+            .await
+            .and_then(|status| {
+                let ended = status.into_result(&format!("hook `{command}`"));
+                ended.map_err(|error| {
+                    error.with_hints(first_line::of_command(command, &directory, status))
+                })
+            })
+            .map_err(|error| Failure::of(cause(&work.action), error))
+    }
+
+    async fn remote(&self, command: &str, scope: &Scope) -> Result<(), Failure> {
+        let (job, member, work, hook) = (self.job, self.member, self.work, self.hook);
+        if !member.lives() {
+            if hook.skippable {
+                return Ok(());
+            }
+            return Err(Failure::new(
+                Cause::Config,
+                format!("the remote hook `{command}` cannot run: the instance does not exist then"),
+            )
+            .hint("Set `skippable: true`, or hook another phase."));
+        }
+        let state = member.state();
+        let mut cx = self.context(&state, scope).await?;
+        name_peers_file(job, &work.instance, &mut cx);
+        let connection = connect(job, member, work, &state, scope).await?;
+        let command = &expand(job, work, command, scope)?;
+        let exec = Exec::new(Host::instance(&cx).prepare(command)?).env(&cx.environment);
+        let status = connection.exec(&exec, &*cx.output).await?;
+        let result = status.into_result(&format!("hook `{command}`"));
+        let Some(error) = result.err().filter(|_| !hook.skippable) else {
+            return Ok(());
+        };
+        let why = first_line::on_machine(cx.shell(), command, &*connection, status).await;
+        Err(Failure::of(cause(&work.action), error.with_hints(why)))
+    }
 }
 
 /// A hook's failure counts as its action's.

@@ -4,14 +4,13 @@ use std::path::PathBuf;
 
 use banquet_sdk::{DiskAction, Power, Snapshots, Status};
 use banquet_sdk_tools::{lookup, private};
-use futures::StreamExt;
 use futures::future::join_all;
 
 use super::destroy::{destroy, dissolve};
 use super::gossip::{as_phase, gossip, late_gossip};
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, ActionKind, Kind};
-use crate::run::engine::context::context;
+use crate::matrix::{Action, ActionKind};
+use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
@@ -49,7 +48,7 @@ pub(crate) async fn save(job: &Job<'_>, name: &str, scope: &Scope) -> Result<Sna
             job,
             &living,
             scope,
-            on_all(job, &living, |member| {
+            job.for_each(living.iter().copied(), |member| {
                 disk(job, member, &snapshot, DiskAction::Save, scope)
             }),
         )
@@ -100,18 +99,20 @@ async fn while_paused(
         names(std::slice::from_ref(&running)),
     )?;
     let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
-    let ended = match on_all(job, &running, |member| {
-        powered(job, member, Power::Pause, &last)
-    })
-    .await
+    let ended = match job
+        .for_each(running.iter().copied(), |member| {
+            powered(job, member, Power::Pause, &last)
+        })
+        .await
     {
         Ok(()) => work.await,
         failed => failed,
     };
-    let resumed = on_all(job, &running, |member| {
-        powered(job, member, Power::Resume, &last)
-    })
-    .await;
+    let resumed = job
+        .for_each(running.iter().copied(), |member| {
+            powered(job, member, Power::Resume, &last)
+        })
+        .await;
     ended.and(resumed.and_then(|()| Ok(job.ledger.strike_off(&[paused.id])?)))
 }
 
@@ -183,7 +184,7 @@ pub(crate) async fn restore(
         .collect();
 
     job.ledger.begin_with(Some(1))?;
-    on_all(job, &Vec::from_iter(job.members.iter()), |member| {
+    job.for_each(job.members.iter(), |member| {
         make_room(job, member, snapshot, scope)
     })
     .await?;
@@ -198,7 +199,7 @@ pub(crate) async fn restore(
         )
         .await?;
     }
-    on_all(job, &members, |member| {
+    job.for_each(members.iter().copied(), |member| {
         disk(job, member, snapshot, DiskAction::Restore, scope)
     })
     .await?;
@@ -232,7 +233,10 @@ pub(crate) async fn start_all(job: &Job<'_>, scope: &Scope) -> Result<(), Failur
     .await
     .into_iter()
     .collect::<Result<(), _>>()?;
-    on_all(job, &living, |member| service::ready(job, member, scope)).await
+    job.for_each(living.iter().copied(), |member| {
+        service::ready(job, member, scope)
+    })
+    .await
 }
 
 /// Destroys the machine, unless it holds its own saved disk.
@@ -246,9 +250,7 @@ async fn make_room(
         .as_made(&job.run.kitchen.registry)
         .unwrap_or_else(|| member.instance.clone());
     let holds_disks = job
-        .run
-        .kitchen
-        .registry
+        .registry()
         .driver(&made.driver.name)?
         .capabilities()
         .snapshots
@@ -280,11 +282,7 @@ async fn disk(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let phase = async {
-        let (mut state, work) = (
-            member.state(),
-            Work::of(Action::Create, &member.instance, job.task),
-        );
-        let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+        let (mut state, cx) = driver_context(job, member, scope).await?;
         let done = job
             .driver_of(member)?
             .snapshot(
@@ -295,7 +293,7 @@ async fn disk(
             )
             .await;
         done.and_then(|_| state.checkpoint())
-            .map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+            .map_err(|error| Failure::driver(error, &cx))
     };
     // A checkpoint that fails does not fail the test, so it is no action on the record.
     if snapshot.is_checkpoint() {
@@ -307,26 +305,6 @@ async fn disk(
         ActionKind::Restore
     };
     as_phase(job, kind, &member.instance, scope, phase).await
-}
-
-/// All get their turn, as many at once as the run allows.
-async fn on_all<'m, F>(
-    job: &Job<'_>,
-    members: &[&'m Member],
-    work: impl Fn(&'m Member) -> F,
-) -> Result<(), Failure>
-where
-    F: Future<Output = Result<(), Failure>>,
-{
-    let work: Vec<_> = members
-        .iter()
-        .map(|member| Box::pin(work(member)))
-        .collect();
-    let ended: Vec<_> = futures::stream::iter(work)
-        .buffer_unordered(job.run.options.members.max(1))
-        .collect()
-        .await;
-    ended.into_iter().collect()
 }
 
 fn shared_directory(job: &Job<'_>) -> PathBuf {

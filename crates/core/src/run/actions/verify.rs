@@ -7,8 +7,7 @@ use banquet_sdk_tools::lookup::{Lookup, look_up, shown};
 use futures::FutureExt;
 
 use super::batch::verify_in_batch;
-use crate::event::NO_TEST;
-use crate::event::{Cause, EventKind, Failure};
+use crate::event::{Cause, EventKind, Failure, NO_TEST};
 use crate::matrix::{Action, Kind, TimeLimit};
 use crate::run::engine::context::{TESTS_NAME, context};
 use crate::run::engine::job::Job;
@@ -28,7 +27,7 @@ pub(crate) async fn run_tests(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let used = &work.instance.verifier;
-    let verifier = job.run.kitchen.registry.verifier(&used.name)?;
+    let verifier = job.registry().verifier(&used.name)?;
     let mut cx = context(job, work, Kind::Verifier, state, scope).await?;
     let failed = |error, cx: &_| Failure::plugin(Cause::Verify, error, cx, Kind::Verifier);
     let keys = cx.config::<VerifierKeys>();

@@ -129,12 +129,9 @@ impl<'a> Tries<'a> {
         let mut last: Option<Failure> = None;
         loop {
             self.attempts.store(attempt, Ordering::Relaxed);
-            let began = EventKind::StepStarted {
-                place: self.place.clone(),
-                title: title.into(),
-                attempt,
-            };
-            self.job.send(began).await;
+            self.job
+                .report_step_start(&self.place, title, attempt)
+                .await;
             let (began, changes) = (
                 self.job.clock.now(),
                 self.job.baselines.count_changes(&scope.step),

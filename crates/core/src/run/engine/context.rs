@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use banquet_sdk::{Context, Environment, Section, State};
-use banquet_sdk_tools::shell::Commands;
 use banquet_sdk_tools::shell::GATE_VARIABLE;
 
 use super::expression::has_expressions;
@@ -12,9 +11,10 @@ use super::job::Job;
 use super::scope::Scope;
 use super::work::Work;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Instance, Kind};
+use crate::matrix::{Action, Instance, Kind};
 use crate::plan;
 use crate::run::events::sink::Printed;
+use crate::run::members::member::Member;
 use crate::run::members::workstation;
 
 /// The variable in which the user's commands find the name of the test directory.
@@ -81,12 +81,7 @@ pub(crate) async fn context(
         if instance.is_workstation(&*driver) {
             keep_apart(job, &mut cx, kind, instance)?;
         }
-        let own = plan::context(
-            &kitchen.project,
-            instance,
-            instance.driver.section.shared(),
-            &job.run.id,
-        );
+        let own = plan::plugin_context(&kitchen.project, instance, Kind::Driver, &job.run.id);
         cx.local_prefix = match driver.local_prefix(&own, state).await {
             Ok(prefix) => prefix,
             // Where the machine is not there yet, nothing leads to it.
@@ -95,6 +90,20 @@ pub(crate) async fn context(
         };
     }
     Ok(cx)
+}
+
+/// The state of `member` and the context for its driver, outside of an action.
+pub(crate) async fn driver_context(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Result<(State, Context), Failure> {
+    let (work, state) = (
+        Work::of(Action::Create, &member.instance, job.task),
+        member.state(),
+    );
+    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    Ok((state, cx))
 }
 
 /// Keeps files of the plugin apart from those of other users of the workstation.

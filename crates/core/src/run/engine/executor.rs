@@ -15,10 +15,9 @@ use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::{Action, Instance, StepNode};
 use crate::plan::{Command, DestroyPolicy, Item, Subject, inputs, title};
 use crate::run::actions::action::action;
-use crate::run::actions::collect;
 use crate::run::actions::destroy::dissolve;
 use crate::run::actions::gossip::{gossip, late_gossip};
-use crate::run::actions::snapshot;
+use crate::run::actions::{collect, snapshot};
 use crate::run::events::summary::StepSummary;
 use crate::run::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier};
 use crate::run::reuse::freshness;
@@ -208,10 +207,7 @@ impl<'a> Executor<'a> {
         let task = self.job.task;
         let cluster = matches!(task.subject, Subject::Cluster(_));
         if cluster && self.job.run.command == Command::Test {
-            let first = task.items.iter().find_map(|item| match item {
-                Item::Step { number, .. } => Some(*number),
-                _ => None,
-            });
+            let first = task.first_step();
             if task.resumes {
                 freshness::find_changed_inputs(&self.job, first.unwrap_or(usize::MAX));
             }

@@ -10,7 +10,7 @@ use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
 use super::scope::Scope;
-use crate::config::escaped;
+use crate::config::for_each_text;
 use crate::event::{Cause, Failure};
 use crate::expression::{Endpoint, Names, Template, Wrong, exact, host_and_port, read, read_step};
 use crate::matrix::{Cluster, Instance};
@@ -222,46 +222,27 @@ impl Expressions {
         of_step: &Section,
     ) -> Result<Arc<Section>, Failure> {
         let mut rendered = Section::clone(section);
-        for (key, value) in &mut rendered.values {
-            self.value(value, &format!("/{}", escaped(key)), section, of_step)?;
+        let mut texts = Vec::new();
+        for_each_text(section, &mut |text, pointer| {
+            texts.extend(text.contains("{{").then(|| (text, pointer.to_owned())));
+        });
+        let mut values = Value::Object(rendered.values);
+        for (text, pointer) in texts {
+            let at = section.origin(&pointer);
+            let text = if of_step.origins.values().any(|it| Some(it) == at) {
+                self.text(text, at)?
+            } else {
+                self.setting(text, at)?
+            };
+            if let Some(value) = values.pointer_mut(&pointer) {
+                *value = text.into();
+            }
         }
+        rendered.values = values
+            .as_object_mut()
+            .map(std::mem::take)
+            .unwrap_or_default();
         Ok(Arc::new(rendered))
-    }
-
-    fn value(
-        &self,
-        value: &mut Value,
-        pointer: &str,
-        section: &Section,
-        of_step: &Section,
-    ) -> Result<(), Failure> {
-        match value {
-            Value::String(text) if text.contains("{{") => {
-                let at = section.origin(pointer);
-                *text = if of_step.origins.values().any(|it| Some(it) == at) {
-                    self.text(text, at)?
-                } else {
-                    self.setting(text, at)?
-                };
-            }
-            Value::Array(list) => {
-                for (index, item) in list.iter_mut().enumerate() {
-                    self.value(item, &format!("{pointer}/{index}"), section, of_step)?;
-                }
-            }
-            Value::Object(map) => {
-                for (key, item) in map {
-                    self.value(
-                        item,
-                        &format!("{pointer}/{}", escaped(key)),
-                        section,
-                        of_step,
-                    )?;
-                }
-            }
-            _ => {}
-        }
-        Ok(())
     }
 
     /// Why a fact that can be named has no value now.

@@ -95,12 +95,7 @@ async fn choose_suites(
 
 async fn report_skipped(job: &Job<'_>, node: &StepNode, scope: &Scope) {
     let place = job.place_of_node(node, scope);
-    job.send(EventKind::StepStarted {
-        place: place.clone(),
-        title: title(node),
-        attempt: 1,
-    })
-    .await;
+    job.report_step_start(&place, &title(node), 1).await;
     job.send(EventKind::StepFinished {
         place,
         title: title(node),

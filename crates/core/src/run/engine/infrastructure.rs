@@ -7,6 +7,7 @@ use banquet_sdk::ErrorKind;
 
 use super::job::Job;
 use crate::event::{Cause, Failure};
+use crate::matrix::Kind;
 use crate::plan;
 use crate::run::members::member::Member;
 
@@ -37,8 +38,7 @@ async fn check_member(job: &Job<'_>, member: &Member) -> Result<(), Failure> {
         return Ok(());
     };
     let (project, instance) = (&job.run.kitchen.project, &member.instance);
-    let section = instance.driver.section.shared();
-    let mut cx = plan::context(project, instance, section, &job.run.id);
+    let mut cx = plan::plugin_context(project, instance, Kind::Driver, &job.run.id);
     cx.cancel = job.run.stop.soon.clone();
     match driver.check_infrastructure(&cx, &member.state()).await {
         Err(error) if error.kind != ErrorKind::Cancelled => Err(error.into()),

@@ -5,14 +5,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use banquet_sdk::{Driver, Target};
+use futures::StreamExt;
+use tokio::time::Instant;
 
 use super::expression::{Expressions, Own};
 use super::scope::Scope;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::expression::Names;
-use crate::matrix::{Action, Instance, Step, StepNode};
+use crate::matrix::{Action, ActionKind, Instance, Step, StepNode};
 use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
-use crate::reuse::Marks;
+use crate::registry::Registry;
+use crate::reuse::{Files, Marks, Reader};
 use crate::run::actions::baselines::Baselines;
 use crate::run::fault::address_book::AddressBook;
 use crate::run::fault::ledger::Ledger;
@@ -190,10 +193,67 @@ impl<'a> Job<'a> {
         transport.target(&cx, &member.state()).ok()
     }
 
+    pub fn registry(&self) -> &'a Registry {
+        &self.run.kitchen.registry
+    }
+
+    /// Does `work` for all `items`, as many at once as the run allows. Returns the earliest failure.
+    pub async fn for_each<T, F>(
+        &self,
+        items: impl IntoIterator<Item = T>,
+        work: impl Fn(T) -> F,
+    ) -> Result<(), Failure>
+    where
+        F: Future<Output = Result<(), Failure>>,
+    {
+        // Boxed only when its turn comes, so that a member that waits needs little memory.
+        let start = |item| async { Box::pin(work(item)).await };
+        let all: Vec<_> = items.into_iter().map(start).collect();
+        let running = futures::stream::iter(all).buffer_unordered(self.run.options.members.max(1));
+        running.collect::<Vec<_>>().await.into_iter().collect()
+    }
+
+    /// Runs `work` between the two events of an action.
+    pub async fn report_action(
+        &self,
+        place: Place,
+        action: ActionKind,
+        work: impl Future<Output = Result<(), Failure>>,
+        on_failure: impl FnOnce(Failure) -> Outcome,
+    ) -> Result<(), Failure> {
+        let started = Instant::now();
+        self.send(EventKind::ActionStarted {
+            place: place.clone(),
+            action,
+        })
+        .await;
+        let result = work.await;
+        let outcome = result.clone().map_or_else(on_failure, |()| Outcome::Passed);
+        let duration = started.elapsed();
+        self.send(EventKind::ActionFinished {
+            place,
+            action,
+            outcome,
+            duration,
+        })
+        .await;
+        result
+    }
+
+    /// Reports the start of an attempt of a step or a block.
+    pub async fn report_step_start(&self, place: &Place, title: &str, attempt: u32) {
+        let (place, title) = (place.clone(), title.into());
+        self.send(EventKind::StepStarted {
+            place,
+            title,
+            attempt,
+        })
+        .await;
+    }
+
     /// The driver that a member's configuration names.
     pub fn driver_of(&self, member: &Member) -> Result<Arc<dyn Driver>, Failure> {
-        let name = &member.instance.driver.name;
-        Ok(self.run.kitchen.registry.driver(name)?)
+        Ok(self.registry().driver(&member.instance.driver.name)?)
     }
 
     /// Whether the machine is the workstation itself, which is never written to unasked.
@@ -276,7 +336,12 @@ impl<'a> Job<'a> {
 
     /// The place of a step's member, or that of the subject for a block or a step without a member.
     pub fn place_of_node(&self, node: &StepNode, scope: &Scope) -> Place {
-        match self.member_of(node) {
+        self.place_of_member(self.member_of(node), scope)
+    }
+
+    /// The place of `member`, or that of the subject if there is none.
+    pub fn place_of_member(&self, member: Option<&Member>, scope: &Scope) -> Place {
+        match member {
             Some(member) => self.place(&member.instance, scope),
             None => self.place_of_subject(scope),
         }
@@ -305,6 +370,13 @@ impl<'a> Job<'a> {
             text,
         })
         .await;
+    }
+
+    /// Reads the inputs of the task's stages.
+    pub fn inputs(&self, files: Files) -> Reader<'a> {
+        self.run
+            .kitchen
+            .inputs(self.task, &self.run.options.reports, files)
     }
 
     pub fn marks(&self) -> Marks {

@@ -37,10 +37,7 @@ impl Turns {
         }
         self.has_failed
             .fetch_or(failure.is_some(), Ordering::Relaxed);
-        failure.map(|it| Failure {
-            message: format!("{suite}: {}", it.message),
-            ..it
-        })
+        failure.map(|it| it.prefixed(suite))
     }
 }
 

@@ -8,6 +8,7 @@ use crate::matrix::{Action, Instance, Step};
 use crate::plan::{Sought, Task};
 
 /// An action, and the instance with the settings that hold for it.
+#[derive(Clone)]
 pub(crate) struct Work {
     pub action: Action,
     pub instance: Arc<Instance>,

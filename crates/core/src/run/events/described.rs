@@ -49,9 +49,7 @@ fn item(item: &Item) -> String {
 /// All steps of a cluster, each block before the steps in it.
 fn planned(cluster: &Cluster) -> Vec<Planned> {
     let mut all = Vec::new();
-    for (index, node) in cluster.steps.iter().enumerate() {
-        add(cluster, node, &[index + 1], &mut all);
-    }
+    cluster.visit_nodes(&mut |path, node| all.push(describe(cluster, node, path)));
     let mut known = HashMap::new();
     for planned in &mut all {
         let (member, name) = (planned.instance.clone(), planned.case.clone());
@@ -64,13 +62,13 @@ fn planned(cluster: &Cluster) -> Vec<Planned> {
     all
 }
 
-fn add(cluster: &Cluster, node: &StepNode, step: &[usize], all: &mut Vec<Planned>) {
+fn describe(cluster: &Cluster, node: &StepNode, step: &[usize]) -> Planned {
     let (action, suite, checks) = match node {
         StepNode::Step(step) => (step.action.kind(), step.suite.as_ref(), step.checks()),
         StepNode::Block(block) => (block.shape.kind(), None, block.options.expect_failure),
     };
     let member = suite.and_then(|suite| cluster.member(suite));
-    all.push(Planned {
+    Planned {
         step: step.to_vec(),
         title: title(node),
         case: case(node),
@@ -78,12 +76,5 @@ fn add(cluster: &Cluster, node: &StepNode, step: &[usize], all: &mut Vec<Planned
         checks,
         expects_failure: node.options().expect_failure,
         instance: member.map(|member| member.name.clone()),
-    });
-    if let StepNode::Block(block) = node {
-        for (index, inner) in block.shape.children().enumerate() {
-            let mut path = step.to_vec();
-            path.push(index + 1);
-            add(cluster, inner, &path, all);
-        }
     }
 }

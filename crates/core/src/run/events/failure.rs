@@ -91,6 +91,17 @@ impl Failure {
         )
     }
 
+    /// An error of a call to a driver.
+    pub(crate) fn driver(error: Error, cx: &Context) -> Self {
+        Self::plugin(Cause::Infrastructure, error, cx, Kind::Driver)
+    }
+
+    /// Puts `PREFIX: ` before the message.
+    pub(crate) fn prefixed(mut self, prefix: impl std::fmt::Display) -> Self {
+        self.message = format!("{prefix}: {}", self.message);
+        self
+    }
+
     /// A plugin's error; one about a key says where the key is written.
     pub(crate) fn plugin(
         action: Cause,

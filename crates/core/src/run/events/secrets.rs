@@ -7,7 +7,7 @@ use banquet_sdk::Section;
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::{Map, Value};
 
-use crate::matrix::{Instance, Kind, StepNode};
+use crate::matrix::{Instance, Kind, each};
 use crate::plan::Plan;
 use crate::run::kitchen::Kitchen;
 
@@ -27,7 +27,7 @@ pub(crate) fn secrets(plan: &Plan, kitchen: &Kitchen) -> Secrets {
             sections(member).for_each(|section| add(section, &mut found));
         }
         for node in task.cluster.iter().flat_map(|cluster| &cluster.steps) {
-            overrides(node, &mut |section| add(section, &mut found));
+            each(node, &mut |step| add(&step.overrides, &mut found));
         }
     }
     for (name, value) in &kitchen.environment.variables {
@@ -45,20 +45,8 @@ pub(crate) fn learn_state(secrets: &Secrets, state: &Map<String, Value>) {
 }
 
 fn sections(member: &Instance) -> impl Iterator<Item = &Arc<Section>> {
-    [
-        Kind::Driver,
-        Kind::Transport,
-        Kind::Provisioner,
-        Kind::Verifier,
-    ]
-    .into_iter()
-    .map(|kind| &*member.plugin(kind).section)
-    .chain([&member.lifecycle])
-}
-
-fn overrides(node: &StepNode, add: &mut impl FnMut(&Arc<Section>)) {
-    match node {
-        StepNode::Step(step) => add(&step.overrides),
-        StepNode::Block(block) => block.shape.children().for_each(|it| overrides(it, add)),
-    }
+    Kind::ALL
+        .into_iter()
+        .map(|kind| &*member.plugin(kind).section)
+        .chain([&member.lifecycle])
 }

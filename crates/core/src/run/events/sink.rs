@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Line, Output, Stream, TestCase, async_trait};
+use banquet_sdk::{Line, Output, Stream, async_trait};
 use banquet_sdk_tools::{Seams, Secrets};
 use jiff::Timestamp;
 use tokio::sync::mpsc;
@@ -82,7 +82,7 @@ impl Sink {
                 let texts = steps
                     .iter_mut()
                     .flat_map(|it| [&mut it.title, &mut it.case]);
-                texts.for_each(|text| self.mask_text(text));
+                self.mask_all(texts);
             }
             EventKind::PassedWeakly { warning, .. } => {
                 self.mask_text(&mut warning.message);
@@ -91,27 +91,34 @@ impl Sink {
             EventKind::StepStarted { title, .. } => self.mask_text(title),
             EventKind::HeartbeatSampled { samples, .. } => {
                 let errors = samples.iter_mut().filter_map(|it| it.error.as_mut());
-                errors.for_each(|text| self.mask_text(text));
+                self.mask_all(errors);
             }
             EventKind::HeartbeatFinished { summary, .. } => {
                 for outage in &mut summary.outages {
                     self.mask_text(&mut outage.error);
-                    outage
-                        .follows
-                        .iter_mut()
-                        .for_each(|text| self.mask_text(text));
+                    self.mask_all(&mut outage.follows);
                 }
             }
-            EventKind::TestFinished { case, .. } => self.mask_case(case),
-            EventKind::StepRetried { title, failure, .. }
-            | EventKind::RoundFailed { title, failure, .. } => {
-                self.mask_text(title);
-                self.mask_failure(failure);
+            EventKind::TestFinished { case, .. } => {
+                self.mask_text(&mut case.name);
+                self.mask_all(&mut case.message);
             }
-            EventKind::ActionRetried {
-                remedy, failure, ..
+            EventKind::StepRetried {
+                title: text,
+                failure,
+                ..
+            }
+            | EventKind::RoundFailed {
+                title: text,
+                failure,
+                ..
+            }
+            | EventKind::ActionRetried {
+                remedy: text,
+                failure,
+                ..
             } => {
-                self.mask_text(remedy);
+                self.mask_text(text);
                 self.mask_failure(failure);
             }
             EventKind::StepFinished { title, outcome, .. } => {
@@ -131,27 +138,22 @@ impl Sink {
         }
     }
 
-    fn mask_case(&self, case: &mut TestCase) {
-        self.mask_text(&mut case.name);
-        let message = case.message.iter_mut();
-        message.for_each(|text| self.mask_text(text));
+    fn mask_all<'a>(&self, texts: impl IntoIterator<Item = &'a mut String>) {
+        texts.into_iter().for_each(|text| self.mask_text(text));
     }
 
     fn mask_outcome(&self, outcome: &mut Outcome) {
         match outcome {
             Outcome::Failed(failure) | Outcome::Allowed(failure) => self.mask_failure(failure),
             Outcome::Skipped(reason) => self.mask_text(reason),
-            Outcome::Partly(left) => left.iter_mut().for_each(|step| self.mask_text(step)),
+            Outcome::Partly(left) => self.mask_all(left),
             Outcome::Passed | Outcome::Reused(_) => {}
         }
     }
 
     fn mask_failure(&self, failure: &mut Failure) {
         self.mask_text(&mut failure.message);
-        failure
-            .hints
-            .iter_mut()
-            .for_each(|text| self.mask_text(text));
+        self.mask_all(&mut failure.hints);
     }
 
     fn mask_text(&self, text: &mut String) {

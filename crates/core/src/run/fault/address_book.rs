@@ -2,7 +2,9 @@
 
 use std::collections::HashMap;
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
+
+use crate::run::mutex::locked;
 
 /// The addresses of one member.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -22,25 +24,21 @@ pub(crate) struct Addresses {
 pub(crate) struct AddressBook(Mutex<HashMap<String, Addresses>>);
 
 impl AddressBook {
-    fn entries(&self) -> MutexGuard<'_, HashMap<String, Addresses>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Empty if the instance was never asked.
     pub fn get(&self, instance: &str) -> Addresses {
-        self.entries().get(instance).cloned().unwrap_or_default()
+        locked(&self.0).get(instance).cloned().unwrap_or_default()
     }
 
     /// Returns whether the entry has changed.
     pub fn update(&self, instance: &str, addresses: &Addresses) -> bool {
-        let before = self.entries().insert(instance.into(), addresses.clone());
+        let before = locked(&self.0).insert(instance.into(), addresses.clone());
         before.as_ref() != Some(addresses)
     }
 
     /// The instance that has the address `host`, if there is exactly one.
     pub fn owner_of(&self, host: &str) -> Option<String> {
         let address: IpAddr = host.trim_matches(['[', ']']).parse().ok()?;
-        let entries = self.entries();
+        let entries = locked(&self.0);
         let mut owners = entries.iter().filter(|it| it.1.listed.contains(&address));
         let (name, _) = owners.next()?;
         owners.next().is_none().then(|| name.clone())

@@ -13,13 +13,12 @@ use futures::future::join_all;
 
 use super::rules::{Host, Presence, involves};
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Kind, TimeLimit};
-use crate::run::engine::context::context;
+use crate::matrix::TimeLimit;
+use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::engine::work::Work;
 use crate::run::fault::address_book::Addresses;
-use crate::run::members::connect::connect;
+use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 use crate::state::{Broken, Damage};
 
@@ -116,10 +115,7 @@ async fn refresh_member(job: &Job<'_>, member: &Member, scope: &Scope) -> Result
         Ok(addresses) => Ok(job.addresses.update(name, &addresses)),
         // It is asked again when it is back.
         Err(_) if is_silenced() => Ok(false),
-        Err(mut failure) => {
-            failure.message = format!("list the addresses of {name}: {}", failure.message);
-            Err(failure)
-        }
+        Err(failure) => Err(failure.prefixed(format!("list the addresses of {name}"))),
     }
 }
 
@@ -129,10 +125,9 @@ async fn list(
     presence: Presence,
     scope: &Scope,
 ) -> Result<Addresses, Failure> {
-    let (driver, state) = (job.driver_of(member)?, member.state());
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
-    let failure = |error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver);
+    let driver = job.driver_of(member)?;
+    let (state, cx) = driver_context(job, member, scope).await?;
+    let failure = |error| Failure::driver(error, &cx);
     let mut found = Addresses {
         primary: resolve(&state).await.map_err(failure)?,
         listed: driver.addresses(&cx, &state).await.map_err(failure)?,
@@ -148,7 +143,7 @@ async fn list(
             found.listed.extend(known.listed);
             (found.kitchen, found.is_pretended) = (known.kitchen, known.is_pretended);
         } else {
-            let connection = connect(job, member, &work, &state, scope).await?;
+            let connection = connect_member(job, member, scope).await?;
             let listing = addresses::list_on(&*connection, cx.shell()).await;
             let listing = listing.map_err(failure)?;
             found.is_pretended = listing.is_none();

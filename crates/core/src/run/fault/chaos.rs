@@ -94,9 +94,6 @@ async fn carry_out(
         .await
         .map_err(|failure| match failure.cause {
             Cause::Interrupted => failure,
-            _ => Failure {
-                message: format!("chaos: {}", failure.message),
-                ..failure
-            },
+            _ => failure.prefixed("chaos"),
         })
 }

@@ -3,10 +3,11 @@
 //! also says how its steps ended and whether its members know each other.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use jiff::Timestamp;
 
+use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
 use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, Site};
 pub(super) use crate::verdict::rules::statistics::Begun;
@@ -38,10 +39,6 @@ impl Drop for Undoing<'_> {
     fn drop(&mut self) {
         locked(self.all).retain(|id| !self.these.contains(id));
     }
-}
-
-pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn named(broken: &Broken) -> String {

@@ -13,11 +13,9 @@ use super::addresses::{is_involved, known_hosts, refresh, refresh_or_warn};
 use super::report::{report_healed, report_set};
 use super::rules::{Network, Rules};
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Kind};
-use crate::run::engine::context::context;
+use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::engine::work::Work;
 use crate::run::members::member::{Member, names};
 use crate::state::{Broken, Damage};
 
@@ -38,10 +36,7 @@ pub(super) async fn break_links(
         since: jiff::Timestamp::now(),
     };
     let has_changed = check_coverage(job, &planned, scope).await;
-    let has_changed = has_changed.map_err(|mut failure| {
-        failure.message = format!("{text}: {}", failure.message);
-        failure
-    })?;
+    let has_changed = has_changed.map_err(|it| it.prefixed(text))?;
     let broken = job.ledger.note(text, planned.what, planned.groups)?;
     let mut outdated = if has_changed {
         link_faults(job)
@@ -189,13 +184,11 @@ pub(super) async fn set_links(
         return Ok(());
     }
     let driver = job.driver_of(member)?;
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    let mut state = member.state();
-    let mut cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    let (mut state, mut cx) = driver_context(job, member, scope).await?;
     links::share_limits(&mut cx, &rules.links, &rules.peer_addresses);
     let error = |error: banquet_sdk::Error| {
         let error = error.while_doing(&member.instance.name);
-        Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver)
+        Failure::driver(error, &cx)
     };
     if let Some(silenced) = job.ledger.silenced(&member.instance.name) {
         let reached = silenced.what == Damage::Frozen

@@ -7,13 +7,12 @@ use super::command;
 use super::links::{relink, relink_all};
 use super::report::{report_healed, report_set};
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Fault, Kind};
+use crate::matrix::Fault;
 use crate::run::actions::gossip::{late_gossip, remind};
-use crate::run::engine::context::context;
+use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::engine::work::Work;
-use crate::run::members::connect::connect;
+use crate::run::members::connect::connect_member;
 use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::observers::log_marking::mark_before_restart;
@@ -44,7 +43,6 @@ pub(super) async fn switch(
             for broken in &signalled {
                 command::undo(job, broken, true, scope).await?;
             }
-            service::ready(job, member, scope).await.map(|()| None)
         }
         Power::Stop | Power::Kill | Power::Pause => {
             let damage = match power {
@@ -57,7 +55,7 @@ pub(super) async fn switch(
             if power != Power::Pause {
                 ended_with_power(job, member, scope).await?;
             }
-            Ok(Some(broken.id))
+            return Ok(Some(broken.id));
         }
         Power::Reboot => {
             let broken = job.ledger.note(text, Damage::Off, names(&[vec![member]]))?;
@@ -65,13 +63,11 @@ pub(super) async fn switch(
             on(job, member, Power::Reboot, scope).await?;
             ended_with_power(job, member, scope).await?;
             struck(job, &[broken], started, scope).await?;
-            service::ready(job, member, scope).await.map(|()| None)
         }
         Power::Start => {
             on(job, member, Power::Start, scope).await?;
             let broken = job.ledger.silences(&member.instance.name);
             struck(job, &broken, started, scope).await?;
-            service::ready(job, member, scope).await.map(|()| None)
         }
         Power::Resume => {
             if status(job, member, scope).await? != Status::Paused {
@@ -85,9 +81,9 @@ pub(super) async fn switch(
             let mut broken = job.ledger.silences(&member.instance.name);
             broken.retain(|it| it.what == Damage::Frozen);
             struck(job, &broken, started, scope).await?;
-            service::ready(job, member, scope).await.map(|()| None)
         }
     }
+    service::ready(job, member, scope).await.map(|()| None)
 }
 
 /// Faults of processes end with the processes.
@@ -178,8 +174,7 @@ async fn on(job: &Job<'_>, member: &Member, power: Power, scope: &Scope) -> Resu
     // What runs on it may change its state until it has ended.
     let _busy = member.busy.lock().await;
     powered(job, member, power, scope).await?;
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    connect(job, member, &work, &member.state(), scope).await?;
+    connect_member(job, member, scope).await?;
     if member.peer().address == before {
         remind(job, member, scope).await?;
         relink(job, member, scope).await?;
@@ -199,9 +194,7 @@ pub(in crate::run) async fn powered(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let driver = job.driver_of(member)?;
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    let mut state = member.state();
-    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    let (mut state, cx) = driver_context(job, member, scope).await?;
     let word = Fault::Power(power).kind().word();
     let switched = driver.power(&cx, &mut state, power).await;
     // A way to a machine that was off leads nowhere. One that is being made finds that out.
@@ -210,7 +203,7 @@ pub(in crate::run) async fn powered(
     }
     switched.map_err(|error| {
         let error = error.while_doing(format!("{word} {}", member.instance.name));
-        Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver)
+        Failure::driver(error, &cx)
     })
 }
 
@@ -220,9 +213,7 @@ pub(in crate::run) async fn status(
     scope: &Scope,
 ) -> Result<Status, Failure> {
     let driver = job.driver_of(member)?;
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    let state = member.state();
-    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
-    let error = |error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver);
+    let (state, cx) = driver_context(job, member, scope).await?;
+    let error = |error| Failure::driver(error, &cx);
     driver.status(&cx, &state).await.map_err(error)
 }

@@ -32,14 +32,10 @@ pub(super) async fn report_healed(job: &Job<'_>, broken: &Broken, started: Insta
 }
 
 fn place_of(job: &Job<'_>, broken: &Broken, scope: &Scope) -> Place {
-    let mut instances = broken.instances();
-    let instance = match (instances.next(), instances.next()) {
-        (Some(only), None) => Some(only.clone()),
-        _ => None,
-    };
+    let mut instances = broken.instances().cloned();
+    let instance = instances.next().filter(|_| instances.next().is_none());
     Place {
-        subject: job.task.subject.name().into(),
         instance,
-        step: scope.step.clone(),
+        ..job.place_of_subject(scope)
     }
 }

@@ -14,6 +14,7 @@ use crate::matrix::{Fault, Inside, Step};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::{Scope, sleep};
 use crate::run::members::member::Member;
+use crate::run::observers::clock::micros;
 use crate::run::observers::log_marking::mark_before_restart;
 use crate::state::Damage;
 
@@ -64,7 +65,6 @@ pub(super) async fn set(
     groups: &[Vec<&Member>],
     scope: &Scope,
 ) -> Result<Vec<u64>, Failure> {
-    let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
     let damage = match *fault {
         Fault::Inside(ref inside) => {
             if matches!(inside, Inside::Signal { signal, .. } if ["KILL", "TERM", "INT"].contains(&signal.as_str()))
@@ -83,24 +83,12 @@ pub(super) async fn set(
                 }
                 _ => text.into(),
             };
-            return by_commands(
-                job,
-                &text,
-                groups,
-                &|member| Commands::inside(member, inside),
-                scope,
-            )
-            .await;
+            let commands = |member: &Member| Commands::inside(member, inside);
+            return by_commands(job, &text, groups, &commands, scope).await;
         }
         Fault::Own(ref own) => {
-            return by_commands(
-                job,
-                text,
-                groups,
-                &|member| Commands::own(job, member, own),
-                scope,
-            )
-            .await;
+            let commands = |member: &Member| Commands::own(job, member, own);
+            return by_commands(job, text, groups, &commands, scope).await;
         }
         Fault::Packets(fault) => Damage::Packets { fault },
         Fault::Power(power) => {

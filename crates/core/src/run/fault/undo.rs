@@ -9,7 +9,6 @@ use super::power::undo_power;
 use super::{choice, command};
 use crate::event::Failure;
 use crate::matrix::Step;
-use crate::plan::Subject;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::ledger::left;
@@ -19,10 +18,9 @@ use crate::state::{Broken, Site};
 
 impl Failure {
     /// The same, of the attempt to undo `broken`.
-    fn undoing(mut self, broken: &[Broken]) -> Self {
+    fn undoing(self, broken: &[Broken]) -> Self {
         let steps: Vec<String> = broken.iter().map(|it| format!("`{}`", it.step)).collect();
-        self.message = format!("undo {}: {}", steps.join(", "), self.message);
-        self
+        self.prefixed(format!("undo {}", steps.join(", ")))
     }
 }
 
@@ -143,7 +141,7 @@ pub(in crate::run) async fn undo_all(job: &Job<'_>) -> Result<(), Failure> {
         .map_err(|failure| match left(&job.ledger.broken()) {
             Some(left) => failure.hint(left).hint(format!(
                 "`kitchen heal {0}` tries again, `kitchen destroy {0}` removes it.",
-                cluster_name(job)
+                job.task.subject.lock()
             )),
             None => failure,
         })
@@ -170,11 +168,4 @@ pub(in crate::run) async fn undo_earlier(job: &Job<'_>) -> Result<bool, Failure>
 pub(in crate::run) async fn nothing_to_heal(job: &Job<'_>) {
     job.note(&Scope::new(&job.run.stop.now), "nothing is broken".into())
         .await;
-}
-
-fn cluster_name<'a>(job: &Job<'a>) -> &'a str {
-    match (&job.task.cluster, &job.task.subject) {
-        (Some(cluster), _) | (None, Subject::Cluster(cluster)) => &cluster.name,
-        (None, Subject::Instance(instance)) => &instance.name,
-    }
 }

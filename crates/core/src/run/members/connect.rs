@@ -1,16 +1,18 @@
 //! Ways to machines: connections, and words that lead commands of the workstation into the members'
 //! network.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Relay, RelayPlace, State};
+use banquet_sdk::{Connection, Exec, Relay, RelayPlace, State};
+use banquet_sdk_tools::no_proxy;
 
 use super::logged::Logged;
 use super::member::Member;
-use super::proxy_bypass::ProxyBypass;
+use super::rewriting::Rewriting;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Kind};
-use crate::run::engine::context::context;
+use crate::run::engine::context::{context, driver_context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
@@ -41,6 +43,16 @@ pub(crate) async fn connect(
     Ok(Arc::new(Logged { connection, log }))
 }
 
+/// The member's shared connection, outside of an action.
+pub(crate) async fn connect_member(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Result<Arc<dyn Connection>, Failure> {
+    let work = Work::of(Action::Create, &member.instance, job.task);
+    connect(job, member, &work, &member.state(), scope).await
+}
+
 async fn open(
     job: &Job<'_>,
     work: &Work,
@@ -63,7 +75,9 @@ async fn open(
     let opened = transport.connect(&cx, state).await;
     let opened = opened
         .map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Transport))?;
-    Ok(Arc::new(ProxyBypass(opened)))
+    // Commands that have a proxy must reach the members without it.
+    let bypass_proxy = |exec: &Exec| no_proxy::for_machine(exec, &BTreeMap::new()).into_owned();
+    Ok(Arc::new(Rewriting(opened.into(), bypass_proxy)))
 }
 
 /// The way into the members' network: that of the first living member which has one.
@@ -88,11 +102,9 @@ pub(crate) async fn network_of(
     if member.instance.is_workstation(&*driver) {
         return Ok(Some(Vec::new()));
     }
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    let state = member.state();
-    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    let (state, cx) = driver_context(job, member, scope).await?;
     let found = driver.network_prefix(&cx, &state).await;
-    found.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+    found.map_err(|error| Failure::driver(error, &cx))
 }
 
 /// The driver's relay at `place` of `member`, if it has one.
@@ -102,11 +114,9 @@ pub(crate) async fn relay_of(
     place: RelayPlace,
     scope: &Scope,
 ) -> Result<Option<Arc<dyn Relay>>, Failure> {
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    let state = member.state();
-    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    let (state, cx) = driver_context(job, member, scope).await?;
     let found = job.driver_of(member)?.relay(&cx, &state, place).await;
-    found.map_err(|error| Failure::plugin(Cause::Infrastructure, error, &cx, Kind::Driver))
+    found.map_err(|error| Failure::driver(error, &cx))
 }
 
 /// The relay by which the workstation reaches `target`. None if it needs none.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use banquet_sdk::{Peer, State, StateStore};
 use banquet_sdk_tools::Secrets;
@@ -13,6 +13,7 @@ use crate::event::{Cause, Failure};
 use crate::matrix::{Instance, Plugins};
 use crate::plan::as_made;
 use crate::run::events::secrets::learn_state;
+use crate::run::mutex::locked;
 use crate::state::{Error, Maker, StateFile};
 
 pub(crate) struct Member {
@@ -43,11 +44,9 @@ struct Store {
 
 impl Store {
     fn current(&self) -> MutexGuard<'_, Map<String, Value>> {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.current)
     }
-}
 
-impl Store {
     /// Goes on where the file could not be written and `is_allowed` says so.
     fn put(
         &self,

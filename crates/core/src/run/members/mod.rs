@@ -8,7 +8,7 @@ pub(crate) mod no_machine;
 pub(crate) mod own;
 pub(crate) mod peer_files;
 pub(crate) mod ports;
-pub(crate) mod proxy_bypass;
+pub(crate) mod rewriting;
 pub(crate) mod roster;
 pub(crate) mod runner;
 pub(crate) mod service;

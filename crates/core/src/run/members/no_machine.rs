@@ -9,25 +9,21 @@ use crate::plan::no_machine;
 
 pub(crate) struct NoMachine;
 
-fn refused<T>() -> Result<T> {
-    Err(no_machine())
-}
-
 #[async_trait]
 impl Connection for NoMachine {
     async fn exec(&self, _exec: &Exec, _output: &dyn Output) -> Result<ExitStatus> {
-        refused()
+        Err(no_machine())
     }
 
     async fn upload(&self, _locals: &[&Path], _remote: &str) -> Result<()> {
-        refused()
+        Err(no_machine())
     }
 
     async fn download(&self, _remotes: &[&str], _local: &Path) -> Result<()> {
-        refused()
+        Err(no_machine())
     }
 
     async fn dial(&self, _port: u16) -> Result<Box<dyn PortStream>> {
-        refused()
+        Err(no_machine())
     }
 }

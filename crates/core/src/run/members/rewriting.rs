@@ -1,23 +1,20 @@
-//! A connection that adds the members to `no_proxy` of every command that has a proxy, whichever
-//! plugin sends the command and whichever transport runs it.
+//! A connection that changes every command, whichever plugin sends it and whichever transport runs it.
 
-use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 
 use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result, async_trait};
-use banquet_sdk_tools::no_proxy;
 
-pub(crate) struct ProxyBypass(pub Box<dyn Connection>);
+pub(crate) struct Rewriting<F>(pub Arc<dyn Connection>, pub F);
 
 #[async_trait]
-impl Connection for ProxyBypass {
+impl<F: Fn(&Exec) -> Exec + Send + Sync> Connection for Rewriting<F> {
     fn is_open(&self) -> bool {
         self.0.is_open()
     }
 
     async fn exec(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus> {
-        let exec = no_proxy::for_machine(exec, &BTreeMap::new());
-        self.0.exec(&exec, output).await
+        self.0.exec(&self.1(exec), output).await
     }
 
     async fn upload(&self, locals: &[&Path], remote: &str) -> Result<()> {

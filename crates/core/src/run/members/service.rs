@@ -107,13 +107,9 @@ pub(crate) async fn at_least(
             Some(Ok(())) => count += 1,
             Some(Err(failure)) => why = failure,
             None => {
-                return Err(Failure {
-                    message: format!(
-                        "`min_in_service` is {least}, and {count} would stay in service: {}",
-                        why.message
-                    ),
-                    ..why
-                });
+                let shortage =
+                    format!("`min_in_service` is {least}, and {count} would stay in service");
+                return Err(why.prefixed(shortage));
             }
         }
     }
@@ -122,9 +118,7 @@ pub(crate) async fn at_least(
 
 /// Before its first converge, a member has nothing to start.
 fn is_installed(job: &Job<'_>, member: &Member) -> bool {
-    let converges = |step: &Step| {
-        step.action == Action::Converge && step.suite.as_ref() == Some(&member.instance.suite)
-    };
+    let converges = |step: &Step| step.does(&Action::Converge, &member.instance.suite);
     let never_converges = || {
         job.task
             .cluster

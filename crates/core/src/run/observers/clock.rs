@@ -28,3 +28,7 @@ impl Clock {
         self.now().wrapping_sub(now()).cast_signed()
     }
 }
+
+pub(crate) fn micros(time: std::time::Duration) -> u64 {
+    u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
+}

@@ -1,10 +1,11 @@
 //! `expect_failure`: keeps the output of a step that must fail, and compares it with the reason.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use super::http::pattern;
 use crate::event::{Cause, Failure};
 use crate::matrix::FailureReason;
+use crate::run::mutex::locked;
 use crate::verdict::rules::FailureOutput;
 
 /// Bytes at the end of the output in which a reason is searched, and that the evidence keeps.
@@ -16,12 +17,8 @@ const EVIDENCE_BYTES: usize = 4 << 10;
 pub(crate) struct Captured(Arc<Mutex<FailureOutput>>);
 
 impl Captured {
-    fn output(&self) -> MutexGuard<'_, FailureOutput> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub fn add_line(&self, line: &str) {
-        let text = &mut self.output().text;
+        let text = &mut locked(&self.0).text;
         text.extend([line, "\n"]);
         if text.len() > 2 * SEARCHED_BYTES {
             *text = tail(text, SEARCHED_BYTES).to_owned();
@@ -29,18 +26,18 @@ impl Captured {
     }
 
     pub fn set_exit_code(&self, code: Option<i32>) {
-        self.output().exit_code = code;
+        locked(&self.0).exit_code = code;
     }
 
     /// Takes over the output of a failed step inside of this block.
     pub fn absorb(&self, inner: &Self) {
-        let inner = std::mem::take(&mut *inner.output());
+        let inner = std::mem::take(&mut *locked(&inner.0));
         self.add_line(&inner.text);
         self.set_exit_code(inner.exit_code);
     }
 
     pub fn summary(&self) -> FailureOutput {
-        let output = self.output();
+        let output = locked(&self.0);
         FailureOutput {
             exit_code: output.exit_code,
             text: tail(&output.text, EVIDENCE_BYTES).to_owned(),
@@ -49,7 +46,7 @@ impl Captured {
 
     /// Describes how the failure differs from `reason`, whose expressions are already replaced.
     pub fn find_mismatch(&self, reason: &FailureReason) -> Result<Option<String>, Failure> {
-        let output = self.output();
+        let output = locked(&self.0);
         if let Some(wanted) = reason.exit_code.filter(|it| output.exit_code != Some(*it)) {
             return Ok(Some(match output.exit_code {
                 Some(code) => format!("its exit code is {code}, not {wanted}"),

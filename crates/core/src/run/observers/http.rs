@@ -1,10 +1,13 @@
 //! One question, over whatever stream reaches the machine.
 
 use banquet_sdk::{Error, Peer, PortStream, Result};
-use http_body_util::{BodyExt, Empty, Limited};
+use http_body_util::{Empty, Limited};
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
 use serde::{Deserialize, Serialize};
+
+use crate::event::{Cause, Failure};
+use crate::matrix::Step;
 
 /// Longest body that is looked at, in bytes.
 const LONGEST: usize = 1 << 20;
@@ -56,6 +59,12 @@ impl Question {
 /// A regular expression over a body, whose lines have beginnings and ends.
 pub(crate) fn pattern(text: &str) -> Result<regex::Regex, regex::Error> {
     regex::RegexBuilder::new(text).multi_line(true).build()
+}
+
+/// A [`pattern`] that `step` has, with its expressions replaced.
+pub(crate) fn pattern_of_step(text: &str, step: &Step) -> Result<regex::Regex, Failure> {
+    pattern(text)
+        .map_err(|error| Failure::new(Cause::Config, format!("{}: {text:?}: {error}", step.text)))
 }
 
 /// Where an URL leads: the member itself, or another host.

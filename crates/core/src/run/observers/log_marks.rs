@@ -2,9 +2,11 @@
 //! new line from an old one.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use banquet_sdk::Exec;
+
+use crate::run::mutex::locked;
 
 /// Prints what was appended to `$LOG`, or all of it if it was rotated or written anew.
 const READ_NEW_PART: &str = r#"if [ "$(head -c $SIZE "$LOG" | cksum)" = "$SUM" ] &&
@@ -24,13 +26,9 @@ struct State {
 }
 
 impl LogMarks {
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// A command that prints the part of `file` since the last restart; `None` if there was none.
     pub fn read_new_part(&self, instance: &str, file: &str) -> Option<Exec> {
-        let state = self.state();
+        let state = locked(&self.0);
         let mut lines = state.current.get(&(instance.into(), file.into()))?.lines();
         let exec = Exec::new(READ_NEW_PART)
             .var("LOG", file)
@@ -39,15 +37,15 @@ impl LogMarks {
     }
 
     pub fn add(&self, marks: Marks) {
-        self.state().current.extend(marks);
+        locked(&self.0).current.extend(marks);
     }
 
     pub fn save_snapshot(&self, name: &str, marks: Marks) {
-        self.state().by_snapshot.insert(name.into(), marks);
+        locked(&self.0).by_snapshot.insert(name.into(), marks);
     }
 
     pub fn restore_snapshot(&self, name: &str) {
-        let mut state = self.state();
+        let mut state = locked(&self.0);
         state.current = state.by_snapshot.get(name).cloned().unwrap_or_default();
     }
 }

@@ -1,11 +1,12 @@
 //! Collects the evidence of one job. The engine and the checks write here, and the verdict reads it.
 
 use std::collections::{BTreeSet, HashMap};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use super::clock::Clock;
 use crate::event::Sample;
 use crate::matrix::Packets;
+use crate::run::mutex::locked;
 use crate::state::{Broken, Damage};
 use crate::verdict::rules::{Evidence, Fact, FaultClass, FaultSpan, Observation, Timing};
 
@@ -34,7 +35,7 @@ impl Recorder {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.state)
     }
 
     pub fn take_evidence(&self) -> Evidence {
@@ -51,28 +52,28 @@ impl Recorder {
             damage if damage.is_of_links() => FaultClass::Network,
             _ => FaultClass::Machine,
         };
-        let mut state = self.state();
-        let index = state.evidence.faults.len();
-        state.spans.insert(broken.id, index);
-        state.evidence.faults.push(FaultSpan {
-            step: step.to_vec(),
-            text: broken.step.clone(),
-            class,
-            groups: broken.groups.clone(),
-            from: self.clock.now(),
-            undo_began: None,
-            until: None,
-        });
+        let index = self.begin_span(step, &broken.step, class, broken.groups.clone());
+        self.state().spans.insert(broken.id, index);
     }
 
     /// Returns the index of the span, for [`Recorder::converge_ended`].
     pub fn converge_began(&self, step: &[usize], text: &str) -> usize {
+        self.begin_span(step, text, FaultClass::Converge, Vec::new())
+    }
+
+    fn begin_span(
+        &self,
+        step: &[usize],
+        text: &str,
+        class: FaultClass,
+        groups: Vec<Vec<String>>,
+    ) -> usize {
         let faults = &mut self.state().evidence.faults;
         faults.push(FaultSpan {
             step: step.to_vec(),
             text: text.into(),
-            class: FaultClass::Converge,
-            groups: Vec::new(),
+            class,
+            groups,
             from: self.clock.now(),
             undo_began: None,
             until: None,

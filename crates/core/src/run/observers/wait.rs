@@ -6,7 +6,7 @@ use std::time::Duration;
 use banquet_sdk::{Connection, Exec, ExitStatus, PortStream};
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
+use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use tokio::time::Instant;
 
 use super::heartbeat::{Http, ask_once};
@@ -14,12 +14,12 @@ use super::http::{self, Question, Target};
 use super::listeners::is_loopback_only;
 use super::probe::{Seen, check_answer, last_line};
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Condition, Kind, Step, WarningCode};
+use crate::matrix::{Condition, Kind, Step, WarningCode};
 use crate::run::engine::context::{context, on_member};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
-use crate::run::members::connect::{connect, relay_to};
+use crate::run::members::connect::{connect, connect_member, relay_to};
 use crate::run::members::member::Member;
 use crate::run::members::ports::published::check_published;
 use crate::verdict::rules::Fact;
@@ -125,9 +125,7 @@ impl Wanted {
         let text = |text: &str| expressions.text(text, step.origin.as_ref());
         let pattern = |written: &str| {
             let text = &text(written)?;
-            http::pattern(text).map_err(|error| {
-                Failure::new(Cause::Config, format!("{}: {text:?}: {error}", step.text))
-            })
+            http::pattern_of_step(text, step)
         };
         Ok(match condition {
             Condition::Port(port) => Self::Port(*port),
@@ -394,11 +392,8 @@ impl Waiter<'_> {
             return Err(Failure::new(Cause::Config, message)
                 .hint("Install curl there, or wait for a `command`."));
         }
-        let work = Work::of(Action::Create, &peer.instance, self.job.task);
-        Ok(connect(self.job, peer, &work, &peer.state(), self.scope)
-            .await?
-            .dial(port)
-            .await)
+        let connection = connect_member(self.job, peer, self.scope).await?;
+        Ok(connection.dial(port).await)
     }
 
     async fn look_at_new_lines(&self, file: &str, matches: &regex::Regex) -> Result<Look, Failure> {

@@ -45,11 +45,7 @@ fn hash_steps<'a>(
     key: [u8; 32],
     nodes: impl Iterator<Item = (usize, &'a StepNode)>,
 ) -> BTreeMap<usize, BTreeMap<String, String>> {
-    let mut reader = job.run.kitchen.inputs(
-        job.task,
-        &job.run.options.reports,
-        Files::without_noise().with_key(key),
-    );
+    let mut reader = job.inputs(Files::without_noise().with_key(key));
     let hash_step = |(number, node): (usize, &StepNode)| {
         let stage = Stage {
             items: 0..0,
@@ -126,12 +122,9 @@ pub(crate) fn store_result_for_reuse(
         return Ok(());
     };
     match result {
-        Ok(()) if runs_all_steps(job) => Marks::remove(&FailedRun::path(&marks)),
+        Ok(()) if runs_all_steps(job) => Marks::remove(&marks.failed()),
         Err(failure) if matches!(failure.cause, Cause::Verify | Cause::Converge) => {
-            let mut reader =
-                job.run
-                    .kitchen
-                    .inputs(job.task, &job.run.options.reports, Files::new(key));
+            let mut reader = job.inputs(Files::new(key));
             let stages = stages(job.task);
             let reached = stages
                 .iter()

@@ -1,13 +1,14 @@
 //! What has passed in a stage, so that a run which reuses the stage can report it.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use banquet_sdk::TestCase;
 use banquet_sdk_tools::Secrets;
 
 use crate::event::{EventKind, Outcome};
 use crate::reuse::Passed;
+use crate::run::mutex::locked;
 
 /// It is none once anything has not simply passed: an allowed failure runs again.
 #[derive(Default)]
@@ -15,11 +16,11 @@ pub(crate) struct Journal(Mutex<Option<BTreeMap<Vec<usize>, Passed>>>);
 
 impl Journal {
     pub fn begin(&self) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(BTreeMap::new());
+        *locked(&self.0) = Some(BTreeMap::new());
     }
 
     pub fn see(&self, event: &EventKind, secrets: &Secrets) {
-        let mut journal = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut journal = locked(&self.0);
         let Some(steps) = &mut *journal else { return };
         match event {
             EventKind::StepFinished {
@@ -51,11 +52,7 @@ impl Journal {
 
     /// Sorted by their paths.
     pub fn end(&self) -> Option<Vec<Passed>> {
-        let steps = self
-            .0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take()?;
+        let steps = locked(&self.0).take()?;
         Some(
             steps
                 .into_iter()

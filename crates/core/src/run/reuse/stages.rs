@@ -39,11 +39,7 @@ impl<'a> Reuse<'a> {
     /// Brings the machines to the furthest valid point, and says why the rest runs.
     pub async fn begin(job: &Job<'a>, scope: &Scope) -> Result<Self, Failure> {
         let marks = job.marks();
-        let mut reader = job.run.kitchen.inputs(
-            job.task,
-            &job.run.options.reports,
-            Files::new(marks.new_key()?),
-        );
+        let mut reader = job.inputs(Files::new(marks.new_key()?));
         private::write(&marks.building, b"")?;
         let mut found = scope
             .limit("reading the inputs", async {
@@ -324,9 +320,8 @@ pub(crate) async fn replay(job: &Job<'_>, node: &StepNode, done: &Done, scope: &
         return Duration::ZERO;
     };
     let (outcome, duration, title) = (Outcome::Reused(done.at), passed.duration, title(node));
-    let mut place = job.place_of_subject(scope);
+    let place = job.place_of_node(node, scope);
     if let StepNode::Step(step) = node {
-        place.instance = job.of_step(step).ok().map(|it| it.instance.name.clone());
         if scope.step.is_empty() {
             job.send(EventKind::ActionFinished {
                 place,
@@ -346,12 +341,7 @@ pub(crate) async fn replay(job: &Job<'_>, node: &StepNode, done: &Done, scope: &
             job.tested();
         }
     }
-    job.send(EventKind::StepStarted {
-        place: place.clone(),
-        title: title.clone(),
-        attempt: 1,
-    })
-    .await;
+    job.report_step_start(&place, &title, 1).await;
     if let StepNode::Block(block) = node {
         for (inner, number) in block.shape.children().zip(1..) {
             Box::pin(replay(job, inner, done, &scope.at(number))).await;

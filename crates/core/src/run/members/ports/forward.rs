@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use crate::event::Failure;
-use crate::run::fault::ledger::locked;
+use crate::run::mutex::locked;
 
 /// The pause between probes of a closed port while a command runs.
 pub(super) const TICK: Duration = Duration::from_millis(100);

@@ -1,9 +1,8 @@
 //! Which provisioners and verifiers run the user's code on the workstation.
 
-use std::path::Path;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result, async_trait};
+use banquet_sdk::{Connection, Exec};
 
 use super::access::LocalCommand;
 use crate::matrix::Kind;
@@ -11,6 +10,7 @@ use crate::plan::{port_variable, section_texts};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
+use crate::run::members::rewriting::Rewriting;
 
 /// The provisioner or verifier of `work`, if it runs on the workstation.
 pub(in crate::run) fn local_tool<'a>(job: &Job<'_>, work: &'a Work) -> Option<LocalCommand<'a>> {
@@ -24,7 +24,7 @@ pub(in crate::run) fn local_tool<'a>(job: &Job<'_>, work: &'a Work) -> Option<Lo
         ..LocalCommand::default()
     };
     let is_executable = || {
-        let found = job.run.kitchen.registry.outside(kind, &plugin.name);
+        let found = job.registry().outside(kind, &plugin.name);
         found.is_ok_and(|it| it.is_some())
     };
     match (kind, plugin.name.as_str()) {
@@ -65,48 +65,19 @@ pub(in crate::run) fn with_member_variables(
     if replacements.is_empty() || job.is_workstation(&work.instance) {
         return connection;
     }
-    Arc::new(MemberVariables {
-        connection,
-        replacements,
-    })
+    Arc::new(Rewriting(connection, move |exec: &Exec| {
+        let mut exec = exec.clone();
+        for it in &replacements {
+            if exec.environment.get(&it.name) == Some(&it.on_workstation) {
+                exec.environment.insert(&it.name, &it.on_member);
+            }
+        }
+        exec
+    }))
 }
 
 struct Replacement {
     name: String,
     on_workstation: String,
     on_member: String,
-}
-
-struct MemberVariables {
-    connection: Arc<dyn Connection>,
-    replacements: Vec<Replacement>,
-}
-
-#[async_trait]
-impl Connection for MemberVariables {
-    fn is_open(&self) -> bool {
-        self.connection.is_open()
-    }
-
-    async fn exec(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus> {
-        let mut exec = exec.clone();
-        for it in &self.replacements {
-            if exec.environment.get(&it.name) == Some(&it.on_workstation) {
-                exec.environment.insert(&it.name, &it.on_member);
-            }
-        }
-        self.connection.exec(&exec, output).await
-    }
-
-    async fn upload(&self, locals: &[&Path], remote: &str) -> Result<()> {
-        self.connection.upload(locals, remote).await
-    }
-
-    async fn download(&self, remotes: &[&str], local: &Path) -> Result<()> {
-        self.connection.download(remotes, local).await
-    }
-
-    async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
-        self.connection.dial(port).await
-    }
 }

@@ -8,11 +8,9 @@ use tokio::net::TcpStream;
 use super::route::route;
 use super::table::Route;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Kind};
-use crate::run::engine::context::context;
+use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::engine::work::Work;
 use crate::run::observers::http::{Target, is_loopback};
 
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
@@ -29,11 +27,7 @@ pub(in crate::run) async fn check_published(
     };
     let port = target.port;
     for member in job.members.living() {
-        let (work, state) = (
-            Work::of(Action::Create, &member.instance, job.task),
-            member.state(),
-        );
-        let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+        let (state, cx) = driver_context(job, member, scope).await?;
         let published = job.driver_of(member)?.published_ports(&cx, &state).await?;
         if !published.contains(&port) || !matches!(route(job, member, scope).await, Route::Missing)
         {

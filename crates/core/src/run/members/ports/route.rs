@@ -10,11 +10,9 @@ use tokio::net::TcpStream;
 
 use super::table::Route;
 use crate::event::Failure;
-use crate::matrix::{Action, Kind};
-use crate::run::engine::context::context;
+use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::engine::work::Work;
 use crate::run::members::member::Member;
 
 /// An address that neither accepts nor refuses a connection within this time is out of reach.
@@ -31,9 +29,8 @@ pub(super) async fn route(job: &Job<'_>, member: &Member, scope: &Scope) -> Rout
 }
 
 async fn ask_driver(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<Route, Failure> {
-    let (driver, state) = (job.driver_of(member)?, member.state());
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    let cx = context(job, &work, Kind::Driver, &state, scope).await?;
+    let driver = job.driver_of(member)?;
+    let (state, cx) = driver_context(job, member, scope).await?;
     let has_route = driver.has_route(&cx, &state).await?;
     Ok(if has_route == Some(false) {
         Route::Missing

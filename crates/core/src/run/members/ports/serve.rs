@@ -9,14 +9,12 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 
 use super::forward::{DialError, Dialer, TICK};
-use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Kind};
+use crate::event::Failure;
 use crate::plan::MemberPort;
-use crate::run::engine::context::context;
+use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::engine::work::Work;
-use crate::run::members::connect::connect;
+use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 use crate::state::Damage;
 
@@ -82,9 +80,8 @@ impl MemberDialer<'_> {
     async fn dial_member(&self) -> Result<Box<dyn PortStream>, DialError> {
         let Self { job, member, port } = *self;
         let scope = Scope::new(&job.run.stop.now);
-        let work = Work::of(Action::Create, &member.instance, job.task);
-        let state = member.state();
-        let connecting = tokio::time::timeout(LIMIT, connect(job, member, &work, &state, &scope));
+
+        let connecting = tokio::time::timeout(LIMIT, connect_member(job, member, &scope));
         let connection = connecting
             .await
             .unwrap_or_else(|_| Err(Error::timeout("the connection to the member", LIMIT).into()))
@@ -97,12 +94,9 @@ impl MemberDialer<'_> {
             _ => {}
         }
         let check = async {
-            let cx = context(job, &work, Kind::Driver, &state, &scope).await?;
-            let checked = job
-                .driver_of(member)?
-                .check_infrastructure(&cx, &state)
-                .await;
-            checked.map_err(|error| Failure::of(Cause::Infrastructure, error))
+            let (state, cx) = driver_context(job, member, &scope).await?;
+            let driver = job.driver_of(member)?;
+            Ok(driver.check_infrastructure(&cx, &state).await?)
         };
         match tokio::time::timeout(LIMIT, check).await {
             Ok(Ok(())) => Err(DialError::Closed),

@@ -11,7 +11,7 @@ use tokio::sync::{Notify, OnceCell};
 
 use super::forward::Forward;
 use crate::plan::{MemberPort, port_variable};
-use crate::run::fault::ledger::locked;
+use crate::run::mutex::locked;
 
 /// How the workstation gets to the address of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

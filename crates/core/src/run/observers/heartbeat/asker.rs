@@ -22,6 +22,7 @@ use super::super::http::{self, Question};
 use super::super::probe::check_answer;
 use crate::event::Sample;
 use crate::event::seconds::now;
+use crate::run::observers::clock::micros;
 
 /// First argument of a process that asks and is not a kitchen.
 pub const ASKER: &str = "__heartbeat";
@@ -127,10 +128,7 @@ fn keep_pace(
         let due = started + offset;
         let (due, planned) = match woken.recv_timeout(due.saturating_duration_since(Instant::now()))
         {
-            Err(RecvTimeoutError::Timeout) => (
-                due,
-                at + u64::try_from(offset.as_micros()).unwrap_or(u64::MAX),
-            ),
+            Err(RecvTimeoutError::Timeout) => (due, at + micros(offset)),
             Ok(Wake::Ask) => (Instant::now(), now()),
             _ => return,
         };
@@ -148,7 +146,7 @@ fn keep_pace(
 async fn one(task: Arc<(Task, Option<regex::Regex>)>, slots: Arc<Semaphore>, beat: Beat) -> Sample {
     let (task, body) = &*task;
     let _slot = slots.acquire().await;
-    let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+
     let late = micros(beat.due.elapsed());
     let error = match tokio::time::timeout(task.timeout, put(task, body.as_ref())).await {
         Ok(answered) => answered.err(),

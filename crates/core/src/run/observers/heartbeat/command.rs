@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use banquet_sdk::Exec;
+use banquet_sdk::{Exec, Shell};
 use banquet_sdk_tools::powershell;
 use serde_json::json;
 use tokio::time::Instant;
@@ -13,8 +13,7 @@ use super::pace::{self, Reply};
 use super::record::Record;
 
 use crate::event::{Cause, Failure};
-use crate::matrix::Heartbeat;
-use crate::matrix::Probe;
+use crate::matrix::{Heartbeat, Probe};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
@@ -63,9 +62,22 @@ pub(super) async fn ask_by_command(
     }
 }
 
+/// The request as a command for a member with this shell.
+pub(super) fn request_command(
+    shell: Shell,
+    target: &Target,
+    http: Option<&Http>,
+    timeout: Duration,
+) -> String {
+    match shell {
+        Shell::Posix => asking(target, http, timeout),
+        Shell::PowerShell => asking_by_powershell(target, http),
+    }
+}
+
 /// The question as a command for a member whose network no words lead into: `curl` asks HTTP, `nc`
 /// or bash connects.
-pub(super) fn asking(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
+fn asking(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
     let host = target.host.as_deref().unwrap_or("127.0.0.1");
     let (port, seconds) = (target.port, timeout.as_secs_f64());
     let Some(http) = http else {
@@ -102,7 +114,7 @@ pub(super) fn asking(target: &Target, http: Option<&Http>, timeout: Duration) ->
 }
 
 /// The question as a command for a member with Windows.
-pub(super) fn asking_by_powershell(target: &Target, http: Option<&Http>) -> String {
+fn asking_by_powershell(target: &Target, http: Option<&Http>) -> String {
     let host = target.host.as_deref().unwrap_or("127.0.0.1");
     let http = http.map(|it| {
         let (method, path) = (&it.question.method, &it.question.path);

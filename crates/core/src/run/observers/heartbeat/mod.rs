@@ -24,7 +24,7 @@ use tokio::process::{Child, Command};
 pub(super) use asker::Http;
 pub use asker::asker_main;
 use asker::{ASKER, Task};
-use command::ask_by_command;
+use command::{ask_by_command, request_command};
 pub(super) use prepare::prepare_relays;
 use relay::RelayedRequest;
 use restart::Period;
@@ -35,15 +35,15 @@ use super::http::{self, Question, Target};
 use crate::run::engine::expression::living;
 use crate::run::engine::infrastructure::check_infrastructure;
 use crate::run::engine::job::Job;
-use crate::run::engine::scope::Scope;
+use crate::run::engine::scope::{Enough, Scope};
 use crate::run::members::connect::{local_prefix, network_of, relay_of, relay_to};
 use crate::run::members::member::Member;
+use crate::run::observers::clock::micros;
 
 use super::observe::{observe, target_member};
 use super::probe::Seen;
 use crate::event::{Cause, EventKind, Failure, Sample};
 use crate::matrix::{Heartbeat, Probe, Step};
-use crate::run::engine::scope::Enough;
 use crate::run::members::ports::published::check_published;
 use crate::run::members::runner::Runner;
 use crate::verdict::rules::heartbeat::{can_still_pass, demands};
@@ -62,11 +62,8 @@ pub(crate) async fn heartbeat(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let from = step.suite.as_ref().map(|_| job.living(step)).transpose()?;
-    let place = from.map_or_else(
-        || job.place_of_subject(scope),
-        |member| job.place(&member.instance, scope),
-    );
-    let every = u64::try_from(beat.every.as_micros()).unwrap_or(u64::MAX);
+    let place = job.place_of_member(from, scope);
+    let every = micros(beat.every);
     let mut record = Record::new(
         job,
         place,
@@ -201,10 +198,7 @@ pub(crate) async fn ask_once(
             let request = RelayedRequest::new(address, Some(http), timeout)?;
             return Ok(request.send(&*relay).await?.error.map(Seen::no));
         }
-        let line = match from.instance.shell() {
-            banquet_sdk::Shell::Posix => command::asking(target, Some(&http), timeout),
-            banquet_sdk::Shell::PowerShell => command::asking_by_powershell(target, Some(&http)),
-        };
+        let line = request_command(from.instance.shell(), target, Some(&http), timeout);
         return Ok(Runner::new(job, Some(from), scope)
             .await?
             .ask(Exec::new(line), timeout)
@@ -295,10 +289,7 @@ async fn ask_for_period(
             };
             let body = body.as_deref().map(text).transpose()?;
             if let Some(body) = &body {
-                http::pattern(body).map_err(|error| {
-                    let message = format!("{}: {body:?}: {error}", step.text);
-                    Failure::new(Cause::Config, message)
-                })?;
+                http::pattern_of_step(body, step)?;
             }
             let http = Http {
                 question,
@@ -332,12 +323,8 @@ async fn ask_for_period(
             ask_over_network(job, &prefix, &task, beat, record, scope).await
         }
         None => {
-            let line = match from.map(|it| it.instance.shell()).unwrap_or_default() {
-                banquet_sdk::Shell::Posix => command::asking(&target, http.as_ref(), beat.timeout),
-                banquet_sdk::Shell::PowerShell => {
-                    command::asking_by_powershell(&target, http.as_ref())
-                }
-            };
+            let shell = from.map(|it| it.instance.shell()).unwrap_or_default();
+            let line = request_command(shell, &target, http.as_ref(), beat.timeout);
             ask_by_command(job, beat, from, &line, record, scope).await
         }
     }

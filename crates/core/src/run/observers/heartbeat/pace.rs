@@ -14,6 +14,7 @@ use super::record::{OFTEN, Record};
 use crate::event::{Failure, Sample};
 use crate::matrix::Heartbeat;
 use crate::run::engine::scope::Scope;
+use crate::run::observers::clock::micros;
 
 /// The outcome of one request.
 pub(super) struct Reply {
@@ -66,7 +67,7 @@ impl Pacer {
     {
         let (slots, ask) = (&Semaphore::new(self.concurrency), &ask);
         let ((started, began), first_number) = (self.start, self.first_number);
-        let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+
         let one = |number: u64, due: Instant| async move {
             let _slot = slots.acquire().await;
             let late = due.elapsed();

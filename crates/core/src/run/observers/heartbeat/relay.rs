@@ -66,7 +66,7 @@ impl RelayedRequest {
     /// Fails only if the relay does.
     pub async fn send(&self, relay: &dyn Relay) -> Result<Reply, Failure> {
         let exchange = relay.exchange(self.target, &self.bytes, self.timeout).await;
-        let exchange = exchange.map_err(|error| Failure::of(Cause::Infrastructure, error))?;
+        let exchange = exchange?;
         let error = match exchange.response {
             Ok(response) => self.check(response).await,
             Err(ExchangeFailure::Timeout) => {

@@ -7,7 +7,7 @@ mod reader;
 use std::time::{Duration, Instant};
 
 use banquet_history::{Check, Operation, Verdict};
-use banquet_sdk::Exec;
+use banquet_sdk::{Exec, Shell};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
@@ -22,7 +22,6 @@ use crate::run::events::sink::Printed;
 use crate::run::members::ports::access::{Access, LocalCommand};
 use crate::run::members::runner::Runner;
 use crate::verdict::rules::{Fact, Timing, Viewpoint};
-use banquet_sdk::Shell;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use reader::{Reader, WAITING};
 
@@ -44,10 +43,7 @@ pub(crate) async fn workload(
         Runner::new(job, from, scope).await?,
     );
     let command = runner.prepare(&command)?;
-    let mut reader = Reader::new(
-        job,
-        instance.map_or_else(|| job.place_of_subject(scope), |it| job.place(it, scope)),
-    )?;
+    let mut reader = Reader::new(job, job.place_of_member(from, scope))?;
     let (sender, lines) = mpsc::channel(WAITING);
     // The output of a client that has failed is still read to its end.
     let client = async {
@@ -194,10 +190,7 @@ async fn by_command(
         .insert("KITCHEN_HISTORY", reader.path.display().to_string());
     let output = Printed::new(&job.run.sink, job.place_of_subject(scope), scope);
     let status = runner.exec(exec, &output).await;
-    match status
-        .map_err(|error| Failure::of(Cause::Infrastructure, error))?
-        .0
-    {
+    match status?.0 {
         0 => Ok(()),
         code => Err(Failure::new(
             Cause::Verify,
