@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::Connection;
+use banquet_sdk::{Connection, async_trait};
 
 use super::form::Form;
 use crate::matrix::fields::{Fields, Incomplete};
@@ -33,27 +33,21 @@ pub(crate) trait Definition: Sized {
 }
 
 /// The services of a run for an action. They act on the step's member.
+#[async_trait]
 pub(crate) trait Runner: Sync {
     type Error: From<banquet_sdk::Error> + Send;
 
     /// Runs a command as an `exec` step does, with the expressions in it and in the variables.
-    #[allow(
-        dead_code,
-        reason = "so far only the example in CONTRIBUTING.md calls it"
-    )]
-    fn exec(
+    #[allow(dead_code, reason = "only the example in CONTRIBUTING.md calls it")]
+    async fn exec(
         &self,
         command: &str,
         variables: &BTreeMap<String, String>,
-    ) -> impl Future<Output = Result<(), Self::Error>> + Send;
+    ) -> Result<(), Self::Error>;
 
     /// The connection to the member, with the step's settings of the transport.
-    fn connect(&self) -> impl Future<Output = Result<Arc<dyn Connection>, Self::Error>> + Send;
+    async fn connect(&self) -> Result<Arc<dyn Connection>, Self::Error>;
 
     /// Copies a file or directory to the files of the run, and links it in the reports.
-    fn collect(
-        &self,
-        connection: &dyn Connection,
-        path: &str,
-    ) -> impl Future<Output = Result<(), Self::Error>> + Send;
+    async fn collect(&self, connection: &dyn Connection, path: &str) -> Result<(), Self::Error>;
 }

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use definition::{Definition, Runner};
+use futures::future::BoxFuture;
 
 use super::fault::{Chaos, Fault};
 use super::heartbeat::Heartbeat;
@@ -96,10 +97,13 @@ macro_rules! define_action {
                 }
             }
 
-            pub(crate) async fn run<R: Runner>(&self, runner: &R) -> Result<(), R::Error> {
+            pub(crate) fn run<'a, R: Runner>(
+                &'a self,
+                runner: &'a R,
+            ) -> Option<BoxFuture<'a, Result<(), R::Error>>> {
                 match self {
-                    $($($(#[cfg($cfg)])? Self::$kind(it) => it.run(runner).await,)?)*
-                    _ => Err(banquet_sdk::Error::unsupported("the action has no definition").into()),
+                    $($($(#[cfg($cfg)])? Self::$kind(it) => Some(Box::pin(it.run(runner))),)?)*
+                    _ => None,
                 }
             }
         }

@@ -1,6 +1,6 @@
-//! The steps of a multisuite, read from the configuration: `actions` says which there are, `step`
-//! reads a single one, `block` those that belong together, the other files the keys of a family of actions, `parsed` is the
-//! result, of which each platform takes its part.
+//! The steps of a multisuite, read from the configuration. `step` reads a single one, `block` those
+//! that belong together, and `parsed` is the result, of which each platform takes its part. `actions`
+//! has the kinds of actions, and the other files declare and read a family of them.
 
 pub mod actions;
 mod block;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Connection, Discard};
 use banquet_sdk_tools::private;
+use banquet_sdk_tools::shell::Commands;
 use futures::FutureExt;
 
 use crate::event::{Cause, EventKind, Failure, Place};

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Peers, State};
 use banquet_sdk_tools::process::Collect;
+use banquet_sdk_tools::shell::Commands;
 use futures::StreamExt;
 
 use crate::event::{Cause, Failure, Outcome};

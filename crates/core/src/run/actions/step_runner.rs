@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::Connection;
+use banquet_sdk::{Connection, async_trait};
 
 use super::collect::collect_path;
 use super::command::exec;
@@ -20,6 +20,7 @@ pub(crate) struct StepRunner<'a> {
     pub scope: &'a Scope,
 }
 
+#[async_trait]
 impl Runner for StepRunner<'_> {
     type Error = Failure;
 

@@ -6,7 +6,7 @@ use super::infrastructure::until_interruption;
 use super::job::Job;
 use super::scope::Scope;
 use super::work::Work;
-use crate::event::Failure;
+use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Step};
 use crate::run::actions::action::action;
 use crate::run::actions::command::{exec, run_step};
@@ -123,7 +123,11 @@ async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(),
                 job.living(step)?;
             }
             let runner = StepRunner { job, step, scope };
-            scope.limit(&step.text, defined.run(&runner).boxed()).await
+            let undefined =
+                || Failure::new(Cause::Internal, format!("{}: no code runs it", step.text));
+            scope
+                .limit(&step.text, defined.run(&runner).ok_or_else(undefined)?)
+                .await
         }
     }
 }

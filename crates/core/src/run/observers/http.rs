@@ -1,7 +1,7 @@
 //! One question, over whatever stream reaches the machine.
 
 use banquet_sdk::{Error, Peer, PortStream, Result};
-use http_body_util::{Empty, Limited};
+use http_body_util::{BodyExt, Empty, Limited};
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
 use serde::{Deserialize, Serialize};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use banquet_sdk::{Connection, Exec, ExitStatus, PortStream};
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::shell::stop_on_error_in_gate;
+use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
 use tokio::time::Instant;
 
 use super::heartbeat::{Http, ask_once};
