@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use banquet_sdk::{Context, Environment, Section, State};
-use banquet_sdk_tools::shell::GATE_VARIABLE;
+use banquet_sdk_tools::shell::{Commands, GATE_VARIABLE};
 
 use super::expression::has_expressions;
 use super::job::Job;
