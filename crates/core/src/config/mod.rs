@@ -5,7 +5,9 @@ mod characters;
 mod check;
 mod erb;
 mod excerpt;
+pub(crate) mod file_keys;
 mod files;
+pub(crate) mod key;
 mod layers;
 mod legacy;
 mod loaded;
@@ -21,6 +23,7 @@ mod source;
 mod spelling;
 #[cfg(test)]
 mod tests;
+mod texts;
 mod yaml;
 
 use std::path::{Path, PathBuf};
@@ -37,6 +40,7 @@ pub use loaded::Config;
 pub(crate) use merge::merge_entry;
 pub(crate) use node::{escaped, section};
 pub use options::LoadOptions;
+pub(crate) use texts::for_each_text;
 
 /// Reads, merges and checks a configuration. All problems are reported at once.
 pub fn load(options: &LoadOptions) -> Result<Config, Error> {

@@ -3,17 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use banquet_sdk::Discard;
+use banquet_sdk::{Connection, Discard};
 use banquet_sdk_tools::private;
 use banquet_sdk_tools::shell::Commands;
-use futures::StreamExt;
+use futures::FutureExt;
 
 use crate::event::{Cause, EventKind, Failure, Place};
-use crate::matrix::{Action, TimeLimit};
+use crate::matrix::TimeLimit;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::engine::work::Work;
-use crate::run::members::connect::connect;
+use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 
 /// Reports link so many files of one path. For more, they link the directory.
@@ -45,47 +44,44 @@ pub(crate) async fn report(job: &Job<'_>, place: &Place, path: &Path) {
     .await;
 }
 
-/// Copies each of `paths` to the same path below the directory of the member.
-pub(crate) async fn fetch(
+/// Copies `path` to the same path below the directory of the member.
+pub(crate) async fn collect_path(
     job: &Job<'_>,
     member: &Member,
-    work: &Work,
-    paths: &[String],
+    connection: &dyn Connection,
+    path: &str,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let connection = connect(job, member, work, &member.state(), scope).await?;
-    for path in paths {
-        let mut names: Vec<_> = path
-            .split(['/', '\\', ':'])
-            .filter(|it| !matches!(*it, "" | "." | ".."))
-            .collect();
-        let name = names.pop().unwrap_or_default();
-        let parent = directory(job, Path::new(&member.instance.name).join(names.join("/")))?;
-        if let Err(error) = connection.download(&[path], &parent).await {
-            // A file that the service never wrote is no fault of the infrastructure.
-            let exists = connection
-                .exec(&member.instance.shell().exists(path), &Discard)
-                .await;
-            let is_missing = exists.is_ok_and(|status| status.0 == 1);
-            let failure = Failure::of(Cause::Infrastructure, error);
-            return Err(if is_missing {
-                Failure {
-                    cause: Cause::Verify,
-                    ..failure
-                }
-            } else {
-                failure
-            });
-        }
-        let mut files = Vec::new();
-        list(&parent.join(name), &mut files);
-        if files.len() > LINKED {
-            files = vec![parent.join(name)];
-        }
-        files.sort();
-        for file in files {
-            report(job, &job.place(&member.instance, scope), &file).await;
-        }
+    let mut names: Vec<_> = path
+        .split(['/', '\\', ':'])
+        .filter(|it| !matches!(*it, "" | "." | ".."))
+        .collect();
+    let name = names.pop().unwrap_or_default();
+    let parent = directory(job, Path::new(&member.instance.name).join(names.join("/")))?;
+    if let Err(error) = connection.download(&[path], &parent).await {
+        // A file that the service never wrote is no fault of the infrastructure.
+        let exists = connection
+            .exec(&member.instance.shell().exists(path), &Discard)
+            .await;
+        let is_missing = exists.is_ok_and(|status| status.0 == 1);
+        let failure = Failure::of(Cause::Infrastructure, error);
+        return Err(if is_missing {
+            Failure {
+                cause: Cause::Verify,
+                ..failure
+            }
+        } else {
+            failure
+        });
+    }
+    let mut files = Vec::new();
+    list(&parent.join(name), &mut files);
+    if files.len() > LINKED {
+        files = vec![parent.join(name)];
+    }
+    files.sort();
+    for file in files {
+        report(job, &job.place(&member.instance, scope), &file).await;
     }
     Ok(())
 }
@@ -120,13 +116,8 @@ pub(crate) fn sources<'a>(job: &'a Job<'_>, passed: bool) -> Vec<&'a Member> {
 
 /// A path that cannot be copied gives a warning.
 pub(crate) async fn collect(job: &Job<'_>, members: Vec<&Member>) {
-    let work: Vec<_> = members
-        .into_iter()
-        .map(|member| collect_one(job, member))
-        .collect();
-    futures::stream::iter(work)
-        .buffer_unordered(job.run.options.members.max(1))
-        .count()
+    let _ = job
+        .for_each(members, |member| collect_one(job, member).map(Ok))
         .await;
 }
 
@@ -135,12 +126,12 @@ async fn collect_one(job: &Job<'_>, member: &Member) {
         Duration::from_secs(120),
         "that of `collect`",
     )));
-    let work = Work::of(Action::Create, &member.instance, job.task);
-    for path in member.instance.service.collect.chunks(1) {
-        if let Err(failure) = scope
-            .limit(&path[0], fetch(job, member, &work, path, &scope))
-            .await
-        {
+    for path in &member.instance.service.collect {
+        let copy = async {
+            let connection = connect_member(job, member, &scope).await?;
+            collect_path(job, member, &*connection, path, &scope).await
+        };
+        if let Err(failure) = scope.limit(path, copy).await {
             job.warn(&format!(
                 "`collect` of {}: {}",
                 member.instance.name, failure.message
