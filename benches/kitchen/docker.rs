@@ -3,8 +3,10 @@
 use std::process::Command;
 use std::time::Duration;
 
-use crate::measure::{Table, pair, time};
-use crate::project::Project;
+use banquet_test_kit::Project;
+use banquet_test_kit::measure::{Table, pair, time};
+
+use crate::project;
 
 /// Small, with a shell.
 pub const IMAGE: &str = "banquet/busybox:1";
@@ -30,7 +32,7 @@ pub fn measure(table: &mut Table, runs: usize) {
          provisioner: {{name: shell, command: 'echo converged'}}\n\
          verifier: {{name: shell, remote_exec: true, command: hostname}}"
     );
-    let ten = Project::cluster(&driver, 10, "converge {}");
+    let ten = project::cluster(&driver, 10, "converge {}");
     let created = pair(runs, || create_ten(&ten), run_ten);
     table.compared(
         "10 Docker members created",
@@ -38,10 +40,10 @@ pub fn measure(table: &mut Table, runs: usize) {
         "`docker run -d` × 10 in parallel",
     );
 
-    let three = Project::cluster(&driver, 3, "converge {}");
+    let three = project::cluster(&driver, 3, "converge {}");
     let whole = pair(
         runs,
-        || time(&mut three.kitchen(&["test", "--destroy=always"])),
+        || time(&mut three.command("test --destroy=always")),
         || time(&mut script(&WHOLE.replace("IMAGE", IMAGE))),
     );
     table.compared(
@@ -52,8 +54,8 @@ pub fn measure(table: &mut Table, runs: usize) {
 }
 
 fn create_ten(project: &Project) -> Duration {
-    let took = time(&mut project.kitchen(&["create"]));
-    time(&mut project.kitchen(&["destroy"]));
+    let took = time(&mut project.command("create"));
+    time(&mut project.command("destroy"));
     took
 }
 

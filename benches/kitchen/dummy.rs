@@ -1,7 +1,9 @@
 //! The engine alone: members that cost nothing, and how what they cost grows with their number.
 
-use crate::measure::{Table, median, millis, pair, peak, user};
-use crate::project::Project;
+use banquet_test_kit::Project;
+use banquet_test_kit::measure::{Table, median, millis, pair, peak, user};
+
+use crate::project;
 
 /// Create, converge, verify and destroy: the time and largest resident size of `count` members, and
 /// of ten times as many. Twice as many need 4 times the processor time of half as many, if a member
@@ -9,7 +11,7 @@ use crate::project::Project;
 pub fn measure(table: &mut Table, runs: usize, count: usize) {
     let project = members(count);
     let (times, sizes): (Vec<_>, Vec<_>) = (0..runs)
-        .map(|_| peak(&mut project.kitchen(&["test", "--destroy=always"])))
+        .map(|_| peak(&mut project.command("test --destroy=always")))
         .unzip();
     let size = sizes.into_iter().max().unwrap_or_default() / 1024;
     table.plain(
@@ -20,7 +22,7 @@ pub fn measure(table: &mut Table, runs: usize, count: usize) {
         return;
     }
     let [many, few] = [count * 2, count / 2].map(members);
-    let test = |project: &Project| user(&mut project.kitchen(&["test", "--destroy=always"]));
+    let test = |project: &Project| user(&mut project.command("test --destroy=always"));
     let found = pair(runs, || test(&many), || test(&few));
     let what = &format!("{} dummy members, processor time of the program", count * 2);
     table.compared(what, &found, &format!("the same with {}", count / 2));
@@ -28,7 +30,7 @@ pub fn measure(table: &mut Table, runs: usize, count: usize) {
     table.plain(what, &millis(found.ours));
     table.promise(3.0, "s", found.ours.as_secs_f64());
     let many = members(count * 10);
-    let (took, kib) = peak(&mut many.kitchen(&["test", "--destroy=always"]));
+    let (took, kib) = peak(&mut many.command("test --destroy=always"));
     let megabytes = kib as f64 * 1024.0 / 1e6;
     table.plain(
         &format!("{} dummy members, whole `test`", count * 10),
@@ -44,7 +46,7 @@ fn members(count: usize) -> Project {
         let steps = (1..=count).map(|n| format!("    - {action} m{n}\n"));
         format!("  - concurrent:\n{}", steps.collect::<String>())
     };
-    Project::new(&format!(
+    project::with_config(&format!(
         "{plugins}\nplatforms:\n- name: host\nsuites:\n{suites}multisuites:\n- name: bench\n  \
          steps:\n{}{}",
         block("converge"),

@@ -3,10 +3,11 @@
 use std::process::Command;
 use std::time::Duration;
 
+use banquet_test_kit::Project;
+use banquet_test_kit::measure::{Pair, Table, median, pair, time};
 use serde_json::Value;
 
-use crate::measure::{Pair, Table, median, pair, time};
-use crate::project::Project;
+use crate::project;
 
 /// Members, one of which answers HTTP on port 8080.
 const MEMBERS: &str = "
@@ -78,11 +79,11 @@ pub const DOCKER: Bare = Bare {
 
 /// Faults of a driver. Beside a cut is one `nft` in a network namespace, which none can do without.
 pub fn measure(table: &mut Table, driver: &str, name: &str, bare: &Bare, runs: usize) {
-    let project = Project::new(&format!("driver: {driver}\n{MEMBERS}{FAULTS}"));
+    let project = project::with_config(&format!("driver: {driver}\n{MEMBERS}{FAULTS}"));
     let mut took: [Vec<Duration>; 5] = Default::default();
     let mut theirs: [Vec<Duration>; 4] = Default::default();
     for _ in 0..runs {
-        time(&mut project.kitchen(&["test", "--destroy=always"]));
+        time(&mut project.command("test --destroy=always"));
         let events = events(&project);
         for (took, (kind, what)) in took.iter_mut().zip([
             ("fault_set", "partition"),
@@ -146,17 +147,18 @@ fn sleeper() -> Duration {
 
 /// A thousand requests a second, all of it (members, too) on one processor.
 pub fn heartbeat(table: &mut Table, runs: usize) {
-    let project = Project::new(&format!("driver: sandbox\n{MEMBERS}{HEARTBEAT}"));
+    let project = project::with_config(&format!("driver: sandbox\n{MEMBERS}{HEARTBEAT}"));
     let mut lost = 0;
     let late = pair(
         runs,
         || {
             let mut command = Command::new("taskset");
-            let kitchen = project.kitchen(&["test", "--destroy=always"]);
+            let kitchen = project.command("test --destroy=always");
             command
                 .args(["-c", "0"])
                 .arg(kitchen.get_program())
-                .args(kitchen.get_args());
+                .args(kitchen.get_args())
+                .current_dir(project.path());
             time(&mut command);
             let events = events(&project);
             let ended = events

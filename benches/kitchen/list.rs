@@ -2,8 +2,9 @@
 
 use std::process::Command;
 
-use crate::measure::{Table, pair, time};
-use crate::project::{Project, kitchen};
+use banquet_test_kit::measure::{Table, pair, time};
+
+use crate::project;
 
 /// Ten suites on ten platforms, and the same as ten clusters.
 pub fn measure(table: &mut Table, runs: usize) {
@@ -14,20 +15,20 @@ pub fn measure(table: &mut Table, runs: usize) {
         ("`list` of 100 instances", &matrix, "list"),
         ("`plan` of 100 instances", &clusters, "plan"),
     ] {
-        let project = Project::new(text);
+        let project = project::with_config(text);
         let found = pair(
             runs * 3,
-            || time(&mut project.kitchen(&[command])),
+            || time(&mut project.command(command)),
             || time(&mut Command::new("true")),
         );
         table.compared(what, &found, "a process that does nothing");
     }
-    let many = Project::new(&format!(
+    let many = project::with_config(&format!(
         "platforms:\n{}suites:\n{}",
         list("p", 100),
         list("s", 100)
     ));
-    let as_found = Project::new(&format!(
+    let as_found = project::with_config(&format!(
         "platforms:\n{}suites:\n{}",
         list("p", 40),
         list("s", 43)
@@ -38,7 +39,7 @@ pub fn measure(table: &mut Table, runs: usize) {
     ] {
         let found = pair(
             runs * 3,
-            || time(&mut project.kitchen(&[command])),
+            || time(&mut project.command(command)),
             || time(&mut Command::new("true")),
         );
         table.compared(what, &found, "a process that does nothing");
@@ -61,14 +62,14 @@ fn warnings(table: &mut Table, runs: usize) {
         let [many, few] = [10_000, 1000].map(|count| {
             let suite = |n| format!("{{name: s{n}, {setting}}},{separator}");
             let suites: String = (0..count).map(suite).collect();
-            Project::new(&format!(
+            project::with_config(&format!(
                 "driver: dummy\nplatforms: [{{name: p}}]\nsuites: [{suites}]\n"
             ))
         });
         let found = pair(
             runs.min(3),
-            || time(&mut many.kitchen(&["validate"])),
-            || time(&mut few.kitchen(&["validate"])),
+            || time(&mut many.command("validate")),
+            || time(&mut few.command("validate")),
         );
         table.compared(&format!("`validate` of 10,000 {what}"), &found, "1,000");
         table.promise(15.0, "times", found.ratio);
@@ -85,13 +86,11 @@ fn list(word: &str, count: usize) -> String {
 /// A shell that asks for names, in a project as large as the largest that people wrote.
 fn complete(table: &mut Table, runs: usize) {
     let (suites, platforms) = (list("s", 43), list("p", 40));
-    let project = Project::new(&format!("platforms:\n{platforms}suites:\n{suites}"));
+    let project = project::with_config(&format!("platforms:\n{platforms}suites:\n{suites}"));
     // As the script of `kitchen completions bash` asks.
     let ask = || {
-        let mut command = kitchen();
+        let mut command = project.command("-- kitchen login s1");
         command
-            .current_dir(project.path())
-            .args(["--", "kitchen", "login", "s1"])
             .env("KITCHEN_COMPLETE", "bash")
             .env("_CLAP_IFS", "\n")
             .env("_CLAP_COMPLETE_INDEX", "2")

@@ -4,16 +4,11 @@
 //! measurement once, and the large ones much smaller. `cargo bench -- docker list` runs only these groups.
 //! Docker's are left out, and named, where no engine runs.
 
-#[path = "../../tests/end_to_end/chromium/mod.rs"]
-mod chromium;
 mod docker;
 mod dummy;
 mod faults;
 mod growth;
-#[path = "../../tests/end_to_end/large/mod.rs"]
-mod large;
 mod list;
-mod measure;
 mod no_route;
 #[cfg(unix)]
 mod openstack;
@@ -22,13 +17,11 @@ mod report;
 mod reuse;
 mod sandbox;
 mod simulated;
-#[path = "../../tests/end_to_end/windows/stand_in.rs"]
-mod stand_in;
 #[cfg(feature = "winrm")]
 mod winrm;
 mod workload;
 
-use measure::Table;
+use banquet_test_kit::measure::Table;
 
 fn main() {
     let smoke = std::env::args().any(|argument| argument == "--smoke");

@@ -3,10 +3,12 @@
 
 use std::process::Command;
 
+use banquet_test_kit::Project;
+use banquet_test_kit::measure::{Table, pair, time};
+
 use crate::docker::IMAGE;
 use crate::faults::events;
-use crate::measure::{Table, pair, time};
-use crate::project::Project;
+use crate::project;
 
 const WHOLE: &str = "
   - concurrent: [converge m1, converge m2, converge m3]
@@ -22,7 +24,7 @@ const HEARTBEAT: &str = "
 ";
 
 fn project(steps: &str) -> Project {
-    Project::new(&format!(
+    project::with_config(&format!(
         "driver: {{name: docker, image: '{IMAGE}', pull: never}}\n\
          provisioner: {{name: shell, command: httpd -p 8080 -h /etc}}\n\
          verifier: {{name: shell, remote_exec: true, command: pidof httpd}}\n\
@@ -32,7 +34,7 @@ fn project(steps: &str) -> Project {
 }
 
 fn test(project: &Project) -> Command {
-    project.kitchen(&["test", "--destroy=always"])
+    project.command("test --destroy=always")
 }
 
 fn test_without_route(project: &Project) -> Command {
@@ -47,7 +49,8 @@ fn test_without_route(project: &Project) -> Command {
         ])
         .args(["sh", "-c", "ip link set lo up && \"$@\"", "sh"])
         .arg(kitchen.get_program())
-        .args(kitchen.get_args());
+        .args(kitchen.get_args())
+        .current_dir(project.path());
     command
 }
 

@@ -3,9 +3,9 @@
 use std::process::Command;
 
 use banquet_chaos::OpenStack;
+use banquet_test_kit::measure::{Table, pair, time};
 
-use crate::measure::{Table, pair, time};
-use crate::project::Project;
+use crate::project;
 
 /// The client is in the container of the cloud. The key pair is made outside of the measured time.
 const CLIENT: &str = r#"
@@ -22,7 +22,7 @@ pub fn measure(table: &mut Table, runs: usize) {
     let Ok(cloud) = OpenStack::shared() else {
         return println!("OpenStack is not measured");
     };
-    let project = Project::cluster(
+    let project = project::cluster(
         "driver: {name: openstack, image_ref: debian-12}",
         2,
         "converge {}",
@@ -39,8 +39,8 @@ pub fn measure(table: &mut Table, runs: usize) {
     );
     let ours = || {
         (
-            run(project.kitchen(&["create"])),
-            run(project.kitchen(&["destroy"])),
+            run(project.command("create")),
+            run(project.command("destroy")),
         )
             .0
     };
@@ -60,7 +60,7 @@ pub fn measure(table: &mut Table, runs: usize) {
     table.promise(1.15, "", created.ratio);
 
     let logged = project
-        .kitchen(&["create", "-l", "debug"])
+        .command("create -l debug")
         .envs(cloud.variables())
         .output()
         .expect("the kitchen runs");
@@ -70,5 +70,5 @@ pub fn measure(table: &mut Table, runs: usize) {
         / 2.0;
     table.plain("requests for each of them", &requests.to_string());
     table.promise(12.0, "", requests);
-    run(project.kitchen(&["destroy"]));
+    run(project.command("destroy"));
 }

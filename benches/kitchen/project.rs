@@ -1,55 +1,40 @@
-//! A project in a directory of its own, destroyed and removed at the end.
+//! The projects that are measured.
 
-use std::path::Path;
-use std::process::Command;
+use std::path::PathBuf;
 
-/// A directory with a `kitchen.yml`.
-pub struct Project(tempfile::TempDir);
+use banquet_test_kit::{Project, kitchen_path};
 
-impl Project {
-    /// With this configuration.
-    pub fn new(kitchen_yml: &str) -> Self {
-        let directory = tempfile::tempdir().expect("a temporary directory");
-        std::fs::write(directory.path().join("kitchen.yml"), kitchen_yml).expect("written");
-        Self(directory)
-    }
-
-    /// One cluster named `bench` of `members` members, with one step.
-    pub fn cluster(driver: &str, members: usize, step: &str) -> Self {
-        let suites: String = (1..=members).map(|n| format!("- name: m{n}\n")).collect();
-        let steps: String = (1..=members)
-            .map(|n| step.replace("{}", &format!("m{n}")))
-            .map(|step| format!("    - {step}\n"))
-            .collect();
-        Self::new(&format!(
-            "{driver}\nplatforms:\n- name: host\nsuites:\n{suites}multisuites:\n- name: bench\n  \
-             steps:\n  - concurrent:\n{steps}"
-        ))
-    }
-
-    /// Where it is.
-    pub fn path(&self) -> &Path {
-        self.0.path()
-    }
-
-    pub fn kitchen(&self, arguments: &[&str]) -> Command {
-        let mut command = kitchen();
-        command.arg("-C").arg(self.path()).args(arguments);
-        command
+/// A project with this `kitchen.yml`.
+pub fn with_config(text: &str) -> Project {
+    let project = Project::new()
+        .program(measured_program())
+        .cleanup_options("--concurrency=10000")
+        .file("kitchen.yml", text);
+    // The kitchen must find the same engine as the `docker` command that it is compared with.
+    match std::env::var("HOME") {
+        Ok(home) => project.env("HOME", &home),
+        Err(_) => project,
     }
 }
 
-impl Drop for Project {
-    fn drop(&mut self) {
-        // What a failed measurement left; nothing is there otherwise.
-        let _ = self
-            .kitchen(&["destroy", "--snapshots", "--concurrency=10000"])
-            .output();
-    }
+/// One cluster named `bench`, which runs `step` on all members at once. `{}` is the member's name.
+pub fn cluster(driver: &str, members: usize, step: &str) -> Project {
+    let suites: String = (1..=members).map(|n| format!("- name: m{n}\n")).collect();
+    let steps: String = (1..=members)
+        .map(|n| step.replace("{}", &format!("m{n}")))
+        .map(|step| format!("    - {step}\n"))
+        .collect();
+    with_config(&format!(
+        "{driver}\nplatforms:\n- name: host\nsuites:\n{suites}multisuites:\n- name: bench\n  \
+         steps:\n  - concurrent:\n{steps}"
+    ))
 }
 
-/// The program that is measured: the one that Cargo built, unless `BANQUET_KITCHEN` names another.
-pub fn kitchen() -> Command {
-    let named = std::env::var_os("BANQUET_KITCHEN");
-    Command::new(named.unwrap_or_else(|| env!("CARGO_BIN_EXE_kitchen").into()))
+/// The program that cargo built, unless `BANQUET_KITCHEN` names another.
+fn measured_program() -> PathBuf {
+    match std::env::var_os("BANQUET_KITCHEN") {
+        // Commands run in the project's directory, so a relative path is resolved here.
+        Some(path) => std::fs::canonicalize(&path).unwrap_or_else(|_| path.into()),
+        None => kitchen_path(),
+    }
 }

@@ -3,10 +3,12 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::chromium::{Chromium, is_there};
-use crate::large::large;
-use crate::measure::{Table, first_byte, median, millis, processor, sums, time};
-use crate::project::Project;
+use banquet_test_kit::Project;
+use banquet_test_kit::chromium::{Chromium, is_there};
+use banquet_test_kit::measure::{Table, first_byte, median, millis, processor, sums, time};
+use banquet_test_kit::stand_ins::large_record::large;
+
+use crate::project;
 
 /// An instance that prints 100,000 lines.
 const LINES: &str = "seq -f \"line %.0f: fetched a package of some length in 12 ms\" 100000";
@@ -21,10 +23,10 @@ fn talkative(command: &str) -> String {
 
 /// The same run with a record and without: the processor time, which other work does not change.
 pub fn record(table: &mut Table, runs: usize) {
-    let recorded = Project::new(&talkative(LINES));
+    let recorded = project::with_config(&talkative(LINES));
     let without = talkative(LINES) + "report: {record: false}\n";
-    let without = Project::new(&without);
-    let converge = |project: &Project| processor(&mut project.kitchen(&["converge"]));
+    let without = project::with_config(&without);
+    let converge = |project: &Project| processor(&mut project.command("converge"));
     for project in [&recorded, &without] {
         converge(project);
     }
@@ -55,8 +57,8 @@ pub fn much(table: &mut Table, megabytes: usize) {
         "fetched a package of some length, and said so. ".repeat(10),
     );
     let command = format!("yes \"{line}\" | head -n {lines}");
-    let project = Project::new(&talkative(&command));
-    time(&mut project.kitchen(&["converge"]));
+    let project = project::with_config(&talkative(&command));
+    time(&mut project.command("converge"));
     let printed = lines * (line.len() + 1);
     let ratio = size(&project.path().join(".kitchen")) as f64 / printed as f64;
     table.plain(
@@ -65,11 +67,11 @@ pub fn much(table: &mut Table, megabytes: usize) {
     );
     table.promise(3.0, "times", ratio);
     for format in ["terminal", "json", "tap", "junit", "html"] {
-        let took = first_byte(&mut project.kitchen(&["report", "-f", format]));
+        let took = first_byte(project.command("report -f").arg(format));
         table.plain(&format!("`report -f {format}` of it begins"), &millis(took));
         table.promise(1.0, "s", took.as_secs_f64());
     }
-    let took = first_byte(&mut project.kitchen(&["logs"]));
+    let took = first_byte(&mut project.command("logs"));
     table.plain("`logs` of it begins", &millis(took));
     table.promise(1.0, "s", took.as_secs_f64());
 }
@@ -85,13 +87,13 @@ fn size(path: &Path) -> u64 {
 
 /// The page of a hundred members and a hundred thousand lines.
 pub fn page(table: &mut Table, runs: usize) {
-    let project = Project::new(&talkative(LINES));
+    let project = project::with_config(&talkative(LINES));
     let record = project.path().join(".kitchen/runs/large/events.ndjson");
     std::fs::create_dir_all(record.parent().expect("a parent")).expect("a directory");
     std::fs::write(&record, large()).expect("a record");
     let page = project.path().join("page.html");
     let path = page.display().to_string();
-    let make = || time(&mut project.kitchen(&["report", "-f", "html", "-o", &path]));
+    let make = || time(project.command("report -f html -o").arg(&path));
     let made = median((0..runs).map(|_| make()).collect());
     let size = std::fs::metadata(&page).expect("a page").len() as f64 / f64::from(1 << 20);
     table.plain(

@@ -4,8 +4,10 @@ use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::measure::{Table, median, millis, pair, time};
-use crate::project::Project;
+use banquet_test_kit::measure::{Table, median, millis, pair, time};
+use banquet_test_kit::{Project, repository};
+
+use crate::project;
 
 fn promise(
     table: &mut Table,
@@ -20,11 +22,11 @@ fn promise(
 }
 
 fn run(project: &Project, line: &str) -> Duration {
-    time(&mut project.kitchen(&Vec::from_iter(line.split(' '))))
+    time(&mut project.command(line))
 }
 
 pub fn sandbox(table: &mut Table, runs: usize) {
-    let project = Project::cluster("driver: sandbox", 3, "converge {}");
+    let project = project::cluster("driver: sandbox", 3, "converge {}");
     run(&project, "converge");
     promise(table, "snapshot of 3 sandboxes", 100.0, runs, || {
         run(&project, "snapshot create s")
@@ -33,16 +35,8 @@ pub fn sandbox(table: &mut Table, runs: usize) {
         run(&project, "restore s")
     });
 
-    let hello = Project::new("");
-    time(
-        Command::new("cp")
-            .args([
-                "-r",
-                concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/hello-db/."),
-            ])
-            .arg(hello.path()),
-    );
-    let _ = std::fs::remove_dir_all(hello.path().join(".kitchen"));
+    let hello = project::with_config("");
+    hello.copy_from(&repository().join("fixtures/hello-db"));
     run(&hello, "test --reuse -d never");
     run(&hello, "snapshot create s");
     promise(
@@ -64,7 +58,7 @@ fn watch(table: &mut Table, hello: &Project, runs: usize) {
         run(hello, "converge")
     };
     let mut child = hello
-        .kitchen(&["watch"])
+        .command("watch")
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .spawn()
@@ -119,7 +113,7 @@ fn watch(table: &mut Table, hello: &Project, runs: usize) {
 }
 
 pub fn docker(table: &mut Table, image: &str, runs: usize) {
-    let project = Project::cluster(
+    let project = project::cluster(
         &format!("driver: {{name: docker, image: '{image}'}}"),
         3,
         "converge {}",

@@ -2,21 +2,23 @@
 
 use std::fs;
 
-use crate::measure::{Table, median, millis, time};
-use crate::project::Project;
+use banquet_test_kit::Project;
+use banquet_test_kit::measure::{Table, median, millis, time};
+
+use crate::project;
 
 /// Creation, destruction and memory a member.
 pub fn measure(table: &mut Table, runs: usize) {
     for members in [3, 10, 50] {
-        let project = Project::cluster("driver: sandbox", members, "exec {}");
+        let project = project::cluster("driver: sandbox", members, "exec {}");
         let project = with_commands(project);
         let mut created = Vec::new();
         let mut destroyed = Vec::new();
         let mut kib = 0;
         for _ in 0..runs {
-            created.push(time(&mut project.kitchen(&["create"])));
+            created.push(time(&mut project.command("create")));
             kib = resident_kib(&project) / members as u64;
-            destroyed.push(time(&mut project.kitchen(&["destroy"])));
+            destroyed.push(time(&mut project.command("destroy")));
         }
         table.plain(
             &format!("{members} sandbox members"),
@@ -45,8 +47,8 @@ pub fn large(table: &mut Table, count: usize) {
     let step = format!(
         "{{step: 'exec {{}}', command: 'getent hosts{names} | wc -l', expect: {{matches: '^{count}$'}}}}"
     );
-    let project = Project::cluster(file, count, &step);
-    let took = time(&mut project.kitchen(&["test", "--destroy=always"]));
+    let project = project::cluster(file, count, &step);
+    let took = time(&mut project.command("test --destroy=always"));
     table.plain(
         &format!("{count} sandbox members, each resolves the names of all"),
         &format!("whole `test` in {}", millis(took)),

@@ -1,7 +1,8 @@
 //! Large clusters on a simulated engine: dummies that answer as slowly as pods of Kubernetes.
 
-use crate::measure::{Table, pair, time};
-use crate::project::Project;
+use banquet_test_kit::measure::{Table, pair, time};
+
+use crate::project;
 
 /// Seconds that a pod takes to start or to vanish, and that a command takes.
 const PLUGINS: &str = "driver: {name: dummy, sleep: 1.8}\ntransport: {name: dummy, sleep: 0.08}\n\
@@ -10,8 +11,8 @@ const PLUGINS: &str = "driver: {name: dummy, sleep: 1.8}\ntransport: {name: dumm
 /// The engine has no limit, so what a large cluster takes longer than one member is the kitchen's.
 pub fn measure(table: &mut Table, sizes: &[usize]) {
     let test = |members| {
-        let project = Project::cluster(PLUGINS, members, "converge {}");
-        time(&mut project.kitchen(&["test", "--destroy=always", "--concurrency=10000"]))
+        let project = project::cluster(PLUGINS, members, "converge {}");
+        time(&mut project.command("test --destroy=always --concurrency=10000"))
     };
     for &size in sizes {
         let found = pair(1, || test(size), || test(1));

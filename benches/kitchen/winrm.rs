@@ -4,9 +4,8 @@ use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Discard, Exec, Identity, State, Transport};
 use banquet_sdk_tools::cleanup::complete;
-
-use crate::measure::{Table, pair};
-use crate::stand_in::{StandIn, python};
+use banquet_test_kit::measure::{Table, pair};
+use banquet_test_kit::stand_ins::windows::{StandIn, python};
 
 /// Prints the seconds of one command.
 const PYWINRM: &str = r#"

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use banquet_test_kit::Project;
+use banquet_test_kit::measure::{Table, median, millis, processor, time};
+
 use crate::faults::events;
-use crate::measure::{Table, median, millis, processor, time};
-use crate::project::Project;
+use crate::project;
 
 /// 5,000 operations a second for four seconds. Each value is the time at which it was printed.
 const STEADY: &str = "import os, time
@@ -26,7 +28,7 @@ for _ in range(20000):
     print('invoke', p, begun[p])";
 
 fn project(driver: &str, steps: &str) -> Project {
-    Project::new(&format!(
+    project::with_config(&format!(
         "driver: {driver}\nplatforms: [{{name: p}}]\nsuites: [{{name: a}}]\nmultisuites: [{{name: c, steps: [setup a, {steps}]}}]\n"
     ))
 }
@@ -43,7 +45,7 @@ fn client(code: &str, check: &str) -> Project {
 /// The processor seconds of a `test` without those of its client, and its history.
 fn cost(code: &str) -> (f64, String) {
     let project = client(code, "{command: cp $KITCHEN_HISTORY history}");
-    let all = processor(&mut project.kitchen(&["test"])).as_secs_f64();
+    let all = processor(&mut project.command("test")).as_secs_f64();
     let read = |name| std::fs::read_to_string(project.path().join(name)).expect("a file");
     let of_client: f64 = read("times")
         .split(['m', 's'])
@@ -74,7 +76,7 @@ pub fn measure(table: &mut Table) {
     table.plain("error of 99 in 100 of its times", &format!("{error:.0} µs"));
     table.promise(100.0, " µs", error);
 
-    let took = time(&mut client(REGISTER, "register").kitchen(&["test"]));
+    let took = time(&mut client(REGISTER, "register").command("test"));
     table.plain(
         "whole `test` with a register of 10,000 operations",
         &millis(took),
@@ -88,7 +90,7 @@ pub fn process_fault(table: &mut Table, driver: &str, name: &str, most: f64) {
         driver,
         "{step: exec a, command: 'tail -f /dev/null >/dev/null 2>&1 &'}, {step: pause a, process: tail, for: 1ms, repeat: 11, retries: 3}",
     );
-    time(&mut project.kitchen(&["test"]));
+    time(&mut project.command("test"));
     let set = events(&project)
         .into_iter()
         .filter(|it| it["event"] == "fault_set");

@@ -1,12 +1,10 @@
 //! The `kitchen` command from end to end, in temporary projects. One binary: linking many costs more
 //! than running them.
 
-mod chromium;
 mod commands;
 mod configuration;
 mod docker;
 mod faults;
-mod large;
 mod machines;
 mod plugins;
 mod recovery;

@@ -2,50 +2,34 @@
 //! peak is the whole process's.
 #![cfg(target_os = "linux")]
 
-#[path = "all/support/mod.rs"]
-mod support;
-
-use std::sync::atomic::{AtomicU64, Ordering};
-
-use banquet_sdk::{Exec, ExitStatus, Line, Output, async_trait};
+use banquet_docker::{Docker, DockerTransport};
+use banquet_sdk::{Exec, ExitStatus};
+use banquet_sdk_testing::requires;
+use banquet_test_kit::memory::{ByteCount, own_peak_kib};
+use banquet_test_kit::{Fixture, Machine, check_images};
 use serde_json::json;
 
 const BYTES: u64 = 200_000_000;
 const MOST_KIB: u64 = 64 * 1024;
 
-#[derive(Default)]
-struct Count(AtomicU64);
-
-#[async_trait]
-impl Output for Count {
-    async fn line(&self, line: Line) {
-        let bytes = line.text.len() as u64 + 1;
-        self.0.fetch_add(bytes, Ordering::Relaxed);
-    }
-}
-
-fn peak_kib() -> u64 {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap();
-    let line = status.lines().find(|line| line.starts_with("VmHWM:"));
-    let size = line.unwrap().split_whitespace().nth(1).unwrap();
-    size.parse().unwrap()
-}
-
 #[tokio::test]
 async fn much_output_is_complete_and_memory_stays_flat() {
-    if !support::docker().await {
+    if !requires("docker", check_images(&["busybox"])) {
         return;
     }
-    let project = support::Project::new();
-    let mut machine = project.machine("web", json!({}));
+    let fixture = Fixture::unique("busybox");
+    let (driver, transport) = (Docker::default(), DockerTransport::default());
+    let cx = fixture.context(None, "web", json!({"image": "banquet/busybox:1"}));
+    let mut machine = Machine::new(&driver, cx).with_transport(&transport);
     machine.create().await.unwrap();
-    let counted = Count::default();
+    let counted = ByteCount::default();
     let exec = Exec::new(format!("yes a line of some length | head -c {BYTES}"));
     let status = machine.connect().await.exec(&exec, &counted).await.unwrap();
     machine.destroy().await;
     assert_eq!(status, ExitStatus(0));
-    let counted = counted.0.into_inner();
+    let counted = counted.total();
     // The last line may be cut off, and so has no end of its own.
     assert!(counted.abs_diff(BYTES) <= 1, "{counted}");
-    assert!(peak_kib() < MOST_KIB, "{} KiB", peak_kib());
+    let peak = own_peak_kib();
+    assert!(peak < MOST_KIB, "{peak} KiB");
 }

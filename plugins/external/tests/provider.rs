@@ -1,35 +1,23 @@
 //! Providers that are real programs, small ones, on the workstation as an instance.
 #![cfg(unix)]
 
-use std::os::unix::fs::PermissionsExt;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use banquet_external::External;
 use banquet_sdk::{
-    Context, Error, ErrorKind, Identity, Line, Output, Plugins, Provisioner, Section, SshTarget,
-    State, Stream, Target, Transport, async_trait,
+    Context, Error, ErrorKind, Plugins, Provisioner, SshTarget, State, Stream, Target, Transport,
 };
-use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
+use banquet_sdk_testing::{self as conformance, ProvisionerSubject, settings};
+use banquet_test_kit::Fixture;
 use serde_json::{Value, json};
 
 const CAPABILITIES: &str = r#"{"protocol_version":"1.0","provider":{"name":"t","type":"provisioner"},"execution_model":"exec","channel":"stdio","commands":["validate","run"],"event_stream":"ndjson","supported_transports":["exec","ssh"],"secret_policy":{"json_contains_secret_values":false,"secret_delivery":"environment","environment_variables":"allowlist"}}"#;
 const OK: &str = r#"{"protocol_version":"1.0","status":"ok"}"#;
 const PASSED: &str = r#"{"protocol_version":"1.0","type":"result","status":"passed"}"#;
 
-#[derive(Default)]
-struct Lines(Mutex<Vec<(Stream, String)>>);
-
-#[async_trait]
-impl Output for Lines {
-    async fn line(&self, line: Line) {
-        self.0.lock().unwrap().push((line.stream, line.text));
-    }
-}
-
 struct Bench {
-    dir: tempfile::TempDir,
+    fixture: Fixture,
     cx: Context,
-    lines: Arc<Lines>,
     state: State,
 }
 
@@ -37,26 +25,15 @@ impl Bench {
     /// A provider whose three commands are these pieces of shell; each may read the request as
     /// `request.json`.
     fn new(capabilities: &str, validate: &str, run: &str) -> Self {
-        let dir = tempfile::tempdir().unwrap();
+        let mut fixture = Fixture::new("host");
+        (fixture.name, fixture.run) = ("p".into(), "r".into());
         let script = format!(
             "#!/bin/sh\ncase $1 in\ncapabilities) {capabilities} ;;\n\
              validate) cat > validate.json; {validate} ;;\nrun) cat > run.json; {run} ;;\nesac\n"
         );
-        let program = dir.path().join("kitchen-provider-test");
-        std::fs::write(&program, script).unwrap();
-        std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
-        let identity = Identity {
-            project: "p".into(),
-            cluster: None,
-            instance: "web-host".into(),
-            suite: "web".into(),
-            platform: "host".into(),
-            run: "r".into(),
-        };
+        fixture.root.write_script("kitchen-provider-test", &script);
         let values = json!({"command": "./kitchen-provider-test", "channel": "stable"});
-        let mut cx = Context::for_tests(identity, dir.path().into(), section(values));
-        let lines = Arc::new(Lines::default());
-        cx.output = lines.clone();
+        let mut cx = fixture.context(None, "web", values);
         cx.plugins = Plugins {
             driver: "exec".into(),
             transport: "exec".into(),
@@ -65,9 +42,8 @@ impl Bench {
         };
         cx.targets = Arc::new([("web".into(), Target::Local)].into());
         Self {
-            dir,
+            fixture,
             cx,
-            lines,
             state: State::in_memory(),
         }
     }
@@ -81,23 +57,11 @@ impl Bench {
     }
 
     fn request(&self, operation: &str) -> Value {
-        let text = std::fs::read(self.dir.path().join(format!("{operation}.json"))).unwrap();
-        serde_json::from_slice(&text).unwrap()
+        serde_json::from_str(&self.fixture.read(&format!("{operation}.json"))).unwrap()
     }
 
     fn printed(&self) -> Vec<(Stream, String)> {
-        self.lines.0.lock().unwrap().clone()
-    }
-}
-
-#[expect(
-    clippy::needless_pass_by_value,
-    reason = "tests write `json!` in place"
-)]
-fn section(values: Value) -> Section {
-    Section {
-        values: values.as_object().cloned().unwrap(),
-        ..Section::default()
+        self.fixture.output.all()
     }
 }
 
@@ -120,7 +84,7 @@ async fn it_conforms() {
     conformance::provisioner(&ProvisionerSubject {
         provisioner: &External,
         connection: &*connection,
-        root: bench.dir.path(),
+        root: bench.fixture.root(),
         good: json!({"command": command}),
         failing: json!({"command": command, "channel": "bad"}),
         wrong: (
@@ -218,7 +182,7 @@ async fn over_ssh_it_gets_the_host_and_the_secrets_by_variables_alone() {
     assert!(
         passed.contains(&json!("KITCHEN_TRANSPORT_PASSWORD")) && passed.contains(&json!("PATH"))
     );
-    let seen = std::fs::read_to_string(bench.dir.path().join("seen")).unwrap();
+    let seen = std::fs::read_to_string(bench.fixture.root().join("seen")).unwrap();
     for line in seen.lines().filter(|line| {
         !line.starts_with("PWD=")
             && !line.starts_with('_')
@@ -240,9 +204,12 @@ async fn an_event_is_shown_before_the_provider_ends() {
         say(PASSED)
     );
     let mut bench = Bench::new(&say(CAPABILITIES), &say(OK), &run);
-    let (lines, seen) = (bench.lines.clone(), bench.dir.path().join("seen"));
+    let (lines, seen) = (
+        bench.fixture.output.clone(),
+        bench.fixture.root().join("seen"),
+    );
     let watching = async {
-        while lines.0.lock().unwrap().is_empty() {
+        while lines.all().is_empty() {
             tokio::task::yield_now().await;
         }
         std::fs::write(seen, "").unwrap();
@@ -374,7 +341,7 @@ async fn what_a_provider_does_wrong_is_reported() {
 #[tokio::test]
 async fn a_program_that_is_not_there_is_named_beforehand() {
     let mut bench = Bench::new("", "", "");
-    bench.cx.section = Arc::new(section(json!({"command": "kitchen-provider-nowhere"})));
+    bench.cx.section = Arc::new(settings(json!({"command": "kitchen-provider-nowhere"})));
     let error = bench.converge().await.unwrap_err();
     assert!(
         error

@@ -1,20 +1,17 @@
 //! The plugin beside the bare API and `kubectl`, on the Kubernetes of `fixtures/kubernetes/cluster`.
 //! It needs the `kitchen` of the same profile. `--smoke` runs each measurement once, and only ten pods.
 
-#[allow(dead_code, reason = "the benchmarks of the kitchen use the rest")]
-#[path = "../../../benches/kitchen/measure.rs"]
-mod measure;
-
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Discard, Driver, Exec, Identity, State, Transport};
+use banquet_test_kit::Directory;
+use banquet_test_kit::measure::{Table, millis, pair, time};
 use futures::future::join_all;
 use futures::{StreamExt, TryStreamExt};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, AttachParams, ListParams, WatchEvent, WatchParams};
-use measure::{Table, millis, pair, time};
 use serde_json::json;
 use tokio::runtime::Runtime;
 
@@ -22,7 +19,7 @@ const IMAGE: &str = "banquet/busybox:1";
 
 struct Bench {
     kubernetes: banquet_chaos::Kubernetes,
-    directory: tempfile::TempDir,
+    directory: Directory,
     runtime: Runtime,
     pods: Api<Pod>,
     runs: usize,
@@ -40,7 +37,7 @@ fn main() {
     let client = runtime.block_on(async { kube::Client::try_from(config).unwrap() });
     let bench = Bench {
         kubernetes,
-        directory: tempfile::tempdir().unwrap(),
+        directory: Directory::default(),
         runtime,
         pods: Api::default_namespaced(client),
         runs: if smoke { 1 } else { 7 },
@@ -64,7 +61,7 @@ impl Bench {
         let mut shell = Command::new("sh");
         shell
             .args(["-ec", line])
-            .current_dir(&self.directory)
+            .current_dir(self.directory.path())
             .envs(self.kubernetes.variables());
         shell
     }
@@ -86,7 +83,7 @@ impl Bench {
             "suites": Vec::from_iter((0..count).map(|n| json!({"name": format!("m{n}")}))),
             "multisuites": [{"name": "all", "steps": [{"concurrent": each("converge")}, {"concurrent": each("verify")}]}],
         });
-        std::fs::write(self.directory.path().join("kitchen.yml"), file.to_string()).unwrap();
+        self.directory.write("kitchen.yml", &file.to_string());
     }
 
     fn creation(&self, table: &mut Table, count: usize) {

@@ -1,12 +1,13 @@
 //! The provisioner with a real Puppet, in containers.
 
-mod machine;
-
+use banquet_docker::{Docker, DockerTransport};
 use banquet_puppet::Puppet;
 use banquet_sdk::{Changes, ErrorKind, Provisioner};
 use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
-use machine::Machine;
+use banquet_test_kit::Container;
 use serde_json::{Value, json};
+
+type Machine = Container<Docker, DockerTransport>;
 
 /// With the distribution's own Puppet, which the image has.
 fn own(mut values: Value) -> Value {

@@ -1,13 +1,13 @@
 //! The provisioner with a real Salt, in containers.
 
-#[path = "../../puppet/tests/machine/mod.rs"]
-mod machine;
-
+use banquet_docker::{Docker, DockerTransport};
 use banquet_salt::Salt;
 use banquet_sdk::{Changes, ErrorKind, Provisioner};
 use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
-use machine::Machine;
+use banquet_test_kit::Container;
 use serde_json::{Value, json};
+
+type Machine = Container<Docker, DockerTransport>;
 
 /// Applies state `name` of the formula `web`; the image has Salt.
 fn state(name: &str) -> Value {

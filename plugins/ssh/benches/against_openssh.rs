@@ -1,19 +1,15 @@
 //! The transport's promises, each as a ratio to OpenSSH's own tools in the same run, against one
 //! sshd on loopback: `cargo bench -p banquet-ssh`. Fails where a promise is not kept.
 
-#[path = "../tests/ssh/server.rs"]
-#[allow(dead_code)]
-mod server;
-
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-use banquet_sdk::{Exec, Line, Output, State, Transport, async_trait};
+use banquet_sdk::{Exec, State, Transport};
 use banquet_ssh::Ssh;
-use server::{Sshd, context, user};
+use banquet_test_kit::memory::{ByteCount, read_peak_kib};
+use banquet_test_kit::stand_ins::sshd::{Sshd, context, user};
 
 const ROUNDS: usize = 5;
 
@@ -41,7 +37,7 @@ async fn all(sshd: &Sshd) -> bool {
     let ours = best_async(async |_| {
         for _ in 0..20 {
             connection
-                .exec(&Exec::new("true"), &Bytes::default())
+                .exec(&Exec::new("true"), &ByteCount::default())
                 .await
                 .unwrap();
         }
@@ -54,9 +50,9 @@ async fn all(sshd: &Sshd) -> bool {
     let much = format!("yes {line} | head -n 1048576");
     let before = memory();
     let ours = best_async(async |_| {
-        let bytes = Bytes::default();
+        let bytes = ByteCount::default();
         connection.exec(&Exec::new(&much), &bytes).await.unwrap();
-        assert_eq!(bytes.0.load(Relaxed), 104_857_600);
+        assert_eq!(bytes.total(), 104_857_600);
     })
     .await;
     println!(
@@ -98,17 +94,6 @@ async fn all(sshd: &Sshd) -> bool {
     kept
 }
 
-/// Counts what passes.
-#[derive(Default)]
-struct Bytes(AtomicUsize);
-
-#[async_trait]
-impl Output for Bytes {
-    async fn line(&self, line: Line) {
-        self.0.fetch_add(line.text.len() + 1, Relaxed);
-    }
-}
-
 fn best(mut work: impl FnMut(usize)) -> Duration {
     let time = |round| {
         let started = Instant::now();
@@ -148,11 +133,8 @@ fn make_tree(tree: &Path) {
 }
 
 /// The most memory this process had, in KB; 0 where the system does not report it.
-fn memory() -> usize {
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
-    line.and_then(|line| line.trim().strip_suffix(" kB")?.parse().ok())
-        .unwrap_or(0)
+fn memory() -> u64 {
+    read_peak_kib(std::process::id()).unwrap_or(0)
 }
 
 /// OpenSSH with a kept connection.

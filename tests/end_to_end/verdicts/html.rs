@@ -3,9 +3,9 @@
 
 use std::path::PathBuf;
 
-use crate::chromium::{Chromium, needed};
-use crate::large::large;
 use crate::support::Project;
+use banquet_test_kit::chromium::{Chromium, needed};
+use banquet_test_kit::stand_ins::large_record::large;
 use serde_json::json;
 
 /// A cluster whose last step fails, with output that would like to be markup.

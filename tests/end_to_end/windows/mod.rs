@@ -7,12 +7,12 @@
 ))]
 
 mod plugins;
-mod stand_in;
 mod steps;
 mod transport;
 
+use banquet_test_kit::stand_ins::windows::StandIn;
+
 use crate::support::Project;
-use stand_in::StandIn;
 
 /// The instance `a-windows` on `machine`. `more` is merged over its configuration.
 fn on(machine: &StandIn, more: &str) -> Project {

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use super::stand_in::StandIn;
+use banquet_test_kit::stand_ins::windows::StandIn;
+
 use super::{on, running};
 use crate::plugins::pages::blocks;
 use crate::support::{Project, needs};

@@ -1,7 +1,8 @@
 //! Clusters with a Windows member.
 
+use banquet_test_kit::stand_ins::windows::StandIn;
+
 use super::on;
-use super::stand_in::StandIn;
 use crate::support::{Project, needs};
 
 fn steps(machine: &StandIn, steps: &str) -> Project {

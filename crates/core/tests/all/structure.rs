@@ -43,6 +43,8 @@ fn dependencies(folder: &Path) -> Vec<(bool, String)> {
         let is_one = section.ends_with("dependencies]");
         if let Some(name) = line.strip_prefix("banquet-").filter(|_| is_one) {
             let name = name.split(['.', ' ', '=']).next().unwrap_or_default();
+            // `banquet-test-kit` is in `tests/kit`.
+            let name = name.trim_start_matches("test-");
             let place = ["crates", "plugins", "tests"].into_iter().find(|place| {
                 let folder = root().join(place).join(name);
                 folder.is_dir()
@@ -79,6 +81,19 @@ fn crates_depend_on_what_is_below_them() {
             }
         }
     }
+}
+
+#[test]
+fn test_kit_is_only_for_tests_and_uses_only_the_sdk() {
+    for (for_tests, used) in dependencies(&root().join("tests/kit")) {
+        let is_allowed = for_tests || used.starts_with("crates/sdk");
+        assert!(is_allowed, "tests/kit may not use {used}");
+    }
+    let mut uses = dependencies(&root());
+    uses.retain(|(_, used)| used == "tests/kit");
+    assert!(uses.contains(&(true, "tests/kit".into())));
+    // The other entry is its declaration in `[workspace.dependencies]`.
+    assert_eq!(uses.len(), 2, "the product may not use tests/kit");
 }
 
 /// A source file without comments and tests.

@@ -1,4 +1,4 @@
-//! A project in a directory of its own, and what came of a run.
+//! Sessions and runs in a temporary project. They need the core, so they are not in the test kit.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -9,6 +9,7 @@ use banquet_core::registry::Registry;
 use banquet_core::run::{self, Event, EventKind, Outcome, Place, RunHandle, Summary};
 use banquet_core::{Environment, Session, SessionOptions};
 use banquet_sdk::Stream;
+use banquet_test_kit::Directory;
 
 /// Plugins and a platform for everything below.
 const DUMMIES: &str = "
@@ -21,7 +22,7 @@ platforms: [{name: host}]
 
 /// A project of dummies.
 pub struct Project {
-    pub directory: tempfile::TempDir,
+    pub directory: Directory,
 }
 
 /// What came of a run.
@@ -37,13 +38,13 @@ impl Project {
     }
 
     pub fn with_whole_file(text: &str) -> Self {
-        let directory = tempfile::tempdir().unwrap();
-        std::fs::write(directory.path().join("kitchen.yml"), text).unwrap();
+        let directory = Directory::default();
+        directory.write("kitchen.yml", text);
         Self { directory }
     }
 
     pub fn has(&self, path: &str) -> bool {
-        self.directory.path().join(path).exists()
+        self.directory.has(path)
     }
 
     pub fn open(&self) -> Session {

@@ -1,61 +1,36 @@
-//! A project in which a test converges.
+//! Ansible's settings and peers, with the workstation as the instance.
 
 use std::collections::BTreeMap;
-use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::ops::Deref;
+use std::sync::Arc;
 
 use banquet_ansible::Ansible;
 use banquet_exec::transport;
 use banquet_sdk::{
-    Connection, Context, Converged, Identity, Line, Output, Peer, Peers, Provisioner, Result,
-    State, Target, Transport, async_trait,
+    Connection, Context, Converged, Peer, Peers, Provisioner, Result, State, Target,
 };
-use banquet_sdk_testing::settings;
+use banquet_test_kit::Fixture;
 use serde_json::{Value, json};
 
-/// A project directory, and what was printed.
-pub struct Bench {
-    directory: tempfile::TempDir,
-    lines: Arc<Lines>,
-}
+pub struct Bench(Fixture);
 
-#[derive(Default)]
-struct Lines(Mutex<String>);
+impl Deref for Bench {
+    type Target = Fixture;
 
-#[async_trait]
-impl Output for Lines {
-    async fn line(&self, line: Line) {
-        let mut text = self.0.lock().unwrap();
-        text.push_str(&line.text);
-        text.push('\n');
+    fn deref(&self) -> &Fixture {
+        &self.0
     }
 }
 
 impl Bench {
     pub fn new() -> Self {
-        Self {
-            directory: tempfile::tempdir().unwrap(),
-            lines: Arc::default(),
-        }
+        Self(Fixture::new("here"))
     }
 
-    pub fn root(&self) -> &Path {
-        self.directory.path()
-    }
-
-    pub fn path(&self, name: &str) -> String {
-        self.root().join(name).display().to_string()
-    }
-
+    /// `ROOT` in the text is replaced by the project's directory.
     pub fn file(self, name: &str, text: &str) -> Self {
-        let path = self.root().join(name);
-        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(path, text.replace("ROOT", &self.path(""))).unwrap();
+        self.write(name, &text.replace("ROOT", &self.path("")));
         self
-    }
-
-    pub fn read(&self, name: &str) -> String {
-        std::fs::read_to_string(self.root().join(name)).unwrap()
     }
 
     pub fn with(&self, mut values: Value) -> Value {
@@ -65,15 +40,7 @@ impl Bench {
     }
 
     pub fn cx(&self, values: Value) -> Context {
-        let identity = Identity {
-            project: "project".into(),
-            cluster: Some("app-here".into()),
-            instance: "web-here".into(),
-            suite: "web".into(),
-            platform: "here".into(),
-            run: "run".into(),
-        };
-        let mut cx = Context::for_tests(identity, self.root().into(), settings(self.with(values)));
+        let mut cx = self.context(Some("app-here"), "web", self.with(values));
         let peer = |suite: &str, address: &str, role: &str| Peer {
             suite: suite.into(),
             instance: format!("{suite}-here"),
@@ -87,16 +54,11 @@ impl Bench {
         ];
         cx.peers = Arc::new(Peers(peers));
         cx.targets = Arc::new(BTreeMap::from([("web".to_string(), Target::Local)]));
-        cx.output = self.lines.clone();
         cx
     }
 
     pub async fn connection(&self) -> Box<dyn Connection> {
-        let cx = self.cx(json!({}));
-        transport::Exec
-            .connect(&cx, &State::in_memory())
-            .await
-            .unwrap()
+        self.connect(&transport::Exec).await
     }
 
     pub async fn converge(&self, plugin: Ansible, values: Value) -> Result<Converged> {
@@ -105,9 +67,5 @@ impl Bench {
         plugin
             .converge(&self.cx(values), connection.as_ref(), &mut state)
             .await
-    }
-
-    pub fn printed(&self) -> String {
-        self.lines.0.lock().unwrap().clone()
     }
 }

@@ -5,22 +5,16 @@ use std::time::{Duration, Instant};
 
 use banquet_dummy::{driver, provisioner, transport, verifier};
 use banquet_sdk::{
-    Changes, Context, Driver, ErrorKind, Exec, Identity, Provisioner, State, Transport, Verifier,
+    Changes, Context, Driver, ErrorKind, Exec, Provisioner, State, Transport, Verifier,
 };
 use banquet_sdk_testing::settings;
 use banquet_sdk_tools::process;
+use banquet_test_kit::identity;
 use serde_json::{Value, json};
 use tokio::io::AsyncReadExt;
 
 fn cx(root: &Path, values: Value) -> Context {
-    let identity = Identity {
-        project: "project".into(),
-        cluster: None,
-        instance: "web-nowhere".into(),
-        suite: "web".into(),
-        platform: "nowhere".into(),
-        run: "run".into(),
-    };
+    let identity = identity(None, "web", "nowhere");
     Context::for_tests(identity, root.into(), settings(values))
 }
 

@@ -7,16 +7,14 @@ use std::time::{Duration, Instant};
 
 use banquet_chaos::Kubernetes;
 use banquet_sdk_testing::{requires, unique};
+use banquet_test_kit::Directory;
+pub use banquet_test_kit::repository;
 
 pub const BUSYBOX: &str = "banquet/busybox:1";
 
 /// The command, which cargo builds beside the executables of the plugin.
 pub fn kitchen() -> PathBuf {
     Path::new(env!("CARGO_BIN_EXE_kitchen-driver-kubernetes")).with_file_name("kitchen")
-}
-
-pub fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
 pub fn can_run() -> bool {
@@ -68,7 +66,7 @@ pub fn each<T: Send>(cases: impl IntoIterator<Item = T>, work: impl Fn(T) + Sync
 
 pub struct Project {
     pub namespace: String,
-    root: tempfile::TempDir,
+    root: Directory,
     variables: Vec<(String, String)>,
 }
 
@@ -80,7 +78,7 @@ impl Project {
             .map(|(name, value)| (name.into(), value.into()));
         let mut it = Self {
             namespace: format!("t{}", unique()),
-            root: tempfile::tempdir().unwrap(),
+            root: Directory::default(),
             variables: variables.into(),
         };
         let config = std::fs::read_to_string(&kubernetes.kubeconfig).unwrap();
@@ -118,7 +116,7 @@ impl Project {
     }
 
     pub fn write(&self, name: &str, text: &str) {
-        std::fs::write(self.path(name), text).unwrap();
+        self.root.write(name, text);
     }
 
     /// Creates the objects of a manifest.
@@ -140,7 +138,7 @@ impl Project {
         let mut shell = Command::new("timeout");
         shell.args(["400", "sh", "-ec", &format!("exec 2>&1; {line}")]);
         shell
-            .current_dir(&self.root)
+            .current_dir(self.root.path())
             .env("HOME", self.root.path())
             .envs(self.variables.clone());
         Running(

@@ -7,11 +7,10 @@ use std::time::{Duration, Instant};
 
 use banquet_sandbox::{SandboxDriver, SandboxTransport};
 use banquet_sdk::{
-    Connection, Context, Driver, Exec, Identity, MemoryStore, Peer, Peers, Section, State,
-    Transport,
+    Connection, Context, Driver, Exec, Identity, MemoryStore, Peer, Peers, State, Transport,
 };
-use banquet_sdk_testing::requires;
-use banquet_sdk_tools::process::Collect;
+use banquet_sdk_testing::{requires, settings};
+use banquet_test_kit::{Directory, answer, find_processes, identity, run};
 
 /// Where the helper is, if not where cargo put it: an ordinary user may not look there.
 pub const HELPER: &str = "BANQUET_TEST_HELPER";
@@ -36,7 +35,7 @@ pub async fn project() -> Option<Project> {
 
 pub struct Project {
     /// Removed in the end by the process that made it.
-    place: Option<tempfile::TempDir>,
+    place: Option<Directory>,
     pub root: PathBuf,
     pub driver: SandboxDriver,
     pub transport: SandboxTransport,
@@ -52,7 +51,7 @@ pub struct Machine {
 
 impl Project {
     fn new() -> Self {
-        let place = tempfile::tempdir().unwrap();
+        let place = Directory::default();
         let mut project = Self::of(place.path());
         project.place = Some(place);
         project
@@ -74,10 +73,6 @@ impl Project {
         self.machine_with(cluster, suite, serde_json::json!({}))
     }
 
-    #[expect(
-        clippy::needless_pass_by_value,
-        reason = "tests write `json!` in place"
-    )]
     pub fn machine_with(
         &self,
         cluster: Option<&str>,
@@ -86,19 +81,12 @@ impl Project {
     ) -> Machine {
         let identity = Identity {
             project: self.name.clone(),
-            cluster: cluster.map(Into::into),
-            instance: format!("{suite}-linux"),
-            suite: suite.into(),
-            platform: "linux".into(),
             run: "r1".into(),
-        };
-        let section = Section {
-            values: config.as_object().unwrap().clone(),
-            ..Section::default()
+            ..identity(cluster, suite, "linux")
         };
         let store = Arc::new(MemoryStore::default());
         Machine {
-            cx: Context::for_tests(identity, self.root.clone(), section),
+            cx: Context::for_tests(identity, self.root.clone(), settings(config)),
             state: State::new(serde_json::Map::new(), store.clone()),
             store,
         }
@@ -113,33 +101,18 @@ impl Project {
 
     /// Exit code and both outputs of a command.
     pub async fn run(&self, machine: &Machine, command: &str) -> (i32, String, String) {
-        let output = Collect::default();
-        let connection = self.connect(machine).await;
-        let status = connection.exec(&Exec::new(command), &output).await.unwrap();
-        let (out, err) = output.into_parts();
+        let (status, out, err) = run(&*self.connect(machine).await, &Exec::new(command)).await;
         (status.0, out, err)
     }
 
     /// Standard output of a command that must succeed.
     pub async fn out(&self, machine: &Machine, command: &str) -> String {
-        let (code, out, err) = self.run(machine, command).await;
-        assert_eq!(code, 0, "{command}: {out}{err}");
-        out.trim_end().to_owned()
+        answer(&*self.connect(machine).await, command).await
     }
 
     /// The helpers of this project that live: pids and command lines.
     pub fn helpers(&self) -> Vec<(u32, String)> {
-        let wanted = format!("--project={}", self.name);
-        std::fs::read_dir("/proc")
-            .unwrap()
-            .flatten()
-            .filter_map(|entry| {
-                let pid = entry.file_name().to_str()?.parse().ok()?;
-                let line = std::fs::read(entry.path().join("cmdline")).ok()?;
-                let line = String::from_utf8_lossy(&line).replace('\0', " ");
-                line.contains(&wanted).then_some((pid, line))
-            })
-            .collect()
+        find_processes(&format!("--project={}", self.name))
     }
 }
 

@@ -1,48 +1,30 @@
-//! A project directory, the workstation as its instance, and what was printed.
+//! The settings of the shell plugins, with the workstation as the instance.
 
-use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::ops::Deref;
 
 use banquet_exec::transport;
-use banquet_sdk::{
-    Connection, Context, Converged, Identity, Line, Output, Provisioner, Result, State, Stream,
-    TestCase, Transport, Verifier, async_trait,
-};
-use banquet_sdk_testing::settings;
+use banquet_sdk::{Connection, Context, Converged, Provisioner, Result, State, TestCase, Verifier};
 use banquet_shell::{provisioner, verifier};
+use banquet_test_kit::Fixture;
 use serde_json::{Value, json};
 
-pub struct Bench {
-    directory: tempfile::TempDir,
-    lines: Arc<Lines>,
-}
+pub struct Bench(Fixture);
 
-#[derive(Default)]
-struct Lines(Mutex<Vec<Line>>);
+impl Deref for Bench {
+    type Target = Fixture;
 
-#[async_trait]
-impl Output for Lines {
-    async fn line(&self, line: Line) {
-        self.0.lock().unwrap().push(line);
+    fn deref(&self) -> &Fixture {
+        &self.0
     }
 }
 
 impl Bench {
     pub fn new() -> Self {
-        Self {
-            directory: tempfile::tempdir().unwrap(),
-            lines: Arc::default(),
-        }
-    }
-
-    pub fn root(&self) -> &Path {
-        self.directory.path()
+        Self(Fixture::new("here"))
     }
 
     pub fn file(self, path: &str, text: &str) -> Self {
-        let path = self.root().join(path);
-        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(path, text).unwrap();
+        self.write(path, text);
         self
     }
 
@@ -51,29 +33,18 @@ impl Bench {
         if values.get("sudo").is_none() {
             values["sudo"] = json!(false);
         }
-        values["root_path"] = json!(self.root().join("kitchen").display().to_string());
+        values["root_path"] = json!(self.path("kitchen"));
         values
     }
 
     pub fn cx(&self, values: Value) -> Context {
-        let identity = Identity {
-            project: "project".into(),
-            cluster: None,
-            instance: "web-here".into(),
-            suite: "web".into(),
-            platform: "here".into(),
-            run: "run".into(),
-        };
-        let mut cx = Context::for_tests(identity, self.root().into(), settings(values));
+        let mut cx = self.context(None, "web", values);
         cx.environment.insert("KITCHEN_SUITE", "web");
-        cx.output = self.lines.clone();
         cx
     }
 
     pub async fn connection(&self) -> Box<dyn Connection> {
-        let state = State::in_memory();
-        let cx = self.cx(json!({}));
-        transport::Exec.connect(&cx, &state).await.unwrap()
+        self.connect(&transport::Exec).await
     }
 
     pub async fn converge(&self, values: Value) -> Result<Converged> {
@@ -91,22 +62,5 @@ impl Bench {
         verifier::Shell
             .verify(&cx, connection.as_ref(), state)
             .await
-    }
-
-    pub fn out(&self) -> String {
-        self.text(Stream::Out)
-    }
-
-    pub fn notes(&self) -> String {
-        self.text(Stream::Note)
-    }
-
-    fn text(&self, stream: Stream) -> String {
-        let lines = self.lines.0.lock().unwrap();
-        lines
-            .iter()
-            .filter(|line| line.stream == stream)
-            .map(|line| format!("{}\n", line.text))
-            .collect()
     }
 }

@@ -1,29 +1,26 @@
 //! The real Vagrant with its docker provider, and a stand-in for other providers.
 
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use banquet_sdk::{Context, Driver, Error, Identity, Peer, Peers, Result, State, Status};
-use banquet_sdk_testing::{requires, requires_with, settings, unique};
+use banquet_sdk::{Driver, Error, Peers, Result};
+use banquet_sdk_testing::{requires, requires_with};
+use banquet_test_kit::{Directory, Fixture, check_command};
 use banquet_vagrant::Vagrant;
 use serde_json::{Value, json};
-use tempfile::TempDir;
+
+pub type Machine = banquet_test_kit::Machine<'static, Vagrant>;
 
 /// An image that Vagrant can log in to.
 pub const IMAGE: &str = "banquet/debian-vagrant:1";
 
 /// Whether the real Vagrant, Docker and the image are here.
 pub fn vagrant() -> bool {
-    requires_with("vagrant", || there("vagrant", &["--version"])).is_some()
-        && requires("docker", there("docker", &["image", "inspect", IMAGE]))
-}
-
-fn there(program: &str, arguments: &[&str]) -> Result<(), String> {
-    match Command::new(program).args(arguments).output() {
-        Ok(output) if output.status.success() => Ok(()),
-        Ok(output) => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
-        Err(error) => Err(format!("{program}: {error}")),
-    }
+    requires_with("vagrant", || check_command("vagrant", &["--version"])).is_some()
+        && requires(
+            "docker",
+            check_command("docker", &["image", "inspect", IMAGE]),
+        )
 }
 
 /// A driver's section for containers.
@@ -32,43 +29,29 @@ pub fn section() -> Value {
 }
 
 /// A project with a run of its own.
-pub struct Project {
-    pub root: TempDir,
-    pub name: String,
-    run: String,
+pub struct Project(Fixture);
+
+impl Deref for Project {
+    type Target = Fixture;
+
+    fn deref(&self) -> &Fixture {
+        &self.0
+    }
 }
 
 impl Project {
     pub fn new() -> Self {
-        let (name, run) = (unique(), unique());
-        let root = TempDir::new().unwrap();
-        // Paths of machines are compared by their real names.
-        Self { root, name, run }
+        Self(Fixture::unique("linux"))
     }
 
     /// The directory of an environment.
     pub fn environment(&self, group: &str) -> PathBuf {
-        self.root
-            .path()
-            .join(".kitchen/kitchen-vagrant")
-            .join(group)
+        self.root().join(".kitchen/kitchen-vagrant").join(group)
     }
 
     /// A machine by itself, or a member of `cluster`.
     pub fn machine(&self, cluster: Option<&str>, suite: &str, section: Value) -> Machine {
-        let identity = Identity {
-            project: self.name.clone(),
-            cluster: cluster.map(Into::into),
-            instance: format!("{suite}-linux"),
-            suite: suite.into(),
-            platform: "linux".into(),
-            run: self.run.clone(),
-        };
-        let cx = Context::for_tests(identity, self.root.path().into(), settings(section));
-        Machine {
-            cx,
-            state: State::in_memory(),
-        }
+        Machine::new(&Vagrant, self.context(cluster, suite, section))
     }
 
     /// Members of the cluster `shop` that have heard of each other.
@@ -86,34 +69,6 @@ impl Project {
     }
 }
 
-/// A machine with its state.
-pub struct Machine {
-    pub cx: Context,
-    pub state: State,
-}
-
-impl Machine {
-    pub fn peer(&self) -> Peer {
-        Peer {
-            suite: self.cx.identity.suite.clone(),
-            instance: self.cx.identity.instance.clone(),
-            ..Peer::default()
-        }
-    }
-
-    pub async fn create(&mut self) -> Result<()> {
-        Vagrant.create(&self.cx, &mut self.state).await
-    }
-
-    pub async fn destroy(&mut self) {
-        Vagrant.destroy(&self.cx, &mut self.state).await.unwrap();
-    }
-
-    pub async fn status(&self) -> Status {
-        Vagrant.status(&self.cx, &self.state).await.unwrap()
-    }
-}
-
 /// Creates all members at once, as the kitchen does.
 pub async fn create_all(members: &mut [Machine]) -> Vec<Result<(), Error>> {
     futures::future::join_all(members.iter_mut().map(Machine::create)).await
@@ -121,13 +76,13 @@ pub async fn create_all(members: &mut [Machine]) -> Vec<Result<(), Error>> {
 
 /// The stand-in for Vagrant, with a directory of its own for what it notes.
 pub struct StandIn {
-    pub dir: TempDir,
+    pub dir: Directory,
     program: PathBuf,
 }
 
 impl StandIn {
     pub fn new() -> Self {
-        let dir = TempDir::new().unwrap();
+        let dir = Directory::default();
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stand-in/vagrant");
         let program = dir.path().join("vagrant");
         let path = dir.path().display();
@@ -135,12 +90,7 @@ impl StandIn {
             "#!/bin/sh\nSTAND_IN='{path}' exec sh '{}' \"$@\"\n",
             script.display()
         );
-        std::fs::write(&program, text).unwrap();
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::PermissionsExt;
-            std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
-        }
+        dir.write_script("vagrant", &text);
         Self { dir, program }
     }
 
@@ -167,6 +117,6 @@ impl StandIn {
     }
 
     pub fn write(&self, name: &str, text: &str) {
-        std::fs::write(self.dir.path().join(name), text).unwrap();
+        self.dir.write(name, text);
     }
 }

@@ -5,6 +5,8 @@ use std::io::Read;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use crate::memory::read_peak_kib;
+
 /// Medians of two commands that ran in turn, and of their ratios pair by pair.
 pub struct Pair {
     pub ours: Duration,
@@ -63,15 +65,12 @@ pub fn peak(command: &mut Command) -> (Duration, u64) {
         .stderr(Stdio::null())
         .spawn()
         .unwrap_or_else(|error| panic!("{command:?}: {error}"));
-    let status_file = format!("/proc/{}/status", child.id());
+    let id = child.id();
     let (stop, stopped) = std::sync::mpsc::channel::<()>();
     let watcher = std::thread::spawn(move || {
         let mut largest = 0;
         while stopped.recv_timeout(Duration::from_millis(5)).is_err() {
-            let status = std::fs::read_to_string(&status_file).unwrap_or_default();
-            let high_water = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
-            let kib = high_water.and_then(|rest| rest.split_whitespace().next()?.parse().ok());
-            largest = largest.max(kib.unwrap_or(0));
+            largest = largest.max(read_peak_kib(id).unwrap_or(0));
         }
         largest
     });

@@ -10,7 +10,8 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
-use super::{Project, succeeds};
+use crate::Project;
+use crate::process::{check_command, send_signal};
 
 const SSH_PORT: u16 = 2222;
 const TLS_PORT: u16 = 2376;
@@ -18,10 +19,10 @@ const SHARED_SOCKET: &str = "/var/run/docker.sock";
 const DEADLINE: Duration = Duration::from_secs(120);
 
 /// The requirement `remote-engine`. Tests also need `root` and `docker`.
-pub(super) fn check_programs() -> Result<(), String> {
+pub(crate) fn check_programs() -> Result<(), String> {
     let programs = "ssh ssh-keygen /usr/sbin/sshd socat openssl dockerd ip nsenter";
     let script = format!("for it in {programs}; do command -v $it || exit; done");
-    succeeds("sh", &["-c", &script])
+    check_command("sh", &["-c", &script])
 }
 
 /// A server in front of an engine. Declare it before the project, so that it is dropped later.
@@ -263,13 +264,6 @@ impl Project {
         let project = variables.fold(self, |project, (name, value)| project.env(name, value));
         project.behind(engine.prefix())
     }
-}
-
-/// Sends a signal, such as `KILL` or `STOP`, to those of the processes that still exist.
-pub fn send_signal(name: &str, processes: &[u32]) {
-    let mut kill = Command::new("sh");
-    kill.args(["-c", r#"kill -s "$0" "$@""#, name]);
-    let _ = kill.args(processes.iter().map(u32::to_string)).output();
 }
 
 fn descendants(process: u32) -> Vec<u32> {

@@ -5,6 +5,8 @@ use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
+use assert_cmd::assert::OutputAssertExt;
+
 use super::Ran;
 
 /// No command of a test takes longer.
@@ -82,11 +84,8 @@ impl Running {
     /// Sends a signal by its name (`INT`, `TERM`, `KILL`).
     #[track_caller]
     pub fn signal(self, name: &str) -> Self {
-        let status = Command::new("sh")
-            .args(["-c", &format!("kill -s {name} {}", self.child.id())])
-            .status()
-            .expect("kill runs");
-        assert!(status.success(), "kill -s {name}");
+        let line = format!("kill -s {name} {}", self.child.id());
+        Command::new("sh").args(["-c", &line]).assert().success();
         self
     }
 

@@ -1,11 +1,14 @@
 //! A project, and the commands that are run in it.
 
-use std::path::{Path, PathBuf};
+use std::ops::Deref;
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use tempfile::TempDir;
+use assert_cmd::assert::OutputAssertExt;
 
-use super::{Ran, Running, is_root};
+use super::{Ran, Running};
+use crate::process::is_root;
+use crate::{Directory, repository};
 
 /// User and group id of nobody that any machine knows.
 const ORDINARY: &str = "54321";
@@ -14,9 +17,18 @@ const ORDINARY: &str = "54321";
 const MOUNT_ACCOUNTS: &str =
     r#"for f in passwd subuid subgid; do mount --bind home/etc/$f /etc/$f; done; exec "$@""#;
 
-/// A temporary directory with a project in it.
+/// The `kitchen` that cargo built for this test program. It is looked up at run time, because
+/// `env!("CARGO_BIN_EXE_kitchen")` exists only in the root package.
+pub fn kitchen_path() -> PathBuf {
+    assert_cmd::cargo::cargo_bin("kitchen")
+}
+
+/// A temporary directory with a project in it. It has the methods of [`Directory`].
 pub struct Project {
-    dir: TempDir,
+    directory: Directory,
+    program: PathBuf,
+    /// More options for the `destroy` that runs when the project is dropped.
+    cleanup_options: String,
     environment: Vec<(String, String)>,
     /// Whether commands see no other variables.
     only_these: bool,
@@ -28,13 +40,21 @@ pub struct Project {
     prefix: Vec<String>,
 }
 
+impl Default for Project {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
 impl Project {
     /// An empty project.
     pub fn new() -> Self {
-        let dir = TempDir::with_prefix("kitchen-test-").expect("a temporary directory");
-        std::fs::create_dir(dir.path().join("home")).expect("a home directory");
+        let directory = Directory::with_prefix("kitchen-test-");
+        std::fs::create_dir(directory.path().join("home")).expect("a home directory");
         Self {
-            dir,
+            directory,
+            program: kitchen_path(),
+            cleanup_options: String::new(),
             environment: Vec::new(),
             only_these: false,
             copy: None,
@@ -46,8 +66,7 @@ impl Project {
     /// A copy of a directory of the repository (`fixtures/hello-db`).
     pub fn copy_of(path: &str) -> Self {
         let project = Self::new();
-        let from = Path::new(env!("CARGO_MANIFEST_DIR")).join(path);
-        copy(&from, project.path());
+        project.copy_from(&repository().join(path));
         project
     }
 
@@ -61,13 +80,21 @@ impl Project {
     /// With a file that can be executed.
     #[must_use]
     pub fn script(self, path: &str, text: &str) -> Self {
-        self.write(path, text);
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::PermissionsExt;
-            let mode = std::fs::Permissions::from_mode(0o755);
-            std::fs::set_permissions(self.path().join(path), mode).expect("mode of a script");
-        }
+        self.write_script(path, text);
+        self
+    }
+
+    /// Runs another build of `kitchen`.
+    #[must_use]
+    pub fn program(mut self, path: PathBuf) -> Self {
+        self.program = path;
+        self
+    }
+
+    /// Adds options to the `destroy` that runs when the project is dropped.
+    #[must_use]
+    pub fn cleanup_options(mut self, options: &str) -> Self {
+        self.cleanup_options = options.into();
         self
     }
 
@@ -100,17 +127,11 @@ impl Project {
             let copy = self.path().join("home/kitchen");
             // By another process: a file that this one has open for writing cannot be run while a
             // command that another test starts has inherited it.
-            let copied = Command::new("cp")
-                .arg(env!("CARGO_BIN_EXE_kitchen"))
-                .arg(&copy)
-                .status();
-            assert!(copied.expect("cp runs").success());
-            let owner = format!("{ORDINARY}:{ORDINARY}");
-            let owned = Command::new("chown")
-                .args(["-R", &owner])
-                .arg(self.path())
-                .status();
-            assert!(owned.expect("chown runs").success());
+            let mut cp = Command::new("cp");
+            cp.arg(&self.program).arg(&copy).assert().success();
+            let mut chown = Command::new("chown");
+            chown.args(["-R", &format!("{ORDINARY}:{ORDINARY}")]);
+            chown.arg(self.path()).assert().success();
             self.copy = Some(copy);
         }
         self
@@ -133,29 +154,6 @@ impl Project {
             .file("home/etc/subuid", table)
             .file("home/etc/subgid", table)
             .as_ordinary_user()
-    }
-
-    /// Where it is.
-    pub fn path(&self) -> &Path {
-        self.dir.path()
-    }
-
-    /// Writes a file in the midst of a test.
-    pub fn write(&self, path: &str, text: &str) {
-        let path = self.path().join(path);
-        std::fs::create_dir_all(path.parent().expect("a parent")).expect("directories");
-        std::fs::write(&path, text).expect("a file of the project");
-    }
-
-    /// The text of a file.
-    pub fn read(&self, path: &str) -> String {
-        let path = self.path().join(path);
-        std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
-    }
-
-    /// Whether a file is there.
-    pub fn has(&self, path: &str) -> bool {
-        self.path().join(path).exists()
     }
 
     /// What `validate` says but for files of the project that are not there: its messages.
@@ -227,7 +225,7 @@ impl Project {
     /// The command, for what the rest does not offer.
     pub fn command(&self, arguments: &str) -> Command {
         let mut command = match &self.copy {
-            None => Command::new(env!("CARGO_BIN_EXE_kitchen")),
+            None => Command::new(&self.program),
             Some(copy) => {
                 let mut command = Command::new("setpriv");
                 if self.has("home/etc/subuid") {
@@ -272,31 +270,23 @@ impl Project {
     }
 }
 
+impl Deref for Project {
+    type Target = Directory;
+
+    fn deref(&self) -> &Directory {
+        &self.directory
+    }
+}
+
 impl Drop for Project {
     fn drop(&mut self) {
         if self.has(".kitchen") {
             // What is left of a failed test; of a passed one nothing is.
             let _ = self
-                .command("destroy all --snapshots")
+                .command(&format!("destroy all --snapshots {}", self.cleanup_options))
                 .stdout(Stdio::null())
                 .stderr(Stdio::null())
                 .status();
-        }
-    }
-}
-
-fn copy(from: &Path, to: &Path) {
-    for entry in std::fs::read_dir(from).expect("a directory to copy") {
-        let entry = entry.expect("an entry");
-        let (source, target): (PathBuf, PathBuf) = (entry.path(), to.join(entry.file_name()));
-        if entry.file_name() == ".kitchen" {
-            continue;
-        }
-        if source.is_dir() {
-            std::fs::create_dir_all(&target).expect("a directory");
-            copy(&source, &target);
-        } else {
-            std::fs::copy(&source, &target).expect("a copy");
         }
     }
 }

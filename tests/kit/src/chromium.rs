@@ -1,6 +1,5 @@
 //! A headless Chromium that takes commands over its pipe: one JSON message after another, each
 //! ended by a zero byte, on the descriptors 3 and 4.
-#![allow(dead_code, reason = "tests and benchmarks use other parts")]
 
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead, BufReader, Write};

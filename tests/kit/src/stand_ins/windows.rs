@@ -5,6 +5,8 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use crate::repository;
+
 /// It ends when this is dropped, or when the process ends.
 pub struct StandIn {
     process: Child,
@@ -14,10 +16,8 @@ pub struct StandIn {
 /// A Python with the packages of the stand-in, in its directory.
 pub fn python() -> Command {
     let mut command = Command::new(std::env::var_os("BANQUET_WINRM").unwrap_or("python3".into()));
-    command.arg("-B").current_dir(concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/fixtures/windows-cluster/stand-in"
-    ));
+    let directory = repository().join("fixtures/windows-cluster/stand-in");
+    command.arg("-B").current_dir(directory);
     command
 }
 

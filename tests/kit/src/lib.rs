@@ -1,0 +1,23 @@
+//! Fixtures for the tests and benchmarks of the workspace. Use it only as a dev-dependency.
+//!
+//! - [`Project`] runs the `kitchen` command in a temporary [`Directory`].
+//! - [`Fixture`], [`Machine`] and [`Container`] call a plugin directly.
+//! - [`needs`] skips a test if this machine lacks a program or an image.
+//! - [`stand_ins`] has servers and data that replace real ones.
+//! - [`measure`] and [`memory`] measure time and memory.
+
+pub mod chromium;
+mod command;
+mod directory;
+pub mod measure;
+pub mod memory;
+mod plugin;
+mod process;
+mod requirements;
+pub mod stand_ins;
+
+pub use command::{Project, Ran, Running, kitchen_path};
+pub use directory::{Directory, repository};
+pub use plugin::{Container, Fixture, Lines, Machine, answer, identity, merged, run};
+pub use process::{ask_docker, check_command, find_processes, send_signal};
+pub use requirements::{check_images, needs};

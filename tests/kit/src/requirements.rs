@@ -1,0 +1,63 @@
+//! The requirements that tests can name, and how each one is checked.
+
+use crate::process::{check_command, is_root};
+use crate::stand_ins::remote_engine;
+
+/// Whether this machine meets a requirement. If not, the test is reported as skipped with the
+/// reason, or fails if `BANQUET_REQUIRE` names the requirement.
+pub fn needs(need: &str) -> bool {
+    banquet_sdk_testing::requires_with(need, || check_requirement(need)).is_some()
+}
+
+fn check_requirement(need: &str) -> Result<(), String> {
+    match need {
+        "sandbox" if is_root() => check_command("unshare", &["-nm", "true"]),
+        "sandbox" => check_command("unshare", &["-Urnm", "true"]),
+        // Only root mounts what all processes see.
+        "root" if is_root() => check_command("unshare", &["-m", "true"]),
+        "root" => Err("the tests are not run by root".into()),
+        "xmllint" => check_command("xmllint", &["--version"]),
+        "terminal" => check_command("script", &["--version"]),
+        "rake" => check_command("rake", &["--version"]),
+        "ruby" => check_command("ruby", &["--version"]),
+        "ordinary-user" => check_command("setpriv", &["--version"])
+            .and_then(|()| check_command("perl", &["-e", "1"])),
+        "uidmap" => check_command(
+            "sh",
+            &["-c", "command -v newuidmap && command -v newgidmap"],
+        ),
+        "nginx" => check_command("/usr/sbin/nginx", &["-v"]),
+        "bats" => check_command("bats", &["--version"]),
+        "testinfra" => check_command("pytest", &["--ssh-identity-file=/", "--version"]),
+        "serverspec" => check_command("rspec", &["--version"]),
+        "python3" => check_command("python3", &["--version"]),
+        "nftables" => {
+            check_command("nft", &["--version"]).and_then(|()| check_command("ip", &["-V"]))
+        }
+        "pgrep" => check_command("pgrep", &["--version"]),
+        "bash" => check_command("bash", &["--version"]),
+        "curl" => check_command("curl", &["--version"]),
+        "make" => check_command("make", &["--version"]),
+        "podman" => check_command("podman", &["--version"]),
+        "registry" => check_command("docker-registry", &["--version"]),
+        "docker" => check_images(&["busybox", "debian-redis"]),
+        "remote-engine" => remote_engine::check_programs(),
+        "ansible" => check_command("ansible-playbook", &["--version"]),
+        "vagrant" => check_command("vagrant", &["--version"])
+            .and_then(|()| check_images(&["debian-vagrant"])),
+        "openstack" => check_images(&["debian-openstack"]),
+        // An image on top of Debian, with what the need is named after: `docker-ssh`.
+        image if image.starts_with("docker-") => {
+            check_images(&[&image.replace("docker", "debian")])
+        }
+        other => Err(format!("{other} is no requirement that tests know")),
+    }
+}
+
+/// Whether Docker has these images of `fixtures/images`.
+pub fn check_images(names: &[&str]) -> Result<(), String> {
+    names.iter().try_for_each(|name| {
+        let image = format!("banquet/{name}:1");
+        check_command("docker", &["image", "inspect", &image])
+    })
+}
