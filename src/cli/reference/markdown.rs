@@ -1,5 +1,5 @@
-//! What the program writes into the documentation: docs/steps.md, and the tables of keys in the
-//! plugins' pages.
+//! What the program writes into the documentation: docs/steps.md, docs/common-keys.md, and the
+//! lists of keys in the plugins' pages.
 
 use std::fmt::Write;
 use std::io;
@@ -8,16 +8,18 @@ use std::path::Path;
 use banquet_core::matrix::Kind;
 use banquet_core::registry::Registry;
 
+use super::common_keys::{self, Group};
 use super::example::technology;
 use super::excerpts::{self, Excerpts, TECHNOLOGIES, readme_path};
 use super::key::Key;
+use super::key_list::{self, Plugin};
 use super::steps::{self, Part};
 use super::{KINDS, section};
 
 const MADE: &str =
     "<!-- Made by `kitchen help --markdown .` from the documentation comments of the settings. -->";
 
-/// What follows a table of keys.
+/// What follows a list of keys.
 const END: &str = "<!-- End of the keys. -->";
 
 const ANSIBLE_CLUSTER_PAGE: &str = "plugins/ansible/cluster.md";
@@ -41,10 +43,12 @@ pub fn write(registry: &Registry, directory: &Path) -> io::Result<()> {
 /// Every generated file of the repository at `root`, with its path there.
 pub(super) fn pages(registry: &Registry, root: &Path) -> io::Result<Vec<(String, String)>> {
     let mut pages = vec![("docs/steps.md".to_owned(), steps())];
+    let groups = common_keys::groups(registry);
+    pages.push((common_keys::PATH.to_owned(), common_page(&groups)));
     let readmes = TECHNOLOGIES.into_iter().map(readme_path);
     for path in readmes.chain([ANSIBLE_CLUSTER_PAGE.to_owned()]) {
         let page = std::fs::read_to_string(root.join(&path))?;
-        let text = with_keys(registry, &path, &page);
+        let text = with_keys(registry, &groups, &path, &page);
         pages.push((path, text));
     }
     let json = serde_json::to_string_pretty(&Excerpts::read_pages(root)?)?;
@@ -52,31 +56,31 @@ pub(super) fn pages(registry: &Registry, root: &Path) -> io::Result<Vec<(String,
     Ok(pages)
 }
 
-/// What precedes the table with the keys of this kind of plugin.
+/// What precedes the list with the keys of this kind of plugin.
 pub(super) fn mark(kind: Kind) -> String {
     let kind = kind.key();
     format!("<!-- Keys of the {kind}, made by `kitchen help --markdown .`: -->")
 }
 
-/// The page at `path`, with new tables between its marks.
-fn with_keys(registry: &Registry, path: &str, page: &str) -> String {
+/// The page at `path`, with new lists between its marks.
+fn with_keys(registry: &Registry, groups: &[Group], path: &str, page: &str) -> String {
     let mut text = page.to_owned();
+    let mut described = Vec::new();
     for kind in KINDS {
         let mark = mark(kind);
         if let Some((before, rest)) = text.split_once(&mark)
             && let Some((_, after)) = rest.split_once(END)
         {
-            let mut keys = String::new();
-            table(&mut keys, &keys_of(registry, kind, path));
+            let plugins = plugins_on_page(registry, kind, path);
+            let keys = key_list::render(&plugins, groups, &mut described);
             text = format!("{before}{mark}\n{keys}\n{END}{after}");
         }
     }
     text
 }
 
-/// The keys of all plugins of this kind on the page `path`. A key that only some of them have says so.
-fn keys_of(registry: &Registry, kind: Kind, path: &str) -> Vec<Key> {
-    let mut plugins: Vec<(String, Vec<Key>)> = Vec::new();
+fn plugins_on_page(registry: &Registry, kind: Kind, path: &str) -> Vec<Plugin> {
+    let mut plugins: Vec<Plugin> = Vec::new();
     for name in registry.names(kind) {
         if page_with_keys(kind, &name).as_deref() == Some(path)
             && let Some(section) = section(registry, kind, &name)
@@ -86,42 +90,16 @@ fn keys_of(registry: &Registry, kind: Kind, path: &str) -> Vec<Key> {
             plugins.push((name, section.keys));
         }
     }
-    let mut rows: Vec<(&Key, Vec<&str>)> = Vec::new();
-    for (name, keys) in &plugins {
-        for key in keys {
-            if let Some((_, names)) = rows.iter_mut().find(|(row, _)| *row == key) {
-                names.push(name);
-                continue;
-            }
-            let same = rows.iter().rposition(|(row, _)| row.name == key.name);
-            rows.insert(same.map_or(rows.len(), |at| at + 1), (key, vec![name]));
-        }
-    }
-    let names: Vec<&str> = plugins.iter().map(|(name, _)| &**name).collect();
-    rows.into_iter()
-        .map(|(key, with)| Key {
-            meaning: format!("{}{}", key.meaning, limits(&names, &with)),
-            ..key.clone()
-        })
-        .collect()
+    plugins
 }
 
-/// Which of the plugins `all` have a key, where only those `with` it do.
-fn limits(all: &[&str], with: &[&str]) -> String {
-    let quoted = |names: &[&str]| {
-        let names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
-        names.join(", ")
-    };
-    let without: Vec<&str> = all
-        .iter()
-        .filter(|it| !with.contains(it))
-        .copied()
-        .collect();
-    match without.len() {
-        0 => String::new(),
-        few if few < with.len() => format!(" Not with {}.", quoted(&without)),
-        _ => format!(" Only with {}.", quoted(with)),
+fn common_page(groups: &[Group]) -> String {
+    let mut text = format!("{MADE}\n{}", common_keys::INTRODUCTION);
+    for group in groups {
+        let _ = writeln!(text, "\n## {}\n", group.title);
+        text.extend(group.keys.iter().map(key_list::item));
     }
+    text
 }
 
 fn steps() -> String {

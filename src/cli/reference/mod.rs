@@ -1,9 +1,11 @@
 //! The reference of plugins and steps, made from their schemas: `kitchen help docker`,
 //! `kitchen help steps`, and the same as pages of the documentation (`kitchen help --markdown .`).
 
+mod common_keys;
 mod example;
 mod excerpts;
 mod key;
+mod key_list;
 mod markdown;
 mod steps;
 mod text;

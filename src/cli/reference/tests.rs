@@ -46,7 +46,7 @@ fn every_plugin_has_a_home_an_example_and_a_meaning_of_every_key() {
                 example.contains(&format!("name: {name}")),
                 "plugins/*/README.md has no example of {what}: {example}"
             );
-            // The default build cannot make their tables. Their own tests compare page and keys.
+            // The default build cannot make their lists. Their own tests compare page and keys.
             let is_optional = ["ec2", "kubernetes"].contains(&name.as_str());
             if !section.keys.is_empty() && !is_optional {
                 let path = markdown::page_with_keys(section.kind, &name);
@@ -54,7 +54,7 @@ fn every_plugin_has_a_home_an_example_and_a_meaning_of_every_key() {
                 let mark = markdown::mark(section.kind);
                 assert!(
                     page.is_some_and(|text| text.contains(&mark)),
-                    "the page of {what} has no table of keys: {mark}"
+                    "the page of {what} has no list of keys: {mark}"
                 );
             }
             for key in section.keys {

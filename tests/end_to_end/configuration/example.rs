@@ -45,6 +45,11 @@ fn every_key_of_every_plugin_is_in_the_example_or_in_the_plugins_readme() {
             "ansible" => std::fs::read_to_string(root.join("plugins/ansible/cluster.md")).unwrap(),
             _ => readme,
         };
+        let readme = if readme.contains("docs/common-keys.md") {
+            readme + &std::fs::read_to_string(root.join("docs/common-keys.md")).unwrap()
+        } else {
+            readme
+        };
         for key in info.keys() {
             if !example.contains(&format!("{key}:")) && !readme.contains(&format!("`{key}`")) {
                 missing.push(format!("{}: {key}", info.name));

@@ -165,10 +165,8 @@ mod tests {
         for info in [driver.info(), driver.transport().info()] {
             let schema = info.schema().to_value();
             for (key, about) in schema["properties"].as_object().unwrap() {
-                let (begin, meaning) = (
-                    format!("| `{key}` |"),
-                    about["description"].as_str().unwrap(),
-                );
+                let (begin, meaning) =
+                    (format!("- `{key}`"), about["description"].as_str().unwrap());
                 let mut rows = include_str!("../../README.md").lines();
                 assert!(
                     rows.any(|it| it.starts_with(&begin) && it.contains(meaning)),
