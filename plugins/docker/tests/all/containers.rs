@@ -169,10 +169,8 @@ async fn a_later_member_joins_the_network_that_is_there() {
     let project = project!();
     let mut first = [project.member(Some("web"), "db", json!({}))];
     create_all(&mut first).await;
-    let later_run = Project {
-        name: project.name.clone(),
-        ..Project::new()
-    };
+    let mut later_run = Project::new();
+    later_run.fixture.name.clone_from(&project.name);
     let mut later = [later_run.member(Some("web"), "web1", json!({}))];
     create_all(&mut later).await;
     assert_eq!(networks(&project).await, 1);

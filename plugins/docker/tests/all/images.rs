@@ -40,7 +40,7 @@ fn dockerfile() -> Value {
 
 /// The project's images, as its driver lists them to `machine`.
 async fn images(machine: &Machine<'_>) -> Vec<Orphan> {
-    images_of(&machine.project.driver, &machine.cx).await
+    images_of(machine.driver, &machine.cx).await
 }
 
 async fn images_of(driver: &Docker, cx: &Context) -> Vec<Orphan> {
@@ -64,7 +64,7 @@ async fn id_of(image: &str) -> Option<String> {
 /// Removes all that is left of the project's images.
 async fn clear(machine: &Machine<'_>) {
     for image in images(machine).await {
-        let driver = &machine.project.driver;
+        let driver = machine.driver;
         assert!(driver.reclaim(&machine.cx, &image).await.unwrap());
     }
     assert_eq!(images(machine).await, []);
