@@ -464,5 +464,4 @@ pub(super) fn words() -> Vec<&'static str> {
 }
 
 #[cfg(test)]
-#[path = "actions_tests.rs"]
 mod tests;
