@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_core::matrix::actions::Form;
 pub use banquet_core::verdict::text::{
-    AS_EXPECTED, capital, count_of, doing, left_out, named, path, reused,
+    AS_EXPECTED, count_of, doing, left_out, named, path, reused,
 };
 use banquet_sdk::names::is_harmful;
 use banquet_sdk_tools::escapes::{self, Piece};

@@ -269,7 +269,8 @@ mod tests {
         let mut names = Vec::new();
         let mut open = vec![place.path().to_path_buf()];
         while let Some(directory) = open.pop() {
-            for path in entries(&directory)? {
+            for entry in std::fs::read_dir(directory)? {
+                let path = entry?.path();
                 if path.is_dir() {
                     open.push(path);
                 } else {

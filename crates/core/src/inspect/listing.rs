@@ -12,7 +12,6 @@ use super::status::Status;
 use crate::Session;
 use crate::matrix::{Cluster, Instance, Selection};
 use crate::state::{self, ClusterRecord, Project, StateFile};
-use crate::verdict::text::capital;
 
 /// It serialises as one list, with the clusters first.
 #[derive(Clone, Debug)]
@@ -231,7 +230,10 @@ impl<'a> Lister<'a> {
 
 /// The name of a plugin's class in Test Kitchen: `chef_zero` is `ChefZero`.
 pub fn class_name(plugin: &str) -> String {
-    plugin.split('_').map(capital).collect()
+    plugin
+        .split('_')
+        .map(banquet_sdk_tools::text::capitalize)
+        .collect()
 }
 
 #[cfg(test)]

@@ -130,7 +130,7 @@ impl Walk<'_> {
             let member = member.for_step(step);
             let section = &member.plugin(kind).section;
             for_each_text(section, &mut |text, pointer| {
-                self.text(step, text, &names, section.origin(pointer))
+                self.text(step, text, &names, section.origin(pointer));
             });
         }
     }

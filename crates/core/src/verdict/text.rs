@@ -34,15 +34,6 @@ pub fn count_of(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// With a capital letter in front.
-pub fn capital(word: &str) -> String {
-    let mut letters = word.chars();
-    letters
-        .next()
-        .map(|first| first.to_uppercase().chain(letters).collect())
-        .unwrap_or_default()
-}
-
 /// A part of the message of a step that failed, but not as `expect_failure` says.
 pub const OTHER_REASON: &str = "failed for another reason than expected";
 
