@@ -229,6 +229,7 @@ mod tests {
         assert!(read("{\"deny\": []}").is_err());
         let error = read("{\"allow\": [\"localhost\"]}").unwrap_err();
         assert!(error.to_string().contains("no destination"), "{error}");
-        assert!(read("\"yes\"").is_err());
+        assert_eq!(read("\"no\"").unwrap(), Internet::Off);
+        assert!(read("\"sometimes\"").is_err());
     }
 }

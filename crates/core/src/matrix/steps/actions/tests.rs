@@ -232,11 +232,12 @@ fn every_declared_key_of_a_step_is_parsed() {
 #[test]
 fn every_declared_key_of_faults_roles_and_limits_is_parsed() {
     let suite = "platforms: [{name: p}]\nsuites: [{name: a, collect: MAP}]";
+    let faults = format!("faults: {{own: MAP}}\n{BASE}");
     let multisuite = format!("{BASE}  roles: {{leader: MAP}}");
     for (keys, name, file) in [
         (TOP, "reuse", "reuse: MAP"),
         (TOP, "snapshots", "snapshots: MAP"),
-        (TOP, "faults", "faults: {own: MAP}"),
+        (TOP, "faults", &faults),
         (SUITE, "collect", suite),
         (MULTISUITE, "roles", &multisuite),
     ] {
