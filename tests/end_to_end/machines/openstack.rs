@@ -168,7 +168,7 @@ fn each_refusal_says_what_to_do() {
         .exits(1)
         .prints("nobody");
     for (keys, code, said) in [
-        ("port: abc", 3, "expected a number"),
+        ("port: abc", 3, "`abc` is not a port"),
         ("security_group_cidr_ip: banana", 3, "expected addresses"),
         ("user_data: nowhere", 3, "nowhere"),
         ("flavor_ref: m9", 3, "m1.tiny"),
