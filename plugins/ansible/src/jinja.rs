@@ -4,6 +4,8 @@ use serde_json::{Map, Value, json};
 
 /// In JSON, Ansible reads an object with only this key as text that is never a template.
 const UNSAFE: &str = "__ansible_unsafe";
+/// The same mark in YAML.
+const UNSAFE_TAG: &str = "!unsafe";
 
 fn has_template(text: &str) -> bool {
     ["{{", "{%", "{#"].iter().any(|start| text.contains(start))
@@ -37,7 +39,7 @@ fn to_yaml(value: &Value) -> String {
             let items: Vec<_> = items.iter().map(to_yaml).collect();
             format!("[{}]", items.join(", "))
         }
-        Value::Object(map) if map.contains_key(UNSAFE) => format!("!unsafe {}", map[UNSAFE]),
+        Value::Object(map) if map.contains_key(UNSAFE) => format!("{} {}", UNSAFE_TAG, map[UNSAFE]),
         Value::Object(map) => {
             let entry = |(key, value): (&String, &Value)| {
                 let tag = if has_template(key) { "!unsafe " } else { "" };
