@@ -103,10 +103,9 @@ impl Connection for Remote {
             locals: locals?,
             remote: remote.into(),
         };
-        let done: Nothing = self
+        let Nothing {} = self
             .ask(params, PluginRequest::Upload, Request::Upload, &Discard)
             .await?;
-        let Nothing {} = done;
         Ok(())
     }
 
@@ -116,10 +115,9 @@ impl Connection for Remote {
             remotes: remotes.iter().map(|it| (*it).to_owned()).collect(),
             local: std::path::absolute(local)?,
         };
-        let done: Nothing = self
+        let Nothing {} = self
             .ask(params, PluginRequest::Download, Request::Download, &Discard)
             .await?;
-        let Nothing {} = done;
         Ok(())
     }
 

@@ -4,7 +4,9 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex};
 
-use banquet_sdk::{Connection, Context, Error, Identity, MemoryStore, Result, State, wording};
+use banquet_sdk::{
+    Connection, Context, Error, Finding, Identity, MemoryStore, Result, State, wording,
+};
 use banquet_sdk_tools::cleanup;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
@@ -19,7 +21,9 @@ use super::process::Process;
 use super::v1_0;
 use crate::endpoint::{Event, Events, Heir, json, locked, parsed};
 use crate::limit::{GRACE, limit};
-use crate::message::{ConnectionId, ErrorObject, Nothing, PluginRequest, Request, StateParams};
+use crate::message::{
+    ConnectionId, ErrorObject, FindingsResult, Nothing, PluginRequest, Request, StateParams,
+};
 use crate::{connection, line};
 
 /// Requests of a plugin that may be under way in the course of one call.
@@ -34,7 +38,43 @@ pub(super) struct Uses<'a> {
     pub connection: Option<&'a dyn Connection>,
 }
 
+impl<'a> Uses<'a> {
+    pub fn state(state: &'a mut State) -> Self {
+        Self {
+            state: Some(state),
+            connection: None,
+        }
+    }
+
+    pub fn connection(mut self, connection: &'a dyn Connection) -> Self {
+        self.connection = Some(connection);
+        self
+    }
+}
+
 impl Plugin {
+    /// Like [`Self::call`], but returns the default if the plugin does not have the method.
+    pub(super) async fn call_optional<T: DeserializeOwned + Default>(
+        self: &Arc<Self>,
+        cx: &Context,
+        request: Request,
+        uses: Uses<'_>,
+    ) -> Result<T> {
+        if !self.has(request.kind()) {
+            return Ok(T::default());
+        }
+        self.call(cx, request, uses).await
+    }
+
+    pub(super) async fn findings(
+        self: &Arc<Self>,
+        cx: &Context,
+        request: Request,
+    ) -> Result<Vec<Finding>> {
+        let FindingsResult { findings } = self.call_optional(cx, request, Uses::default()).await?;
+        Ok(findings)
+    }
+
     /// Asks the plugin; ends with the context's deadline or cancellation.
     pub(super) async fn call<T: DeserializeOwned>(
         self: &Arc<Self>,

@@ -11,27 +11,23 @@ use super::call::Uses;
 use super::params::{plain, with_peers, with_state};
 use super::plugin::Plugin;
 use crate::message::{
-    DiffResult, Done, FindingsResult, ImageVersionResult, LacksInsideParams, LacksParams,
-    LacksPowerParams, LacksResult, LinksParams, Method, Nothing, OrphansResult, PackageResult,
-    PowerParams, PrefixResult, ReclaimParams, ReclaimResult, Request, SnapshotParams,
-    SnapshotResult, StatusResult,
+    DiffResult, Done, ImageVersionResult, LacksInsideParams, LacksParams, LacksPowerParams,
+    LacksResult, LinksParams, Method, Nothing, OrphansResult, PackageResult, PowerParams,
+    PrefixResult, ReclaimParams, ReclaimResult, Request, SnapshotParams, SnapshotResult,
+    StatusResult,
 };
 
 pub(super) struct Remote(pub Arc<Plugin>);
 
 impl Remote {
     async fn change(&self, cx: &Context, state: &mut State, request: Request) -> Result<()> {
-        let uses = Uses {
-            state: Some(state),
-            ..Uses::default()
-        };
-        let Done { .. } = self.0.call(cx, request, uses).await?;
+        let Done { .. } = self.0.call(cx, request, Uses::state(state)).await?;
         Ok(())
     }
 
-    /// The answer to a question of what speaks against a fault. Nothing does, if it has no `method`.
-    fn lack(&self, cx: &Context, method: Method, request: Request) -> Option<Error> {
-        if !self.0.has(method) {
+    /// Asks why a fault cannot be set. A plugin without the method has no objection.
+    fn lack(&self, cx: &Context, request: Request) -> Option<Error> {
+        if !self.0.has(request.kind()) {
             return None;
         }
         match self.0.question::<LacksResult>(cx, request) {
@@ -67,15 +63,14 @@ impl Driver for Remote {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        self.0.check(Method::CheckDriver, cx, Request::CheckDriver)
+        self.0.check(cx, Request::CheckDriver(plain(cx)))
     }
 
     async fn gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
-        if !self.0.has(Method::Gossip) {
-            return Ok(());
-        }
         let request = Request::Gossip(with_peers(cx, peers, state));
-        self.change(cx, state, request).await
+        let uses = Uses::state(state);
+        let Done { .. } = self.0.call_optional(cx, request, uses).await?;
+        Ok(())
     }
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -84,11 +79,10 @@ impl Driver for Remote {
     }
 
     async fn late_gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
-        if !self.0.has(Method::LateGossip) {
-            return Ok(());
-        }
         let request = Request::LateGossip(with_peers(cx, peers, state));
-        self.change(cx, state, request).await
+        let uses = Uses::state(state);
+        let Done { .. } = self.0.call_optional(cx, request, uses).await?;
+        Ok(())
     }
 
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -97,11 +91,8 @@ impl Driver for Remote {
     }
 
     async fn dissolve(&self, cx: &Context) -> Result<()> {
-        if !self.0.has(Method::Dissolve) {
-            return Ok(());
-        }
         let request = Request::Dissolve(plain(cx));
-        let Nothing {} = self.0.call(cx, request, Uses::default()).await?;
+        let Nothing {} = self.0.call_optional(cx, request, Uses::default()).await?;
         Ok(())
     }
 
@@ -137,8 +128,7 @@ impl Driver for Remote {
 
     fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {
         let context = Box::new(cx.into());
-        let request = Request::LacksPower(LacksPowerParams { context, power });
-        self.lack(cx, Method::LacksPower, request)
+        self.lack(cx, Request::LacksPower(LacksPowerParams { context, power }))
     }
 
     fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
@@ -154,31 +144,24 @@ impl Driver for Remote {
             other => other,
         };
         let context = Box::new(cx.into());
-        let request = Request::Lacks(LacksParams { context, fault });
-        self.lack(cx, Method::Lacks, request)
+        self.lack(cx, Request::Lacks(LacksParams { context, fault }))
     }
 
     fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
         let (context, fault) = (Box::new(cx.into()), fault.clone());
-        let request = Request::LacksInside(LacksInsideParams { context, fault });
-        self.lack(cx, Method::LacksInside, request)
+        let params = LacksInsideParams { context, fault };
+        self.lack(cx, Request::LacksInside(params))
     }
 
     async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        if !self.0.has(Method::Network) {
-            return Ok(None);
-        }
         let request = Request::Network(with_state(cx, state));
-        let PrefixResult { prefix } = self.0.call(cx, request, Uses::default()).await?;
+        let PrefixResult { prefix } = self.0.call_optional(cx, request, Uses::default()).await?;
         Ok(prefix)
     }
 
     async fn local_prefix(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
-        if !self.0.has(Method::LocalPrefix) {
-            return Ok(Vec::new());
-        }
         let request = Request::LocalPrefix(with_state(cx, state));
-        let PrefixResult { prefix } = self.0.call(cx, request, Uses::default()).await?;
+        let PrefixResult { prefix } = self.0.call_optional(cx, request, Uses::default()).await?;
         Ok(prefix.unwrap_or_default())
     }
 
@@ -201,23 +184,15 @@ impl Driver for Remote {
             disk: disk.clone(),
             action,
         };
-        let uses = Uses {
-            state: Some(state),
-            ..Uses::default()
-        };
-        let SnapshotResult { bytes, .. } = self.0.call(cx, Request::Snapshot(params), uses).await?;
+        let request = Request::Snapshot(params);
+        let SnapshotResult { bytes, .. } = self.0.call(cx, request, Uses::state(state)).await?;
         Ok(bytes)
     }
 
     async fn image_version(&self, cx: &Context) -> Result<String> {
-        if !self.0.has(Method::ImageVersion) {
-            return Ok(String::new());
-        }
-        let ImageVersionResult { version } = self
-            .0
-            .call(cx, Request::ImageVersion(plain(cx)), Uses::default())
-            .await?;
-        Ok(version)
+        let request = Request::ImageVersion(plain(cx));
+        let result: ImageVersionResult = self.0.call_optional(cx, request, Uses::default()).await?;
+        Ok(result.version)
     }
 
     async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
@@ -225,42 +200,28 @@ impl Driver for Remote {
             return Err(self.cannot("package"));
         }
         let request = Request::Package(with_state(cx, state));
-        let uses = Uses {
-            state: Some(state),
-            ..Uses::default()
-        };
-        let PackageResult { image, .. } = self.0.call(cx, request, uses).await?;
+        let PackageResult { image, .. } = self.0.call(cx, request, Uses::state(state)).await?;
         Ok(image)
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        if !self.0.has(Method::DriverDoctor) {
-            return Ok(Vec::new());
-        }
-        let request = Request::DriverDoctor(plain(cx));
-        let findings: FindingsResult = self.0.call(cx, request, Uses::default()).await?;
-        Ok(findings.findings)
+        self.0.findings(cx, Request::DriverDoctor(plain(cx))).await
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
-        if !self.0.has(Method::Orphans) {
-            return Ok(Vec::new());
-        }
         let request = Request::Orphans(plain(cx));
-        let orphans: OrphansResult = self.0.call(cx, request, Uses::default()).await?;
+        let orphans: OrphansResult = self.0.call_optional(cx, request, Uses::default()).await?;
         let orphans = orphans.orphans.into_iter();
         Ok(orphans.filter_map(|it| it.try_into().ok()).collect())
     }
 
     async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
-        if !self.0.has(Method::Reclaim) {
-            return Ok(false);
-        }
         let request = Request::Reclaim(ReclaimParams {
             context: Box::new(cx.into()),
             orphan: orphan.into(),
         });
-        let ReclaimResult { reclaimed } = self.0.call(cx, request, Uses::default()).await?;
+        let ReclaimResult { reclaimed } =
+            self.0.call_optional(cx, request, Uses::default()).await?;
         Ok(reclaimed)
     }
 }

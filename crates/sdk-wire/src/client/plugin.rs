@@ -11,10 +11,10 @@ use serde_json::Value;
 use tokio::sync::Notify;
 
 use super::process::{Process, Processes, Program, blocking};
-use super::{params, typed, v1_0};
+use super::{typed, v1_0};
 use crate::endpoint::{locked, pipes};
 use crate::limit::{TIMEOUT, limit};
-use crate::message::{Initialized, InputsResult, Method, Nothing, Plain, PluginKind, Request};
+use crate::message::{Initialized, InputsResult, Method, Nothing, PluginKind, Request};
 
 /// An executable that is a plugin of one kind.
 pub struct Plugin {
@@ -98,14 +98,9 @@ impl Plugin {
 
     /// What is wrong with the settings of `cx`: what the plugin says where it answers `method`, else
     /// what its schema does.
-    pub(super) fn check(
-        self: &Arc<Self>,
-        method: Method,
-        cx: &Context,
-        request: fn(Plain) -> Request,
-    ) -> Result<()> {
-        if self.has(method) {
-            let Nothing {} = self.question(cx, request(params::plain(cx)))?;
+    pub(super) fn check(self: &Arc<Self>, cx: &Context, request: Request) -> Result<()> {
+        if self.has(request.kind()) {
+            let Nothing {} = self.question(cx, request)?;
             return Ok(());
         }
         let Ok(hello) = self.hello() else {
@@ -127,7 +122,7 @@ impl Plugin {
     async fn find_or_start(self: Arc<Self>) -> Result<Lease> {
         let mut shared = self.shared.lock().await;
         if let Some(process) = shared.as_ref().filter(|it| it.is_alive()) {
-            return Ok(Lease::shared(process.clone()));
+            return Ok(Lease::new(process.clone(), None));
         }
         let idle = || {
             let mut idle = locked(&self.idle);
@@ -135,21 +130,21 @@ impl Plugin {
             idle.pop()
         };
         if let Some(process) = idle() {
-            return Ok(Lease::own(process, &self));
+            return Ok(Lease::new(process, Some(&self)));
         }
         let known = self.hello.get();
         if known.is_some_and(|it| !it.capabilities.concurrent) {
             // Many may start at once.
             drop(shared);
             let (process, _) = self.start().await?;
-            return Ok(Lease::own(process, &self));
+            return Ok(Lease::new(process, Some(&self)));
         }
         let (process, concurrent) = self.start().await?;
         if !concurrent {
-            return Ok(Lease::own(process, &self));
+            return Ok(Lease::new(process, Some(&self)));
         }
         *shared = Some(process.clone());
-        Ok(Lease::shared(process))
+        Ok(Lease::new(process, None))
     }
 
     /// A new process, and whether it takes many requests at once.
@@ -168,11 +163,10 @@ impl Plugin {
     /// What the plugin says that it reads, and its own executable.
     pub(super) fn inputs(
         self: &Arc<Self>,
-        method: Method,
         cx: &Context,
         request: Request,
     ) -> Result<Option<Vec<std::path::PathBuf>>> {
-        if !self.has(method) {
+        if !self.has(request.kind()) {
             return Ok(None);
         }
         let InputsResult { paths } = self.question(cx, request)?;
@@ -262,18 +256,10 @@ pub(super) struct Lease {
 }
 
 impl Lease {
-    fn shared(process: Arc<Process>) -> Self {
+    fn new(process: Arc<Process>, owner: Option<&Arc<Plugin>>) -> Self {
         Self {
             process,
-            owner: None,
-            busy: false,
-        }
-    }
-
-    fn own(process: Arc<Process>, owner: &Arc<Plugin>) -> Self {
-        Self {
-            process,
-            owner: Some(owner.clone()),
+            owner: owner.cloned(),
             busy: false,
         }
     }

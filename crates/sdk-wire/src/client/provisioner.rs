@@ -10,7 +10,7 @@ use banquet_sdk::{
 use super::call::Uses;
 use super::params::{plain, with_connection, with_state};
 use super::plugin::Plugin;
-use crate::message::{ConvergeResult, Done, FindingsResult, Method, Nothing, Request};
+use crate::message::{ConvergeResult, Done, Method, Nothing, Request};
 
 pub(super) struct Remote(pub Arc<Plugin>);
 
@@ -34,28 +34,19 @@ impl Provisioner for Remote {
     }
 
     fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
-        self.0.inputs(
-            Method::ProvisionerInputs,
-            cx,
-            Request::ProvisionerInputs(plain(cx)),
-        )
+        self.0.inputs(cx, Request::ProvisionerInputs(plain(cx)))
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        self.0
-            .check(Method::CheckSettings, cx, Request::CheckSettings)
+        self.0.check(cx, Request::CheckSettings(plain(cx)))
     }
 
     async fn introduce(&self, cx: &Context, state: &mut State) -> Result<()> {
-        if !self.0.has(Method::Introduce) {
-            return Ok(());
-        }
         let request = Request::Introduce(with_state(cx, state));
-        let uses = Uses {
-            state: Some(state),
-            ..Uses::default()
-        };
-        let Done { .. } = self.0.call(cx, request, uses).await?;
+        let Done { .. } = self
+            .0
+            .call_optional(cx, request, Uses::state(state))
+            .await?;
         Ok(())
     }
 
@@ -66,20 +57,13 @@ impl Provisioner for Remote {
         state: &mut State,
     ) -> Result<Converged> {
         let request = Request::Converge(with_connection(cx, Some(state)));
-        let uses = Uses {
-            state: Some(state),
-            connection: Some(connection),
-        };
+        let uses = Uses::state(state).connection(connection);
         let converged: ConvergeResult = self.0.call(cx, request, uses).await?;
         Ok(converged.into())
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        if !self.0.has(Method::ProvisionerDoctor) {
-            return Ok(Vec::new());
-        }
         let request = Request::ProvisionerDoctor(plain(cx));
-        let findings: FindingsResult = self.0.call(cx, request, Uses::default()).await?;
-        Ok(findings.findings)
+        self.0.findings(cx, request).await
     }
 }

@@ -14,7 +14,7 @@ use super::params::{plain, with_state};
 use super::plugin::Plugin;
 use crate::connection;
 use crate::endpoint::locked;
-use crate::message::{ConnectionId, FindingsResult, LoginResult, Method, Request, TargetResult};
+use crate::message::{ConnectionId, LoginResult, Method, Request, TargetResult};
 
 pub(super) struct Remote(pub Arc<Plugin>);
 
@@ -25,8 +25,7 @@ impl Transport for Remote {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        self.0
-            .check(Method::CheckTransport, cx, Request::CheckTransport)
+        self.0.check(cx, Request::CheckTransport(plain(cx)))
     }
 
     async fn connect(&self, cx: &Context, state: &State) -> Result<Box<dyn Connection>> {
@@ -67,11 +66,7 @@ impl Transport for Remote {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        if !self.0.has(Method::TransportDoctor) {
-            return Ok(Vec::new());
-        }
         let request = Request::TransportDoctor(plain(cx));
-        let findings: FindingsResult = self.0.call(cx, request, Uses::default()).await?;
-        Ok(findings.findings)
+        self.0.findings(cx, request).await
     }
 }

@@ -81,10 +81,7 @@ fn convert_properties(schema: &Value, values: &mut Map<String, Value>) {
 }
 
 fn convert_scalars(schema: &Value, value: &mut Value) {
-    let allows = |name: &str| match &schema["type"] {
-        Value::Array(names) => names.iter().any(|it| it == name),
-        single => single == name,
-    };
+    let allows_text = super::typed::types(schema).contains(&"string");
     match value {
         Value::Object(values) => convert_properties(schema, values),
         Value::Array(items) => {
@@ -92,8 +89,8 @@ fn convert_scalars(schema: &Value, value: &mut Value) {
                 convert_scalars(&schema["items"], item);
             }
         }
-        Value::Number(_) | Value::Bool(_) if allows("string") => *value = value.to_string().into(),
-        Value::String(text) if !allows("string") => {
+        Value::Number(_) | Value::Bool(_) if allows_text => *value = value.to_string().into(),
+        Value::String(text) if !allows_text => {
             if let Ok(scalar @ (Value::Number(_) | Value::Bool(_))) = text.parse::<Value>() {
                 *value = scalar;
             }

@@ -28,15 +28,11 @@ impl Verifier for Remote {
     }
 
     fn inputs(&self, cx: &Context) -> Result<Option<Vec<std::path::PathBuf>>> {
-        self.0.inputs(
-            Method::VerifierInputs,
-            cx,
-            Request::VerifierInputs(plain(cx)),
-        )
+        self.0.inputs(cx, Request::VerifierInputs(plain(cx)))
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        self.0.check(Method::Check, cx, Request::Check)
+        self.0.check(cx, Request::Check(plain(cx)))
     }
 
     async fn setup(
@@ -45,15 +41,9 @@ impl Verifier for Remote {
         connection: &dyn Connection,
         state: &mut State,
     ) -> Result<()> {
-        if !self.0.has(Method::Setup) {
-            return Ok(());
-        }
         let request = Request::Setup(with_connection(cx, Some(state)));
-        let uses = Uses {
-            state: Some(state),
-            connection: Some(connection),
-        };
-        let Done { .. } = self.0.call(cx, request, uses).await?;
+        let uses = Uses::state(state).connection(connection);
+        let Done { .. } = self.0.call_optional(cx, request, uses).await?;
         Ok(())
     }
 
@@ -64,10 +54,7 @@ impl Verifier for Remote {
         state: &mut State,
     ) -> Result<Vec<TestCase>> {
         let request = Request::Verify(with_connection(cx, Some(state)));
-        let uses = Uses {
-            state: Some(state),
-            connection: Some(connection),
-        };
+        let uses = Uses::state(state).connection(connection);
         let VerifyResult { cases, .. } = self.0.call(cx, request, uses).await?;
         Ok(match cases {
             Some(cases) => cases.into_iter().map(Into::into).collect(),
@@ -76,24 +63,14 @@ impl Verifier for Remote {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        if !self.0.has(Method::VerifierDoctor) {
-            return Ok(Vec::new());
-        }
         let request = Request::VerifierDoctor(plain(cx));
-        let findings: FindingsResult = self.0.call(cx, request, Uses::default()).await?;
-        Ok(findings.findings)
+        self.0.findings(cx, request).await
     }
 
     async fn examine(&self, cx: &Context, connection: &dyn Connection) -> Result<Vec<Finding>> {
-        if !self.0.has(Method::Examine) {
-            return Ok(Vec::new());
-        }
         let request = Request::Examine(with_connection(cx, None));
-        let uses = Uses {
-            state: None,
-            connection: Some(connection),
-        };
-        let findings: FindingsResult = self.0.call(cx, request, uses).await?;
+        let uses = Uses::default().connection(connection);
+        let findings: FindingsResult = self.0.call_optional(cx, request, uses).await?;
         Ok(findings.findings)
     }
 }

@@ -57,8 +57,12 @@ macro_rules! requests {
         impl Request {
             /// The name of its method, such as `driver/create`.
             pub(crate) fn method(&self) -> String {
+                self.kind().name().to_owned()
+            }
+
+            pub(crate) fn kind(&self) -> Method {
                 match self {
-                    $(Self::$call(_) => Method::$call.name().to_owned(),)*
+                    $(Self::$call(_) => Method::$call,)*
                 }
             }
         }

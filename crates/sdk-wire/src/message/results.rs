@@ -71,7 +71,7 @@ pub struct SnapshotResult {
 }
 
 /// Answer of `driver/image_version`.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct ImageVersionResult {
     /// A text that changes with the image, such as its digest.
     pub version: String,
