@@ -5,11 +5,11 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use banquet_sdk::{PluginInfo, Result};
+use banquet_sdk::PluginInfo;
 use serde_json::Value;
 
 /// What a check says: nothing, or what was expected and what was seen.
-pub(super) type Outcome<T = ()> = std::result::Result<T, String>;
+pub(super) type Outcome<T = ()> = Result<T, String>;
 
 /// No single check may take longer.
 const LIMIT: Duration = Duration::from_secs(300);
@@ -42,6 +42,14 @@ pub type Report<'a> = &'a (dyn Fn(&Check) + Sync);
 
 /// Checks that do not apply, each with the reason.
 pub(super) type Exempt = Vec<(Cow<'static, str>, Cow<'static, str>)>;
+
+/// Runs each `name => future` in order with [`Checks::check`].
+macro_rules! run_checks {
+    ($checks:expr, $($name:literal => $work:expr,)+) => {
+        $($checks.check($name, $work).await;)+
+    };
+}
+pub(super) use run_checks;
 
 /// A run of checks.
 pub(super) struct Checks<'a> {
@@ -119,13 +127,7 @@ pub(super) trait During<T> {
     fn during(self, what: &str) -> Outcome<T>;
 }
 
-impl<T> During<T> for Result<T> {
-    fn during(self, what: &str) -> Outcome<T> {
-        self.map_err(|error| format!("{what}: {error}"))
-    }
-}
-
-impl<T> During<T> for std::io::Result<T> {
+impl<T, E: Display> During<T> for Result<T, E> {
     fn during(self, what: &str) -> Outcome<T> {
         self.map_err(|error| format!("{what}: {error}"))
     }

@@ -7,7 +7,7 @@ use banquet_sdk::{Connection, Exec, Line, Output, PortStream, Shell, Stream, asy
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::checks::{
-    Checks, During, Outcome, Printer, Report, expect, expect_eq, info_is_complete,
+    Checks, During, Outcome, Printer, Report, expect, expect_eq, info_is_complete, run_checks,
 };
 use super::subject::{Subject, unique};
 use super::{files, powershell};
@@ -55,60 +55,39 @@ pub async fn check_connection(subject: &Subject, report: Report<'_>) {
         Err(seen) => checks.check("connect", async { Err(seen) }).await,
     }
     let destroyed = machine.destroy().await;
-    checks.check("destroy", async { destroyed }).await;
-    checks
-        .check("nothing is left at the end", subject.clean_up())
-        .await;
+    run_checks! { checks,
+        "destroy" => async { destroyed },
+        "nothing is left at the end" => subject.clean_up(),
+    }
 }
 
 async fn commands(checks: &mut Checks<'_>, connection: &dyn Connection) {
-    checks.check("exit codes", exit_codes(connection)).await;
-    checks
-        .check("a signal is 128 and its number", signal(connection))
-        .await;
-    checks
-        .check("streams are apart and complete", streams(connection))
-        .await;
-    checks.check("stdin arrives", stdin(connection)).await;
-    checks
-        .check("stdin may stay unread", unread(connection))
-        .await;
-    checks
-        .check("environment arrives verbatim", environment(connection))
-        .await;
-    checks
-        .check("environment is in no arguments", out_of_sight(connection))
-        .await;
-    checks
-        .check("output that is not UTF-8", not_utf8(connection))
-        .await;
-    checks
-        .check("20 MB of output are complete", much_output(connection))
-        .await;
-    checks
-        .check("commands run at the same time", at_once(connection))
-        .await;
+    run_checks! { checks,
+        "exit codes" => exit_codes(connection),
+        "a signal is 128 and its number" => signal(connection),
+        "streams are apart and complete" => streams(connection),
+        "stdin arrives" => stdin(connection),
+        "stdin may stay unread" => unread(connection),
+        "environment arrives verbatim" => environment(connection),
+        "environment is in no arguments" => out_of_sight(connection),
+        "output that is not UTF-8" => not_utf8(connection),
+        "20 MB of output are complete" => much_output(connection),
+        "commands run at the same time" => at_once(connection),
+    }
 }
 
 async fn processes(checks: &mut Checks<'_>, connection: &dyn Connection) {
-    checks
-        .check(
-            "a process left behind does not hold exec",
-            left_behind(connection),
-        )
-        .await;
-    checks
-        .check("dropping exec ends the command", dropped(connection))
-        .await;
+    run_checks! { checks,
+        "a process left behind does not hold exec" => left_behind(connection),
+        "dropping exec ends the command" => dropped(connection),
+    }
 }
 
 async fn ports(checks: &mut Checks<'_>, connection: &dyn Connection, subject: &Subject) {
-    checks
-        .check("dial to a closed port fails", closed_port(connection))
-        .await;
-    checks
-        .check("dial to a listening port", open_port(connection, subject))
-        .await;
+    run_checks! { checks,
+        "dial to a closed port fails" => closed_port(connection),
+        "dial to a listening port" => open_port(connection, subject),
+    }
 }
 
 async fn exit_codes(connection: &dyn Connection) -> Outcome {

@@ -8,7 +8,7 @@ use futures::future::try_join_all;
 use tokio::time::Instant;
 
 use super::checks::{
-    Checks, During, Outcome, Printer, Report, expect, expect_eq, info_is_complete,
+    Checks, During, Outcome, Printer, Report, expect, expect_eq, info_is_complete, run_checks,
 };
 use super::subject::{Machine, Subject, unique};
 
@@ -29,73 +29,32 @@ pub async fn driver(subject: &Subject) {
 pub async fn check_driver(subject: &Subject, report: Report<'_>) {
     let info = subject.driver.info();
     let mut checks = Checks::new(&subject.exempt, report);
-    checks
-        .check("driver keys are described", async {
-            info_is_complete(&info)
-        })
-        .await;
-    checks
-        .check("gossip makes no machine", gossip_makes_no_machine(subject))
-        .await;
-    checks
-        .check("a created machine runs", created_runs(subject))
-        .await;
-    checks
-        .check("labels find a machine", labels_find(subject))
-        .await;
-    checks
-        .check("things are reclaimed alone", reclaimed_alone(subject))
-        .await;
-    checks
-        .check("create twice adopts", create_twice(subject))
-        .await;
-    checks
-        .check(
-            "create finishes what a crash left",
-            create_finishes(subject),
-        )
-        .await;
-    checks
-        .check("intent is noted first", intent_first(subject))
-        .await;
-    checks
-        .check("destroy of nothing succeeds", destroy_nothing(subject))
-        .await;
-    checks
-        .check("destroy twice succeeds", destroy_twice(subject))
-        .await;
-    checks
-        .check("destroy from every checkpoint", every_checkpoint(subject))
-        .await;
-    checks
-        .check("destroy from an empty state", empty_state(subject))
-        .await;
-    checks
-        .check("destroy after a create cut off", cut_create(subject))
-        .await;
-    checks
-        .check("nothing comes up after destroy", comes_up_late(subject))
-        .await;
-    checks
-        .check("projects keep apart", projects_apart(subject))
-        .await;
-    checks
-        .check("a cluster dissolves", cluster_dissolves(subject))
-        .await;
-    checks.check("power", power(subject)).await;
-    checks
-        .check("nothing is left at the end", subject.clean_up())
-        .await;
+    run_checks! { checks,
+        "driver keys are described" => async { info_is_complete(&info) },
+        "gossip makes no machine" => gossip_makes_no_machine(subject),
+        "a created machine runs" => created_runs(subject),
+        "labels find a machine" => labels_find(subject),
+        "things are reclaimed alone" => reclaimed_alone(subject),
+        "create twice adopts" => create_twice(subject),
+        "create finishes what a crash left" => create_finishes(subject),
+        "intent is noted first" => intent_first(subject),
+        "destroy of nothing succeeds" => destroy_nothing(subject),
+        "destroy twice succeeds" => destroy_twice(subject),
+        "destroy from every checkpoint" => every_checkpoint(subject),
+        "destroy from an empty state" => empty_state(subject),
+        "destroy after a create cut off" => cut_create(subject),
+        "nothing comes up after destroy" => comes_up_late(subject),
+        "projects keep apart" => projects_apart(subject),
+        "a cluster dissolves" => cluster_dissolves(subject),
+        "power" => power(subject),
+        "nothing is left at the end" => subject.clean_up(),
+    }
 }
 
 async fn gossip_makes_no_machine(subject: &Subject) -> Outcome {
     let mut machine = subject.machine_of(&unique(), Some("pair"), "one");
     let peers = peers_of(&[&machine], subject);
-    let report = subject
-        .driver
-        .gossip(&machine.cx, &peers, &mut machine.state)
-        .await;
-    report.during("gossip")?;
+    machine.gossip(&peers).await?;
     machine
         .expect_status(Status::Absent, "after gossip")
         .await?;
@@ -118,8 +77,7 @@ async fn created_runs(subject: &Subject) -> Outcome {
         .expect_status(Status::Running, "after create")
         .await?;
     expect(machine.state.address().is_some(), "an address in the state")?;
-    machine.destroy().await?;
-    machine.expect_gone("after destroy").await
+    machine.destroy_completely().await
 }
 
 async fn labels_find(subject: &Subject) -> Outcome {
@@ -139,8 +97,7 @@ async fn labels_find(subject: &Subject) -> Outcome {
         unknown.is_none(),
         format_args!("a state that holds a name of each orphan, not of {unknown:?}"),
     )?;
-    machine.destroy().await?;
-    machine.expect_gone("after destroy").await
+    machine.destroy_completely().await
 }
 
 /// Of a driver that can remove one thing: it goes, and another machine's stay.
@@ -168,8 +125,7 @@ async fn reclaimed_alone(subject: &Subject) -> Outcome {
         .expect_status(Status::Running, "while another's things were reclaimed")
         .await?;
     machine.destroy().await?;
-    other.destroy().await?;
-    other.expect_gone("after destroy").await
+    other.destroy_completely().await
 }
 
 async fn create_twice(subject: &Subject) -> Outcome {
@@ -186,8 +142,7 @@ async fn create_twice(subject: &Subject) -> Outcome {
         labelled,
     )?;
     find_mark(&machine).await?;
-    machine.destroy().await?;
-    machine.expect_gone("after destroy").await
+    machine.destroy_completely().await
 }
 
 /// Leaves a file on the machine, so that a machine made anew is distinguished from an adopted one.
@@ -216,8 +171,7 @@ async fn create_finishes(subject: &Subject) -> Outcome {
     machine
         .expect_status(Status::Running, "after the second create")
         .await?;
-    machine.destroy().await?;
-    machine.expect_gone("after destroy").await
+    machine.destroy_completely().await
 }
 
 async fn intent_first(subject: &Subject) -> Outcome {
@@ -234,8 +188,7 @@ async fn intent_first(subject: &Subject) -> Outcome {
 
 async fn destroy_nothing(subject: &Subject) -> Outcome {
     let mut machine = subject.machine();
-    machine.destroy().await?;
-    machine.expect_gone("after destroy").await
+    machine.destroy_completely().await
 }
 
 async fn destroy_twice(subject: &Subject) -> Outcome {
@@ -362,8 +315,7 @@ async fn projects_apart(subject: &Subject) -> Outcome {
     theirs
         .expect_status(Status::Running, "while another project's went")
         .await?;
-    theirs.destroy().await?;
-    theirs.expect_gone("after destroy").await
+    theirs.destroy_completely().await
 }
 
 async fn cluster_dissolves(subject: &Subject) -> Outcome {
@@ -372,11 +324,7 @@ async fn cluster_dissolves(subject: &Subject) -> Outcome {
     let mut two = subject.machine_of(&project, Some("pair"), "two");
     let peers = peers_of(&[&one, &two], subject);
     for machine in [&mut one, &mut two] {
-        let report = subject
-            .driver
-            .gossip(&machine.cx, &peers, &mut machine.state)
-            .await;
-        report.during("gossip")?;
+        machine.gossip(&peers).await?;
     }
     let (first, second) = tokio::join!(one.create(), two.create());
     first?;
@@ -434,6 +382,5 @@ async fn power(subject: &Subject) -> Outcome {
             )?;
         }
     }
-    machine.destroy().await?;
-    machine.expect_gone("after destroy").await
+    machine.destroy_completely().await
 }

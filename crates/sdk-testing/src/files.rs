@@ -6,7 +6,7 @@ use std::path::Path;
 use banquet_sdk::{Connection, Exec};
 use tempfile::TempDir;
 
-use super::checks::{Checks, During, Outcome, expect, expect_eq};
+use super::checks::{Checks, During, Outcome, expect, expect_eq, run_checks};
 use super::subject::unique;
 use crate::command::{answer, code};
 
@@ -21,35 +21,24 @@ const TREE: [(&str, Option<&str>, u32); 6] = [
 ];
 
 pub(super) async fn files(checks: &mut Checks<'_>, connection: &dyn Connection) {
-    checks
-        .check("upload of files", upload_files(connection))
-        .await;
-    checks
-        .check("upload of a directory", upload_tree(connection))
-        .await;
-    checks
-        .check("upload again brings what changed", upload_again(connection))
-        .await;
-    checks
-        .check("upload of 5 MB", upload_large(connection))
-        .await;
-    checks
-        .check("download of a file", download_file(connection))
-        .await;
-    checks
-        .check("download of a directory", download_tree(connection))
-        .await;
-    checks
-        .check(
-            "download of what is missing fails",
-            download_missing(connection),
-        )
-        .await;
+    run_checks! { checks,
+        "upload of files" => upload_files(connection),
+        "upload of a directory" => upload_tree(connection),
+        "upload again brings what changed" => upload_again(connection),
+        "upload of 5 MB" => upload_large(connection),
+        "download of a file" => download_file(connection),
+        "download of a directory" => download_tree(connection),
+        "download of what is missing fails" => download_missing(connection),
+    }
 }
 
 /// A directory name of the machine, not made yet and with a missing parent.
 fn remote() -> String {
     format!("/tmp/conformance-{}/new dir", unique())
+}
+
+async fn upload(connection: &dyn Connection, local: &Path, remote: &str) -> Outcome {
+    connection.upload(&[local], remote).await.during("upload")
 }
 
 async fn clean(connection: &dyn Connection, remote: &str) -> Outcome {
@@ -188,10 +177,7 @@ async fn upload_tree(connection: &dyn Connection) -> Outcome {
     let tree = local.path().join("tree");
     make_tree(&tree)?;
     let remote = remote();
-    connection
-        .upload(&[&tree], &remote)
-        .await
-        .during("upload")?;
+    upload(connection, &tree, &remote).await?;
     for (path, content, mode) in TREE {
         let path = format!("{remote}/tree/{path}");
         expect_remote(connection, path.trim_end_matches('/'), content, mode).await?;
@@ -208,19 +194,13 @@ async fn upload_again(connection: &dyn Connection) -> Outcome {
     let path = format!("{remote}/file");
     for (content, mode) in [("first", 0o644), ("other", 0o644), ("other", 0o755)] {
         write(&file, content.as_bytes(), mode)?;
-        connection
-            .upload(&[&file], &remote)
-            .await
-            .during("upload")?;
+        upload(connection, &file, &remote).await?;
         expect_remote(connection, &path, Some(content), mode).await?;
     }
     // Unchanged here but changed over there: it comes back.
     let changed = format!("echo changed > '{path}'");
     expect_eq("changing the file", code(connection, &changed).await?, 0)?;
-    connection
-        .upload(&[&file], &remote)
-        .await
-        .during("upload")?;
+    upload(connection, &file, &remote).await?;
     expect_remote(connection, &path, Some("other"), 0o755).await?;
     clean(connection, &remote).await
 }
@@ -244,10 +224,7 @@ async fn upload_large(connection: &dyn Connection) -> Outcome {
     let bytes = noise(5_000_000);
     write(&file, &bytes, 0o644)?;
     let remote = remote();
-    connection
-        .upload(&[&file], &remote)
-        .await
-        .during("upload")?;
+    upload(connection, &file, &remote).await?;
     let back = TempDir::new().during("temporary directory")?;
     let path = format!("{remote}/large");
     let fetched = connection.download(&[&path], back.path()).await;
@@ -280,10 +257,7 @@ async fn download_tree(connection: &dyn Connection) -> Outcome {
     let tree = local.path().join("tree");
     make_tree(&tree)?;
     let remote = remote();
-    connection
-        .upload(&[&tree], &remote)
-        .await
-        .during("upload")?;
+    upload(connection, &tree, &remote).await?;
     let back = TempDir::new().during("temporary directory")?;
     let path = format!("{remote}/tree");
     let fetched = connection.download(&[&path], back.path()).await;

@@ -5,26 +5,20 @@ use std::fs;
 use banquet_sdk::{Connection, Exec, Stream};
 use tempfile::TempDir;
 
-use crate::checks::{Checks, During, Outcome, expect, expect_eq};
+use crate::checks::{Checks, During, Outcome, expect, expect_eq, run_checks};
 use crate::command::{Lines, answer, code, first_line};
 use crate::files::noise;
 use crate::subject::unique;
 
 pub(super) async fn all(checks: &mut Checks<'_>, connection: &dyn Connection) {
-    checks.check("exit codes", exit_codes(connection)).await;
-    checks
-        .check("streams are apart and complete", streams(connection))
-        .await;
-    checks.check("stdin arrives", stdin(connection)).await;
-    checks
-        .check("environment arrives verbatim", environment(connection))
-        .await;
-    checks
-        .check("dropping exec ends the command", dropped(connection))
-        .await;
-    checks
-        .check("files come back as they were sent", files(connection))
-        .await;
+    run_checks! { checks,
+        "exit codes" => exit_codes(connection),
+        "streams are apart and complete" => streams(connection),
+        "stdin arrives" => stdin(connection),
+        "environment arrives verbatim" => environment(connection),
+        "dropping exec ends the command" => dropped(connection),
+        "files come back as they were sent" => files(connection),
+    }
 }
 
 async fn exit_codes(connection: &dyn Connection) -> Outcome {

@@ -4,7 +4,7 @@ use banquet_sdk::{Changes, Connection, Context, Error, ErrorKind, Identity, Prov
 use serde_json::Value;
 
 use super::checks::{
-    Checks, Exempt, Outcome, Printer, Report, expect, expect_eq, info_is_complete,
+    Checks, Exempt, Outcome, Printer, Report, expect, expect_eq, info_is_complete, run_checks,
 };
 use super::subject::{settings, unique};
 
@@ -36,14 +36,10 @@ pub async fn check_provisioner(subject: &ProvisionerSubject<'_>, report: Report<
     let info = subject.provisioner.info();
     let none = Exempt::new();
     let mut checks = Checks::new(&none, report);
-    checks
-        .check("info describes every key", async {
-            info_is_complete(&info)
-        })
-        .await;
-    checks
-        .check("a converge succeeds, and again", twice(subject))
-        .await;
+    run_checks! { checks,
+        "info describes every key" => async { info_is_complete(&info) },
+        "a converge succeeds, and again" => twice(subject),
+    }
     if !subject.failing.is_null() {
         checks
             .check("code that fails is the user's error", failing(subject))
@@ -96,24 +92,23 @@ async fn twice(subject: &ProvisionerSubject<'_>) -> Outcome {
     Ok(())
 }
 
-async fn failing(subject: &ProvisionerSubject<'_>) -> Outcome {
-    let cx = context(subject.root, &subject.failing);
-    let converged = subject
+async fn converge_error(subject: &ProvisionerSubject<'_>, values: &Value) -> Option<Error> {
+    let (cx, mut state) = (context(subject.root, values), State::in_memory());
+    let converging = subject
         .provisioner
-        .converge(&cx, subject.connection, &mut State::in_memory())
-        .await;
-    let kind = converged.err().map(|error| error.kind);
+        .converge(&cx, subject.connection, &mut state);
+    converging.await.err()
+}
+
+async fn failing(subject: &ProvisionerSubject<'_>) -> Outcome {
+    let error = converge_error(subject, &subject.failing).await;
+    let kind = error.map(|error| error.kind);
     expect_eq("the kind of error", kind, Some(ErrorKind::Action))
 }
 
 async fn wrong(subject: &ProvisionerSubject<'_>) -> Outcome {
     let (values, key) = &subject.wrong;
-    let cx = context(subject.root, values);
-    let converged = subject
-        .provisioner
-        .converge(&cx, subject.connection, &mut State::in_memory())
-        .await;
-    names_key(converged.err(), key)
+    names_key(converge_error(subject, values).await, key)
 }
 
 /// The error is one of the configuration and points to `key`.

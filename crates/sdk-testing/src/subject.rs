@@ -210,6 +210,18 @@ impl Machine<'_> {
         created.during("create")
     }
 
+    pub async fn gossip(&mut self, peers: &Peers) -> Outcome {
+        let driver = &self.subject.driver;
+        let reported = driver.gossip(&self.cx, peers, &mut self.state).await;
+        reported.during("gossip")
+    }
+
+    /// Destroys the machine and expects that nothing of it is left.
+    pub async fn destroy_completely(&mut self) -> Outcome {
+        self.destroy().await?;
+        self.expect_gone("after destroy").await
+    }
+
     pub async fn destroy(&mut self) -> Outcome {
         let gone = self.subject.driver.destroy(&self.cx, &mut self.state).await;
         gone.during("destroy")

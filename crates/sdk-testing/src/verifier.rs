@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::checks::{
     Checks, During, Exempt, Outcome, Printer, Report, expect, expect_eq, info_is_complete,
+    run_checks,
 };
 use super::provisioner::{context, names_key};
 
@@ -38,14 +39,10 @@ pub async fn check_verifier(subject: &VerifierSubject<'_>, report: Report<'_>) {
     let info = subject.verifier.info();
     let none = Exempt::new();
     let mut checks = Checks::new(&none, report);
-    checks
-        .check("info describes every key", async {
-            info_is_complete(&info)
-        })
-        .await;
-    checks
-        .check("tests that hold are cases", passing(subject))
-        .await;
+    run_checks! { checks,
+        "info describes every key" => async { info_is_complete(&info) },
+        "tests that hold are cases" => passing(subject),
+    }
     if !subject.failing.is_null() {
         checks
             .check("a test that fails is a case", failing(subject))
