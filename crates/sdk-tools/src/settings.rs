@@ -7,6 +7,36 @@ use banquet_sdk::{Context, Error, LocalPath, PathKind, PluginInfo, Result, Secti
 
 use crate::weaker::{escaped, values};
 
+/// Declares a struct and its [`Default`], so that each setting is written once. A field without
+/// `= value` gets the default of its type.
+#[macro_export]
+macro_rules! with_defaults {
+    (
+        $(#[$attribute:meta])*
+        $visibility:vis struct $name:ident {
+            $($(#[$meta:meta])* $access:vis $field:ident: $type:ty $(= $value:expr)?,)*
+        }
+    ) => {
+        $(#[$attribute])*
+        $visibility struct $name {
+            $($(#[$meta])* $access $field: $type,)*
+        }
+
+        impl Default for $name {
+            fn default() -> Self {
+                Self { $($field: $crate::with_defaults!(@value $($value)?),)* }
+            }
+        }
+    };
+    (@value) => { Default::default() };
+    (@value $value:expr) => { $value };
+}
+
+/// A duration in whole seconds, for the default of a setting.
+pub const fn seconds(count: u64) -> lenient::Seconds {
+    lenient::Seconds(std::time::Duration::from_secs(count))
+}
+
 /// The first thing that is wrong with the settings of `cx` by the plugin's types and its paths.
 pub fn check(info: &PluginInfo, cx: &Context) -> Result<()> {
     let wrong = info.type_errors(&cx.section).into_iter();

@@ -6,6 +6,8 @@ use std::time::Duration;
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::cloud::key::KeyType;
+use banquet_sdk_tools::settings::seconds;
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
@@ -15,134 +17,93 @@ use crate::values::{
     Tenancy,
 };
 
-/// Settings of the driver `ec2`.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct Settings {
-    /// Region; default: `AWS_REGION`, else what the profile says.
-    pub region: Option<String>,
-    /// Profile of `~/.aws/config` and `~/.aws/credentials`; default: `AWS_PROFILE`.
-    pub shared_credentials_profile: Option<String>,
-    /// Address of another service that speaks EC2's language. Not in kitchen-ec2.
-    pub endpoint_url: Option<String>,
-    /// HTTP proxy to the API; default: `HTTPS_PROXY` or `HTTP_PROXY`, without what `NO_PROXY` names.
-    pub http_proxy: Option<String>,
-    /// How often a request that was throttled, or met a fault of the service, is made again, each
-    /// time later.
-    pub retry_limit: u32,
-    /// How often a machine is looked at until it is what it should be.
-    pub retryable_tries: u32,
-    /// Seconds between two looks.
-    pub retryable_sleep: Seconds,
-    /// Seconds in which a machine may still come to light that was asked for by a command that then
-    /// was killed, or in which a started machine may still be reported as stopped. Not in kitchen-ec2.
-    pub consistency_wait: Seconds,
+with_defaults! {
+    /// Settings of the driver `ec2`.
+    #[derive(Clone, Debug, Deserialize, JsonSchema)]
+    #[serde(default)]
+    pub struct Settings {
+        /// Region; default: `AWS_REGION`, else what the profile says.
+        pub region: Option<String>,
+        /// Profile of `~/.aws/config` and `~/.aws/credentials`; default: `AWS_PROFILE`.
+        pub shared_credentials_profile: Option<String>,
+        /// Address of another service that speaks EC2's language. Not in kitchen-ec2.
+        pub endpoint_url: Option<String>,
+        /// HTTP proxy to the API; default: `HTTPS_PROXY` or `HTTP_PROXY`, without what `NO_PROXY` names.
+        pub http_proxy: Option<String>,
+        /// How often a request that was throttled, or met a fault of the service, is made again, each
+        /// time later.
+        pub retry_limit: u32 = 8,
+        /// How often a machine is looked at until it is what it should be.
+        pub retryable_tries: u32 = 60,
+        /// Seconds between two looks.
+        pub retryable_sleep: Seconds = seconds(5),
+        /// Seconds in which a machine may still come to light that was asked for by a command that then
+        /// was killed, or in which a started machine may still be reported as stopped. Not in kitchen-ec2.
+        pub consistency_wait: Seconds = seconds(15),
 
-    /// Image; default: found by `image_search`.
-    pub image_id: Option<String>,
-    /// Filters of EC2's list of images, the newest is taken; default: by the platform's name.
-    pub image_search: BTreeMap<String, List<Text>>,
-    /// Type; a list is tried in order where there is no capacity. Default: `t3.micro`, on ARM
-    /// `t4g.micro`, for old images `t2.micro`.
-    pub instance_type: List<String>,
-    /// Zone, whole or its letter.
-    pub availability_zone: Option<String>,
-    /// Whose hardware it runs on.
-    pub tenancy: Option<Tenancy>,
-    /// Where exactly it is put.
-    pub placement: Placement,
-    /// Licences that it uses.
-    pub licenses: List<License>,
-    /// Optimized for EBS.
-    pub ebs_optimized: Option<bool>,
-    /// Disks of the instance.
-    pub block_device_mappings: List<BlockDevice>,
-    /// Instance profile of IAM.
-    pub iam_profile_name: Option<String>,
-    /// What the machine runs at its first boot: a text, or a file of the project.
-    pub user_data: Option<String>,
-    /// The service from which a machine reads its own metadata.
-    pub metadata_options: Option<MetadataOptions>,
-    /// Further tags of machine and volumes.
-    pub tags: BTreeMap<String, Option<Text>>,
-    /// What happens when the machine switches itself off.
-    pub instance_initiated_shutdown_behavior: Option<Shutdown>,
+        /// Image; default: found by `image_search`.
+        pub image_id: Option<String>,
+        /// Filters of EC2's list of images, the newest is taken; default: by the platform's name.
+        pub image_search: BTreeMap<String, List<Text>>,
+        /// Type; a list is tried in order where there is no capacity. Default: `t3.micro`, on ARM
+        /// `t4g.micro`, for old images `t2.micro`.
+        pub instance_type: List<String>,
+        /// Zone, whole or its letter.
+        pub availability_zone: Option<String>,
+        /// Whose hardware it runs on.
+        pub tenancy: Option<Tenancy>,
+        /// Where exactly it is put.
+        pub placement: Placement,
+        /// Licences that it uses.
+        pub licenses: List<License>,
+        /// Optimized for EBS.
+        pub ebs_optimized: Option<bool>,
+        /// Disks of the instance.
+        pub block_device_mappings: List<BlockDevice>,
+        /// Instance profile of IAM.
+        pub iam_profile_name: Option<String>,
+        /// What the machine runs at its first boot: a text, or a file of the project.
+        pub user_data: Option<String>,
+        /// The service from which a machine reads its own metadata.
+        pub metadata_options: Option<MetadataOptions>,
+        /// Further tags of machine and volumes.
+        pub tags: BTreeMap<String, Option<Text>>,
+        /// What happens when the machine switches itself off.
+        pub instance_initiated_shutdown_behavior: Option<Shutdown>,
 
-    /// Subnet; a list is tried in order. Default: one of the default network.
-    pub subnet_id: List<String>,
-    /// Tags of the subnet, all of which it must have; the one with most free addresses is taken.
-    pub subnet_filter: List<TagFilter>,
-    /// Security groups; default: a temporary one for the cluster.
-    pub security_group_ids: List<String>,
-    /// Security groups by name or tag.
-    pub security_group_filter: List<GroupFilter>,
-    /// From where the temporary group lets SSH (on Windows also RDP and WinRM) in.
-    pub security_group_cidr_ip: List<String>,
-    /// Private address of the instance, in its subnet.
-    pub private_ip_address: Option<String>,
-    /// Whether it gets a public address; default: what the subnet says.
-    pub associate_public_ip: Option<bool>,
-    /// Whether it gets an IPv6 address.
-    pub associate_ipv6: bool,
-    /// Address that the kitchen connects to; default: the first of public name, public address,
-    /// private address.
-    pub interface: Option<Interface>,
+        /// Subnet; a list is tried in order. Default: one of the default network.
+        pub subnet_id: List<String>,
+        /// Tags of the subnet, all of which it must have; the one with most free addresses is taken.
+        pub subnet_filter: List<TagFilter>,
+        /// Security groups; default: a temporary one for the cluster.
+        pub security_group_ids: List<String>,
+        /// Security groups by name or tag.
+        pub security_group_filter: List<GroupFilter>,
+        /// From where the temporary group lets SSH (on Windows also RDP and WinRM) in.
+        pub security_group_cidr_ip: List<String> = List(vec!["0.0.0.0/0".into()]),
+        /// Private address of the instance, in its subnet.
+        pub private_ip_address: Option<String>,
+        /// Whether it gets a public address; default: what the subnet says.
+        pub associate_public_ip: Option<bool>,
+        /// Whether it gets an IPv6 address.
+        pub associate_ipv6: bool,
+        /// Address that the kitchen connects to; default: the first of public name, public address,
+        /// private address.
+        pub interface: Option<Interface>,
 
-    /// Key pair that the account has; default: a temporary one. `_disable`: none.
-    pub aws_ssh_key_id: Option<String>,
-    /// Kind of the temporary key pair.
-    pub aws_ssh_key_type: KeyType,
+        /// Key pair that the account has; default: a temporary one. `_disable`: none.
+        pub aws_ssh_key_id: Option<String>,
+        /// Kind of the temporary key pair.
+        pub aws_ssh_key_type: KeyType,
 
-    /// Asks for a spot machine at this price an hour at most, in dollars; `on-demand`: at most the
-    /// usual price.
-    pub spot_price: Option<Text>,
-    /// Seconds to go on asking for a spot machine.
-    pub spot_wait: Seconds,
-    /// Where there is no spot machine within `spot_wait`, take one at the usual price. Not in
-    /// kitchen-ec2.
-    pub spot_fallback: bool,
-}
-
-impl Default for Settings {
-    fn default() -> Self {
-        Self {
-            region: None,
-            shared_credentials_profile: None,
-            endpoint_url: None,
-            http_proxy: None,
-            retry_limit: 8,
-            retryable_tries: 60,
-            retryable_sleep: Seconds(Duration::from_secs(5)),
-            consistency_wait: Seconds(Duration::from_secs(15)),
-            image_id: None,
-            image_search: BTreeMap::new(),
-            instance_type: List::default(),
-            availability_zone: None,
-            tenancy: None,
-            placement: Placement::default(),
-            licenses: List::default(),
-            ebs_optimized: None,
-            block_device_mappings: List::default(),
-            iam_profile_name: None,
-            user_data: None,
-            metadata_options: None,
-            tags: BTreeMap::new(),
-            instance_initiated_shutdown_behavior: None,
-            subnet_id: List::default(),
-            subnet_filter: List::default(),
-            security_group_ids: List::default(),
-            security_group_filter: List::default(),
-            security_group_cidr_ip: List(vec!["0.0.0.0/0".into()]),
-            private_ip_address: None,
-            associate_public_ip: None,
-            associate_ipv6: false,
-            interface: None,
-            aws_ssh_key_id: None,
-            aws_ssh_key_type: KeyType::default(),
-            spot_price: None,
-            spot_wait: Seconds(Duration::from_secs(60)),
-            spot_fallback: true,
-        }
+        /// Asks for a spot machine at this price an hour at most, in dollars; `on-demand`: at most the
+        /// usual price.
+        pub spot_price: Option<Text>,
+        /// Seconds to go on asking for a spot machine.
+        pub spot_wait: Seconds = seconds(60),
+        /// Where there is no spot machine within `spot_wait`, take one at the usual price. Not in
+        /// kitchen-ec2.
+        pub spot_fallback: bool = true,
     }
 }
 

@@ -6,51 +6,37 @@ use std::path::Path;
 use banquet_sdk::lenient::{Seconds, Text};
 use banquet_sdk::{Error, Result};
 use banquet_sdk_tools::lookup::files_in;
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 pub(crate) const GOSS: &str = "goss";
 
-/// Settings of the verifier, those of kitchen-goss.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct Config {
-    /// Seconds before the tests.
-    pub sleep: Seconds,
-    /// Whether Goss runs as root even if `sudo` is false.
-    pub use_sudo: bool,
-    /// Variables of the tests.
-    pub env_vars: BTreeMap<String, Text>,
-    /// Version that is fetched.
-    pub goss_version: String,
-    /// Without effect: the report is read, and each case shown.
-    pub validate_output: String,
-    /// Command that installs Goss, instead of fetching it.
-    pub custom_install_command: Option<String>,
-    /// Address from which Goss is downloaded, with `VERSION`, `DISTRO` and `ARCH` as a shell writes
-    /// variables.
-    pub goss_link: String,
-    /// Where the program is put on the instance, with the same variables.
-    pub goss_download_path: String,
-    /// File of the suite's tests with variables for the other files.
-    pub goss_var_path: Option<String>,
-}
-
-impl Default for Config {
-    fn default() -> Self {
-        Self {
-            sleep: Seconds::default(),
-            use_sudo: false,
-            env_vars: BTreeMap::new(),
-            goss_version: "v0.3.6".into(),
-            validate_output: "documentation".into(),
-            custom_install_command: None,
-            goss_link:
-                "https://github.com/goss-org/goss/releases/download/$VERSION/goss-${DISTRO}-${ARCH}"
-                    .into(),
-            goss_download_path: "/tmp/goss-${VERSION}-${DISTRO}-${ARCH}".into(),
-            goss_var_path: None,
-        }
+with_defaults! {
+    /// Settings of the verifier, those of kitchen-goss.
+    #[derive(Debug, Deserialize, JsonSchema)]
+    #[serde(default)]
+    pub struct Config {
+        /// Seconds before the tests.
+        pub sleep: Seconds,
+        /// Whether Goss runs as root even if `sudo` is false.
+        pub use_sudo: bool,
+        /// Variables of the tests.
+        pub env_vars: BTreeMap<String, Text>,
+        /// Version that is fetched.
+        pub goss_version: String = "v0.3.6".into(),
+        /// Without effect: the report is read, and each case shown.
+        pub validate_output: String = "documentation".into(),
+        /// Command that installs Goss, instead of fetching it.
+        pub custom_install_command: Option<String>,
+        /// Address from which Goss is downloaded, with `VERSION`, `DISTRO` and `ARCH` as a shell writes
+        /// variables.
+        pub goss_link: String =
+            "https://github.com/goss-org/goss/releases/download/$VERSION/goss-${DISTRO}-${ARCH}".into(),
+        /// Where the program is put on the instance, with the same variables.
+        pub goss_download_path: String = "/tmp/goss-${VERSION}-${DISTRO}-${ARCH}".into(),
+        /// File of the suite's tests with variables for the other files.
+        pub goss_var_path: Option<String>,
     }
 }
 

@@ -1,35 +1,29 @@
 //! The transport: reaches pods through the API server.
 
 use std::process::Command;
-use std::time::Duration;
 
 use banquet_sdk::lenient::Seconds;
 use banquet_sdk::{
     Connection, Context, Error, LoginCommand, PluginInfo, Result, State, Transport, async_trait,
 };
 use banquet_sdk_tools::container::LOGIN;
+use banquet_sdk_tools::settings::seconds;
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::api::{Access, Servers};
 use crate::pod::{Pod, ToPod};
 
-/// Settings of the transport `kubernetes`.
-#[derive(Deserialize, JsonSchema)]
-#[serde(default)]
-struct Settings {
-    /// The program that `kitchen login` starts.
-    kubectl_command: String,
-    /// Longest wait for the API server to start a command, also while it is busy or restarts.
-    answer_timeout: Seconds,
-}
-
-impl Default for Settings {
-    fn default() -> Self {
-        Self {
-            kubectl_command: "kubectl".into(),
-            answer_timeout: Seconds(Duration::from_secs(60)),
-        }
+with_defaults! {
+    /// Settings of the transport `kubernetes`.
+    #[derive(Deserialize, JsonSchema)]
+    #[serde(default)]
+    struct Settings {
+        /// The program that `kitchen login` starts.
+        kubectl_command: String = "kubectl".into(),
+        /// Longest wait for the API server to start a command, also while it is busy or restarts.
+        answer_timeout: Seconds = seconds(60),
     }
 }
 

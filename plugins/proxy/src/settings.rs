@@ -3,58 +3,43 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Power, Result, State, lenient};
-use banquet_sdk_tools::files;
+use banquet_sdk_tools::{files, with_defaults};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Settings of the driver.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct Settings {
-    /// The host. Every instance uses it. If several run at once, use `hosts`.
-    pub host: Option<String>,
-    /// A pool: each instance gets a host that no other instance and no other job of this user has,
-    /// until it is destroyed.
-    pub hosts: Vec<Host>,
-    /// Port of every host that has none of its own. Without it, that of the transport counts.
-    #[serde(deserialize_with = "lenient::port")]
-    #[schemars(schema_with = "lenient::port_schema")]
-    pub port: Option<u16>,
-    /// User on every host that has none of its own. Without it, that of the transport counts.
-    pub username: Option<String>,
-    /// Password of that user.
-    pub password: Option<String>,
-    /// Command that brings the host back to its first state; run after create and on destroy.
-    pub reset_command: Option<String>,
-    /// Seconds to wait for a host of the pool to be given back; 0 does not wait.
-    #[serde(deserialize_with = "lenient::whole_seconds")]
-    #[schemars(with = "lenient::Seconds")]
-    pub lease_timeout: u64,
-    /// Directory with the leases, the same for all jobs that use the pool; default:
-    /// `$XDG_STATE_HOME/banquet/leases`, otherwise `~/.local/state/banquet/leases`.
-    pub lease_directory: Option<PathBuf>,
-    /// Commands of the workstation that switch a host, for steps such as `kill`.
-    pub power: Commands,
-    /// Seconds that a reboot over the transport may take.
-    #[serde(deserialize_with = "lenient::whole_seconds")]
-    #[schemars(with = "lenient::Seconds")]
-    pub reboot_timeout: u64,
-}
-
-impl Default for Settings {
-    fn default() -> Self {
-        Self {
-            host: None,
-            hosts: Vec::new(),
-            port: None,
-            username: None,
-            password: None,
-            reset_command: None,
-            lease_timeout: 0,
-            lease_directory: None,
-            power: Commands::default(),
-            reboot_timeout: 300,
-        }
+with_defaults! {
+    /// Settings of the driver.
+    #[derive(Clone, Debug, Deserialize, JsonSchema)]
+    #[serde(default)]
+    pub struct Settings {
+        /// The host. Every instance uses it. If several run at once, use `hosts`.
+        pub host: Option<String>,
+        /// A pool: each instance gets a host that no other instance and no other job of this user has,
+        /// until it is destroyed.
+        pub hosts: Vec<Host>,
+        /// Port of every host that has none of its own. Without it, that of the transport counts.
+        #[serde(deserialize_with = "lenient::port")]
+        #[schemars(schema_with = "lenient::port_schema")]
+        pub port: Option<u16>,
+        /// User on every host that has none of its own. Without it, that of the transport counts.
+        pub username: Option<String>,
+        /// Password of that user.
+        pub password: Option<String>,
+        /// Command that brings the host back to its first state; run after create and on destroy.
+        pub reset_command: Option<String>,
+        /// Seconds to wait for a host of the pool to be given back; 0 does not wait.
+        #[serde(deserialize_with = "lenient::whole_seconds")]
+        #[schemars(with = "lenient::Seconds")]
+        pub lease_timeout: u64,
+        /// Directory with the leases, the same for all jobs that use the pool; default:
+        /// `$XDG_STATE_HOME/banquet/leases`, otherwise `~/.local/state/banquet/leases`.
+        pub lease_directory: Option<PathBuf>,
+        /// Commands of the workstation that switch a host, for steps such as `kill`.
+        pub power: Commands,
+        /// Seconds that a reboot over the transport may take.
+        #[serde(deserialize_with = "lenient::whole_seconds")]
+        #[schemars(with = "lenient::Seconds")]
+        pub reboot_timeout: u64 = 300,
     }
 }
 

@@ -7,6 +7,7 @@ use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{Context, Error, Result, Tests};
 use banquet_sdk_tools::lookup::tests_in;
 use banquet_sdk_tools::tool::text_variables;
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use shell_words::quote;
@@ -15,90 +16,62 @@ pub(crate) const INSTALL: &str = "Install it in a converge (Debian, Ubuntu: the 
                        elsewhere: gem install serverspec), or name a command that does with \
                        `custom_install_command`.";
 
-/// Settings of the verifier.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct Config {
-    /// Whether RSpec runs on the instance. Otherwise it runs on the workstation, with the
-    /// instance's address in the environment.
-    pub remote_exec: bool,
-    /// Patterns of specification files: on the instance below `default_path`, where they must be
-    /// already; on the workstation below the configuration's directory. Default: those of the
-    /// suite's tests.
-    pub patterns: List<String>,
-    /// Whether the suite's own tests are sent and run, whatever `patterns` says.
-    pub default_pattern: bool,
-    /// Directory in which RSpec runs on the instance; on the workstation the one where it looks for
-    /// specification files and `spec_helper`.
-    pub default_path: String,
-    /// Whether `default_path` is removed after the tests.
-    pub remove_default_path: bool,
-    /// Seconds before the tests.
-    pub sleep: Seconds,
-    /// Output format of RSpec.
-    pub format: String,
-    /// Whether the output has colours.
-    pub color: bool,
-    /// Further arguments of `rspec`, for a shell.
-    pub extra_flags: Option<String>,
-    /// Variables of the tests.
-    pub env_vars: BTreeMap<String, Text>,
-    /// Directory with the program `rspec`; default: looked up on the PATH.
-    pub rspec_path: Option<String>,
-    /// Command that runs the tests instead of `rspec`. If it starts RSpec, the report has the
-    /// single tests, otherwise one.
-    pub custom_serverspec_command: Option<String>,
-    /// Another name of `custom_serverspec_command`, which wins.
-    pub serverspec_command: Option<String>,
-    /// Command that runs before the tests.
-    pub additional_serverspec_command: Option<String>,
-    /// Command that installs Serverspec, run before the first tests, on the instance as root.
-    pub custom_install_command: Option<String>,
-    /// Another command that runs after `custom_install_command`.
-    pub additional_install_command: Option<String>,
-    /// Gemfile of the workstation that Bundler installs before the first tests, on the instance.
-    pub gemfile: Option<String>,
-    /// Directory with the program `bundle`.
-    pub bundler_path: Option<String>,
-    /// Not supported: it would run a script of another repository instead of RSpec.
-    pub require_runner: bool,
-    /// Not supported, as `require_runner`.
-    pub runner_url: Option<String>,
-    /// Without effect: the kitchen installs only what you ask for.
-    pub test_serverspec_installed: bool,
-    /// Without effect: output is always shown as it comes.
-    pub live_stream: Option<serde_json::Value>,
-    /// Without effect.
-    pub shellout_opts: Option<serde_json::Value>,
-}
-
-impl Default for Config {
-    fn default() -> Self {
-        Self {
-            remote_exec: true,
-            patterns: List::default(),
-            default_pattern: false,
-            default_path: "/tmp/kitchen".into(),
-            remove_default_path: false,
-            sleep: Seconds::default(),
-            format: "documentation".into(),
-            color: true,
-            extra_flags: None,
-            env_vars: BTreeMap::new(),
-            rspec_path: None,
-            custom_serverspec_command: None,
-            serverspec_command: None,
-            additional_serverspec_command: None,
-            custom_install_command: None,
-            additional_install_command: None,
-            gemfile: None,
-            bundler_path: None,
-            require_runner: false,
-            runner_url: None,
-            test_serverspec_installed: true,
-            live_stream: None,
-            shellout_opts: None,
-        }
+with_defaults! {
+    /// Settings of the verifier.
+    #[derive(Debug, Deserialize, JsonSchema)]
+    #[serde(default)]
+    pub struct Config {
+        /// Whether RSpec runs on the instance. Otherwise it runs on the workstation, with the
+        /// instance's address in the environment.
+        pub remote_exec: bool = true,
+        /// Patterns of specification files: on the instance below `default_path`, where they must be
+        /// already; on the workstation below the configuration's directory. Default: those of the
+        /// suite's tests.
+        pub patterns: List<String>,
+        /// Whether the suite's own tests are sent and run, whatever `patterns` says.
+        pub default_pattern: bool,
+        /// Directory in which RSpec runs on the instance; on the workstation the one where it looks for
+        /// specification files and `spec_helper`.
+        pub default_path: String = "/tmp/kitchen".into(),
+        /// Whether `default_path` is removed after the tests.
+        pub remove_default_path: bool,
+        /// Seconds before the tests.
+        pub sleep: Seconds,
+        /// Output format of RSpec.
+        pub format: String = "documentation".into(),
+        /// Whether the output has colours.
+        pub color: bool = true,
+        /// Further arguments of `rspec`, for a shell.
+        pub extra_flags: Option<String>,
+        /// Variables of the tests.
+        pub env_vars: BTreeMap<String, Text>,
+        /// Directory with the program `rspec`; default: looked up on the PATH.
+        pub rspec_path: Option<String>,
+        /// Command that runs the tests instead of `rspec`. If it starts RSpec, the report has the
+        /// single tests, otherwise one.
+        pub custom_serverspec_command: Option<String>,
+        /// Another name of `custom_serverspec_command`, which wins.
+        pub serverspec_command: Option<String>,
+        /// Command that runs before the tests.
+        pub additional_serverspec_command: Option<String>,
+        /// Command that installs Serverspec, run before the first tests, on the instance as root.
+        pub custom_install_command: Option<String>,
+        /// Another command that runs after `custom_install_command`.
+        pub additional_install_command: Option<String>,
+        /// Gemfile of the workstation that Bundler installs before the first tests, on the instance.
+        pub gemfile: Option<String>,
+        /// Directory with the program `bundle`.
+        pub bundler_path: Option<String>,
+        /// Not supported: it would run a script of another repository instead of RSpec.
+        pub require_runner: bool,
+        /// Not supported, as `require_runner`.
+        pub runner_url: Option<String>,
+        /// Without effect: the kitchen installs only what you ask for.
+        pub test_serverspec_installed: bool = true,
+        /// Without effect: output is always shown as it comes.
+        pub live_stream: Option<serde_json::Value>,
+        /// Without effect.
+        pub shellout_opts: Option<serde_json::Value>,
     }
 }
 

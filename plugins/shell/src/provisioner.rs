@@ -8,10 +8,10 @@ use banquet_sdk::{
     Alternative, Changes, Connection, Context, Converged, Environment, Error, Exec, ExitStatus,
     PluginInfo, Provisioner, Result, State, async_trait,
 };
-use banquet_sdk_tools::first_line;
 use banquet_sdk_tools::script::{CleanFiles, Host};
 use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
 use banquet_sdk_tools::tool::{self, Base, Guest, Stage, Sudo, exit_error, file_name};
+use banquet_sdk_tools::{first_line, with_defaults};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -19,69 +19,49 @@ use crate::changes::Sieve;
 use crate::code::{Code, Work};
 use crate::paths;
 
-/// Settings of the provisioner, Test Kitchen's (provisioner/shell.rb, provisioner/base.rb) but for
-/// `environment` and `no_proxy`.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct Config {
-    /// Script to upload and run in `root_path`; default: `bootstrap.sh` of the suite's tests, of all tests or
-    /// beside the configuration. It need not be executable; its first line names the interpreter.
-    /// On Windows the default is `bootstrap.ps1`.
-    pub script: Option<String>,
-    /// Code to run on the instance instead of a script; it gets no sudo.
-    pub command: Option<String>,
-    /// Arguments of the script: a list of words, or a text that the instance's shell splits.
-    pub arguments: Arguments,
-    /// Directory whose content arrives as `data` below `root_path`, in place of what is there.
-    /// Names that begin with a dot stay on the workstation; default: `data` of the suite's tests,
-    /// of all tests or beside the configuration.
-    pub data_path: Option<String>,
-    /// Directory of the instance for the script and the data.
-    pub root_path: String,
-    /// Whether the script runs as root.
-    pub sudo: bool,
-    /// Command that runs the script as root; default: `sudo -E`, and nothing for a user who is
-    /// root.
-    pub sudo_command: Option<String>,
-    /// Words before every command line.
-    pub command_prefix: Option<String>,
-    /// Variables of the script.
-    pub environment: BTreeMap<String, Text>,
-    /// Proxy for HTTP; default: the workstation's; empty: none.
-    pub http_proxy: Option<String>,
-    /// Proxy for HTTPS; default: the workstation's; empty: none.
-    pub https_proxy: Option<String>,
-    /// Proxy for FTP; default: the workstation's; empty: none.
-    pub ftp_proxy: Option<String>,
-    /// Hosts without a proxy; default: the workstation's; empty: none.
-    pub no_proxy: Option<String>,
-    /// Files and directories of the instance to fetch afterwards, each with its path on the
-    /// workstation. If that is a directory or ends with `/`, they go into it.
-    pub downloads: BTreeMap<String, String>,
-    /// Files and directories of the workstation to copy to the instance beforehand, each with its
-    /// path on the instance. If that is a directory, they go into it.
-    pub uploads: BTreeMap<String, String>,
-}
-
-impl Default for Config {
-    fn default() -> Self {
-        Self {
-            script: None,
-            command: None,
-            arguments: Arguments::default(),
-            data_path: None,
-            root_path: "/tmp/kitchen".into(),
-            sudo: true,
-            sudo_command: None,
-            command_prefix: None,
-            environment: BTreeMap::new(),
-            http_proxy: None,
-            https_proxy: None,
-            ftp_proxy: None,
-            no_proxy: None,
-            downloads: BTreeMap::new(),
-            uploads: BTreeMap::new(),
-        }
+with_defaults! {
+    /// Settings of the provisioner, Test Kitchen's (provisioner/shell.rb, provisioner/base.rb) but for
+    /// `environment` and `no_proxy`.
+    #[derive(Debug, Deserialize, JsonSchema)]
+    #[serde(default)]
+    pub struct Config {
+        /// Script to upload and run in `root_path`; default: `bootstrap.sh` of the suite's tests, of all tests or
+        /// beside the configuration. It need not be executable; its first line names the interpreter.
+        /// On Windows the default is `bootstrap.ps1`.
+        pub script: Option<String>,
+        /// Code to run on the instance instead of a script; it gets no sudo.
+        pub command: Option<String>,
+        /// Arguments of the script: a list of words, or a text that the instance's shell splits.
+        pub arguments: Arguments,
+        /// Directory whose content arrives as `data` below `root_path`, in place of what is there.
+        /// Names that begin with a dot stay on the workstation; default: `data` of the suite's tests,
+        /// of all tests or beside the configuration.
+        pub data_path: Option<String>,
+        /// Directory of the instance for the script and the data.
+        pub root_path: String = "/tmp/kitchen".into(),
+        /// Whether the script runs as root.
+        pub sudo: bool = true,
+        /// Command that runs the script as root; default: `sudo -E`, and nothing for a user who is
+        /// root.
+        pub sudo_command: Option<String>,
+        /// Words before every command line.
+        pub command_prefix: Option<String>,
+        /// Variables of the script.
+        pub environment: BTreeMap<String, Text>,
+        /// Proxy for HTTP; default: the workstation's; empty: none.
+        pub http_proxy: Option<String>,
+        /// Proxy for HTTPS; default: the workstation's; empty: none.
+        pub https_proxy: Option<String>,
+        /// Proxy for FTP; default: the workstation's; empty: none.
+        pub ftp_proxy: Option<String>,
+        /// Hosts without a proxy; default: the workstation's; empty: none.
+        pub no_proxy: Option<String>,
+        /// Files and directories of the instance to fetch afterwards, each with its path on the
+        /// workstation. If that is a directory or ends with `/`, they go into it.
+        pub downloads: BTreeMap<String, String>,
+        /// Files and directories of the workstation to copy to the instance beforehand, each with its
+        /// path on the instance. If that is a directory, they go into it.
+        pub uploads: BTreeMap<String, String>,
     }
 }
 

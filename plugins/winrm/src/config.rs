@@ -6,63 +6,67 @@ use std::time::Duration;
 use banquet_sdk::lenient::{self, Seconds, Text};
 use banquet_sdk::values::parse_port;
 use banquet_sdk::{Context, Error, Result, State, WinrmTarget};
+use banquet_sdk_tools::settings::seconds;
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 /// What the driver notes under these keys wins over the settings.
 const OF_DRIVER: [&str; 5] = ["hostname", "port", "username", "password", "rdp_port"];
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct Config {
-    /// Name or address of the machine, if the driver knows none.
-    pub hostname: Option<String>,
-    /// Port of the service; default: 5985, with https 5986.
-    #[serde(deserialize_with = "lenient::port")]
-    #[schemars(schema_with = "lenient::port_schema")]
-    pub port: Option<Text>,
-    /// An administrator of the machine, as `NAME` or `DOMAIN\NAME`.
-    #[schemars(with = "Option<String>")]
-    pub username: String,
-    /// Password of that user, if the driver knows none.
-    pub password: Option<Text>,
-    /// `negotiate` (NTLM, encrypted), `ssl` (the same over https, or `client_cert`) or `plaintext`
-    /// (HTTP Basic). `kerberos` is refused.
-    pub winrm_transport: String,
-    /// Scheme of the service's URL; default: `https` with `ssl`, otherwise `http`.
-    pub scheme: Option<Scheme>,
-    /// Whether any certificate is accepted; default: yes, as in Test Kitchen, unless `ca_trust_path`
-    /// is set.
-    pub no_ssl_peer_verification: Option<bool>,
-    /// PEM file with the trusted authorities; default: those of the workstation.
-    pub ca_trust_path: Option<PathBuf>,
-    /// PEM file with a certificate that replaces user and password. It needs https, and a listener
-    /// with `clientcertnegotiation=enable`.
-    pub client_cert: Option<PathBuf>,
-    /// PEM file with the private key of `client_cert`.
-    pub client_key: Option<PathBuf>,
-    /// Private RSA key of your own key pair. Drivers of clouds decrypt the password with it.
-    pub ssh_key: Option<PathBuf>,
-    /// Whether commands run as a scheduled task, without the limits of a remote login.
-    pub elevated: bool,
-    /// User of that task, such as `System`; default: `username`.
-    pub elevated_username: Option<String>,
-    /// Password of that user; default: `password`. Leave the value empty for a service account.
-    pub elevated_password: Option<Text>,
-    /// Port of Remote Desktop, for `kitchen login`; default: 3389.
-    #[serde(deserialize_with = "lenient::port")]
-    #[schemars(schema_with = "lenient::port_schema")]
-    pub rdp_port: Option<Text>,
-    /// Attempts to reach a machine that has answered before.
-    pub connection_retries: u32,
-    /// Seconds between two attempts.
-    pub connection_retry_sleep: Seconds,
-    /// Seconds within which the service answers a request. It does not limit commands.
-    pub operation_timeout: Seconds,
-    /// Seconds to wait for an answer; at least `operation_timeout` plus 10.
-    pub receive_timeout: Seconds,
-    /// Seconds to wait for a machine that boots.
-    pub max_wait_until_ready: Seconds,
+with_defaults! {
+    #[derive(Deserialize, JsonSchema)]
+    #[serde(default)]
+    pub struct Config {
+        /// Name or address of the machine, if the driver knows none.
+        pub hostname: Option<String>,
+        /// Port of the service; default: 5985, with https 5986.
+        #[serde(deserialize_with = "lenient::port")]
+        #[schemars(schema_with = "lenient::port_schema")]
+        pub port: Option<Text>,
+        /// An administrator of the machine, as `NAME` or `DOMAIN\NAME`.
+        #[schemars(with = "Option<String>")]
+        pub username: String = "administrator".into(),
+        /// Password of that user, if the driver knows none.
+        pub password: Option<Text>,
+        /// `negotiate` (NTLM, encrypted), `ssl` (the same over https, or `client_cert`) or `plaintext`
+        /// (HTTP Basic). `kerberos` is refused.
+        pub winrm_transport: String = "negotiate".into(),
+        /// Scheme of the service's URL; default: `https` with `ssl`, otherwise `http`.
+        pub scheme: Option<Scheme>,
+        /// Whether any certificate is accepted; default: yes, as in Test Kitchen, unless `ca_trust_path`
+        /// is set.
+        pub no_ssl_peer_verification: Option<bool>,
+        /// PEM file with the trusted authorities; default: those of the workstation.
+        pub ca_trust_path: Option<PathBuf>,
+        /// PEM file with a certificate that replaces user and password. It needs https, and a listener
+        /// with `clientcertnegotiation=enable`.
+        pub client_cert: Option<PathBuf>,
+        /// PEM file with the private key of `client_cert`.
+        pub client_key: Option<PathBuf>,
+        /// Private RSA key of your own key pair. Drivers of clouds decrypt the password with it.
+        pub ssh_key: Option<PathBuf>,
+        /// Whether commands run as a scheduled task, without the limits of a remote login.
+        pub elevated: bool,
+        /// User of that task, such as `System`; default: `username`.
+        pub elevated_username: Option<String>,
+        /// Password of that user; default: `password`. Leave the value empty for a service account.
+        pub elevated_password: Option<Text>,
+        /// Port of Remote Desktop, for `kitchen login`; default: 3389.
+        #[serde(deserialize_with = "lenient::port")]
+        #[schemars(schema_with = "lenient::port_schema")]
+        pub rdp_port: Option<Text>,
+        /// Attempts to reach a machine that has answered before.
+        pub connection_retries: u32 = 5,
+        /// Seconds between two attempts.
+        pub connection_retry_sleep: Seconds = seconds(1),
+        /// Seconds within which the service answers a request. It does not limit commands.
+        pub operation_timeout: Seconds = seconds(60),
+        /// Seconds to wait for an answer; at least `operation_timeout` plus 10.
+        pub receive_timeout: Seconds = seconds(70),
+        /// Seconds to wait for a machine that boots.
+        pub max_wait_until_ready: Seconds = seconds(600),
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -70,34 +74,6 @@ pub struct Config {
 pub enum Scheme {
     Http,
     Https,
-}
-
-impl Default for Config {
-    fn default() -> Self {
-        let seconds = |count| Seconds(Duration::from_secs(count));
-        Self {
-            hostname: None,
-            port: None,
-            username: "administrator".into(),
-            password: None,
-            winrm_transport: "negotiate".into(),
-            scheme: None,
-            no_ssl_peer_verification: None,
-            ca_trust_path: None,
-            client_cert: None,
-            client_key: None,
-            ssh_key: None,
-            elevated: false,
-            elevated_username: None,
-            elevated_password: None,
-            rdp_port: None,
-            connection_retries: 5,
-            connection_retry_sleep: seconds(1),
-            operation_timeout: seconds(60),
-            receive_timeout: seconds(70),
-            max_wait_until_ready: seconds(600),
-        }
-    }
 }
 
 impl Config {

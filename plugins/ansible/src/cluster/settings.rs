@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::tool;
+use banquet_sdk_tools::{tool, with_defaults};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -68,18 +68,12 @@ pub struct Settings {
     pub ansible_playbook_bin: Option<String>,
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct ConvergeSettings {
-    /// Whether the converge fails if no play is for any member of the step.
-    pub require_plays: bool,
-}
-
-impl Default for ConvergeSettings {
-    fn default() -> Self {
-        Self {
-            require_plays: true,
-        }
+with_defaults! {
+    #[derive(Debug, Deserialize, JsonSchema)]
+    #[serde(default)]
+    pub struct ConvergeSettings {
+        /// Whether the converge fails if no play is for any member of the step.
+        pub require_plays: bool = true,
     }
 }
 

@@ -1,74 +1,77 @@
 //! The driver's section.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use banquet_sdk::lenient::{List, Seconds, Text, Texts};
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::files::locate;
+use banquet_sdk_tools::settings::seconds;
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::api::{Access, is_name};
 
-/// Settings of the driver `kubernetes`.
-#[derive(Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct Settings {
-    /// The kubeconfig file; default: KUBECONFIG, ~/.kube/config, or the service account of the kitchen's pod.
-    kubeconfig: Option<String>,
-    /// The context in the kubeconfig; default: the current one.
-    context: Option<Text>,
-    /// An existing namespace for the pods; default: that of the context.
-    pub namespace: Option<Text>,
-    /// Whether each cluster gets a namespace of its own, which `destroy` deletes.
-    pub create_namespace: bool,
-    /// The image; default: from the platform's name (`ubuntu-22.04` is `ubuntu:22.04`).
-    pub image: Option<String>,
-    /// `Always`, `IfNotPresent` or `Never`; default: Kubernetes decides.
-    pub image_pull_policy: Option<PullPolicy>,
-    /// Names of Secrets with passwords of registries.
-    pub image_pull_secrets: Texts,
-    /// A command that starts with the pod and after each `start`. `/sbin/init` boots systemd.
-    pub run_command: Option<String>,
-    /// Capabilities of the container. Network faults need `NET_ADMIN`, and systemd needs `SYS_ADMIN`.
-    pub cap_add: Texts,
-    /// Whether the container has all rights on its node.
-    pub privileged: bool,
-    /// Variables of the container. Everybody who can read pods sees them.
-    pub env: BTreeMap<String, Text>,
-    /// More labels of the pod.
-    pub labels: BTreeMap<String, Text>,
-    /// More annotations of the pod.
-    pub annotations: BTreeMap<String, Text>,
-    /// Labels that the node must have.
-    pub node_selector: BTreeMap<String, Text>,
-    /// Tolerations, as Kubernetes writes them.
-    pub tolerations: List<Map<String, Value>>,
-    /// The service account of the pod. Its token is mounted only if you name one.
-    pub service_account: Option<Text>,
-    /// `requests` and `limits`, as Kubernetes writes them.
-    #[schemars(extend("x-quantity" = "number"))]
-    pub resources: Map<String, Value>,
-    /// Volumes, each with its `path` and a source of Kubernetes: `{path: /etc/app, configMap: {name: app}}`.
-    pub volumes: List<Volume>,
-    /// Directories that are volumes of their own: on the `claim`, or else on the disk of the node.
-    pub keep: Texts,
-    /// A PersistentVolumeClaim for `keep`, one for each member: `{size: 1Gi, storage_class: fast}`.
-    pub claim: Option<Claim>,
-    /// A part of a pod's manifest, or a file with one. It is merged last.
-    pub pod_template: Option<Template>,
-    /// Name of the container in which commands run.
-    pub container: String,
-    /// Longest wait for a pod to start or to vanish.
-    pub timeout: Seconds,
-    /// Longest wait for a pod that has a problem which can pass, such as no free node or a silent one.
-    pub pending_timeout: Seconds,
-    /// Longest wait for an answer of the API server, also while it is busy or restarts.
-    pub answer_timeout: Seconds,
-    /// How long `destroy` waits for a pod that a killed run has requested.
-    pub consistency_wait: Seconds,
+with_defaults! {
+    /// Settings of the driver `kubernetes`.
+    #[derive(Deserialize, JsonSchema)]
+    #[serde(default)]
+    pub struct Settings {
+        /// The kubeconfig file; default: KUBECONFIG, ~/.kube/config, or the service account of the kitchen's pod.
+        kubeconfig: Option<String>,
+        /// The context in the kubeconfig; default: the current one.
+        context: Option<Text>,
+        /// An existing namespace for the pods; default: that of the context.
+        pub namespace: Option<Text>,
+        /// Whether each cluster gets a namespace of its own, which `destroy` deletes.
+        pub create_namespace: bool,
+        /// The image; default: from the platform's name (`ubuntu-22.04` is `ubuntu:22.04`).
+        pub image: Option<String>,
+        /// `Always`, `IfNotPresent` or `Never`; default: Kubernetes decides.
+        pub image_pull_policy: Option<PullPolicy>,
+        /// Names of Secrets with passwords of registries.
+        pub image_pull_secrets: Texts,
+        /// A command that starts with the pod and after each `start`. `/sbin/init` boots systemd.
+        pub run_command: Option<String>,
+        /// Capabilities of the container. Network faults need `NET_ADMIN`, and systemd needs `SYS_ADMIN`.
+        pub cap_add: Texts,
+        /// Whether the container has all rights on its node.
+        pub privileged: bool,
+        /// Variables of the container. Everybody who can read pods sees them.
+        pub env: BTreeMap<String, Text>,
+        /// More labels of the pod.
+        pub labels: BTreeMap<String, Text>,
+        /// More annotations of the pod.
+        pub annotations: BTreeMap<String, Text>,
+        /// Labels that the node must have.
+        pub node_selector: BTreeMap<String, Text>,
+        /// Tolerations, as Kubernetes writes them.
+        pub tolerations: List<Map<String, Value>>,
+        /// The service account of the pod. Its token is mounted only if you name one.
+        pub service_account: Option<Text>,
+        /// `requests` and `limits`, as Kubernetes writes them.
+        #[schemars(extend("x-quantity" = "number"))]
+        pub resources: Map<String, Value>,
+        /// Volumes, each with its `path` and a source of Kubernetes: `{path: /etc/app, configMap: {name: app}}`.
+        pub volumes: List<Volume>,
+        /// Directories that are volumes of their own: on the `claim`, or else on the disk of the node.
+        pub keep: Texts,
+        /// A PersistentVolumeClaim for `keep`, one for each member: `{size: 1Gi, storage_class: fast}`.
+        pub claim: Option<Claim>,
+        /// A part of a pod's manifest, or a file with one. It is merged last.
+        pub pod_template: Option<Template>,
+        /// Name of the container in which commands run.
+        pub container: String = "default".into(),
+        /// Longest wait for a pod to start or to vanish.
+        pub timeout: Seconds = seconds(300),
+        /// Longest wait for a pod that has a problem which can pass, such as no free node or a silent one.
+        pub pending_timeout: Seconds = seconds(60),
+        /// Longest wait for an answer of the API server, also while it is busy or restarts.
+        pub answer_timeout: Seconds = seconds(60),
+        /// How long `destroy` waits for a pod that a killed run has requested.
+        pub consistency_wait: Seconds = seconds(2),
+    }
 }
 
 #[derive(Clone, Copy, Deserialize, serde::Serialize, JsonSchema)]
@@ -104,40 +107,6 @@ pub struct Claim {
 pub enum Template {
     File(String),
     Manifest(Map<String, Value>),
-}
-
-impl Default for Settings {
-    fn default() -> Self {
-        let seconds = |count| Seconds(Duration::from_secs(count));
-        Self {
-            kubeconfig: None,
-            context: None,
-            namespace: None,
-            create_namespace: false,
-            image: None,
-            image_pull_policy: None,
-            image_pull_secrets: Texts::default(),
-            run_command: None,
-            cap_add: Texts::default(),
-            privileged: false,
-            env: BTreeMap::new(),
-            labels: BTreeMap::new(),
-            annotations: BTreeMap::new(),
-            node_selector: BTreeMap::new(),
-            tolerations: List(Vec::new()),
-            service_account: None,
-            resources: Map::new(),
-            volumes: List(Vec::new()),
-            keep: Texts::default(),
-            claim: None,
-            pod_template: None,
-            container: "default".into(),
-            timeout: seconds(300),
-            pending_timeout: seconds(60),
-            answer_timeout: seconds(60),
-            consistency_wait: seconds(2),
-        }
-    }
 }
 
 impl Settings {
