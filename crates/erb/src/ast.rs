@@ -10,6 +10,12 @@ pub struct Node {
     pub at: usize,
 }
 
+impl Node {
+    pub fn new(kind: Kind, at: usize) -> Self {
+        Self { kind, at }
+    }
+}
+
 /// Part of a text with insertions.
 #[derive(Debug)]
 pub enum Piece {
@@ -77,6 +83,21 @@ pub struct Call {
     pub safe: bool,
     /// Neither arguments nor parentheses: could have been a variable.
     pub bare: bool,
+}
+
+impl Call {
+    /// A call with parentheses, and without arguments or a block.
+    pub fn new(receiver: Option<Node>, name: Rc<str>) -> Self {
+        Self {
+            receiver,
+            name,
+            args: Vec::new(),
+            block_arg: None,
+            block: None,
+            safe: false,
+            bare: false,
+        }
+    }
 }
 
 /// What a node is.

@@ -73,15 +73,8 @@ pub fn to_proc(machine: &mut Machine, value: &Value) -> Eval<Option<Rc<Proc>>> {
             let at = machine.at;
             let it: Rc<str> = "it".into();
             let node = |kind| Node { kind, at };
-            let call = Call {
-                receiver: Some(node(Kind::Local(it.clone()))),
-                name: name.clone(),
-                args: Vec::new(),
-                block_arg: None,
-                block: None,
-                safe: false,
-                bare: true,
-            };
+            let mut call = Call::new(Some(node(Kind::Local(it.clone()))), name.clone());
+            call.bare = true;
             let block = Block {
                 params: vec![Param::Name(it, None)],
                 first_only: false,

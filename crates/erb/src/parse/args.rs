@@ -44,14 +44,8 @@ impl Parser<'_> {
             }
             self.arg(&mut args, block_arg)?;
             self.skip_lines();
-            if !self.eat(",") && !self.rest().starts_with(close) {
-                return Err(match self.peek() {
-                    None => self.wrong(
-                        start,
-                        format!("`{}` without `{close}`", &self.source[start..=start]),
-                    ),
-                    Some(_) => self.unexpected(),
-                });
+            if !self.eat(",") && !self.rest().starts_with(close) && self.peek().is_some() {
+                return Err(self.unexpected());
             }
         }
         self.links = longest;
@@ -79,10 +73,7 @@ impl Parser<'_> {
     fn arg(&mut self, args: &mut Args, block_arg: &mut Option<Node>) -> Parse<()> {
         let at = self.pos;
         if let Some(label) = self.label() {
-            let key = Node {
-                kind: Kind::Symbol(vec![Piece::Text(label.into())]),
-                at,
-            };
+            let key = Node::new(Kind::Symbol(vec![Piece::Text(label.into())]), at);
             let value = self.pair_value()?;
             args.pairs.push((key, value));
             return Ok(());
@@ -102,10 +93,7 @@ impl Parser<'_> {
             if block {
                 *block_arg = Some(value);
             } else {
-                args.list.push(Node {
-                    kind: Kind::Splat(Box::new(value)),
-                    at,
-                });
+                args.list.push(Node::new(Kind::Splat(Box::new(value)), at));
             }
             return Ok(());
         }
@@ -122,13 +110,8 @@ impl Parser<'_> {
                 return Err(self.unexpected());
             };
             let second = self.pair_value()?;
-            args.pairs.push((
-                Node {
-                    kind: Kind::Symbol(pieces),
-                    at,
-                },
-                second,
-            ));
+            args.pairs
+                .push((Node::new(Kind::Symbol(pieces), at), second));
         } else {
             args.list.push(value);
         }
@@ -204,10 +187,7 @@ impl Args {
     fn finish(mut self) -> Vec<Node> {
         if let Some((first, _)) = self.pairs.first() {
             let at = first.at;
-            self.list.push(Node {
-                kind: Kind::Hash(self.pairs),
-                at,
-            });
+            self.list.push(Node::new(Kind::Hash(self.pairs), at));
         }
         self.list
     }

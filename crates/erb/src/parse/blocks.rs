@@ -139,10 +139,7 @@ impl Parser<'_> {
             lambda: true,
             ..block
         };
-        Ok(Node {
-            kind: Kind::Lambda(Rc::new(block)),
-            at,
-        })
+        Ok(Node::new(Kind::Lambda(Rc::new(block)), at))
     }
 
     /// `lambda { … }` and `proc { … }`, whose word is read.
@@ -155,9 +152,6 @@ impl Parser<'_> {
             Ok(block) => Rc::new(Block { lambda, ..block }),
             Err(block) => block,
         };
-        Ok(Node {
-            kind: Kind::Lambda(block),
-            at,
-        })
+        Ok(Node::new(Kind::Lambda(block), at))
     }
 }

@@ -72,17 +72,8 @@ impl Parser<'_> {
             loop {
                 self.skip_lines();
                 let in_list = std::mem::replace(&mut self.in_list, true);
-                let at = self.pos;
-                let value = if self.eat("*") {
-                    Node {
-                        kind: Kind::Splat(Box::new(self.expression()?)),
-                        at,
-                    }
-                } else {
-                    self.expression()?
-                };
+                values.push(self.expression_or_splat()?);
                 self.in_list = in_list;
-                values.push(value);
                 self.skip_space();
                 if !self.eat(",") {
                     break;
@@ -101,10 +92,7 @@ impl Parser<'_> {
         let otherwise = if self.eat_word("else") {
             self.body(&["end"])?
         } else {
-            Node {
-                kind: Kind::Nil,
-                at: self.pos,
-            }
+            Node::new(Kind::Nil, self.pos)
         };
         self.expect_end(start, "case")?;
         Ok(Kind::Case(subject, arms, Box::new(otherwise)))
@@ -130,9 +118,7 @@ impl Parser<'_> {
         let mut names = Vec::new();
         loop {
             self.skip_space();
-            let Some(name) = self.name() else {
-                return Err(self.unexpected());
-            };
+            let name = self.expect_name()?;
             self.declare(name);
             names.push(Rc::from(name));
             self.skip_space();
@@ -210,9 +196,7 @@ impl Parser<'_> {
         let mut name = None;
         if self.eat("=>") {
             self.skip_space();
-            let Some(found) = self.name() else {
-                return Err(self.unexpected());
-            };
+            let found = self.expect_name()?;
             self.declare(found);
             name = Some(Rc::from(found));
         }

@@ -90,10 +90,7 @@ impl Parser<'_> {
         self.links = longest;
         Ok(match list.len() {
             1 => list.remove(0),
-            _ => Node {
-                kind: Kind::Sequence(list),
-                at,
-            },
+            _ => Node::new(Kind::Sequence(list), at),
         })
     }
 

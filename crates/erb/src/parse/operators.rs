@@ -109,10 +109,7 @@ impl Parser<'_> {
         if self.eat_word("not") {
             self.skip_space();
             let node = self.deeper(Self::not_expression)?;
-            return Ok(Node {
-                kind: Kind::Not(Box::new(node)),
-                at,
-            });
+            return Ok(Node::new(Kind::Not(Box::new(node)), at));
         }
         if self.peek() == Some(b'*') {
             let first = self.one_of_targets()?;
@@ -142,10 +139,7 @@ impl Parser<'_> {
         }
         self.pos += 1;
         let value = self.assigned_values()?;
-        Ok(Node {
-            kind: Kind::MultiAssign(targets, Box::new(value)),
-            at,
-        })
+        Ok(Node::new(Kind::MultiAssign(targets, Box::new(value)), at))
     }
 
     fn further_targets(&mut self, targets: &mut Vec<Target>) -> Parse<()> {
@@ -195,10 +189,10 @@ impl Parser<'_> {
         self.expect(":")?;
         self.skip_lines();
         let no = self.expression()?;
-        Ok(Node {
-            kind: Kind::If(Box::new(condition), Box::new(yes), Box::new(no)),
+        Ok(Node::new(
+            Kind::If(Box::new(condition), Box::new(yes), Box::new(no)),
             at,
-        })
+        ))
     }
 
     fn range(&mut self) -> Parse<Node> {
@@ -222,10 +216,7 @@ impl Parser<'_> {
         } else {
             Some(Box::new(self.binary(0)?))
         };
-        Ok(Node {
-            kind: Kind::Range(left, right, excluded),
-            at,
-        })
+        Ok(Node::new(Kind::Range(left, right, excluded), at))
     }
 
     /// A value in a place where `|` ends it.
@@ -253,10 +244,7 @@ impl Parser<'_> {
                 at
             };
             self.link()?;
-            left = Node {
-                kind: operation(operator, left, right, at),
-                at: place,
-            };
+            left = Node::new(operation(operator, left, right, at), place);
         }
     }
 
@@ -289,10 +277,7 @@ impl Parser<'_> {
                 self.pos += 1;
                 self.skip_space();
                 let node = self.deeper(Self::unary)?;
-                return Ok(Node {
-                    kind: Kind::Not(Box::new(node)),
-                    at,
-                });
+                return Ok(Node::new(Kind::Not(Box::new(node)), at));
             }
             Some(b'-') if self.peek_at(1) != Some(b'>') => {
                 if self.peek_at(1).is_some_and(|byte| byte.is_ascii_digit()) {
@@ -317,10 +302,7 @@ impl Parser<'_> {
             self.pos += "defined?".len();
             self.skip_space();
             let node = self.deeper(Self::unary)?;
-            return Ok(Node {
-                kind: Kind::Defined(Box::new(node)),
-                at,
-            });
+            return Ok(Node::new(Kind::Defined(Box::new(node)), at));
         }
         self.power()
     }
@@ -338,10 +320,7 @@ impl Parser<'_> {
         // The sign comes last: -2 ** 2 is -4.
         Ok(match base.kind {
             Kind::Int(number) if number < 0 => {
-                let base = Node {
-                    kind: Kind::Int(-number),
-                    at,
-                };
+                let base = Node::new(Kind::Int(-number), at);
                 call(call(base, "**", vec![exponent], at), "-@", Vec::new(), at)
             }
             _ => call(base, "**", vec![exponent], at),
@@ -359,10 +338,10 @@ impl Parser<'_> {
             let target = self.target(node)?;
             self.pos += 1;
             let value = self.assigned_values()?;
-            return Ok(Node {
-                kind: Kind::Assign(Box::new(target), Box::new(value)),
+            return Ok(Node::new(
+                Kind::Assign(Box::new(target), Box::new(value)),
                 at,
-            });
+            ));
         }
         let assigning = ASSIGNING.iter().find(|op| {
             rest.strip_prefix(**op)
@@ -372,10 +351,10 @@ impl Parser<'_> {
             let target = self.target(node)?;
             self.pos += operator.len() + 1;
             let value = self.assigned_values()?;
-            return Ok(Node {
-                kind: Kind::OpAssign(Box::new(target), Rc::from(*operator), Box::new(value)),
+            return Ok(Node::new(
+                Kind::OpAssign(Box::new(target), Rc::from(*operator), Box::new(value)),
                 at,
-            });
+            ));
         }
         self.pos = end;
         Ok(node)
@@ -406,11 +385,7 @@ impl Parser<'_> {
         self.skip_lines();
         let at = self.pos;
         let splat = self.peek() == Some(b'*');
-        let first = if splat {
-            self.splat()?
-        } else {
-            self.expression()?
-        };
+        let first = self.expression_or_splat()?;
         self.skip_space();
         if !splat && (self.peek() != Some(b',') || self.in_list) {
             if !self.in_list && self.at_word("rescue") {
@@ -423,25 +398,18 @@ impl Parser<'_> {
         let mut values = vec![first];
         while self.eat(",") {
             self.skip_lines();
-            values.push(match self.peek() {
-                Some(b'*') => self.splat()?,
-                _ => self.expression()?,
-            });
+            values.push(self.expression_or_splat()?);
             self.skip_space();
         }
-        Ok(Node {
-            kind: Kind::Array(values),
-            at,
-        })
+        Ok(Node::new(Kind::Array(values), at))
     }
 
-    fn splat(&mut self) -> Parse<Node> {
+    pub(super) fn expression_or_splat(&mut self) -> Parse<Node> {
         let at = self.pos;
-        self.pos += 1;
-        Ok(Node {
-            kind: Kind::Splat(Box::new(self.expression()?)),
-            at,
-        })
+        if !self.eat("*") {
+            return self.expression();
+        }
+        Ok(Node::new(Kind::Splat(Box::new(self.expression()?)), at))
     }
 }
 
@@ -457,17 +425,7 @@ fn operation(operator: &str, left: Node, right: Node, at: usize) -> Kind {
 
 /// A call of an operator.
 pub(super) fn call(receiver: Node, name: &str, args: Vec<Node>, at: usize) -> Node {
-    let call = Call {
-        receiver: Some(receiver),
-        name: name.into(),
-        args,
-        block_arg: None,
-        block: None,
-        safe: false,
-        bare: false,
-    };
-    Node {
-        kind: Kind::Call(Box::new(call)),
-        at,
-    }
+    let mut call = Call::new(Some(receiver), name.into());
+    call.args = args;
+    Node::new(Kind::Call(Box::new(call)), at)
 }

@@ -66,23 +66,21 @@ impl Parser<'_> {
         let at = self.pos;
         let name = match self.peek() {
             Some(b'(') => "call",
-            _ => self.name().ok_or_else(|| self.unexpected())?,
+            _ => self.expect_name()?,
         };
         self.finish_call(Some(receiver), name.into(), at, safe)
     }
 
     fn scoped(&mut self, node: Node) -> Parse<Node> {
         let at = self.pos;
-        let Some(name) = self.name() else {
-            return Err(self.unexpected());
-        };
+        let name = self.expect_name()?;
         let constant =
             name.starts_with(|c: char| c.is_ascii_uppercase()) && self.peek() != Some(b'(');
         if constant {
-            Ok(Node {
-                kind: Kind::Const(Some(Box::new(node)), name.into()),
+            Ok(Node::new(
+                Kind::Const(Some(Box::new(node)), name.into()),
                 at,
-            })
+            ))
         } else {
             self.finish_call(Some(node), name.into(), at, false)
         }
@@ -96,15 +94,8 @@ impl Parser<'_> {
         at: usize,
         safe: bool,
     ) -> Parse<Node> {
-        let mut call = Call {
-            receiver,
-            name,
-            args: Vec::new(),
-            block_arg: None,
-            block: None,
-            safe,
-            bare: false,
-        };
+        let mut call = Call::new(receiver, name);
+        call.safe = safe;
         if self.peek() == Some(b'(') {
             self.pos += 1;
             call.args = self.call_list(")", &mut call.block_arg)?;
@@ -116,10 +107,7 @@ impl Parser<'_> {
         }
         call.block = self.block()?;
         call.bare &= call.block.is_none();
-        Ok(Node {
-            kind: Kind::Call(Box::new(call)),
-            at,
-        })
+        Ok(Node::new(Kind::Call(Box::new(call)), at))
     }
 
     fn primary(&mut self) -> Parse<Node> {
@@ -212,9 +200,7 @@ impl Parser<'_> {
     /// A keyword, variable, constant or call.
     fn word(&mut self) -> Parse<Node> {
         let at = self.pos;
-        let Some(name) = self.name() else {
-            return Err(self.unexpected());
-        };
+        let name = self.expect_name()?;
         if is_keyword(name) || name == "defined?" {
             self.pos = at;
             return self.keyword(name);
@@ -265,10 +251,7 @@ impl Parser<'_> {
                 self.skip_space();
                 Kind::Not(Box::new(self.expression()?))
             }
-            "defined?" => Kind::Defined(Box::new(Node {
-                kind: self.parentheses()?,
-                at,
-            })),
+            "defined?" => Kind::Defined(Box::new(Node::new(self.parentheses()?, at))),
             "break" => Kind::Break(self.jump_value()?),
             "next" => Kind::Next(self.jump_value()?),
             _ => {

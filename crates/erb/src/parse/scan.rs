@@ -68,6 +68,10 @@ impl<'a> Parser<'a> {
         !label && !longer
     }
 
+    pub(super) fn expect_name(&mut self) -> Parse<&'a str> {
+        self.name().ok_or_else(|| self.unexpected())
+    }
+
     pub(super) fn eat_word(&mut self, word: &str) -> bool {
         let found = self.at_word(word);
         if found {
