@@ -131,7 +131,7 @@ impl Machine<'_> {
     }
 
     /// Parameters are the block's own, whatever the scopes around it hold.
-    fn bind_name(&mut self, name: &Rc<str>, value: Value) {
+    pub(super) fn bind_name(&mut self, name: &Rc<str>, value: Value) {
         self.scope
             .variables
             .borrow_mut()

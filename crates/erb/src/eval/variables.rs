@@ -12,13 +12,8 @@ impl Machine<'_> {
     pub(super) fn local(&self, name: &str) -> Value {
         let mut scope = Some(&self.scope);
         while let Some(current) = scope {
-            if let Some((_, value)) = current
-                .variables
-                .borrow()
-                .iter()
-                .find(|(n, _)| &**n == name)
-            {
-                return value.clone();
+            if let Some(value) = find(&current.variables.borrow(), name) {
+                return value;
             }
             scope = current.outer.as_ref();
         }
@@ -36,18 +31,15 @@ impl Machine<'_> {
             drop(variables);
             scope = current.outer.as_ref();
         }
-        self.scope
-            .variables
-            .borrow_mut()
-            .push((name.clone(), value));
+        self.bind_name(name, value);
     }
 
     pub(super) fn global(&mut self, name: &str) -> Eval {
         if name == "__FILE__" {
             return Ok(Value::str(self.file.clone()));
         }
-        if let Some((_, value)) = self.globals.iter().find(|(n, _)| &**n == name) {
-            return Ok(value.clone());
+        if let Some(value) = find(&self.globals, name) {
+            return Ok(value);
         }
         match name {
             "~" => Ok(self.found.clone()),
@@ -70,10 +62,7 @@ impl Machine<'_> {
 
     pub(super) fn constant(&mut self, outer: Option<&Node>, name: &Rc<str>) -> Eval {
         let Some(outer) = outer else {
-            if let Some((_, value)) = self.constants.iter().find(|(n, _)| n == name) {
-                return Ok(value.clone());
-            }
-            return methods::constant(name);
+            return find(&self.constants, name).map_or_else(|| methods::constant(name), Ok);
         };
         let outer = match &outer.kind {
             Kind::Const(None, module) if methods::is_namespace(module) => module.to_string(),
@@ -155,8 +144,12 @@ impl Machine<'_> {
 
 /// The value of a name, or nil.
 pub(super) fn lookup(list: &[(Rc<str>, Value)], name: &str) -> Value {
+    find(list, name).unwrap_or(Value::Nil)
+}
+
+fn find(list: &[(Rc<str>, Value)], name: &str) -> Option<Value> {
     let found = list.iter().find(|(known, _)| &**known == name);
-    found.map_or(Value::Nil, |(_, value)| value.clone())
+    found.map(|(_, value)| value.clone())
 }
 
 fn store(list: &mut Vec<(Rc<str>, Value)>, name: &Rc<str>, value: Value) {

@@ -1,6 +1,7 @@
 //! Random numbers and orders.
 
 use rand::RngExt as _;
+use rand::seq::SliceRandom;
 
 use super::super::machine::Machine;
 use super::super::stop::{Eval, beyond};
@@ -37,8 +38,6 @@ pub fn shuffled(machine: &mut Machine, list: &[Value], name: &str) -> Eval {
         });
     }
     let mut list = list.to_vec();
-    for last in (1..list.len()).rev() {
-        list.swap(last, random.random_range(0..=last));
-    }
+    list.shuffle(&mut random);
     Ok(machine.array(list))
 }

@@ -54,13 +54,7 @@ pub fn of_file(machine: &mut Machine, name: &str, args: &[Value]) -> Eval<Option
 /// Calls a method of `File` that only works on names.
 fn of_path(machine: &mut Machine, name: &str, args: &[Value]) -> Eval<Option<Value>> {
     Ok(Some(match name {
-        "join" => {
-            let mut flat = Vec::new();
-            for arg in args {
-                flat.extend(super::lists::spread(arg));
-            }
-            Value::str(join(&texts(&flat)?))
-        }
+        "join" => Value::str(join(&flat_texts(args)?)),
         "expand_path" | "absolute_path" => {
             arity(args, 1, 2)?;
             let home = name == "expand_path";
@@ -122,12 +116,8 @@ pub fn of_dir(
             Value::str(found.unwrap_or("."))
         }
         "glob" | "[]" => {
-            let mut patterns = Vec::new();
-            for arg in args {
-                patterns.extend(super::lists::spread(arg));
-            }
             let mut found = Vec::new();
-            for pattern in texts(&patterns)? {
+            for pattern in flat_texts(args)? {
                 found.extend(glob::glob(machine, &pattern)?.into_iter().map(Value::str));
             }
             listed(machine, found, block)?
@@ -150,6 +140,11 @@ pub fn of_dir(
         }
         _ => return Ok(None),
     }))
+}
+
+/// The texts of arguments that are strings or lists of strings.
+fn flat_texts(args: &[Value]) -> Eval<Vec<String>> {
+    texts(&Vec::from_iter(args.iter().flat_map(super::lists::spread)))
 }
 
 fn listed(machine: &mut Machine, list: Vec<Value>, block: Blk) -> Eval {

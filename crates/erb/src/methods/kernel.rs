@@ -198,26 +198,17 @@ fn require(library: &str) -> Eval {
 
 fn raise_error(args: &[Value]) -> Eval {
     let message = |at: usize| args.get(at).map(Value::to_text);
-    let exception = match args.first() {
-        None => Exception {
-            class: "RuntimeError".into(),
-            message: "unhandled exception".into(),
-        },
-        Some(Value::Str(text)) => Exception {
-            class: "RuntimeError".into(),
-            message: text.borrow().clone(),
-        },
-        Some(Value::ErrorClass(class)) => Exception {
-            class: class.clone(),
-            message: message(1).unwrap_or_else(|| class.to_string()),
-        },
-        Some(Value::Exception(exception)) => Exception {
-            class: exception.class.clone(),
-            message: message(1).unwrap_or_else(|| exception.message.clone()),
-        },
-        Some(_) => return raise("TypeError", "exception class/object expected"),
-    };
-    Err(Stop::Raise(exception))
+    match args.first() {
+        None => raise("RuntimeError", "unhandled exception"),
+        Some(Value::Str(text)) => raise("RuntimeError", text.borrow().clone()),
+        Some(Value::ErrorClass(class)) => {
+            raise(class, message(1).unwrap_or_else(|| class.to_string()))
+        }
+        Some(Value::Exception(it)) => {
+            raise(&it.class, message(1).unwrap_or_else(|| it.message.clone()))
+        }
+        Some(_) => raise("TypeError", "exception class/object expected"),
+    }
 }
 
 fn print(machine: &mut Machine, name: &str, args: &[Value]) -> Eval {

@@ -42,6 +42,19 @@ pub fn listed(machine: &mut Machine, value: &Value) -> Eval<Vec<Value>> {
     }
 }
 
+/// The element at a Ruby index, which counts from the end if it is negative.
+pub fn element(list: &[Value], number: i64) -> Option<Value> {
+    list.get(super::arguments::index(number, list.len())?)
+        .cloned()
+}
+
+/// Sorts by `<=>`.
+pub fn ascending(machine: &mut Machine, list: &[Value]) -> Eval<Vec<Value>> {
+    sorted(machine, list.to_vec(), &mut |_, left, right| {
+        super::object::order(left, right)
+    })
+}
+
 pub fn list_of(value: &Value) -> Eval<Vec<Value>> {
     match value {
         Value::Array(list) => Ok(list.borrow().clone()),

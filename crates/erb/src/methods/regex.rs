@@ -188,11 +188,16 @@ pub fn split(
     Ok(list)
 }
 
+/// Like [`pattern`], but a string matches only itself.
+fn literal_or_pattern(value: &Value) -> Eval<Rc<Pattern>> {
+    match value {
+        Value::Str(literal) => pattern(&Value::str(fancy_regex::escape(&literal.borrow()))),
+        other => pattern(other),
+    }
+}
+
 pub fn scan(machine: &mut Machine, text: &str, pattern: &Value, block: Blk) -> Eval {
-    let pattern = match pattern {
-        Value::Str(literal) => self::pattern(&Value::str(fancy_regex::escape(&literal.borrow())))?,
-        other => self::pattern(other)?,
-    };
+    let pattern = literal_or_pattern(pattern)?;
     let mut list = Vec::new();
     for found in all(machine, &pattern, text)? {
         let groups: Vec<Value> = (1..found.groups.len())
@@ -221,10 +226,7 @@ pub fn replace(machine: &mut Machine, this: &str, every: bool, args: &[Value], b
     if args.len() == 1 && block.is_none() {
         return wrong(args, "gsub");
     }
-    let pattern = match &args[0] {
-        Value::Str(literal) => self::pattern(&Value::str(fancy_regex::escape(&literal.borrow())))?,
-        other => self::pattern(other)?,
-    };
+    let pattern = literal_or_pattern(&args[0])?;
     let found = if every {
         all(machine, &pattern, this)?
     } else {
@@ -279,16 +281,9 @@ fn expanded(replacement: &str, found: &Found) -> String {
             Some('k') if chars.as_str().starts_with('<') => {
                 let rest = &chars.as_str()[1..];
                 let name = rest.split('>').next().unwrap_or_default();
-                let number = found
-                    .names
-                    .iter()
-                    .find(|(known, _)| known == name)
-                    .map(|(_, number)| *number);
-                out.push_str(
-                    number
-                        .and_then(|number| found.group(number))
-                        .unwrap_or_default(),
-                );
+                let named = found.names.iter().find(|(known, _)| known == name);
+                let group = named.and_then(|(_, number)| found.group(*number));
+                out.push_str(group.unwrap_or_default());
                 chars = rest.get(name.len() + 1..).unwrap_or_default().chars();
             }
             Some(other) => out.extend(['\\', other]),

@@ -110,6 +110,27 @@ fn yield_one(machine: &mut Machine, block: &Rc<Proc>, value: &Value) -> Eval {
     machine.yield_to(block, std::slice::from_ref(value))
 }
 
+fn yield_all(machine: &mut Machine, list: &[Value], block: &Rc<Proc>) -> Eval<Vec<Value>> {
+    list.iter()
+        .map(|value| yield_one(machine, block, value))
+        .collect()
+}
+
+/// The index of the first value for which the truth of the block is `wanted`.
+fn position(
+    machine: &mut Machine,
+    list: &[Value],
+    block: &Rc<Proc>,
+    wanted: bool,
+) -> Eval<Option<usize>> {
+    for (index, value) in list.iter().enumerate() {
+        if yield_one(machine, block, value)?.truthy() == wanted {
+            return Ok(Some(index));
+        }
+    }
+    Ok(None)
+}
+
 fn filter(
     machine: &mut Machine,
     list: &[Value],
@@ -133,12 +154,7 @@ fn mapped(
     block: Blk,
 ) -> Eval<Option<Answer>> {
     Ok(Some(Answer::List(match name {
-        "map" | "collect" => {
-            let block = need(block, name)?;
-            list.iter()
-                .map(|value| yield_one(machine, block, value))
-                .collect::<Eval<_>>()?
-        }
+        "map" | "collect" => yield_all(machine, list, need(block, name)?)?,
         "flat_map" | "collect_concat" => {
             let block = need(block, name)?;
             let mut all = Vec::new();
@@ -149,11 +165,7 @@ fn mapped(
             all
         }
         "filter_map" => {
-            let block = need(block, name)?;
-            let mut all = Vec::new();
-            for value in list {
-                all.push(yield_one(machine, block, value)?);
-            }
+            let mut all = yield_all(machine, list, need(block, name)?)?;
             all.retain(Value::truthy);
             all
         }
@@ -203,10 +215,7 @@ fn chosen(
 ) -> Eval<Option<Answer>> {
     Ok(Some(Answer::List(match name {
         "take_while" | "drop_while" => {
-            let mut place = 0;
-            while place < list.len() && yield_one(machine, block, &list[place])?.truthy() {
-                place += 1;
-            }
+            let place = position(machine, list, block, false)?.unwrap_or(list.len());
             if name == "take_while" {
                 list[..place].to_vec()
             } else {
@@ -331,27 +340,12 @@ fn found(
     block: Blk,
 ) -> Eval<Option<Answer>> {
     Ok(Some(Answer::Value(match name {
-        "find" | "detect" => {
-            let block = need(block, name)?;
-            let mut found = Value::Nil;
-            for value in list {
-                if yield_one(machine, block, value)?.truthy() {
-                    found = value.clone();
-                    break;
-                }
+        "find" | "detect" | "index" | "find_index" => {
+            let place = position(machine, list, need(block, name)?, true)?;
+            match name {
+                "find" | "detect" => place.map_or(Value::Nil, |place| list[place].clone()),
+                _ => place.map_or(Value::Nil, Value::len),
             }
-            found
-        }
-        "index" | "find_index" => {
-            let block = need(block, name)?;
-            let mut found = Value::Nil;
-            for (index, value) in list.iter().enumerate() {
-                if yield_one(machine, block, value)?.truthy() {
-                    found = Value::len(index);
-                    break;
-                }
-            }
-            found
         }
         "any?" | "all?" | "none?" | "one?" | "count" => {
             let mut hits = 0;
@@ -438,11 +432,7 @@ fn hashed(machine: &mut Machine, list: &[Value], name: &str, block: Blk) -> Eval
             machine.hash(pairs)
         }
         "to_h" => {
-            let block = need(block, name)?;
-            let pairs = list
-                .iter()
-                .map(|value| yield_one(machine, block, value))
-                .collect::<Eval<Vec<_>>>()?;
+            let pairs = yield_all(machine, list, need(block, name)?)?;
             pairs::from_pairs(machine, &pairs)?
         }
         _ => return Ok(None),

@@ -3,9 +3,8 @@
 use super::super::super::machine::{Blk, Machine};
 use super::super::super::stop::{Eval, beyond, raise};
 use super::super::super::value::Value;
-use super::super::arguments::{count, index, int, one};
-use super::super::lists::{DEPTH, flatten, has, list_of, sorted, unique};
-use super::super::object;
+use super::super::arguments::{count, int, one};
+use super::super::lists::{DEPTH, ascending, element, flatten, has, list_of, unique};
 
 /// Methods that make another list.
 pub fn call(
@@ -45,9 +44,7 @@ pub fn call(
             list
         }
         "uniq" if block.is_none() => unique(machine, list.to_vec())?,
-        "sort" if block.is_none() => sorted(machine, list.to_vec(), &mut |_, left, right| {
-            object::order(left, right)
-        })?,
+        "sort" if block.is_none() => ascending(machine, list)?,
         "take" => list.iter().take(count(one(args)?)?).cloned().collect(),
         "drop" => list.iter().skip(count(one(args)?)?).cloned().collect(),
         "first" if args.len() == 1 => list.iter().take(count(&args[0])?).cloned().collect(),
@@ -55,13 +52,7 @@ pub fn call(
         "values_at" => {
             let mut values = Vec::new();
             for arg in args {
-                let place = index(int(arg)?, list.len());
-                values.push(
-                    place
-                        .and_then(|place| list.get(place))
-                        .cloned()
-                        .unwrap_or(Value::Nil),
-                );
+                values.push(element(list, int(arg)?).unwrap_or(Value::Nil));
             }
             values
         }

@@ -3,10 +3,9 @@
 use super::super::super::machine::{Blk, Machine};
 use super::super::super::stop::{Eval, MAX_TEXT, beyond, no_conversion, raise};
 use super::super::super::value::Value;
-use super::super::arguments::{arity, index, int, one, slice, text, wrong};
+use super::super::arguments::{arity, int, one, slice, text, wrong};
 use super::super::chance;
-use super::super::lists::{DEPTH, sorted};
-use super::super::object;
+use super::super::lists::{DEPTH, ascending, element};
 use super::super::pairs;
 
 /// Methods whose answer is no list.
@@ -73,10 +72,7 @@ fn picked(
 ) -> Eval<Option<Value>> {
     Ok(Some(match name {
         "[]" | "slice" | "at" => match args {
-            [Value::Int(number)] => index(*number, list.len())
-                .and_then(|place| list.get(place))
-                .cloned()
-                .unwrap_or(Value::Nil),
+            [Value::Int(number)] => element(list, *number).unwrap_or(Value::Nil),
             [Value::Range(_)] | [_, _] => match slice(args, list.len())? {
                 Some((start, end)) => machine.array(list[start..end].to_vec()),
                 None => Value::Nil,
@@ -87,27 +83,22 @@ fn picked(
         "fetch" => {
             arity(args, 1, 2)?;
             let number = int(&args[0])?;
-            match index(number, list.len()).and_then(|place| list.get(place)) {
-                Some(value) => value.clone(),
-                None if args.len() == 2 => args[1].clone(),
-                None => match block {
-                    Some(block) => machine.yield_to(block, &args[..1])?,
-                    None => {
-                        let len = list.len();
-                        return raise(
-                            "IndexError",
-                            format!("index {number} outside of array bounds: -{len}...{len}"),
-                        );
-                    }
-                },
+            match (element(list, number), block) {
+                (Some(value), _) => value,
+                _ if args.len() == 2 => args[1].clone(),
+                (_, Some(block)) => machine.yield_to(block, &args[..1])?,
+                _ => {
+                    let len = list.len();
+                    return raise(
+                        "IndexError",
+                        format!("index {number} outside of array bounds: -{len}...{len}"),
+                    );
+                }
             }
         }
         "dig" => pairs::dig(machine, &args[1..], {
-            let place = index(int(one(&args[..args.len().min(1)])?)?, list.len());
-            place
-                .and_then(|place| list.get(place))
-                .cloned()
-                .unwrap_or(Value::Nil)
+            let number = int(one(&args[..args.len().min(1)])?)?;
+            element(list, number).unwrap_or(Value::Nil)
         })?,
         _ => return Ok(None),
     }))
@@ -122,9 +113,7 @@ fn summed(
 ) -> Eval<Option<Value>> {
     Ok(Some(match name {
         "min" | "max" if args.is_empty() => {
-            let list = sorted(machine, list.to_vec(), &mut |_, left, right| {
-                object::order(left, right)
-            })?;
+            let list = ascending(machine, list)?;
             let end = if name == "min" {
                 list.first()
             } else {
@@ -133,9 +122,7 @@ fn summed(
             end.cloned().unwrap_or(Value::Nil)
         }
         "minmax" if args.is_empty() => {
-            let list = sorted(machine, list.to_vec(), &mut |_, left, right| {
-                object::order(left, right)
-            })?;
+            let list = ascending(machine, list)?;
             let end = |value: Option<&Value>| value.cloned().unwrap_or(Value::Nil);
             machine.array(vec![end(list.first()), end(list.last())])
         }

@@ -33,13 +33,7 @@ pub fn call(
             machine.charge(this.len().saturating_mul(times))?;
             this.repeat(times)
         }
-        "%" => {
-            let list = match one(args)? {
-                Value::Array(list) => list.borrow().clone(),
-                other => vec![other.clone()],
-            };
-            format::format(machine, this, &list)?
-        }
+        "%" => format::format(machine, this, &super::lists::spread(one(args)?))?,
         "strip" => trim_end(trim_start(this)).to_owned(),
         "lstrip" => trim_start(this).to_owned(),
         "rstrip" => trim_end(this).to_owned(),
