@@ -14,6 +14,21 @@ use super::value::{Proc, Scope, Value};
 /// A call's block, if it has one.
 pub type Blk<'a> = Option<&'a Rc<Proc>>;
 
+/// A method call without its receiver.
+#[derive(Clone, Copy)]
+pub struct Message<'a> {
+    pub name: &'a str,
+    pub args: &'a [Value],
+    pub block: Blk<'a>,
+}
+
+impl<'a> Message<'a> {
+    /// The same arguments and block for another method.
+    pub fn named(self, name: &'a str) -> Self {
+        Self { name, ..self }
+    }
+}
+
 /// What runs blocks and calls methods.
 #[derive(Clone, Copy)]
 pub struct Evaluator {

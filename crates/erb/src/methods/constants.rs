@@ -3,7 +3,7 @@
 use banquet_sdk_tools::encoding::uuid;
 use rand::RngExt as _;
 
-use super::super::machine::{Blk, Machine};
+use super::super::machine::{Machine, Message};
 use super::super::stop::{Eval, beyond, is_error_class};
 use super::super::value::Value;
 use super::arguments::{arity, count, one, text};
@@ -87,16 +87,15 @@ fn platform() -> String {
 pub fn call(
     machine: &mut Machine,
     constant: &'static str,
-    name: &str,
-    args: &[Value],
-    block: Blk,
+    message: Message,
 ) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     if constant != "Kernel" && name == "===" {
         return is_a(one(args)?, &Value::Const(constant)).map(Some);
     }
     match (constant, name) {
         ("File" | "IO" | "FileTest", _) => file::of_file(machine, name, args),
-        ("Dir", _) => file::of_dir(machine, name, args, block),
+        ("Dir", _) => file::of_dir(machine, message),
         ("Time", "now") => Ok(Some(super::time::value((machine.environment.now)(), false))),
         ("Kernel", _) => super::kernel::call(machine, name, args, block, false).map(Some),
         ("SecureRandom", _) => random(machine, name, args),

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use super::super::machine::{Blk, Machine};
+use super::super::machine::{Machine, Message};
 use super::super::stop::Eval;
 use super::super::value::Value;
 use super::arguments::{int, need};
@@ -12,10 +12,9 @@ use super::lists;
 pub fn call(
     machine: &mut Machine,
     this: &Rc<(Value, Rc<str>)>,
-    name: &str,
-    args: &[Value],
-    block: Blk,
+    message: Message,
 ) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     let (list, method) = &**this;
     if !["with_index", "each_with_index"].contains(&name) {
         return match name {

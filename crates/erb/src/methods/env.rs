@@ -1,6 +1,6 @@
 //! Methods of Ruby's `ENV`.
 
-use super::super::machine::{Blk, Machine};
+use super::super::machine::{Machine, Message};
 use super::super::stop::{Eval, raise};
 use super::super::value::Value;
 use super::arguments::{arity, one, text};
@@ -40,7 +40,8 @@ fn all(machine: &mut Machine) -> Value {
 }
 
 /// Calls a method of `ENV`.
-pub fn call(machine: &mut Machine, name: &str, args: &[Value], block: Blk) -> Eval<Option<Value>> {
+pub fn call(machine: &mut Machine, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "[]" => {
             let wanted = text(one(args)?)?;

@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Component, Path};
 
-use super::super::machine::{Blk, Machine};
+use super::super::machine::{Blk, Machine, Message};
 use super::super::stop::{Eval, MAX_TEXT, raise};
 use super::super::value::Value;
 use super::arguments::{arity, one, text};
@@ -90,12 +90,8 @@ fn of_path(machine: &mut Machine, name: &str, args: &[Value]) -> Eval<Option<Val
 }
 
 /// Calls a method of `Dir`.
-pub fn of_dir(
-    machine: &mut Machine,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+pub fn of_dir(machine: &mut Machine, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     let directory = || machine.environment.directory.to_string_lossy().into_owned();
     Ok(Some(match name {
         "pwd" | "getwd" => Value::str(directory()),

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use super::super::machine::{Blk, Machine};
+use super::super::machine::{Machine, Message};
 use super::super::stop::{Eval, no_conversion, raise};
 use super::super::value::Value;
 use super::arguments::{arity, need, one};
@@ -21,19 +21,18 @@ fn pairs_of(value: &Value) -> Eval<Pairs> {
 pub fn call(
     machine: &mut Machine,
     this: &Rc<RefCell<Pairs>>,
-    name: &str,
-    args: &[Value],
-    block: Blk,
+    message: Message,
 ) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     let map = this.borrow().clone();
     machine.charge(map.len())?;
-    if let Some(value) = asked(machine, &map, name, args, block)? {
+    if let Some(value) = asked(machine, &map, message)? {
         return Ok(Some(value));
     }
-    if let Some(pairs) = derived(machine, &map, name, args, block)? {
+    if let Some(pairs) = derived(machine, &map, message)? {
         return Ok(Some(machine.hash(pairs)));
     }
-    if let Some(value) = changed(machine, this, name, args, block)? {
+    if let Some(value) = changed(machine, this, message)? {
         return Ok(Some(value));
     }
     let list: Vec<Value> = map
@@ -48,7 +47,7 @@ pub fn call(
         let list = machine.array(list);
         return machine.call(&list, name, args, block).map(Some);
     }
-    Ok(match blocks::each(machine, &list, name, args, block)? {
+    Ok(match blocks::each(machine, &list, message)? {
         None => None,
         Some(Answer::List(list)) => Some(machine.array(list)),
         Some(Answer::Same) => Some(Value::Hash(this.clone())),
@@ -56,13 +55,8 @@ pub fn call(
     })
 }
 
-fn asked(
-    machine: &mut Machine,
-    map: &Pairs,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+fn asked(machine: &mut Machine, map: &Pairs, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "[]" => get(map, one(args)?).unwrap_or(Value::Nil),
         "fetch" => {
@@ -107,13 +101,8 @@ fn asked(
 }
 
 /// Methods that make another map.
-fn derived(
-    machine: &mut Machine,
-    map: &Pairs,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Pairs>> {
+fn derived(machine: &mut Machine, map: &Pairs, message: Message) -> Eval<Option<Pairs>> {
+    let Message { name, args, block } = message;
     let mut result = Vec::new();
     match name {
         "dup" | "clone" => result = map.clone(),
@@ -193,10 +182,9 @@ fn without(map: &Pairs, name: &str, args: &[Value]) -> Option<Pairs> {
 fn changed(
     machine: &mut Machine,
     this: &Rc<RefCell<Pairs>>,
-    name: &str,
-    args: &[Value],
-    block: Blk,
+    message: Message,
 ) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "each" | "each_pair" if block.is_some() => {
             let block = need(block, name)?;
@@ -239,7 +227,7 @@ fn changed(
                 other => other.trim_end_matches('!'),
             };
             let now = this.borrow().clone();
-            let new = derived(machine, &now, plain, args, block)?.unwrap_or(now);
+            let new = derived(machine, &now, message.named(plain))?.unwrap_or(now);
             *this.borrow_mut() = new;
             Value::Hash(this.clone())
         }

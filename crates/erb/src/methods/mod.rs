@@ -27,7 +27,7 @@ use std::rc::Rc;
 
 pub use constants::{constant, is_namespace, is_special_global};
 
-use super::machine::{Blk, Machine};
+use super::machine::{Blk, Machine, Message};
 use super::stop::Eval;
 use super::value::{Proc, Value};
 
@@ -40,27 +40,28 @@ pub fn call(
     block: Blk,
 ) -> Eval {
     machine.charge(0)?;
+    let message = Message { name, args, block };
     let found = match receiver {
         Value::Str(text) => {
             let now = text.borrow().clone();
-            match string::call(machine, &now, name, args, block)? {
-                None => string::edit::call(machine, text, name, args, block)?,
+            match string::call(machine, &now, message)? {
+                None => string::edit::call(machine, text, message)?,
                 found => found,
             }
         }
         Value::Symbol(text) => string::of_symbol(machine, text, name, args)?,
-        Value::Int(_) | Value::Float(_) => number::call(machine, receiver, name, args, block)?,
-        Value::Array(list) => array::call(machine, list, name, args, block)?,
-        Value::Hash(map) => hash::call(machine, map, name, args, block)?,
-        Value::Range(range) => range::call(machine, range, name, args, block)?,
+        Value::Int(_) | Value::Float(_) => number::call(machine, receiver, message)?,
+        Value::Array(list) => array::call(machine, list, message)?,
+        Value::Hash(map) => hash::call(machine, map, message)?,
+        Value::Range(range) => range::call(machine, range, message)?,
         Value::Regex(pattern) => regex::of_pattern(machine, pattern, name, args)?,
         Value::Found(found) => regex::of_found(machine, found, name, args)?,
         Value::Time(time) => time::of_time(machine, time, name, args)?,
         Value::Exception(exception) => exception::call(exception, name, args)?,
-        Value::Enumerator(waiting) => enumerator::call(machine, waiting, name, args, block)?,
+        Value::Enumerator(waiting) => enumerator::call(machine, waiting, message)?,
         Value::Proc(proc) => of_proc(machine, proc, name, args)?,
-        Value::Const("ENV") => env::call(machine, name, args, block)?,
-        Value::Const(constant) => constants::call(machine, constant, name, args, block)?,
+        Value::Const("ENV") => env::call(machine, message)?,
+        Value::Const(constant) => constants::call(machine, constant, message)?,
         Value::ErrorClass(class) => exception::of_class(class, name, args)?,
         Value::Nil | Value::Bool(_) | Value::Main => None,
     };

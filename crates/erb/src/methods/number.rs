@@ -1,26 +1,21 @@
 //! Methods of Ruby's `Integer` and `Float`.
 
-use super::super::machine::{Blk, Machine};
+use super::super::machine::{Blk, Machine, Message};
 use super::super::stop::{Eval, beyond, raise};
 use super::super::value::Value;
 use super::arguments::{arity, int, one, wrong};
 use super::object::compared;
 
 /// Calls a method of a number.
-pub fn call(
-    machine: &mut Machine,
-    number: &Value,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+pub fn call(machine: &mut Machine, number: &Value, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, .. } = message;
     if let ("+" | "-" | "*" | "/" | "%" | "**" | "modulo" | "div" | "fdiv" | "pow", [right]) =
         (name, args)
     {
         return arithmetic(number, name, right).map(Some);
     }
     let found = match number {
-        Value::Int(number) => of_int(machine, *number, name, args, block)?,
+        Value::Int(number) => of_int(machine, *number, message)?,
         Value::Float(number) => of_float(*number, name, args)?,
         _ => None,
     };
@@ -104,13 +99,8 @@ fn whole(number: f64) -> Eval {
     }
 }
 
-fn of_int(
-    machine: &mut Machine,
-    number: i64,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+fn of_int(machine: &mut Machine, number: i64, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "to_i" | "to_int" | "floor" | "ceil" | "round" | "truncate" | "ord" if args.is_empty() => {
             Value::Int(number)

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use super::super::machine::{Blk, Machine};
+use super::super::machine::{Machine, Message};
 use super::super::stop::{Eval, raise};
 use super::super::value::Value;
 use super::arguments::{count, int, need, one};
@@ -26,13 +26,8 @@ fn covers(range: &Ends, value: &Value) -> bool {
 }
 
 /// Calls a method of a range.
-pub fn call(
-    machine: &mut Machine,
-    range: &Ends,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+pub fn call(machine: &mut Machine, range: &Ends, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "include?" | "member?" | "cover?" | "===" => {
             let value = one(args)?;
@@ -83,7 +78,7 @@ pub fn call(
         | "then" | "tap" | "!" | "hash" => {
             return Ok(None);
         }
-        _ => return of_values(machine, range, name, args, block),
+        _ => return of_values(machine, range, message),
     }))
 }
 
@@ -106,15 +101,10 @@ const AS_LISTS: [&str; 15] = [
     "zip",
 ];
 
-fn of_values(
-    machine: &mut Machine,
-    range: &Ends,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+fn of_values(machine: &mut Machine, range: &Ends, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     let list = of_range(machine, range)?;
-    let value = match blocks::each(machine, &list, name, args, block) {
+    let value = match blocks::each(machine, &list, message) {
         Ok(Some(Answer::List(list))) => machine.array(list),
         Ok(Some(Answer::Same)) => Value::Range(range.clone()),
         Ok(Some(Answer::Value(value))) => value,

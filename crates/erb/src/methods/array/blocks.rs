@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use super::super::super::machine::{Blk, Machine};
+use super::super::super::machine::{Blk, Machine, Message};
 use super::super::super::stop::{Eval, raise};
 use super::super::super::value::{Proc, Value};
 use super::super::arguments::{count, int, need, one};
@@ -29,10 +29,9 @@ pub const WAITING: &[&str] = &[
 pub fn call(
     machine: &mut Machine,
     this: &Rc<RefCell<Vec<Value>>>,
-    name: &str,
-    args: &[Value],
-    block: Blk,
+    message: Message,
 ) -> Eval<Option<Value>> {
+    let Message { name, block, .. } = message;
     match name {
         "each" | "each_entry" | "reverse_each" | "each_index" => {
             let Some(block) = block else {
@@ -68,7 +67,7 @@ pub fn call(
         }
         _ => {
             let list = this.borrow().clone();
-            match each(machine, &list, name, args, block)? {
+            match each(machine, &list, message)? {
                 None => Ok(None),
                 Some(Answer::List(list)) => Ok(Some(machine.array(list))),
                 Some(Answer::Same) => Ok(Some(Value::Array(this.clone()))),
@@ -88,22 +87,17 @@ pub enum Answer {
 }
 
 /// Calls a method that lists, maps and ranges have in common, on their values.
-pub fn each(
-    machine: &mut Machine,
-    list: &[Value],
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Answer>> {
+pub fn each(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+    let Message { name, args, block } = message;
     if block.is_none() && args.is_empty() && WAITING.contains(&name) {
         let list = machine.array(list.to_vec());
         let waiting = Value::Enumerator(Rc::new((list, name.into())));
         return Ok(Some(Answer::Value(waiting)));
     }
-    if let Some(answer) = mapped(machine, list, name, args, block)? {
+    if let Some(answer) = mapped(machine, list, message)? {
         return Ok(Some(answer));
     }
-    grouped(machine, list, name, args, block)
+    grouped(machine, list, message)
 }
 
 fn yield_one(machine: &mut Machine, block: &Rc<Proc>, value: &Value) -> Eval {
@@ -146,13 +140,8 @@ fn filter(
     Ok(kept)
 }
 
-fn mapped(
-    machine: &mut Machine,
-    list: &[Value],
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Answer>> {
+fn mapped(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+    let Message { name, args, block } = message;
     Ok(Some(Answer::List(match name {
         "map" | "collect" => yield_all(machine, list, need(block, name)?)?,
         "flat_map" | "collect_concat" => {
@@ -295,13 +284,8 @@ fn parts(machine: &mut Machine, list: &[Value], name: &str, args: &[Value]) -> E
         .collect())
 }
 
-fn grouped(
-    machine: &mut Machine,
-    list: &[Value],
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Answer>> {
+fn grouped(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+    let Message { name, args, block } = message;
     Ok(Some(Answer::Value(match name {
         "each_with_index" => {
             let block = need(block, name)?;
@@ -327,18 +311,13 @@ fn grouped(
         }
         "inject" | "reduce" => inject(machine, list, args, block)?,
         "group_by" | "tally" | "to_h" => return hashed(machine, list, name, block),
-        _ => return found(machine, list, name, args, block),
+        _ => return found(machine, list, message),
     })))
 }
 
 /// Methods that look for values, or make one value of all.
-fn found(
-    machine: &mut Machine,
-    list: &[Value],
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Answer>> {
+fn found(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+    let Message { name, args, block } = message;
     Ok(Some(Answer::Value(match name {
         "find" | "detect" | "index" | "find_index" => {
             let place = position(machine, list, need(block, name)?, true)?;
@@ -366,18 +345,13 @@ fn found(
                 _ => Value::len(hits),
             }
         }
-        _ => return summed(machine, list, name, args, block),
+        _ => return summed(machine, list, message),
     })))
 }
 
 /// Methods that make one value of what the block gives.
-fn summed(
-    machine: &mut Machine,
-    list: &[Value],
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Answer>> {
+fn summed(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Answer>> {
+    let Message { name, args, block } = message;
     Ok(Some(Answer::Value(match name {
         "sum" => {
             let block = need(block, name)?;

@@ -1,19 +1,14 @@
 //! Lists: what makes another list without a block.
 
-use super::super::super::machine::{Blk, Machine};
+use super::super::super::machine::{Machine, Message};
 use super::super::super::stop::{Eval, beyond, raise};
 use super::super::super::value::Value;
 use super::super::arguments::{count, int, one};
 use super::super::lists::{DEPTH, ascending, element, flatten, has, list_of, unique};
 
 /// Methods that make another list.
-pub fn call(
-    machine: &mut Machine,
-    list: &[Value],
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Vec<Value>>> {
+pub fn call(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Vec<Value>>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "to_a" | "entries" | "dup" | "clone" => list.to_vec(),
         "compact" => list

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use super::super::super::machine::{Blk, Machine};
+use super::super::super::machine::{Machine, Message};
 use super::super::super::stop::{Eval, beyond, raise};
 use super::super::super::value::Value;
 use super::super::arguments::{index, int, one};
@@ -13,10 +13,9 @@ use super::super::lists::list_of;
 pub fn call(
     machine: &mut Machine,
     this: &Rc<RefCell<Vec<Value>>>,
-    name: &str,
-    args: &[Value],
-    block: Blk,
+    message: Message,
 ) -> Eval<Option<Value>> {
+    let Message { name, args, .. } = message;
     let same = || Ok(Some(Value::Array(this.clone())));
     match name {
         "<<" | "push" | "append" => {
@@ -69,7 +68,7 @@ pub fn call(
             }
             _ => beyond("such an assignment to a list"),
         },
-        _ if name.ends_with('!') => replaced(machine, this, name, args, block),
+        _ if name.ends_with('!') => replaced(machine, this, message),
         _ => removed(this, name, args),
     }
 }
@@ -124,10 +123,9 @@ const NIL_IF_UNCHANGED: [&str; 5] = ["compact!", "flatten!", "reject!", "select!
 fn replaced(
     machine: &mut Machine,
     this: &Rc<RefCell<Vec<Value>>>,
-    name: &str,
-    args: &[Value],
-    block: Blk,
+    message: Message,
 ) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     if !REPLACING.contains(&name) {
         return Ok(None);
     }

@@ -8,7 +8,7 @@ mod query;
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use super::super::machine::{Blk, Machine};
+use super::super::machine::{Machine, Message};
 use super::super::stop::Eval;
 use super::super::value::Value;
 
@@ -16,21 +16,19 @@ use super::super::value::Value;
 pub fn call(
     machine: &mut Machine,
     this: &Rc<RefCell<Vec<Value>>>,
-    name: &str,
-    args: &[Value],
-    block: Blk,
+    message: Message,
 ) -> Eval<Option<Value>> {
     let list = this.borrow().clone();
     machine.charge(list.len())?;
-    if let Some(new) = derive::call(machine, &list, name, args, block)? {
+    if let Some(new) = derive::call(machine, &list, message)? {
         machine.charge(new.len() * 8)?;
         return Ok(Some(machine.array(new)));
     }
-    if let Some(value) = edit::call(machine, this, name, args, block)? {
+    if let Some(value) = edit::call(machine, this, message)? {
         return Ok(Some(value));
     }
-    if let Some(value) = query::call(machine, &list, name, args, block)? {
+    if let Some(value) = query::call(machine, &list, message)? {
         return Ok(Some(value));
     }
-    blocks::call(machine, this, name, args, block)
+    blocks::call(machine, this, message)
 }

@@ -1,6 +1,6 @@
 //! Lists: what asks about them without a block.
 
-use super::super::super::machine::{Blk, Machine};
+use super::super::super::machine::{Machine, Message};
 use super::super::super::stop::{Eval, MAX_TEXT, beyond, no_conversion, raise};
 use super::super::super::value::Value;
 use super::super::arguments::{arity, int, one, slice, text, wrong};
@@ -9,13 +9,8 @@ use super::super::lists::{DEPTH, ascending, element};
 use super::super::pairs;
 
 /// Methods whose answer is no list.
-pub fn call(
-    machine: &mut Machine,
-    list: &[Value],
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+pub fn call(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "length" | "size" => Value::len(list.len()),
         "count" if args.is_empty() && block.is_none() => Value::len(list.len()),
@@ -56,20 +51,15 @@ pub fn call(
             .map_or(Value::Nil, Value::len),
         "sample" | "shuffle" => chance::shuffled(machine, list, name)?,
         "to_h" if block.is_none() => pairs::from_pairs(machine, list)?,
-        "[]" | "slice" | "at" | "fetch" | "dig" => return picked(machine, list, name, args, block),
+        "[]" | "slice" | "at" | "fetch" | "dig" => return picked(machine, list, message),
         _ if block.is_none() => return summed(machine, list, name, args),
         _ => return Ok(None),
     }))
 }
 
 /// Methods that look at a place.
-fn picked(
-    machine: &mut Machine,
-    list: &[Value],
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+fn picked(machine: &mut Machine, list: &[Value], message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "[]" | "slice" | "at" => match args {
             [Value::Int(number)] => element(list, *number).unwrap_or(Value::Nil),

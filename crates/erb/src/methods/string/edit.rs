@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use super::super::super::machine::{Blk, Machine};
+use super::super::super::machine::{Machine, Message};
 use super::super::super::stop::{Eval, raise};
 use super::super::super::value::Value;
 use super::super::arguments::{arity, index, int, one, text, wrong};
@@ -35,10 +35,9 @@ const EDITS: &[&str] = &[
 pub fn call(
     machine: &mut Machine,
     this: &Rc<RefCell<String>>,
-    name: &str,
-    args: &[Value],
-    block: Blk,
+    message: Message,
 ) -> Eval<Option<Value>> {
+    let Message { name, args, .. } = message;
     let now = this.borrow().clone();
     let new = match name {
         "<<" | "concat" if args.iter().any(|arg| matches!(arg, Value::Int(_))) => {
@@ -58,7 +57,7 @@ pub fn call(
         },
         _ if EDITS.contains(&name) => {
             let plain = name.trim_end_matches('!');
-            let Some(new) = string::call(machine, &now, plain, args, block)? else {
+            let Some(new) = string::call(machine, &now, message.named(plain))? else {
                 return Ok(None);
             };
             let new = new.to_text();

@@ -7,7 +7,7 @@ mod translate;
 
 use std::rc::Rc;
 
-use super::super::machine::{Blk, Machine};
+use super::super::machine::{Machine, Message};
 use super::super::stop::{Eval, no_conversion, raise};
 use super::super::value::Value;
 use super::arguments::{arity, count, int, one, text, wrong};
@@ -16,13 +16,8 @@ use super::letters::{capitalized, chomped, succ, trim_end, trim_start};
 use super::{format, regex};
 
 /// Calls a method of a string that leaves it as it is.
-pub fn call(
-    machine: &mut Machine,
-    this: &str,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+pub fn call(machine: &mut Machine, this: &str, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     let value = match name {
         "+" => match one(args)? {
             Value::Str(right) => format!("{this}{}", right.borrow()),
@@ -75,7 +70,7 @@ pub fn call(
         "succ" | "next" => succ(this),
         _ => match cut(machine, this, name, args)? {
             Some(text) => text,
-            None => return query::call(machine, this, name, args, block),
+            None => return query::call(machine, this, message),
         },
     };
     machine.text(value).map(Some)
@@ -106,15 +101,17 @@ pub fn of_symbol(
     name: &str,
     args: &[Value],
 ) -> Eval<Option<Value>> {
+    let block = None;
+    let message = Message { name, args, block };
     match name {
         "to_proc" => Ok(to_proc(machine, &Value::Symbol(this.clone()))?.map(Value::Proc)),
         "to_sym" => Ok(Some(Value::Symbol(this.clone()))),
         "to_s" | "name" | "id2name" => Ok(Some(Value::str(&**this))),
         "upcase" | "downcase" | "capitalize" | "succ" => {
-            Ok(call(machine, this, name, args, None)?.map(|value| Value::symbol(&value.to_text())))
+            Ok(call(machine, this, message)?.map(|value| Value::symbol(&value.to_text())))
         }
         "length" | "size" | "empty?" | "start_with?" | "end_with?" | "[]" | "=~" | "match"
-        | "match?" => call(machine, this, name, args, None),
+        | "match?" => call(machine, this, message),
         _ => Ok(None),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use super::super::super::machine::{Blk, Machine};
+use super::super::super::machine::{Machine, Message};
 use super::super::super::stop::{Eval, beyond, raise};
 use super::super::super::value::Value;
 use super::super::arguments::{arity, index, int, one, slice, text, wrong};
@@ -11,13 +11,8 @@ use super::super::regex;
 use super::{split, translate};
 
 /// Methods whose answer is something else than a new string.
-pub fn call(
-    machine: &mut Machine,
-    this: &str,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+pub fn call(machine: &mut Machine, this: &str, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "length" | "size" => Value::len(this.chars().count()),
         "bytesize" => Value::len(this.len()),
@@ -58,7 +53,7 @@ pub fn call(
         "hash" | "unpack" | "unpack1" | "encoding" | "crypt" | "sum" => return Ok(None),
         "valid_encoding?" => Value::Bool(true),
         "ascii_only?" => Value::Bool(this.is_ascii()),
-        _ => match found(machine, this, name, args, block)? {
+        _ => match found(machine, this, message)? {
             None => return compared(&Value::str(this), name, args),
             Some(value) => value,
         },
@@ -66,13 +61,8 @@ pub fn call(
 }
 
 /// Methods that look for a part.
-fn found(
-    machine: &mut Machine,
-    this: &str,
-    name: &str,
-    args: &[Value],
-    block: Blk,
-) -> Eval<Option<Value>> {
+fn found(machine: &mut Machine, this: &str, message: Message) -> Eval<Option<Value>> {
+    let Message { name, args, block } = message;
     Ok(Some(match name {
         "[]" | "slice" => return at(machine, this, args).map(Some),
         "index" | "rindex" => position(machine, this, name, args)?,
