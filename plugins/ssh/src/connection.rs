@@ -19,7 +19,6 @@ use tokio::time::Instant;
 
 use crate::exec::{Input, Lines, Sink, Text, run};
 use crate::failure::{Failure, Retry};
-use crate::route::plain;
 use crate::script::{Label, Script};
 use crate::session::Session;
 use crate::target::Target;
@@ -243,7 +242,7 @@ impl SshConnection {
                     return Ok(session);
                 }
                 Err(failure) if failure.retry == Retry::Never || left <= 1 => {
-                    return plain(Err(failure));
+                    return Err(failure.error);
                 }
                 Err(_) => {
                     left -= 1;

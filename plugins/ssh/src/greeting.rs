@@ -1,12 +1,9 @@
 //! Records the first bytes from a server, to explain a failed handshake.
 
-use std::io;
-use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
-use std::task::{Context, Poll, ready};
 
 use banquet_sdk::PortStream;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio_util::io::InspectReader;
 
 use crate::failure::Failure;
 
@@ -19,11 +16,13 @@ const OTHER_PROTOCOLS: [&[u8]; 5] = [b"HTTP/", b"<", b"220", b"\x15\x03", b"SSH-
 pub(crate) struct Greeting(Arc<OnceLock<Vec<u8>>>);
 
 impl Greeting {
-    pub fn record(&self, stream: Box<dyn PortStream>) -> Recorder {
-        Recorder {
-            stream,
-            greeting: self.clone(),
-        }
+    pub fn record(&self, stream: Box<dyn PortStream>) -> impl PortStream + use<> {
+        let first = Arc::clone(&self.0);
+        InspectReader::new(stream, move |read: &[u8]| {
+            if !read.is_empty() {
+                first.get_or_init(|| read[..read.len().min(LENGTH)].to_vec());
+            }
+        })
     }
 
     /// Adds a greeting that is not that of SSH 2. Only a known other protocol is permanent: a busy
@@ -43,45 +42,5 @@ impl Greeting {
             return Failure::never(failure.error.hint(hint));
         }
         failure
-    }
-}
-
-pub(crate) struct Recorder {
-    stream: Box<dyn PortStream>,
-    greeting: Greeting,
-}
-
-impl AsyncRead for Recorder {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        let start = buffer.filled().len();
-        ready!(Pin::new(&mut self.stream).poll_read(cx, buffer))?;
-        let read = &buffer.filled()[start..];
-        if !read.is_empty() {
-            let first = || read[..read.len().min(LENGTH)].to_vec();
-            self.greeting.0.get_or_init(first);
-        }
-        Poll::Ready(Ok(()))
-    }
-}
-
-impl AsyncWrite for Recorder {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(cx, bytes)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(cx)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(cx)
     }
 }

@@ -73,11 +73,7 @@ fn proxy_command(target: &Target, config: &Config, index: usize) -> Option<Strin
     if index > 0 {
         let before = arguments(target, config, index - 1);
         let hop = &target.hops[index];
-        let host = if hop.host.contains(':') {
-            format!("[{}]", hop.host)
-        } else {
-            hop.host.clone()
-        };
+        let host = hop.bracketed_host();
         let mut words = vec![
             "ssh".to_owned(),
             "-W".into(),

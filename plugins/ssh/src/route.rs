@@ -3,7 +3,8 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use banquet_sdk::{Error, PortStream, Result};
+use banquet_sdk::{Error, PortStream};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream, lookup_host};
 
@@ -15,7 +16,7 @@ use crate::target::{Hop, Proxy};
 pub(crate) async fn open(
     hop: &Hop,
     proxy: Option<&Proxy>,
-) -> std::result::Result<(Box<dyn PortStream>, Option<ProxyCommand>), Failure> {
+) -> Result<(Box<dyn PortStream>, Option<ProxyCommand>), Failure> {
     match proxy {
         None => Ok((
             Box::new(tcp(&hop.host, hop.port, hop.bind_address).await?),
@@ -41,11 +42,7 @@ pub(crate) async fn open(
     }
 }
 
-async fn tcp(
-    host: &str,
-    port: u16,
-    source: Option<IpAddr>,
-) -> std::result::Result<TcpStream, Failure> {
+async fn tcp(host: &str, port: u16, source: Option<IpAddr>) -> Result<TcpStream, Failure> {
     let describe = |error| Error::machine(format!("connect to {host}:{port}: {error}"));
     let addresses = lookup_host((host, port)).await.map_err(|error| Failure {
         retry: Retry::Unresolved,
@@ -69,7 +66,7 @@ async fn tcp(
     Err(Failure::again(describe(last_error)))
 }
 
-fn bound_socket(source: IpAddr) -> std::result::Result<TcpSocket, Failure> {
+fn bound_socket(source: IpAddr) -> Result<TcpSocket, Failure> {
     let socket = match source {
         IpAddr::V4(_) => TcpSocket::new_v4(),
         IpAddr::V6(_) => TcpSocket::new_v6(),
@@ -82,22 +79,14 @@ fn bound_socket(source: IpAddr) -> std::result::Result<TcpSocket, Failure> {
 }
 
 /// Asks an HTTP proxy to connect (RFC 9110, 9.3.6).
-async fn ask_proxy(
-    stream: &mut TcpStream,
-    hop: &Hop,
-    login: Option<&str>,
-) -> std::result::Result<(), Failure> {
-    let host = if hop.host.contains(':') {
-        format!("[{}]", hop.host)
-    } else {
-        hop.host.clone()
-    };
+async fn ask_proxy(stream: &mut TcpStream, hop: &Hop, login: Option<&str>) -> Result<(), Failure> {
+    let host = hop.bracketed_host();
     let mut request = format!(
         "CONNECT {host}:{port} HTTP/1.1\r\nHost: {host}:{port}\r\n",
         port = hop.port
     );
     if let Some(login) = login {
-        let login = base64(login.as_bytes());
+        let login = BASE64_STANDARD.encode(login);
         request.push_str(&format!("Proxy-Authorization: Basic {login}\r\n"));
     }
     request.push_str("\r\n");
@@ -133,51 +122,14 @@ async fn ask_proxy(
     }
 }
 
-/// Base64 with padding (RFC 4648), for the one header that needs it.
-fn base64(bytes: &[u8]) -> String {
-    const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut text = String::new();
-    for chunk in bytes.chunks(3) {
-        let mut group = [0; 3];
-        group[..chunk.len()].copy_from_slice(chunk);
-        let bits = u32::from_be_bytes([0, group[0], group[1], group[2]]);
-        for at in 0..4 {
-            let index = (bits >> (18 - 6 * at)) & 63;
-            text.push(if at <= chunk.len() {
-                char::from(LETTERS[index as usize])
-            } else {
-                '='
-            });
-        }
-    }
-    text
-}
-
 /// `work` within `limit`, else a timeout of `what` that may be tried again.
 pub(crate) async fn within<T>(
     limit: Duration,
     what: impl FnOnce() -> String,
-    work: impl Future<Output = std::result::Result<T, Failure>>,
-) -> std::result::Result<T, Failure> {
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
     match tokio::time::timeout(limit, work).await {
         Ok(done) => done,
         Err(_) => Err(Failure::again(Error::timeout(what(), limit))),
-    }
-}
-
-/// The result of a plugin's call from one of ours.
-pub(crate) fn plain<T>(result: std::result::Result<T, Failure>) -> Result<T> {
-    result.map_err(|failure| failure.error)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn base64_has_its_padding() {
-        for (text, coded) in [("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v")] {
-            assert_eq!(base64(text.as_bytes()), coded);
-        }
     }
 }

@@ -275,20 +275,14 @@ fn wild(pattern: &str, text: &str) -> bool {
     let mut pattern = pattern.chars();
     match pattern.next() {
         None => text.next().is_none(),
-        Some('*') => {
-            let rest = pattern.as_str();
-            let mut tail = text.as_str();
-            loop {
-                if wild(rest, tail) {
-                    return true;
-                }
-                let mut chars = tail.chars();
-                if chars.next().is_none() {
-                    return false;
-                }
-                tail = chars.as_str();
+        Some('*') => loop {
+            if wild(pattern.as_str(), text.as_str()) {
+                return true;
             }
-        }
+            if text.next().is_none() {
+                return false;
+            }
+        },
         Some(wanted) => match text.next() {
             Some(c) if wanted == '?' || wanted.eq_ignore_ascii_case(&c) => {
                 wild(pattern.as_str(), text.as_str())

@@ -61,6 +61,15 @@ impl Hop {
     pub fn name(&self) -> String {
         format!("{}@{}:{}", self.user, self.host, self.port)
     }
+
+    /// The host, in brackets if it is an IPv6 address.
+    pub fn bracketed_host(&self) -> String {
+        if self.host.contains(':') {
+            format!("[{}]", self.host)
+        } else {
+            self.host.clone()
+        }
+    }
 }
 
 /// A way to the first hop that is no plain TCP connection.
