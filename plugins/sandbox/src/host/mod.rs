@@ -3,6 +3,7 @@
 //! `hosts` and `names` give instances the names of others, `doctor` explains what the kernel
 //! forbids, `processes` ends, stops and finds processes. For an ordinary user, `subids` maps
 //! subordinate ids, `owners` finds the files of other users, and `limits` explains failures.
+//! `state` reads the keys of an instance's state.
 
 mod client;
 mod doctor;
@@ -14,6 +15,7 @@ mod limits;
 mod names;
 mod owners;
 mod processes;
+mod state;
 mod subids;
 mod transport;
 

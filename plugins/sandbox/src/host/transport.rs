@@ -20,8 +20,8 @@ use tokio::sync::watch;
 
 use super::client::{Call, Helper, answer};
 use super::doctor;
-use super::driver::running;
 use super::limits::{Limits, Observer};
+use super::state::running;
 use crate::labels::Labels;
 use crate::wire::{self, Answer, Request, Run, Target};
 use crate::{HELPER, TransportConfig, archive};

@@ -1,0 +1,132 @@
+//! Faults of a machine's links to its peers: packets that are cut off, lost or late.
+//!
+//! One script does and undoes all of it, wherever it runs: behind [`Driver::network_prefix`] on the
+//! workstation, or over the transport on the machine. It is declarative: it removes what an earlier
+//! call added and adds what is wanted now, so that healing leaves exactly what was there before. All
+//! of it lives in a table, chains and queues of our own.
+
+mod script;
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use banquet_sdk::{
+    Context, Delay, Driver, Error, Exec, Filter, LinkFault, Links, Result, Shell, State, Stdin,
+};
+
+use crate::powershell;
+use crate::process::{self, Collect};
+use script::script_with_limits;
+pub use script::{SharedLimit, script, share_limits, shared_limits};
+
+/// Puts the links of a machine to its peers into the state `wanted`: as the driver does it, else by
+/// the script, behind [`Driver::network_prefix`] or over the transport.
+pub async fn set(
+    driver: &dyn Driver,
+    cx: &Context,
+    state: &mut State,
+    wanted: &Links,
+) -> Result<()> {
+    if driver.links(cx, state, wanted).await? {
+        Ok(())
+    } else {
+        by_script(driver, cx, state, wanted).await
+    }
+}
+
+async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, links: &Links) -> Result<()> {
+    let said = Collect::default();
+    let script = Stdin::bytes(script_with_limits(links, &shared_limits(cx, links)));
+    let status = match driver.network_prefix(cx, state).await? {
+        Some(prefix) => process::run(process::shell(&prefix, "exec sh -s"), &script, &said).await?,
+        None if cx.shell() == Shell::PowerShell => return by_firewall(cx, state, links).await,
+        None => {
+            let connection = cx.connect(state).await?;
+            // On a terminal the shell would be interactive.
+            let mut exec = Exec::new("cat | sh -s");
+            exec.user = Some("root".into());
+            exec.stdin = script;
+            connection.exec(&exec, &said).await?
+        }
+    };
+    if status.success() {
+        return Ok(());
+    }
+    let (_, err) = said.into_parts();
+    let error = Error::machine(format!("set the rules of its links: {}", err.trim()));
+    Err(error.hint(
+        "This needs root, or `sudo` and its password, and nft, iptables or, to delay, tc with netem.",
+    ))
+}
+
+/// The firewall of Windows can only cut links: plans with other faults are refused.
+async fn by_firewall(cx: &Context, state: &State, links: &Links) -> Result<()> {
+    let code = powershell::script(
+        include_str!("firewall.ps1"),
+        &serde_json::json!({"cut": links.cut}),
+    );
+    let said = Collect::default();
+    if cx
+        .connect(state)
+        .await?
+        .exec(&Exec::new(code), &said)
+        .await?
+        .success()
+    {
+        return Ok(());
+    }
+    Err(Error::machine(format!(
+        "set the rules of its firewall: {}",
+        said.into_parts().1.trim()
+    )))
+}
+
+/// Why this workstation's kernel and tools cannot set the fault in a network namespace of its own;
+/// tried in one that vanishes again.
+pub fn lacks(fault: LinkFault) -> Option<Error> {
+    let peer = [IpAddr::from([127, 0, 0, 2])];
+    let links = match fault {
+        LinkFault::Cut => Links {
+            cut: peer.into(),
+            ..Links::default()
+        },
+        LinkFault::Drop => Links {
+            peers: peer.into(),
+            drop: Some(1.0),
+            ..Links::default()
+        },
+        LinkFault::Filter => Links {
+            filters: vec![Filter::Reset(peer[0]), Filter::Limit(peer[0], 1000)],
+            ..Links::default()
+        },
+        LinkFault::Delay => Links {
+            peers: peer.into(),
+            delay: Some(Delay {
+                by: Duration::from_millis(1),
+                jitter: Duration::ZERO,
+            }),
+            ..Links::default()
+        },
+    };
+    let script = format!("ip link set lo up 2>/dev/null\n{}", script(&links));
+    let tried = std::process::Command::new("unshare")
+        .args(["-rn", "sh", "-c", &script])
+        .stdin(std::process::Stdio::null())
+        .output();
+    match tried {
+        Ok(output) if output.status.success() => None,
+        Ok(output) => {
+            let said = String::from_utf8_lossy(&output.stderr);
+            Some(
+                Error::unsupported(format!("this workstation cannot do it: {}", said.trim()))
+                    .hint(match fault {
+                        LinkFault::Delay => {
+                            "Delays need a kernel with netem (module sch_netem). `drop`, `pause` and `partition` do without."
+                        }
+                        _ => "Install nftables or iptables.",
+                    }),
+            )
+        }
+        Err(error) => Some(Error::unsupported(format!("run unshare: {error}"))),
+    }
+}
