@@ -11,13 +11,14 @@ use banquet_sdk::{
     async_trait,
 };
 use banquet_sdk_tools::powershell::{self, Launcher, Printed};
+use banquet_sdk_tools::process::LineWriter;
 use banquet_sdk_tools::{cleanup, systemd};
 use russh::Channel;
 use russh::client::Msg;
 use tokio::sync::{Mutex, OnceCell, OwnedSemaphorePermit, oneshot};
 use tokio::time::Instant;
 
-use crate::exec::{Input, Lines, Sink, Text, run};
+use crate::exec::{Input, Sink, Text, run};
 use crate::failure::{Failure, Retry};
 use crate::script::{Label, Script};
 use crate::session::Session;
@@ -368,7 +369,7 @@ impl Connection for SshConnection {
             Stdin::Empty => Input::Bytes(&[]),
             Stdin::Bytes(bytes) => Input::Bytes(bytes),
         };
-        let mut lines = Lines::new(output);
+        let mut lines = LineWriter::new(output);
         let on_terminal = self.needs_terminal(exec).await?;
         let (session, permit, channel) = self.channel().await?;
         // Archives are no text: only commands of others run on a terminal.

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Error, ExitStatus, Line, Output, Result, Stream};
+use banquet_sdk::{Error, ExitStatus, Result, Stream};
 use banquet_sdk_tools::cleanup;
-use banquet_sdk_tools::process::LineSplitter;
+use banquet_sdk_tools::process::LineWriter;
 use bytes::Bytes;
 use russh::client::Msg;
 use russh::{Channel, ChannelMsg, ChannelReadHalf, ChannelWriteHalf, Pty, Sig};
@@ -36,44 +36,9 @@ pub(crate) trait Sink: Send {
     fn take(&mut self, stream: Stream, bytes: &[u8]) -> impl Future<Output = Result<()>> + Send;
 }
 
-/// Hands a command's output on, line by line.
-pub(crate) struct Lines<'a> {
-    output: &'a dyn Output,
-    out: LineSplitter,
-    err: LineSplitter,
-}
-
-impl<'a> Lines<'a> {
-    pub fn new(output: &'a dyn Output) -> Self {
-        Self {
-            output,
-            out: LineSplitter::default(),
-            err: LineSplitter::default(),
-        }
-    }
-
-    /// Hands on what came after the last line ends.
-    pub async fn finish(mut self) {
-        for (stream, rest) in [
-            (Stream::Out, self.out.finish()),
-            (Stream::Err, self.err.finish()),
-        ] {
-            if let Some(text) = rest {
-                self.output.line(Line { stream, text }).await;
-            }
-        }
-    }
-}
-
-impl Sink for Lines<'_> {
+impl Sink for LineWriter<'_> {
     async fn take(&mut self, stream: Stream, bytes: &[u8]) -> Result<()> {
-        let splitter = match stream {
-            Stream::Err => &mut self.err,
-            _ => &mut self.out,
-        };
-        for text in splitter.push(bytes) {
-            self.output.line(Line { stream, text }).await;
-        }
+        self.push(stream, bytes).await;
         Ok(())
     }
 }

@@ -63,11 +63,7 @@ impl Output for Collect {
         text.push_str(&line.text);
         text.push('\n');
         if text.len() > 2 * Self::KEPT {
-            let mut cut = text.len() - Self::KEPT;
-            while !text.is_char_boundary(cut) {
-                cut += 1;
-            }
-            text.drain(..cut);
+            text.drain(..text.ceil_char_boundary(text.len() - Self::KEPT));
         }
     }
 }
@@ -112,6 +108,36 @@ pub(super) async fn pump(
     // At its end a pipe has no more to come.
     progress.idle.store(true, Relaxed);
     Ok(())
+}
+
+/// Passes chunks of a command's two streams to an [`Output`], line by line.
+pub struct LineWriter<'a> {
+    output: &'a dyn Output,
+    splitters: [LineSplitter; 2],
+}
+
+impl<'a> LineWriter<'a> {
+    /// Writes to `output`.
+    pub fn new(output: &'a dyn Output) -> Self {
+        let splitters = Default::default();
+        Self { output, splitters }
+    }
+
+    /// Writes the lines that `chunk` completes.
+    pub async fn push(&mut self, stream: Stream, chunk: &[u8]) {
+        for text in self.splitters[usize::from(stream == Stream::Err)].push(chunk) {
+            self.output.line(Line { stream, text }).await;
+        }
+    }
+
+    /// Writes the last line of each stream if it has no line end.
+    pub async fn finish(mut self) {
+        for (splitter, stream) in self.splitters.iter_mut().zip([Stream::Out, Stream::Err]) {
+            if let Some(text) = splitter.finish() {
+                self.output.line(Line { stream, text }).await;
+            }
+        }
+    }
 }
 
 /// Cuts chunks of bytes into lines of at most [`MAX_LINE`] bytes. It decodes UTF-16 that follows a

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::{
-    Connection, Discard, Error, Exec, ExitStatus, Line, Output, PortStream, Result, Status, Stdin,
+    Connection, Discard, Error, Exec, ExitStatus, Output, PortStream, Result, Status, Stdin,
     Stream, async_trait,
 };
 use banquet_sdk_tools::container::WATCH;
 use banquet_sdk_tools::container::archive::{self, PACK, UNPACK};
-use banquet_sdk_tools::process::{Collect, LineSplitter};
+use banquet_sdk_tools::process::{Collect, LineWriter};
 use banquet_sdk_tools::shell::single_quote;
 use tokio::io::{AsyncRead, AsyncWriteExt, empty};
 
@@ -62,22 +62,14 @@ impl ToPod {
         output: &dyn Output,
     ) -> Result<ExitStatus> {
         let mut running = Running::start(&self.pod, code, input).await?;
-        let mut splitters = [LineSplitter::default(), LineSplitter::default()];
+        let mut lines = LineWriter::new(output);
         let end = loop {
             match running.next().await {
-                Ok(Event::Printed(stream, bytes)) => {
-                    for text in splitters[usize::from(stream == Stream::Err)].push(&bytes) {
-                        output.line(Line { stream, text }).await;
-                    }
-                }
+                Ok(Event::Printed(stream, bytes)) => lines.push(stream, &bytes).await,
                 end => break end,
             }
         };
-        for (splitter, stream) in splitters.iter_mut().zip([Stream::Out, Stream::Err]) {
-            if let Some(text) = splitter.finish() {
-                output.line(Line { stream, text }).await;
-            }
-        }
+        lines.finish().await;
         self.exit_status(end?).await
     }
 

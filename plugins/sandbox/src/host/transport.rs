@@ -13,7 +13,7 @@ use banquet_sdk::{
     PortStream, Result, State, Stdin, Stream, Transport, async_trait,
 };
 use banquet_sdk_tools::outside::archive::{LeftOut, Rules};
-use banquet_sdk_tools::process::LineSplitter;
+use banquet_sdk_tools::process::LineWriter;
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
@@ -274,7 +274,7 @@ async fn forward(
     )
     .map_err(io::Error::from)?;
     let pipe = crate::raw::watch(pipe)?;
-    let mut splitter = LineSplitter::default();
+    let mut lines = LineWriter::new(output);
     let mut buffer = vec![0; 64 * 1024];
     // What the pipe can hold once the command has ended; none: it has not.
     let mut left = None;
@@ -299,16 +299,12 @@ async fn forward(
                 Err(error) => return Err(io::Error::from(error).into()),
             }
         };
-        for text in splitter.push(&buffer[..read]) {
-            output.line(Line { stream, text }).await;
-        }
+        lines.push(stream, &buffer[..read]).await;
         left = left.map(|left: usize| left.saturating_sub(read));
         if read == 0 || left == Some(0) {
             break;
         }
     }
-    if let Some(text) = splitter.finish() {
-        output.line(Line { stream, text }).await;
-    }
+    lines.finish().await;
     Ok(())
 }
