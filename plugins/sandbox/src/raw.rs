@@ -17,6 +17,14 @@ pub enum Fork {
     Child,
 }
 
+/// The error of a system call that returned -1.
+fn check(returned: libc::c_long) -> io::Result<()> {
+    match returned {
+        -1 => Err(io::Error::last_os_error()),
+        _ => Ok(()),
+    }
+}
+
 /// Splits the process in two.
 #[allow(unsafe_code)]
 pub fn fork() -> io::Result<Fork> {
@@ -42,9 +50,7 @@ pub fn unshare(flags: UnshareFlags) -> io::Result<()> {
 pub fn close_from(first: RawFd) -> io::Result<()> {
     // SAFETY: called before the helper opens anything.
     let closed = unsafe { libc::syscall(libc::SYS_close_range, first, u32::MAX, 0) };
-    (closed == 0)
-        .then_some(())
-        .ok_or_else(io::Error::last_os_error)
+    check(closed)
 }
 
 /// Ended children vanish by themselves.
@@ -101,9 +107,7 @@ pub fn original_destination(stream: &TcpStream) -> io::Result<SocketAddrV4> {
         let got = libc::getsockopt(stream.as_raw_fd(), libc::SOL_IP, option, into, &mut size);
         (got, address)
     };
-    if got != 0 {
-        return Err(io::Error::last_os_error());
-    }
+    check(got.into())?;
     let host = Ipv4Addr::from(u32::from_be(address.sin_addr.s_addr));
     Ok(SocketAddrV4::new(host, u16::from_be(address.sin_port)))
 }
@@ -137,9 +141,7 @@ pub fn set_mount_attributes(mount: impl AsFd, set: u64, clear: u64) -> io::Resul
             size_of::<libc::mount_attr>(),
         )
     };
-    (set == 0)
-        .then_some(())
-        .ok_or_else(io::Error::last_os_error)
+    check(set)
 }
 
 /// The user namespace to which the namespace `space` (an open `/proc/PID/ns/…`) belongs.
@@ -163,12 +165,9 @@ pub fn own_keyring() -> io::Result<()> {
     const JOIN_SESSION: libc::c_long = 1;
     let no_name = std::ptr::null::<libc::c_char>();
     // SAFETY: without a name the call reads no memory.
-    match unsafe { libc::syscall(libc::SYS_keyctl, JOIN_SESSION, no_name) } {
-        -1 => match io::Error::last_os_error() {
-            error if error.raw_os_error() == Some(libc::ENOSYS) => Ok(()),
-            error => Err(error),
-        },
-        _ => Ok(()),
+    match check(unsafe { libc::syscall(libc::SYS_keyctl, JOIN_SESSION, no_name) }) {
+        Err(error) if error.raw_os_error() == Some(libc::ENOSYS) => Ok(()),
+        joined => joined,
     }
 }
 
@@ -190,9 +189,7 @@ pub fn filter_calls(filter: &[seccompiler::sock_filter]) -> io::Result<()> {
             &program,
         )
     };
-    (set == 0)
-        .then_some(())
-        .ok_or_else(io::Error::last_os_error)
+    check(set)
 }
 
 /// Gives back the memory of `length` bytes of code at address `start`, which is read again from

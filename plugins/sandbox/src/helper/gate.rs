@@ -2,7 +2,7 @@
 //! workstation's own network. TCP and the names service; needs no privilege, no tool, no rule on
 //! the workstation, and ends with the group.
 
-use std::io::{self, Read, Write};
+use std::io;
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream, UdpSocket};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::UnixStream;
@@ -161,18 +161,7 @@ fn pass(inside: &TcpStream, outside: &TcpStream) -> io::Result<()> {
 }
 
 fn copy(mut from: &TcpStream, mut into: &TcpStream) -> io::Result<()> {
-    let mut buffer = [0; 16 * 1024];
-    let copied = loop {
-        match from.read(&mut buffer) {
-            Ok(0) => break Ok(()),
-            Ok(read) => {
-                if let Err(error) = into.write_all(&buffer[..read]) {
-                    break Err(error);
-                }
-            }
-            Err(error) => break Err(error),
-        }
-    };
+    let copied = io::copy(&mut from, &mut into).map(drop);
     // The other direction may go on, unless nobody reads any more.
     let _ = into.shutdown(Shutdown::Write);
     if copied.is_err() {

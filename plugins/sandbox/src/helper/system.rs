@@ -78,9 +78,10 @@ fn share_sys() -> rustix::io::Result<OwnedFd> {
 /// Keeps root in the instance from changing the workstation's kernel and from reading its memory;
 /// the settings of the instance's own network stay open.
 fn protect_kernel(proc: &OwnedFd) -> Result<()> {
+    let open = |name: &str| openat(proc, name, OFlags::PATH | OFlags::CLOEXEC, Mode::empty());
     let network = mounts::copy(proc, "sys/net", false).doing("mount /proc/sys/net")?;
     for name in READ_ONLY {
-        let Ok(target) = openat(proc, name, OFlags::PATH | OFlags::CLOEXEC, Mode::empty()) else {
+        let Ok(target) = open(name) else {
             continue;
         };
         let part = mounts::copy(proc, name, false).doing(format_args!("mount /proc/{name}"))?;
@@ -88,15 +89,10 @@ fn protect_kernel(proc: &OwnedFd) -> Result<()> {
             .doing(format_args!("make /proc/{name} read-only"))?;
         mounts::attach(part, target).doing(format_args!("mount /proc/{name}"))?;
     }
-    let target = openat(
-        proc,
-        "sys/net",
-        OFlags::PATH | OFlags::CLOEXEC,
-        Mode::empty(),
-    );
+    let target = open("sys/net");
     mounts::attach(network, target.doing("open /proc/sys/net")?).doing("mount /proc/sys/net")?;
     for name in HIDDEN {
-        let Ok(target) = openat(proc, name, OFlags::PATH | OFlags::CLOEXEC, Mode::empty()) else {
+        let Ok(target) = open(name) else {
             continue;
         };
         let null = mounts::copy(CWD, &format!("{HOST}/dev/null"), false);

@@ -13,8 +13,11 @@ use tokio::process::{Child, Command};
 
 use super::doctor;
 use super::subids::{self, Users};
+use crate::HELPER;
 use crate::labels::Labels;
 use crate::wire::{self, Answer, Request, Target};
+
+pub const UNEXPECTED: &str = "the helper gave another answer than expected";
 
 /// The program that acts as helper.
 #[derive(Clone, Debug)]
@@ -47,6 +50,14 @@ impl Helper {
         socket.write_all(&wire::frame(request)?).await?;
         Ok(Call { socket, child })
     }
+
+    /// The command line of a helper that enters the namespaces of `target`.
+    pub fn entering(&self, verb: &str, Target { process, own_users }: Target) -> Vec<String> {
+        let mut words = vec![self.0.display().to_string(), HELPER.into(), verb.into()];
+        words.extend([process.pid.to_string(), process.start.to_string()]);
+        words.push(own_users.to_string());
+        words
+    }
 }
 
 impl Call {
@@ -63,9 +74,7 @@ impl Call {
 
     async fn finish(mut self, answer: Answer) -> Result<Target> {
         let Answer::Ready(target) = answer else {
-            return Err(Error::machine(
-                "the helper gave another answer than expected",
-            ));
+            return Err(Error::machine(UNEXPECTED));
         };
         self.child.wait().await?;
         Ok(target)

@@ -19,9 +19,9 @@ use super::limits::{self, Limits};
 use super::state::{check_version, keeper_of, layer_of, live_init, placed, running};
 use super::subids::Users;
 use super::{doctor, hosts, image, keys, names, owners, processes};
+use crate::Config;
 use crate::labels::{self, Labels, new_id};
 use crate::wire::{Boot, Request, Target, Transfer};
-use crate::{Config, HELPER};
 
 /// The layer is in memory: a listing that takes this long will not end.
 const LIST_LIMIT: Duration = Duration::from_secs(600);
@@ -137,23 +137,18 @@ impl SandboxDriver {
             layer,
             file: disk.file.clone(),
         });
-        self.helper
-            .ask(&labels, &request, false)
-            .await?
-            .answer()
-            .await
-            .map(drop)
+        let mut call = self.helper.ask(&labels, &request, false).await?;
+        call.answer().await.map(drop)
     }
 
     /// Ends the init at once.
     async fn cut(&self, cx: &Context, state: &State) -> Result<()> {
-        match (live_init(state), state.str(keys::ID)) {
-            (Some(init), Some(id)) => match init.process.open_labelled(id) {
-                Some(handle) => processes::kill(cx, init.process, handle).await,
-                None => Ok(()),
-            },
-            _ => Ok(()),
+        if let (Some(init), Some(id)) = (live_init(state), state.str(keys::ID))
+            && let Some(handle) = init.process.open_labelled(id)
+        {
+            processes::kill(cx, init.process, handle).await?;
         }
+        Ok(())
     }
 
     /// Asks all processes to end, and kills them once their time is over.
@@ -345,15 +340,7 @@ impl Driver for SandboxDriver {
         let keeper = keeper_of(state)
             .filter(Keeper::lives)
             .ok_or_else(|| Error::machine("the sandbox's network does not exist"))?;
-        let Target { process, own_users } = keeper.target;
-        Ok(vec![
-            self.helper.0.display().to_string(),
-            HELPER.into(),
-            "net".into(),
-            process.pid.to_string(),
-            process.start.to_string(),
-            own_users.to_string(),
-        ])
+        Ok(self.helper.entering("net", keeper.target))
     }
 
     async fn has_route(&self, _cx: &Context, _state: &State) -> Result<Option<bool>> {
@@ -365,15 +352,7 @@ impl Driver for SandboxDriver {
     }
 
     async fn network_prefix(&self, _cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
-        let Target { process, own_users } = running(state)?;
-        Ok(Some(vec![
-            self.helper.0.display().to_string(),
-            HELPER.into(),
-            "inside".into(),
-            process.pid.to_string(),
-            process.start.to_string(),
-            own_users.to_string(),
-        ]))
+        Ok(Some(self.helper.entering("inside", running(state)?)))
     }
 
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
@@ -450,10 +429,7 @@ impl Driver for SandboxDriver {
 /// What the kernel takes of a name: 64 bytes.
 fn host_name(name: &str) -> String {
     let name = banquet_sdk_tools::peer_files::to_one_name(name);
-    name.char_indices()
-        .take_while(|(at, letter)| at + letter.len_utf8() <= 64)
-        .map(|(_, letter)| letter)
-        .collect()
+    name[..name.floor_char_boundary(64)].to_owned()
 }
 
 /// An instance that was made for itself has no way to the members of a cluster.

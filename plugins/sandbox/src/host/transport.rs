@@ -18,13 +18,13 @@ use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
 
-use super::client::{Call, Helper, answer};
+use super::client::{Call, Helper, UNEXPECTED, answer};
 use super::doctor;
 use super::limits::{Limits, Observer};
 use super::state::running;
 use crate::labels::Labels;
 use crate::wire::{self, Answer, Request, Run, Target};
-use crate::{HELPER, TransportConfig, archive};
+use crate::{TransportConfig, archive};
 
 /// Reaches instances of [`SandboxDriver`](crate::SandboxDriver).
 #[derive(Clone, Debug)]
@@ -67,12 +67,10 @@ impl Transport for SandboxTransport {
 
     async fn login(&self, cx: &Context, state: &State) -> Result<LoginCommand> {
         let config: TransportConfig = cx.config()?;
-        let Target { process, own_users } = running(state)?;
+        let target = running(state)?;
         let mut command = Command::new(&self.helper.0);
-        command
-            .args([HELPER, "enter"])
-            .args([process.pid.to_string(), process.start.to_string()])
-            .args([own_users.to_string(), config.username]);
+        command.args(&self.helper.entering("enter", target)[1..]);
+        command.arg(config.username);
         Ok(LoginCommand(command))
     }
 }
@@ -138,9 +136,7 @@ impl Sandbox {
             ended.send_replace(true);
             match answer?.0 {
                 Answer::Exited(code) => Ok(ExitStatus(code)),
-                _ => Err(Error::machine(
-                    "the helper gave another answer than expected",
-                )),
+                _ => Err(Error::machine(UNEXPECTED)),
             }
         };
         let (_, answer, out, err) = tokio::join!(
