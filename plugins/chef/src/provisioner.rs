@@ -121,12 +121,7 @@ impl Provisioner for Chef {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let missing = self.missing_tool(cx)?;
-        let fault = |error: Error| Finding {
-            advice: error.hints.join(" "),
-            message: error.message,
-        };
-        Ok(missing.map(fault).into_iter().collect())
+        Ok(Vec::from_iter(self.missing_tool(cx)?.map(Finding::from)))
     }
 }
 

@@ -204,11 +204,7 @@ impl Driver for Ec2 {
             };
             account.answer(cx, asking).await
         };
-        let fault = |error: Error| Finding {
-            advice: error.hints.join(" "),
-            message: error.message,
-        };
-        Ok(reached.await.err().map(fault).into_iter().collect())
+        Ok(reached.await.err().map(Finding::from).into_iter().collect())
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {

@@ -71,12 +71,7 @@ impl Provisioner for External {
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let config = Config::of(cx)?;
         let words = config.words()?;
-        Ok(match provider::program(cx, &words[0]) {
-            Ok(_) => Vec::new(),
-            Err(error) => vec![Finding {
-                advice: error.hints.join(" "),
-                message: error.message,
-            }],
-        })
+        let missing = provider::program(cx, &words[0]).err();
+        Ok(missing.map(Finding::from).into_iter().collect())
     }
 }

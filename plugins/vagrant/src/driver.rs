@@ -50,14 +50,7 @@ impl Driver for Vagrant {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            power: vec![
-                Power::Stop,
-                Power::Start,
-                Power::Kill,
-                Power::Reboot,
-                Power::Pause,
-                Power::Resume,
-            ],
+            power: Power::ALL.into(),
             transport: Some("ssh".into()),
             snapshots: Snapshots::InMachine,
             ..Capabilities::default()

@@ -276,11 +276,7 @@ fn around(value: &str, source: Source) -> Option<Around> {
 fn pieces(line: &str) -> impl Iterator<Item = &str> {
     let mut rest = line;
     std::iter::from_fn(move || {
-        let mut end = rest.len().min(LONGEST);
-        while !rest.is_char_boundary(end) {
-            end -= 1;
-        }
-        let (piece, left) = rest.split_at(end);
+        let (piece, left) = rest.split_at(rest.floor_char_boundary(LONGEST));
         rest = left;
         (!piece.is_empty()).then_some(piece)
     })

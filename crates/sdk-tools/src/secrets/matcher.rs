@@ -139,10 +139,8 @@ impl Matcher {
     pub fn open_end(&self, text: &str) -> usize {
         let shown = Shown::of(text);
         let visible = &shown.text;
-        let mut from = visible.len().saturating_sub(self.longest.saturating_sub(1));
-        while !visible.is_char_boundary(from) {
-            from += 1;
-        }
+        let from = visible.len().saturating_sub(self.longest.saturating_sub(1));
+        let from = visible.ceil_char_boundary(from);
         let begins = |rest: &str| self.patterns.iter().any(|(text, _)| text.starts_with(rest));
         let starts = visible[from..].char_indices().map(|(at, _)| from + at);
         let value = starts.clone().find(|at| begins(&visible[*at..]));

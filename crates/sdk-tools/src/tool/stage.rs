@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Result};
 
+use super::workstation::list_directory;
 use crate::scratch::Scratch;
 
 /// Directories below which no copy goes, whatever links there are.
@@ -78,12 +79,7 @@ impl Stage {
 
     /// Files and directories at the top.
     pub fn entries(&self) -> Result<Vec<PathBuf>> {
-        let mut entries = Vec::new();
-        for entry in std::fs::read_dir(self.path())? {
-            entries.push(entry?.path());
-        }
-        entries.sort();
-        Ok(entries)
+        Ok(list_directory(self.path())?)
     }
 
     fn make_room(&self, name: &Path) -> Result<PathBuf> {

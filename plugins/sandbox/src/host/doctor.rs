@@ -58,10 +58,7 @@ pub async fn diagnose(driver: &dyn Driver, cx: &Context) -> Result<Vec<Finding>>
     if !findings.is_empty() {
         return Ok(findings);
     }
-    Ok(vec![Finding {
-        message: error.message,
-        advice: error.hints.join(" "),
-    }])
+    Ok(vec![error.into()])
 }
 
 /// Says which users a sandbox has. Only a `rootfs` that it cannot change is a problem.
