@@ -17,6 +17,13 @@ use tokio_util::sync::CancellationToken;
 
 use super::message as wire;
 
+/// Builds a struct from the fields of the same names in another one.
+macro_rules! copy_fields {
+    ($from:expr => $($type:ident)::+ { $($field:ident),+ }) => {
+        $($type)::+ { $($field: $from.$field.clone()),+ }
+    };
+}
+
 impl From<&Context> for wire::Context {
     fn from(cx: &Context) -> Self {
         let plugins = [
@@ -32,10 +39,7 @@ impl From<&Context> for wire::Context {
             plugins: plugins
                 .map(|(kind, name)| (kind.to_owned(), name.clone()))
                 .into(),
-            platform: wire::Platform {
-                os: cx.platform.os.clone(),
-                shell: cx.platform.shell.clone(),
-            },
+            platform: copy_fields!(cx.platform => wire::Platform { os, shell }),
             peers: peers(&cx.peers),
             environment: banquet_sdk_tools::no_proxy::for_workstation(&cx.environment),
             local_prefix: cx.local_prefix.clone(),
@@ -91,24 +95,16 @@ impl wire::Context {
         let targets = self.targets.into_iter();
         Context {
             // The kitchen's own word, not that of labels.
-            identity: Identity {
-                project: self.identity.project,
-                cluster: self.identity.cluster,
-                instance: self.identity.instance,
-                suite: self.identity.suite,
-                platform: self.identity.platform,
-                run: self.identity.run,
-            },
+            identity: copy_fields!(self.identity => Identity {
+                project, cluster, instance, suite, platform, run
+            }),
             plugins: Plugins {
                 driver: plugin("driver"),
                 transport: plugin("transport"),
                 provisioner: plugin("provisioner"),
                 verifier: plugin("verifier"),
             },
-            platform: Platform {
-                os: self.platform.os,
-                shell: self.platform.shell,
-            },
+            platform: copy_fields!(self.platform => Platform { os, shell }),
             section: section(self.settings),
             after_crash: self.after_crash,
             provisioner: section(self.provisioner_settings),
@@ -135,54 +131,32 @@ impl wire::Context {
 
 impl From<&Identity> for wire::Identity {
     fn from(it: &Identity) -> Self {
-        Self {
-            project: it.project.clone(),
-            cluster: it.cluster.clone(),
-            instance: it.instance.clone(),
-            suite: it.suite.clone(),
-            platform: it.platform.clone(),
-            run: it.run.clone(),
-        }
+        copy_fields!(it => Self { project, cluster, instance, suite, platform, run })
     }
 }
 
 impl From<wire::Identity> for Claim {
     fn from(it: wire::Identity) -> Self {
-        Self {
-            project: it.project,
-            cluster: it.cluster,
-            instance: it.instance,
-            suite: it.suite,
-            platform: it.platform,
-            run: it.run,
-        }
+        copy_fields!(it => Self { project, cluster, instance, suite, platform, run })
     }
 }
 
 /// Members as a message has them.
 pub(crate) fn peers(peers: &Peers) -> Vec<wire::Peer> {
-    let peer = |it: &Peer| wire::Peer {
-        suite: it.suite.clone(),
-        instance: it.instance.clone(),
-        platform: it.platform.clone(),
-        driver: it.driver.clone(),
-        address: it.address.clone(),
-        hostname: it.hostname.clone(),
-        roles: it.roles.clone(),
+    let peer = |it: &Peer| {
+        copy_fields!(it => wire::Peer {
+            suite, instance, platform, driver, address, hostname, roles
+        })
     };
     peers.0.iter().map(peer).collect()
 }
 
 /// Members as a plugin gets them.
 pub(crate) fn members(peers: Vec<wire::Peer>) -> Peers {
-    let peer = |it: wire::Peer| Peer {
-        suite: it.suite,
-        instance: it.instance,
-        platform: it.platform,
-        driver: it.driver,
-        address: it.address,
-        hostname: it.hostname,
-        roles: it.roles,
+    let peer = |it: wire::Peer| {
+        copy_fields!(it => Peer {
+            suite, instance, platform, driver, address, hostname, roles
+        })
     };
     Peers(peers.into_iter().map(peer).collect())
 }
