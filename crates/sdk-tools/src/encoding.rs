@@ -16,15 +16,29 @@ pub fn uuid(random: u128) -> String {
 /// Writes each byte as `marker` and two hexadecimal digits, except for ASCII letters, digits and the
 /// bytes in `keep`. With the marker `%`, this is percent encoding.
 pub fn escape(text: &str, marker: char, keep: &[u8]) -> String {
+    escape_with(text, keep, |byte| format!("{marker}{byte:02x}"))
+}
+
+fn escape_with(text: &str, keep: &[u8], write: impl Fn(u8) -> String) -> String {
     let mut escaped = String::with_capacity(text.len());
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() || keep.contains(&byte) {
             escaped.push(char::from(byte));
         } else {
-            escaped += &format!("{marker}{byte:02x}");
+            escaped += &write(byte);
         }
     }
     escaped
+}
+
+/// As [`escape`] with the marker `%`, but with the upper-case digits that URLs usually have.
+pub fn percent_encode(text: &str, keep: &[u8]) -> String {
+    escape_with(text, keep, |byte| format!("%{byte:02X}"))
+}
+
+/// `text` as a component of a URL.
+pub fn url_component(text: &str) -> String {
+    percent_encode(text, b"*-._")
 }
 
 /// Reverses [`escape`]. Returns `None` for an incomplete escape, or if the result is not UTF-8.

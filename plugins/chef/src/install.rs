@@ -1,6 +1,7 @@
 //! How the product comes onto the instance.
 
 use banquet_sdk::Shell;
+use banquet_sdk_tools::encoding::percent_encode;
 use banquet_sdk_tools::powershell;
 use banquet_sdk_tools::script::CLEAN_DOWNLOAD;
 use serde_json::json;
@@ -136,12 +137,7 @@ fn script_url(settings: &Settings, flavour: &Flavour, extension: &str) -> String
     } else {
         "commercial"
     };
-    let encode = |byte: u8| match byte {
-        b'-' | b'_' | b'.' => char::from(byte).to_string(),
-        _ if byte.is_ascii_alphanumeric() => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    let key: String = key.bytes().map(encode).collect();
+    let key = percent_encode(&key, b"-_.");
     format!("https://chefdownload-{service}.chef.io/install.{extension}?license_id={key}")
 }
 

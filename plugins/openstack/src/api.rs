@@ -405,10 +405,3 @@ pub fn text(value: &Value) -> &str {
 pub fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
-
-/// `text` as a part of a URL.
-pub fn escaped(text: &str) -> String {
-    form_urlencoded::byte_serialize(text.as_bytes())
-        .collect::<String>()
-        .replace('+', "%20")
-}

@@ -1,15 +1,16 @@
 //! What would keep a server from being created.
 
 use banquet_sdk::{Error, Finding, Result};
+use banquet_sdk_tools::encoding::url_component;
 use serde_json::Value;
 
-use crate::api::{Api, NEUTRON, NOVA, escaped, text};
+use crate::api::{Api, NEUTRON, NOVA, text};
 use crate::resource::KEY_PAIR;
 use crate::{create, lookup};
 
 /// Fails if the login does.
 pub async fn examine(api: &Api<'_>) -> Result<Vec<Finding>> {
-    let tenant = escaped(&api.tenant().await?);
+    let tenant = url_component(&api.tenant().await?);
     let mut errors = Vec::new();
     let mut keep = |found: Result<Value>| {
         found

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
 use banquet_sdk_tools::cloud::platform::{Family, Platform};
+use banquet_sdk_tools::encoding::url_component;
 use serde_json::Value;
 
-use crate::api::{Api, GLANCE, NEUTRON, NOVA, Service, escaped, items, text};
+use crate::api::{Api, GLANCE, NEUTRON, NOVA, Service, items, text};
 use crate::resource::SECURITY_GROUP;
 
 /// So many names are listed in an error.
@@ -27,7 +28,7 @@ async fn list(api: &Api<'_>, service: Service, path: &str, key: &str) -> Result<
 pub async fn image(api: &Api<'_>) -> Result<Value> {
     // Community images and hidden ones are not in the list.
     if let Some(id) = &api.settings.image_id {
-        let path = format!("/images/{}", escaped(&id.0));
+        let path = format!("/images/{}", url_component(&id.0));
         return Ok(Value::clone(
             &*api.shared(&path, None, api.get(GLANCE, &path)).await?,
         ));
@@ -84,7 +85,8 @@ pub async fn await_image(api: &Api<'_>, id: &str) -> Result<()> {
     let what = format!("waiting for the image {id} to be active");
     api.cx.note(&what).await;
     let active = || async {
-        match text(&api.get(GLANCE, &format!("/images/{}", escaped(id))).await?["status"]) {
+        let path = format!("/images/{}", url_component(id));
+        match text(&api.get(GLANCE, &path).await?["status"]) {
             "active" => Ok(Some(())),
             "queued" | "saving" | "uploading" | "importing" => Ok(None),
             status => Err(Error::machine(format!("the image {id} is {status}"))),

@@ -1,6 +1,7 @@
 //! The security group, the ports and the floating IP of a server.
 
 use banquet_sdk::{Error, Result, State};
+use banquet_sdk_tools::encoding::url_component;
 use banquet_sdk_tools::http::Method;
 use serde_json::{Value, json};
 
@@ -187,10 +188,9 @@ async fn floating_ip(api: &Api<'_>, state: &mut State) -> Result<Option<Value>> 
     let port = state.get(PORTS).map(|it| it[0].clone()).unwrap_or_default();
     let query = match (api.settings.floating_ip, lookup::pool(api).await?) {
         (Some(address), _) => format!("floating_ip_address={address}"),
-        (_, Some(pool)) if api.settings.allocate_floating_ip == Some(false) => format!(
-            "floating_network_id={}",
-            crate::api::escaped(text(&pool["id"]))
-        ),
+        (_, Some(pool)) if api.settings.allocate_floating_ip == Some(false) => {
+            format!("floating_network_id={}", url_component(text(&pool["id"])))
+        }
         (_, Some(pool)) => {
             let fields = json!({"floating_network_id": pool["id"], "port_id": port});
             let own = FLOATING_IP.find_or_create(api, state, "port_id", fields);

@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use banquet_sdk::{Orphan, Result, State};
 use banquet_sdk_tools::cloud::{self, key, labels};
+use banquet_sdk_tools::encoding::url_component;
 use banquet_sdk_tools::http::Method;
 use banquet_sdk_tools::removal::remove_listed;
 use futures::future::try_join_all;
 
-use crate::api::{Api, escaped, text};
+use crate::api::{Api, text};
 use crate::mark;
 use crate::resource::{self, KEY_PAIR, KINDS, Kind, PORT, Resource, SECURITY_GROUP, SERVER};
 
@@ -136,7 +137,7 @@ async fn delete(api: &Api<'_>, kind: Kind, id: &str) -> Result<()> {
 async fn free_group(api: &Api<'_>, group: &str) -> Result<Vec<String>> {
     let mut others = Vec::new();
     for port in PORT
-        .list(api, &format!("security_groups={}", escaped(group)))
+        .list(api, &format!("security_groups={}", url_component(group)))
         .await?
     {
         if !crate::api::items(&port["security_groups"]).contains(&group.into()) {

@@ -2,10 +2,11 @@
 
 use banquet_sdk::{Error, Identity, Orphan, Result, State};
 use banquet_sdk_tools::cloud::{self, labels};
+use banquet_sdk_tools::encoding::url_component;
 use banquet_sdk_tools::http::Method;
 use serde_json::{Value, json};
 
-use crate::api::{Api, NEUTRON, NOVA, Service, escaped, text};
+use crate::api::{Api, NEUTRON, NOVA, Service, text};
 use crate::mark;
 
 /// Key of the state: the kind of resource whose request has no answer yet.
@@ -79,7 +80,7 @@ impl Kind {
     }
 
     pub fn path_of(self, id: &str) -> String {
-        format!("{}/{}", self.path, escaped(id))
+        format!("{}/{}", self.path, url_component(id))
     }
 
     /// Who owns the resources of this kind that the instance of the call uses.
@@ -100,7 +101,7 @@ impl Kind {
                 service: NEUTRON, ..
             } => (
                 self.path,
-                format!("project_id={}&{query}", escaped(&api.tenant().await?)),
+                format!("project_id={}&{query}", url_component(&api.tenant().await?)),
             ),
             _ => (self.path, query.into()),
         };
@@ -116,7 +117,7 @@ impl Kind {
             .chain([mark::tag("project", project)])
             .collect();
         let query = if self == SERVER {
-            format!("tags={}", escaped(&tags.join(",")))
+            format!("tags={}", url_component(&tags.join(",")))
         } else {
             String::new()
         };

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use banquet_sdk::{ContainerTarget, Context, Error, Result, SshTarget, Target, WinrmTarget};
+use banquet_sdk_tools::encoding::url_component;
 use banquet_sdk_tools::tool::Stage;
 
 /// Answers ssh's questions from the environment, so that no secret is an argument.
@@ -176,14 +177,9 @@ impl Hosts {
 
 /// It has the password, so it travels only in the environment.
 fn over_winrm(winrm: &WinrmTarget) -> String {
-    let escaped = |text: &str| {
-        form_urlencoded::byte_serialize(text.as_bytes())
-            .collect::<String>()
-            .replace('+', "%20")
-    };
     let (user, password) = (
-        escaped(&winrm.username),
-        escaped(winrm.password.as_deref().unwrap_or_default()),
+        url_component(&winrm.username),
+        url_component(winrm.password.as_deref().unwrap_or_default()),
     );
     format!(
         "winrm://{user}:{password}@{}?no_ssl={}&no_verify_ssl={}",

@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 
+use crate::encoding::percent_encode;
+
 /// Shorter pieces of base64 are words of other texts.
 const SHORTEST_BASE64: usize = 6;
 /// Where tools break lines of base64 (coreutils, MIME, PEM), in characters.
@@ -78,16 +80,7 @@ fn percent(value: &str) -> Vec<String> {
         (PATH, "%20"),
         (SAFE_SLASH, "%20"),
     ] {
-        let mut upper = String::new();
-        for byte in value.bytes() {
-            match byte {
-                b' ' => upper.push_str(space),
-                byte if byte.is_ascii_alphanumeric() || open.as_bytes().contains(&byte) => {
-                    upper.push(char::from(byte));
-                }
-                byte => upper.push_str(&format!("%{byte:02X}")),
-            }
-        }
+        let upper = percent_encode(value, open.as_bytes()).replace("%20", space);
         found.push(lower_escapes(&upper));
         found.push(upper);
     }
