@@ -10,7 +10,8 @@ use serde::de::{self, Deserializer, MapAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 
 /// The setting `internet`: off, on, or on with destinations that are refused otherwise.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, JsonSchema)]
+#[schemars(inline, description = "", schema_with = "Written::json_schema")]
 pub enum Internet {
     /// Nothing beyond the cluster.
     Off,
@@ -42,20 +43,6 @@ struct Exceptions {
 enum Written {
     Switch(bool),
     Exceptions(Exceptions),
-}
-
-impl JsonSchema for Internet {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "Internet".into()
-    }
-
-    fn inline_schema() -> bool {
-        true
-    }
-
-    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        Written::json_schema(generator)
-    }
 }
 
 impl<'de> Deserialize<'de> for Internet {
@@ -104,27 +91,14 @@ impl Serialize for Internet {
 }
 
 /// Addresses, and a port or all of them: `ADDRESS[/BITS][:PORT]`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "String", into = "String")]
+#[schemars(inline, description = "")]
 pub struct Destination {
     address: Ipv4Addr,
     /// Length of the prefix.
     bits: u8,
     port: Option<u16>,
-}
-
-impl JsonSchema for Destination {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "Destination".into()
-    }
-
-    fn inline_schema() -> bool {
-        true
-    }
-
-    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        String::json_schema(generator)
-    }
 }
 
 impl Destination {

@@ -159,30 +159,27 @@ where
 
 /// Gone already, or being removed by another call, is success.
 async fn remove(words: &[&str], what: &str) -> Result<()> {
+    let harmless = ["No such", "not found", "already in progress"];
+    tolerating(&harmless, words, what).await
+}
+
+/// Runs Docker; an error that contains one of `harmless` is success.
+async fn tolerating(harmless: &[&str], words: &[&str], what: &str) -> Result<()> {
     match docker(words).await {
-        Err(error)
-            if !["No such", "not found", "already in progress"]
-                .iter()
-                .any(|it| error.message.contains(it)) =>
-        {
+        Err(error) if !harmless.iter().any(|it| error.message.contains(it)) => {
             Err(error.while_doing(what))
         }
         _ => Ok(()),
     }
 }
 
+async fn inspect(id: &str, format: &str) -> Result<String> {
+    docker(&["inspect", "--type", "container", "--format", format, id]).await
+}
+
 /// Whether the container is there and runs.
 pub async fn status(id: &str) -> Result<Status> {
-    match docker(&[
-        "inspect",
-        "--type",
-        "container",
-        "--format",
-        "{{.State.Status}}",
-        id,
-    ])
-    .await
-    {
+    match inspect(id, "{{.State.Status}}").await {
         Ok(text) => Ok(match text.trim() {
             "running" | "restarting" => Status::Running,
             "paused" => Status::Paused,
@@ -197,15 +194,7 @@ pub async fn status(id: &str) -> Result<Status> {
 /// Words before a command so that it runs in the container's network; none where the kitchen is not
 /// root, or the container's processes are not this machine's.
 pub async fn network(id: &str) -> Result<Option<Vec<String>>> {
-    let asked = docker(&[
-        "inspect",
-        "--type",
-        "container",
-        "--format",
-        "{{.State.Pid}}",
-        id,
-    ])
-    .await;
+    let asked = inspect(id, "{{.State.Pid}}").await;
     let pid = asked.unwrap_or_default();
     let pid = pid.trim();
     // An engine in a virtual machine has numbers of its own.
@@ -230,16 +219,8 @@ pub fn is_root() -> bool {
 
 /// Kills, freezes or thaws a container; it is so already is success.
 pub async fn switch(word: &str, id: &str) -> Result<()> {
-    match docker(&[word, id]).await {
-        Err(error)
-            if !["is not running", "is already paused", "is not paused"]
-                .iter()
-                .any(|it| error.message.contains(it)) =>
-        {
-            Err(error.while_doing(format!("{word} the container")))
-        }
-        _ => Ok(()),
-    }
+    let harmless = ["is not running", "is already paused", "is not paused"];
+    tolerating(&harmless, &[word, id], &format!("{word} the container")).await
 }
 
 /// Makes the cluster's network, or finds it there. A subnet that somebody else has is changed for

@@ -65,47 +65,22 @@ fn vm(cx: &Context, settings: &Settings, record: &Record) -> Map<String, Value> 
         [url] => Some(json!(url)),
         urls => Some(json!(urls)),
     };
-    let all = [
-        (
-            "box",
-            settings.the_box(&record.identity.platform).map(Value::from),
-        ),
-        ("box_url", urls),
-        (
-            "box_version",
-            settings.box_version.as_ref().map(|it| json!(it.0)),
-        ),
-        (
-            "box_architecture",
-            settings.box_arch.clone().map(Value::from),
-        ),
-        (
-            "box_check_update",
-            settings.box_check_update.map(Value::from),
-        ),
-        (
-            "box_download_ca_cert",
-            authority.map(|path| json!(Settings::path(cx, path))),
-        ),
-        (
-            "box_download_insecure",
-            settings.box_download_insecure.map(Value::from),
-        ),
-        ("hostname", record.host_name.clone().map(Value::from)),
-        (
-            "communicator",
-            settings.communicator.clone().map(Value::from),
-        ),
-        ("guest", settings.guest.clone().map(Value::from)),
-        (
-            "boot_timeout",
-            settings.boot_timeout.map(|it| json!(it.0.as_secs().max(1))),
-        ),
-    ];
-    let set = all
-        .into_iter()
-        .filter_map(|(key, value)| Some((key.to_owned(), value?)));
-    set.collect()
+    let mut all = json!({
+        "box": settings.the_box(&record.identity.platform),
+        "box_url": urls,
+        "box_version": settings.box_version.as_ref().map(|it| &it.0),
+        "box_architecture": settings.box_arch,
+        "box_check_update": settings.box_check_update,
+        "box_download_ca_cert": authority.map(|path| Settings::path(cx, path)),
+        "box_download_insecure": settings.box_download_insecure,
+        "hostname": record.host_name,
+        "communicator": settings.communicator,
+        "guest": settings.guest,
+        "boot_timeout": settings.boot_timeout.map(|it| it.0.as_secs().max(1)),
+    });
+    let mut all = all.as_object_mut().map(std::mem::take).unwrap_or_default();
+    all.retain(|_, value| !value.is_null());
+    all
 }
 
 /// The settings of Vagrant's own ways to the machine.
