@@ -4,8 +4,23 @@
 use std::path::Path;
 
 use banquet_sdk::{Context, Error, LocalPath, PathKind, PluginInfo, Result, Section, lenient};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
 
 use crate::weaker::{escaped, values};
+
+/// Deserializes a value, or none where it is `false`, as Ruby has it.
+pub fn or_false<'de, D: Deserializer<'de>, T: DeserializeOwned>(
+    deserializer: D,
+) -> Result<Option<T>, D::Error> {
+    match Value::deserialize(deserializer)? {
+        Value::Null | Value::Bool(false) => Ok(None),
+        value => lenient::from_value(value)
+            .map(Some)
+            .map_err(serde::de::Error::custom),
+    }
+}
 
 /// Declares a struct and its [`Default`], so that each setting is written once. A field without
 /// `= value` gets the default of its type.

@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::{self, List, Text};
+use banquet_sdk_tools::settings::or_false;
 use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 /// Where `ansible-playbook` runs.
@@ -350,17 +351,5 @@ pub struct WithoutEffect {
 impl Default for Verbosity {
     fn default() -> Self {
         Self::Level(1)
-    }
-}
-
-/// A value, or none where it is `false`, as Ruby has it.
-fn or_false<'de, D: Deserializer<'de>, T: serde::de::DeserializeOwned>(
-    deserializer: D,
-) -> Result<Option<T>, D::Error> {
-    match Value::deserialize(deserializer)? {
-        Value::Null | Value::Bool(false) => Ok(None),
-        value => lenient::from_value(value)
-            .map(Some)
-            .map_err(serde::de::Error::custom),
     }
 }

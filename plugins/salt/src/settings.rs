@@ -1,6 +1,7 @@
 //! The keys: those of kitchen-salt (lib/kitchen/provisioner/salt_solo.rb), with its defaults.
 
-use banquet_sdk::lenient::{self, List, Text};
+use banquet_sdk::lenient::{List, Text};
+use banquet_sdk_tools::settings::or_false;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -193,12 +194,7 @@ impl<T> Default for OrFalse<T> {
 
 impl<'de, T: serde::de::DeserializeOwned> Deserialize<'de> for OrFalse<T> {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        match Value::deserialize(deserializer)? {
-            Value::Null | Value::Bool(false) => Ok(Self(None)),
-            value => lenient::from_value(value)
-                .map(|value| Self(Some(value)))
-                .map_err(serde::de::Error::custom),
-        }
+        or_false(deserializer).map(Self)
     }
 }
 

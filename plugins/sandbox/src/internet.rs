@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 /// The setting `internet`: off, on, or on with destinations that are refused otherwise.
 #[derive(Clone, Debug, PartialEq, Eq, JsonSchema)]
-#[schemars(inline, description = "", schema_with = "Written::json_schema")]
+#[schemars(inline, description = "", with = "Written")]
 pub enum Internet {
     /// Nothing beyond the cluster.
     Off,
