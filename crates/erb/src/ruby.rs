@@ -1,7 +1,7 @@
 //! Hands a template to Ruby itself, where there is one.
 
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use banquet_sdk::{Line, Output, Stdin, Stream, async_trait};
@@ -132,10 +132,7 @@ struct Lines(Mutex<(String, String)>);
 #[async_trait]
 impl Output for Lines {
     async fn line(&self, line: Line) {
-        let mut texts = self
-            .0
-            .lock()
-            .unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut texts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         match line.stream {
             // Long lines come in pieces; the answer is the only line here.
             Stream::Out => texts.0.push_str(&line.text),
@@ -150,10 +147,7 @@ impl Output for Lines {
 impl Lines {
     /// The answer, or what was printed if there is none.
     fn answer(self) -> Result<Answer, String> {
-        let (answer, printed) = self
-            .0
-            .into_inner()
-            .unwrap_or_else(std::sync::PoisonError::into_inner);
+        let (answer, printed) = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
         let words: Vec<&str> = answer.split(' ').collect();
         let parsed = match words[..] {
             ["rendered", text] => decoded(text).map(|text| Answer::Rendered(text, printed.clone())),

@@ -101,20 +101,9 @@ impl Program {
         tag.source = self.source.len();
         match kind {
             Some(b'#') => return,
-            Some(_) => {
-                self.source.push_str(code);
-                self.source.push_str("); ");
-            }
-            None => match code.strip_suffix('\n') {
-                Some(code) => {
-                    self.source.push_str(code);
-                    self.source.push('\n');
-                }
-                None => {
-                    self.source.push_str(code);
-                    self.source.push_str("; ");
-                }
-            },
+            Some(_) => self.source.extend([code, "); "]),
+            None if code.ends_with('\n') => self.source.push_str(code),
+            None => self.source.extend([code, "; "]),
         }
         self.tags.push(tag);
     }

@@ -317,14 +317,7 @@ impl Value {
 impl Pattern {
     /// As it stands in the text of another one.
     pub fn embedded(&self) -> String {
-        let on: String = "mix"
-            .chars()
-            .filter(|flag| self.flags.contains(*flag))
-            .collect();
-        let off: String = "mix"
-            .chars()
-            .filter(|flag| !self.flags.contains(*flag))
-            .collect();
+        let (on, off): (String, String) = "mix".chars().partition(|it| self.flags.contains(*it));
         let minus = if off.is_empty() { "" } else { "-" };
         format!("(?{on}{minus}{off}:{})", self.source)
     }

@@ -1,6 +1,7 @@
 //! Numbers, symbols, regular expressions and words in percent signs.
 
 use super::super::ast::{Kind, Node, Piece};
+use super::strings::Escapes;
 use super::{Parse, Parser};
 
 impl Parser<'_> {
@@ -71,11 +72,8 @@ impl Parser<'_> {
         match self.peek() {
             Some(quote @ (b'"' | b'\'')) => {
                 self.pos += 1;
-                Ok(Kind::Symbol(self.string_pieces(
-                    quote,
-                    None,
-                    quote == b'"',
-                )?))
+                let escapes = Escapes::of(quote == b'"');
+                Ok(Kind::Symbol(self.pieces(quote, None, escapes)?))
             }
             _ => {
                 let name = match self.name() {
@@ -101,7 +99,7 @@ impl Parser<'_> {
     }
 
     fn regex_rest(&mut self, close: u8, open: Option<u8>) -> Parse<Kind> {
-        let pieces = self.regex_pieces(close, open)?;
+        let pieces = self.pieces(close, open, Escapes::Regex)?;
         let flags = self
             .rest()
             .bytes()
@@ -138,9 +136,9 @@ impl Parser<'_> {
             other => (other, None),
         };
         Ok(match kind {
-            b'q' => Kind::Str(self.string_pieces(close, nests, false)?),
-            b'Q' => Kind::Str(self.string_pieces(close, nests, true)?),
-            b's' => Kind::Symbol(self.string_pieces(close, nests, false)?),
+            b'q' => Kind::Str(self.pieces(close, nests, Escapes::Single)?),
+            b'Q' => Kind::Str(self.pieces(close, nests, Escapes::Double)?),
+            b's' => Kind::Symbol(self.pieces(close, nests, Escapes::Single)?),
             b'r' => self.regex_rest(close, nests)?,
             b'w' | b'W' | b'i' | b'I' => {
                 let words = self.words(close, nests, kind.is_ascii_uppercase())?;

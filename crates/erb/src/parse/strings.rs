@@ -28,13 +28,19 @@ impl Pieces {
 
 /// How the backslash is read.
 #[derive(Clone, Copy, PartialEq)]
-enum Escapes {
+pub(super) enum Escapes {
     /// Only before itself and the quotes.
     Single,
     /// `\n` and the like, and `#{}`.
     Double,
     /// Kept for the regular expression, and `#{}`.
     Regex,
+}
+
+impl Escapes {
+    pub(super) fn of(double: bool) -> Self {
+        if double { Self::Double } else { Self::Single }
+    }
 }
 
 impl Parser<'_> {
@@ -46,7 +52,7 @@ impl Parser<'_> {
                 return Ok(Kind::Str(pieces));
             };
             self.pos += 1;
-            pieces.extend(self.string_pieces(quote, None, quote == b'"')?);
+            pieces.extend(self.pieces(quote, None, Escapes::of(quote == b'"'))?);
             let end = self.pos;
             self.skip_space();
             if !matches!(self.peek(), Some(b'"' | b'\'')) {
@@ -56,25 +62,12 @@ impl Parser<'_> {
     }
 
     /// A string up to `close`, which is taken; `nests` opens another level.
-    pub(super) fn string_pieces(
+    pub(super) fn pieces(
         &mut self,
         close: u8,
         nests: Option<u8>,
-        double: bool,
+        escapes: Escapes,
     ) -> Parse<Vec<Piece>> {
-        let escapes = if double {
-            Escapes::Double
-        } else {
-            Escapes::Single
-        };
-        self.pieces(close, nests, escapes)
-    }
-
-    pub(super) fn regex_pieces(&mut self, close: u8, nests: Option<u8>) -> Parse<Vec<Piece>> {
-        self.pieces(close, nests, Escapes::Regex)
-    }
-
-    fn pieces(&mut self, close: u8, nests: Option<u8>, escapes: Escapes) -> Parse<Vec<Piece>> {
         let start = self.pos - 1;
         let mut pieces = Pieces::default();
         let mut level = 0;
@@ -246,14 +239,7 @@ impl Parser<'_> {
                     self.pos += 1;
                     word.text.extend(self.next_char());
                 }
-                b'\\' => {
-                    let escapes = if double {
-                        Escapes::Double
-                    } else {
-                        Escapes::Single
-                    };
-                    self.escape(&mut word.text, close, nests, escapes)?;
-                }
+                b'\\' => self.escape(&mut word.text, close, nests, Escapes::of(double))?,
                 b'#' if double => self.insertion(&mut word)?,
                 _ => word.text.extend(self.next_char()),
             }
