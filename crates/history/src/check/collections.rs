@@ -9,12 +9,10 @@ pub(super) fn acknowledged<'a>(all: &[&'a Operation], name: &str) -> Vec<&'a Ope
     all.iter().copied().filter(|it| it.is_ok(name)).collect()
 }
 
-fn attempted<'a>(all: &[&'a Operation], name: &str) -> HashSet<&'a str> {
-    all.iter()
-        .filter(|it| it.name() == name && it.outcome != Outcome::Fail)
-        .map(|it| it.value())
-        .chain(["nil"])
-        .collect()
+/// The operations with this name that may have taken effect.
+pub(super) fn attempted<'a>(all: &[&'a Operation], name: &str) -> Vec<&'a Operation> {
+    let possible = |it: &&Operation| it.name() == name && it.outcome != Outcome::Fail;
+    all.iter().copied().filter(possible).collect()
 }
 
 pub(super) fn loss(lost: &[&Operation], of: usize) -> String {
@@ -28,7 +26,9 @@ pub(super) fn loss(lost: &[&Operation], of: usize) -> String {
 }
 
 pub(super) fn queue(all: &[&Operation]) -> Verdict {
-    let (mut lost, attempted) = (acknowledged(all, "enqueue"), attempted(all, "enqueue"));
+    let mut lost = acknowledged(all, "enqueue");
+    let values = attempted(all, "enqueue").into_iter().map(Operation::value);
+    let attempted: HashSet<_> = values.chain(["nil"]).collect();
     let count = lost.len();
     let mut taken: HashMap<&str, isize> = HashMap::new();
     for dequeue in acknowledged(all, "dequeue") {

@@ -1,5 +1,6 @@
 //! Counters: each read lies within the bounds that the additions allow.
 
+use super::collections::{acknowledged, attempted};
 use super::verdict::Verdict;
 use crate::history::{Operation, Outcome};
 
@@ -30,14 +31,10 @@ fn number(operation: &Operation) -> i128 {
 }
 
 pub(super) fn check(all: &[&Operation]) -> Verdict {
-    let adds: Vec<_> = all
-        .iter()
-        .copied()
-        .filter(|it| it.name() == "add" && it.outcome != Outcome::Fail)
-        .collect();
+    let (adds, reads) = (attempted(all, "add"), acknowledged(all, "read"));
     let (begun, ended) = (Sums::of(&adds, |it| it.call), Sums::of(&adds, |it| it.end));
     let mut checked = 0;
-    for read in all.iter().copied().filter(|it| it.is_ok("read")) {
+    for &read in &reads {
         let (certain, possible) = (ended.before(read.call), begun.before(read.end));
         let (least, most) = (certain.1 + possible.0, certain.0 + possible.1);
         if !(least..=most).contains(&number(read)) {
@@ -57,11 +54,7 @@ pub(super) fn check(all: &[&Operation]) -> Verdict {
         }
         checked += usize::from(certain != (0, 0));
     }
-    let last = all
-        .iter()
-        .filter(|it| it.is_ok("read"))
-        .map(|it| it.end)
-        .max();
+    let last = reads.iter().map(|it| it.end).max();
     if adds
         .iter()
         .any(|it| it.outcome == Outcome::Ok && Some(it.call) > last)

@@ -3,9 +3,9 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::collections::{acknowledged, loss};
+use super::collections::{acknowledged, attempted, loss};
 use super::verdict::Verdict;
-use crate::history::{Operation, Outcome};
+use crate::history::Operation;
 
 pub(super) fn check(all: &[&Operation]) -> Verdict {
     let (added, reads) = (acknowledged(all, "add"), acknowledged(all, "read"));
@@ -54,10 +54,7 @@ fn find_unexpected_value<'a>(
     reads: &[&'a Operation],
 ) -> Option<(&'a str, &'a Operation)> {
     let mut first_add = HashMap::new();
-    for add in all
-        .iter()
-        .filter(|it| it.name() == "add" && it.outcome != Outcome::Fail)
-    {
+    for add in attempted(all, "add") {
         first_add.entry(add.value()).or_insert(add.call);
     }
     reads.iter().find_map(|read| {
