@@ -7,6 +7,7 @@ use std::time::Duration;
 use banquet_sdk::{Context, Error, ErrorKind, Result};
 use banquet_sdk_tools::cloud::back_off;
 use banquet_sdk_tools::http::{Bytes, Link, Method, Request, Response, Tls, Uri, excerpt};
+use banquet_sdk_tools::process;
 use serde_json::Value;
 use tokio::sync::{Mutex, MutexGuard, Semaphore};
 use tokio::time::Instant;
@@ -69,10 +70,8 @@ pub struct Answer {
 impl Clouds {
     /// Reads the settings and credentials. Sends no request.
     pub async fn open<'a>(&self, cx: &'a Context) -> Result<Api<'a>> {
-        let variables = std::env::vars_os()
-            .filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
-        let credentials =
-            Credentials::find(&settings::written(cx), &cx.root, &variables.collect())?;
+        let variables = process::variables().collect();
+        let credentials = Credentials::find(&settings::written(cx), &cx.root, &variables)?;
         let mut clouds = self.0.lock().await;
         let cloud = clouds.entry(credentials.clone()).or_insert_with(|| {
             Arc::new(Cloud {

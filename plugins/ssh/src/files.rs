@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk::{Error, Exec, ExitStatus, Line, Result, Stream};
+use banquet_sdk::{Error, Exec, ExitStatus, Result, Stream};
 use banquet_sdk_tools::outside::archive::{LeftOut, Rules, unpack_all};
 use banquet_sdk_tools::shell::single_quote;
 use bytes::Bytes;
@@ -158,8 +158,7 @@ impl SshConnection {
         } else {
             check(status?, &what, &sink.complaints)?;
             if let Some(text) = unpacked?.note() {
-                let stream = Stream::Note;
-                self.output.line(Line { stream, text }).await;
+                self.output.note(text).await;
             }
         }
         Ok(())

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::files::expand_home;
+use banquet_sdk_tools::process;
 
 use crate::config::{Config, HostKeys};
 use crate::credentials::{Credentials, agent_socket};
@@ -172,7 +173,7 @@ impl<'a> Resolver<'a> {
             proxy: self.proxy(&hops),
             lacks_agent: config.forward_agent == Some(true) && forwarded_agent.is_none(),
             forwarded_agent,
-            environment: settings.environment(workstation_variables()),
+            environment: settings.environment(process::variables()),
             wants_hostbased_login: settings.hostbased_authentication == Some(true),
             hops,
             host_keys: config.verify_host_key,
@@ -329,12 +330,6 @@ impl<'a> Resolver<'a> {
     fn path(&self, path: &str) -> PathBuf {
         self.cx.root.join(expand_home(path, self.home.as_deref()))
     }
-}
-
-/// The variables of this process that are valid UTF-8.
-fn workstation_variables() -> impl Iterator<Item = (String, String)> {
-    std::env::vars_os()
-        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
 }
 
 /// `%h`, `%p`, `%r` and `%%` of a proxy command.

@@ -22,6 +22,12 @@ use banquet_sdk::{Context, Error, ExitStatus, Output, Result, Stdin, Stream};
 
 use output::{Progress, left_behind, pump};
 
+/// The variables of this process that are valid UTF-8.
+pub fn variables() -> impl Iterator<Item = (String, String)> {
+    std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+}
+
 /// A command line for the workstation's shell, behind the words of `prefix`.
 pub fn shell(prefix: &[String], line: &str) -> Command {
     let shell = if cfg!(windows) {

@@ -66,10 +66,8 @@ impl Gather {
 
     /// All variables of this process.
     pub fn environment(&mut self) {
-        for (name, value) in std::env::vars_os() {
-            if let (Ok(name), Ok(value)) = (name.into_string(), value.into_string()) {
-                self.variable(&name, &value);
-            }
+        for (name, value) in crate::process::variables() {
+            self.variable(&name, &value);
         }
     }
 

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use banquet_sdk::lenient::Text;
 use banquet_sdk::{Context, Environment};
 
+use crate::process;
+
 /// Variables of the workstation that Test Kitchen hands on (configurable.rb, `env_wrapped`).
 const HANDED_ON: [&str; 2] = ["CI", "CHEF_LICENSE"];
 
@@ -14,9 +16,7 @@ pub fn variables<'a>(
     cx: &Context,
     proxies: impl IntoIterator<Item = (&'a str, &'a Option<String>)>,
 ) -> Environment {
-    let own = std::env::vars_os()
-        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
-    let mut all = of_the_workstation(own);
+    let mut all = of_the_workstation(process::variables());
     for (name, value) in proxies {
         set_proxy(&mut all, name, value.as_deref());
     }

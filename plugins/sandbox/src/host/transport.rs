@@ -9,8 +9,8 @@ use std::process::Command;
 use std::sync::{Arc, OnceLock};
 
 use banquet_sdk::{
-    Connection, Context, Error, Exec, ExitStatus, Line, LoginCommand, Output, PluginInfo,
-    PortStream, Result, State, Stdin, Stream, Transport, async_trait,
+    Connection, Context, Error, Exec, ExitStatus, LoginCommand, Output, PluginInfo, PortStream,
+    Result, State, Stdin, Stream, Transport, async_trait,
 };
 use banquet_sdk_tools::outside::archive::{LeftOut, Rules};
 use banquet_sdk_tools::process::LineWriter;
@@ -206,8 +206,7 @@ impl Connection for Sandbox {
         })
         .await?;
         if let Some(text) = left_out.get().and_then(LeftOut::note) {
-            let stream = Stream::Note;
-            self.output.line(Line { stream, text }).await;
+            self.output.note(text).await;
         }
         Ok(())
     }
