@@ -60,16 +60,14 @@ pub enum Ending {
 
 impl From<Case> for TestCase {
     fn from(case: Case) -> Self {
+        let status = match case.status {
+            Ending::Passed => CaseStatus::Passed,
+            Ending::Failed => CaseStatus::Failed,
+            Ending::Skipped => CaseStatus::Skipped,
+        };
         Self {
-            name: case.name,
-            status: match case.status {
-                Ending::Passed => CaseStatus::Passed,
-                Ending::Failed => CaseStatus::Failed,
-                Ending::Skipped => CaseStatus::Skipped,
-            },
-            duration: None,
             message: case.message,
-            broken: false,
+            ..Self::new(case.name, status)
         }
     }
 }

@@ -215,9 +215,7 @@ pub(crate) fn is_yes(word: &str) -> bool {
 }
 
 fn first_wins<T>(slot: &mut Option<T>, value: T) {
-    if slot.is_none() {
-        *slot = Some(value);
-    }
+    slot.get_or_insert(value);
 }
 
 /// Keyword in small letters and its words; none for an empty line or a comment.

@@ -121,14 +121,15 @@ pub async fn answer(socket: &mut ReadHalf<'_>) -> Result<(Answer, Vec<OwnedFd>)>
                 wire::receive_head(stream, &mut head[got..], &mut files)
             })
             .await;
-        match read {
-            Ok(0) => return Err(Error::machine("the helper process ended without an answer")),
-            Ok(read) => got += read,
-            Err(error) if error.kind() == io::ErrorKind::ConnectionReset => {
+        got += match read {
+            Err(error) if error.kind() != io::ErrorKind::ConnectionReset => {
+                return Err(error.into());
+            }
+            Ok(0) | Err(_) => {
                 return Err(Error::machine("the helper process ended without an answer"));
             }
-            Err(error) => return Err(error.into()),
-        }
+            Ok(read) => read,
+        };
     }
     let mut body = vec![0; wire::frame_length(head)?];
     socket.read_exact(&mut body).await?;
