@@ -26,12 +26,6 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// Whether both have the same message at the same place.
-    pub fn is_duplicate_of(&self, other: &Self) -> bool {
-        let span = |problem: &Self| problem.place().map(|place| place.span);
-        self.message == other.message && span(self) == span(other)
-    }
-
     /// Something that stops everything.
     pub fn error(message: impl Into<String>) -> Self {
         Self {
@@ -259,14 +253,6 @@ pub struct Problems {
 }
 
 impl Problems {
-    /// Adds the problem unless it is a duplicate. For many problems,
-    /// [`Problems::remove_duplicates`] is faster.
-    pub fn push_once(&mut self, problem: Problem) {
-        if !self.list.iter().any(|it| it.is_duplicate_of(&problem)) {
-            self.list.push(problem);
-        }
-    }
-
     pub fn push(&mut self, problem: Problem) {
         self.list.push(problem);
     }
