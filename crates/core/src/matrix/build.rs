@@ -10,7 +10,7 @@ use super::kind::{Kind, platform_type};
 use super::levels::{Item, Levels, items};
 use super::names::{filter, joined, name_span};
 use super::plugins::Plugins;
-use super::{clusters, inheritance, limits, misread, size, steps};
+use super::{clusters, limits, misread, size, steps};
 use crate::config::file_keys::PROGRAM;
 use crate::config::{self, Config, Error, Node, Problem, Problems, Sources};
 
@@ -32,8 +32,7 @@ impl Matrix {
         let suites = items(&config.tree, "suites");
         let platforms = items(&config.tree, "platforms");
         kitchens_own(config, &mut problems);
-        let excess = size::check(config, &suites, &platforms).err();
-        if let Some(problem) = excess.or_else(|| inheritance::check(config, &suites, &platforms)) {
+        if let Err(problem) = size::check(config, &suites, &platforms) {
             problems.push(problem);
             return (Self::default(), problems);
         }

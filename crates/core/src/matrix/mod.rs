@@ -14,7 +14,6 @@ mod extensions;
 mod fault;
 mod fields;
 mod heartbeat;
-mod inheritance;
 mod instance;
 mod keeping;
 mod kind;

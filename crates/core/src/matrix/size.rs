@@ -1,20 +1,34 @@
 //! Limits on the size of the matrix, checked before it is built.
 //!
 //! Suites and steps are multiplied by the platforms, so a small file can describe more than fits
-//! into memory.
+//! into memory. So can settings: an instance whose suite or platform has its own section gets a
+//! copy of the common one.
+
+use std::collections::HashSet;
 
 use banquet_sdk::names;
 
 use super::cluster::Matrix;
 use super::levels::Item;
 use super::names::Filter;
-use crate::config::{self, Config, Node, Problem};
+use crate::config::{self, Config, Node, Problem, Span, Value};
 
 const MAX_INSTANCES: usize = 200_000;
 /// Pairs of a suite or multisuite and a platform, including those that filters exclude.
 const MAX_COMBINATIONS: usize = 2_000_000;
 /// Steps of all clusters together.
 const MAX_STEPS: usize = 1_000_000;
+/// Merged sections of all instances together, as [`estimate_bytes`] counts them.
+const MAX_SETTINGS_BYTES: u64 = 1 << 30;
+/// Approximate memory for one value and its origin, without their text.
+const BYTES_PER_VALUE: u64 = 200;
+const SECTIONS: [&str; 5] = [
+    "driver",
+    "transport",
+    "provisioner",
+    "verifier",
+    "lifecycle",
+];
 /// The keys of a step that can contain more steps.
 const BLOCK_KEYS: [&str; 6] = [
     "steps",
@@ -48,22 +62,84 @@ pub(super) fn check(
             MAX_COMBINATIONS,
         );
     }
-    if combinations > MAX_INSTANCES {
-        let counts = suites.iter().map(|it| count_platforms(it.node, platforms));
-        let instances: usize = counts.sum();
-        if instances > MAX_INSTANCES {
-            let description = format!("the configuration has {instances} instances");
-            return refuse(description, MAX_INSTANCES);
-        }
+    let (instances, oversized_suite) = measure_instances(config, suites, platforms);
+    if instances > MAX_INSTANCES {
+        return refuse(
+            format!("the configuration has {instances} instances"),
+            MAX_INSTANCES,
+        );
     }
     let steps = multisuites
         .iter()
-        .map(|node| count_steps(node).saturating_mul(count_platforms(node, platforms)))
+        .map(|node| count_steps(node).saturating_mul(accepted_platforms(node, platforms).len()))
         .fold(0, usize::saturating_add);
     if steps > MAX_STEPS {
         return refuse(format!("the clusters have {steps} steps in all"), MAX_STEPS);
     }
-    Ok(())
+    let Some(span) = oversized_suite else {
+        return Ok(());
+    };
+    let limit = MAX_SETTINGS_BYTES >> 30;
+    let message = format!("the settings of all instances together take more than {limit} GiB");
+    Err(Problem::error(message)
+        .at(&config.sources, span, "the limit is passed at this suite")
+        .help("Each instance inherits the common settings. Put large data into a file of its own."))
+}
+
+/// Counts the instances, and finds the suite at which their settings pass [`MAX_SETTINGS_BYTES`].
+fn measure_instances(
+    config: &Config,
+    suites: &[Item<'_>],
+    platforms: &[Item<'_>],
+) -> (usize, Option<Span>) {
+    let common = SECTIONS.map(|key| {
+        config
+            .tree
+            .get(key)
+            .map_or(0, |it| estimate_bytes(&it.node, 0))
+    });
+    // The index of the item and the size, for each section that a suite or platform has.
+    let own_sections = |item: &Item<'_>| {
+        SECTIONS.map(|key| Some((item.first, estimate_bytes(item.sections.get(key)?, 0))))
+    };
+    let of_platforms = Vec::from_iter(platforms.iter().map(own_sections));
+    let (mut instances, mut oversized_suite) = (0, None);
+    let (mut bytes, mut merged) = (0, HashSet::new());
+    for suite in suites {
+        let of_suite = own_sections(suite);
+        for platform in accepted_platforms(suite.node, platforms) {
+            instances += 1;
+            let of_platform = &of_platforms[platform.first];
+            for (section, common) in common.iter().enumerate() {
+                let levels = [of_suite[section], of_platform[section]];
+                let size = common + levels[0].map_or(0, |it| it.1) + levels[1].map_or(0, |it| it.1);
+                // Instances share a merged section if the same levels contribute to it.
+                if size > 0 && bytes <= MAX_SETTINGS_BYTES && merged.insert((section, levels)) {
+                    bytes += size;
+                }
+            }
+        }
+        if bytes > MAX_SETTINGS_BYTES {
+            oversized_suite.get_or_insert(suite.node.span);
+        }
+    }
+    (instances, oversized_suite)
+}
+
+/// Estimates the bytes of `node` in a section, which stores the path of every value.
+fn estimate_bytes(node: &Node, path_bytes: u64) -> u64 {
+    let content = match &node.value {
+        Value::Scalar(_) => node.as_str().map_or(0, str::len) as u64,
+        Value::List(list) => list
+            .iter()
+            .map(|item| estimate_bytes(item, path_bytes + 2))
+            .sum(),
+        Value::Map(map) => map
+            .iter()
+            .map(|(key, entry)| estimate_bytes(&entry.node, path_bytes + key.len() as u64 + 1))
+            .sum(),
+    };
+    BYTES_PER_VALUE + path_bytes + content
 }
 
 /// Refuses the first instance or cluster whose name is too long for the names of its files.
@@ -84,11 +160,10 @@ pub(super) fn check_names(matrix: &Matrix, config: &Config) -> Option<Problem> {
     })
 }
 
-/// The number of platforms that the filter of `node` accepts. An invalid filter is reported later.
-fn count_platforms(node: &Node, platforms: &[Item<'_>]) -> usize {
-    Filter::of(node).map_or(0, |filter| {
-        platforms.iter().filter(|it| filter.lets(it.name)).count()
-    })
+/// The platforms that the filter of `node` accepts. An invalid filter is reported later.
+fn accepted_platforms<'a>(node: &Node, platforms: &'a [Item<'a>]) -> Vec<&'a Item<'a>> {
+    let accepted = |filter: Filter| platforms.iter().filter(|it| filter.lets(it.name)).collect();
+    Filter::of(node).map(accepted).unwrap_or_default()
 }
 
 fn count_steps(node: &Node) -> usize {
@@ -141,6 +216,18 @@ mod tests {
         let with_length = |length| build(&list(&"s".repeat(length), 1, ""), 1, "").err();
         assert_eq!(with_length(236), None);
         assert!(with_length(237).unwrap().contains("241 bytes"));
+    }
+
+    #[test]
+    fn inherited_settings_have_a_limit() {
+        let own = format!(", driver: {{a: [{}]}}", "1, ".repeat(6000));
+        let text = format!(
+            "suites: {}\nplatforms: {}\n",
+            list("s", 1, &own),
+            list("p", 1000, ", driver: {b: 1}")
+        );
+        let error = Matrix::build(&load(&text).unwrap(), &NoPlugins).unwrap_err();
+        assert!(error.to_string().ends_with("more than 1 GiB"), "{error}");
     }
 
     #[test]
