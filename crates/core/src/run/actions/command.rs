@@ -83,7 +83,7 @@ pub(crate) async fn exec(
     let exec = Exec::new(line).env(&cx.environment);
     let status = connection.exec(&exec, &output).await?;
     scope.capture(Some(status.0), "");
-    scope.misread.check()?;
+    scope.check_scripts()?;
     let Err(mut failure) = expected(expect, status, output, &expressions, step) else {
         return Ok(());
     };
@@ -134,7 +134,7 @@ pub(crate) async fn run_step(
             let ended = code.is_some_and(banquet_sdk::ExitStatus::is_own_code);
             Failure::of(Cause::Verify, error).with_verdict(ended)
         })?;
-    scope.misread.check()
+    scope.check_scripts()
 }
 
 /// No snapshot brings back what an earlier run of this step wrote on the workstation.

@@ -82,7 +82,7 @@ pub(crate) async fn run_tests(
         let message = "no test was run on this member, only on others of the step";
         report_no_test(job, work, message.into(), scope).await;
     }
-    scope.misread.check()?;
+    scope.check_scripts()?;
     job.tested();
     capture_failures(&cases, scope);
     check_cases(&cases)

@@ -21,7 +21,8 @@ use crate::plan::title;
 use crate::run::fault::undo_faults_of;
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::heartbeat::prepare_relays;
-use crate::run::observers::mistake::Mistake;
+use crate::run::observers::line_watcher::LineWatcher;
+use crate::run::observers::mistake::is_mistake;
 use crate::run::observers::observe::observe_check;
 use crate::verdict::rules::Fact;
 use crate::verdict::text::OTHER_REASON;
@@ -254,7 +255,7 @@ impl<'a> Tries<'a> {
         let mut scope = scope.within(self.limit_of_attempt());
         let outer_output = scope.captured.clone();
         if self.options.expect_failure || scope.mistake.is_some() {
-            scope.mistake = Some(Mistake::default());
+            scope.mistake = Some(LineWatcher::new(|line| is_mistake(line).then_some(line)));
             scope.captured = Some(Captured::default());
         }
         let began = self.job.clock.now();
@@ -262,7 +263,7 @@ impl<'a> Tries<'a> {
             Some(enough) => self.beside(enough, &scope).await,
             None => self.once(&scope).await,
         };
-        if let Some(line) = scope.mistake.as_ref().and_then(Mistake::line) {
+        if let Some(line) = scope.mistake.as_ref().and_then(LineWatcher::found) {
             let hint = format!("Its code has a mistake: {line}");
             ended = ended.map_err(|failure| failure.with_verdict(false).hint(hint));
         }

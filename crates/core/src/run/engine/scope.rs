@@ -13,8 +13,8 @@ use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
 use crate::run::members::ports::table::Forwarded;
 use crate::run::observers::expected_failure::Captured;
-use crate::run::observers::misread_script::MisreadScript;
-use crate::run::observers::mistake::Mistake;
+use crate::run::observers::line_watcher::LineWatcher;
+use crate::run::observers::misread_script;
 
 /// The limits of a piece of work, and its step.
 #[derive(Clone, Debug)]
@@ -32,11 +32,11 @@ pub(crate) struct Scope {
     /// For a fault beside other steps: signals them that the fault is in force.
     pub in_force: Option<CancellationToken>,
     /// Where it must fail, or is in a block that must: looks at its output.
-    pub mistake: Option<Mistake>,
+    pub mistake: Option<LineWatcher>,
     /// Where it must fail, or is in a block that must: keeps its output and its exit code.
     pub captured: Option<Captured>,
-    /// Looks at the output for a script that the shell has misread.
-    pub misread: MisreadScript,
+    /// Set in a check: looks at its output for a script that the shell has misread.
+    pub misread: Option<LineWatcher>,
     /// Set if it is one member's part of a step with several members.
     pub seat: Option<Seat>,
     /// Set if its command runs on the workstation.
@@ -65,7 +65,7 @@ impl Scope {
             in_force: None,
             mistake: None,
             captured: None,
-            misread: MisreadScript::default(),
+            misread: None,
             seat: None,
             forwarded: None,
         }
@@ -74,9 +74,15 @@ impl Scope {
     /// A copy for one check, in which only the output of that check counts for `misread`.
     pub fn for_check(&self) -> Self {
         Self {
-            misread: MisreadScript::default(),
+            misread: Some(LineWatcher::new(misread_script::find_script)),
             ..self.clone()
         }
+    }
+
+    /// Fails if a shell has misread a script during this check.
+    pub fn check_scripts(&self) -> Result<(), Failure> {
+        let script = self.misread.as_ref().and_then(LineWatcher::found);
+        script.map(misread_script::failure).map_or(Ok(()), Err)
     }
 
     /// Points the variables of forwarded ports to the workstation's loopback.
@@ -104,7 +110,7 @@ impl Scope {
     pub fn record_failure_text(&self, text: &str) {
         self.capture(None, text);
         if let Some(mistake) = &self.mistake {
-            text.lines().for_each(|line| mistake.look_at(line));
+            text.lines().for_each(|line| mistake.inspect_line(line));
         }
     }
 

@@ -11,8 +11,7 @@ use crate::event::{Event, EventKind, Failure, Outcome, Place};
 use crate::matrix::WeakPass;
 use crate::run::engine::scope::Scope;
 use crate::run::observers::expected_failure::Captured;
-use crate::run::observers::misread_script::MisreadScript;
-use crate::run::observers::mistake::Mistake;
+use crate::run::observers::line_watcher::LineWatcher;
 
 /// Takes what happened. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -170,8 +169,8 @@ pub(crate) struct Printed {
     pub sink: Sink,
     pub place: Place,
     seams: Arc<Seams>,
-    mistake: Option<Mistake>,
-    misread: MisreadScript,
+    mistake: Option<LineWatcher>,
+    misread: Option<LineWatcher>,
     captured: Option<Captured>,
 }
 
@@ -222,12 +221,14 @@ impl Output for Printed {
                 return;
             }
         } else if let Some(mistake) = &self.mistake {
-            mistake.look_at(&line.text);
+            mistake.inspect_line(&line.text);
         }
         if let (Some(captured), Stream::Out | Stream::Err) = (&self.captured, line.stream) {
             captured.add_line(&line.text);
         }
-        self.misread.inspect_line(&line.text);
+        if let Some(misread) = &self.misread {
+            misread.inspect_line(&line.text);
+        }
         let line = self.seams.line(&self.sink.secrets, line);
         self.sink
             .send(EventKind::Printed {

@@ -3,8 +3,6 @@
 //! The kitchen cleans the scripts that it finds in a command. Others, such as those that `find` or
 //! `make` start, can pass although they should fail: `set -e` with a carriage return sets nothing.
 
-use std::sync::{Arc, OnceLock};
-
 use crate::event::{Cause, Failure};
 
 /// The ends of a shell's messages about a word with a carriage return. Bash shows it as `$'…\r'`.
@@ -17,31 +15,16 @@ const COMPLAINTS: [&str; 6] = [
     "\r: numeric argument required",
 ];
 
-/// The first script that a shell has misread, judging by the output of a check. Clones share it.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct MisreadScript(Arc<OnceLock<String>>);
-
-impl MisreadScript {
-    pub fn inspect_line(&self, line: &str) {
-        if let Some(script) = find_script(line) {
-            self.0.get_or_init(|| script.to_owned());
-        }
-    }
-
-    /// Fails if a script was misread. That is no verdict, so `expect_failure` does not accept it.
-    pub fn check(&self) -> Result<(), Failure> {
-        let Some(script) = self.0.get() else {
-            return Ok(());
-        };
-        let message =
-            format!("cannot run the script {script}: it has CRLF line ends or a byte order mark");
-        Err(Failure::new(Cause::Verify, message)
-            .hint("Save the script as UTF-8 without a byte order mark, with LF line ends."))
-    }
+/// The failure for a misread script. It is not a verdict, so `expect_failure` does not accept it.
+pub(crate) fn failure(script: &str) -> Failure {
+    let message =
+        format!("cannot run the script {script}: it has CRLF line ends or a byte order mark");
+    Failure::new(Cause::Verify, message)
+        .hint("Save the script as UTF-8 without a byte order mark, with LF line ends.")
 }
 
 /// The script in a shell's message `SCRIPT: line 3: …`, if the message shows that it was misread.
-fn find_script(line: &str) -> Option<&str> {
+pub(crate) fn find_script(line: &str) -> Option<&str> {
     let has_complaint = COMPLAINTS.iter().any(|end| line.ends_with(end));
     if !has_complaint && !line.contains(": \u{FEFF}#!") {
         return None;

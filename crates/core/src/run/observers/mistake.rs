@@ -1,24 +1,6 @@
 //! Mistakes in the user's code. A script with a syntax error exits like a check that says no, so a
 //! step that must fail looks at what the interpreter printed.
 
-use std::sync::{Arc, OnceLock};
-
-/// The first line of a step's output that reports a mistake. Clones share it.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Mistake(Arc<OnceLock<String>>);
-
-impl Mistake {
-    pub fn look_at(&self, line: &str) {
-        if is_mistake(line) {
-            self.0.get_or_init(|| line.to_owned());
-        }
-    }
-
-    pub fn line(&self) -> Option<&str> {
-        self.0.get().map(String::as_str)
-    }
-}
-
 /// Whether a shell or Python says in `line` that it cannot read the code, or does not find what the
 /// code calls.
 pub(crate) fn is_mistake(line: &str) -> bool {

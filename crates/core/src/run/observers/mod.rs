@@ -4,6 +4,7 @@ pub(crate) mod clock;
 pub(crate) mod expected_failure;
 pub(crate) mod heartbeat;
 pub(crate) mod http;
+pub(crate) mod line_watcher;
 pub(crate) mod listeners;
 pub(crate) mod log_marking;
 pub(crate) mod log_marks;
