@@ -184,6 +184,7 @@ fn newer_files_of_a_cluster_are_refused_and_left_alone() {
         let (original, newer) = (project.read(&path), make_newer(&project, &path));
         for command in ["test", "test --resume", "converge a-p", "destroy"] {
             assert_refusal(&project, command, &path, false);
+            project.kitchen(command).exits(3);
         }
         project.kitchen("list").succeeds();
         project.kitchen("gc --yes --all").succeeds();

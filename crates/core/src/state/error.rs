@@ -136,6 +136,10 @@ impl Error {
 impl From<Error> for banquet_sdk::Error {
     fn from(error: Error) -> Self {
         let mut converted = Self::machine(error.to_string());
+        if error.is_newer_format() {
+            // Like a wrong configuration, it does not go away in a second run.
+            converted.kind = banquet_sdk::ErrorKind::Config;
+        }
         converted.hints = error.hints();
         converted
     }

@@ -127,10 +127,8 @@ impl Failure {
 impl From<crate::state::Error> for Failure {
     fn from(error: crate::state::Error) -> Self {
         Self {
-            cause: Cause::Infrastructure,
             message: error.to_string(),
-            hints: error.hints(),
-            verdict: false,
+            ..banquet_sdk::Error::from(error).into()
         }
     }
 }
