@@ -202,6 +202,31 @@ fn typographic_quotes_are_named() {
 }
 
 #[test]
+fn lookalikes_of_dash_and_colon_are_named() {
+    let (dash, bullet) = (
+        "an en dash (U+2013) in place of `-`",
+        "a bullet (U+2022) in place of `-`",
+    );
+    let colon = "a full-width colon (U+FF1A) in place of `:`";
+    for (text, place, message) in [
+        ("x-a:\n  – name: b\n", "warning 2:3", dash),
+        ("x-a:\n  • b\n  • c\n", "warning 2:3", bullet),
+        ("x-a:\n  – name: b\n    c: d\n", "error 2:3", dash),
+        ("x-a:\n- name： b\n", "warning 2:7", colon),
+        ("x-a: 1\ndriver：b\nx-c: 2\n", "error 2:7", colon),
+    ] {
+        assert_eq!(problems(text), [format!("{place} {message}")]);
+    }
+    for text in [
+        "x-a: – b：c\n",
+        "x-a:\n- • b\n- 注意：c\n",
+        "x-a: b\n  – c\n",
+    ] {
+        assert_eq!(problems(text), [""; 0], "{text}");
+    }
+}
+
+#[test]
 fn a_markdown_fence_is_named() {
     for (text, line) in [
         ("```yaml\ndriver: a\n```\n", 1),

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::events::SyntaxError;
-use super::typography::{self, DOUBLE_QUOTES, SINGLE_QUOTES, USE_STRAIGHT_QUOTES};
+use super::typography::{self, DOUBLE_QUOTES, Lookalike, SINGLE_QUOTES, USE_STRAIGHT_QUOTES};
 use crate::config::characters::is_invisible;
-use crate::config::problem::{Problem, SPACE_AFTER_COLON, lacks_space};
+use crate::config::problem::{Problem, SPACE_AFTER_COLON, Severity, lacks_space};
 use crate::config::source::{Source, Span, small};
 
 /// The problem of a text that no parser reads. The one that got further has found the mistake: the
@@ -66,7 +66,7 @@ fn advice(nearby: &[&str]) -> &'static str {
 }
 
 /// Looks for a Markdown fence or an invisible character between the last quoted or block text and
-/// the end of the line of the error.
+/// the end of the line of the error, and for a lookalike of `-` or `:` in the last two lines.
 fn pasted_character(source: &Arc<Source>, error: &SyntaxError) -> Option<Problem> {
     let text = &source.text[..line_end(&source.text, error.span)];
     let span = |offset, len| span_at(source, error.span.file, offset, len);
@@ -85,6 +85,15 @@ fn pasted_character(source: &Arc<Source>, error: &SyntaxError) -> Option<Problem
         }
         if let Some((offset, character, place)) = typography::misplaced_in_line(line) {
             return Some(invisible(start + offset, character, place));
+        }
+        // Further up it may be a part of a valid text.
+        if let Some(found) = Lookalike::find(line)
+            && text[start..].lines().nth(2).is_none()
+        {
+            let span = span(start + found.offset, found.character.len_utf8());
+            let mut problem = found.warning().in_source(source.clone(), span, "here");
+            problem.severity = Severity::Error;
+            return Some(problem);
         }
     }
     // After a closing quote or bracket, or after the `|` of a block text.

@@ -1,5 +1,5 @@
-//! Invisible characters and typographic quotes in text without quotes. YAML accepts them there, and
-//! reads something other than what the user sees.
+//! Invisible characters, typographic quotes and lookalikes of `-` and `:` in text without quotes.
+//! YAML accepts them there, and reads something other than what the user sees.
 
 use std::sync::Arc;
 
@@ -55,6 +55,45 @@ pub(super) fn invisible_error(
         .help(remedy(character))
 }
 
+/// A character that looks like YAML's `-` or `:`, and stands where that would.
+pub(super) struct Lookalike {
+    pub offset: usize,
+    pub character: char,
+}
+
+impl Lookalike {
+    const COLON: char = '：';
+
+    /// Finds a list marker at the start of `line`, or a colon after its key.
+    pub fn find(line: &str) -> Option<Self> {
+        let item = line.trim_start_matches([' ', '\t']);
+        let after_key = item
+            .trim_start_matches(['-', ' '])
+            .trim_start_matches(|it: char| it.is_ascii_alphanumeric() || it == '_');
+        let rest = match item.strip_prefix(['–', '—', '•']) {
+            Some(text) if text.starts_with(char::is_whitespace) => item,
+            _ if after_key.starts_with(Self::COLON) && after_key != item => after_key,
+            _ => return None,
+        };
+        let (offset, character) = (line.len() - rest.len(), rest.chars().next()?);
+        Some(Self { offset, character })
+    }
+
+    /// The warning that names it, without a place.
+    pub fn warning(&self) -> Problem {
+        let (name, meant) = match self.character {
+            Self::COLON => ("a full-width colon", ":"),
+            '–' => ("an en dash", "-"),
+            '—' => ("an em dash", "-"),
+            _ => ("a bullet", "-"),
+        };
+        let code = u32::from(self.character);
+        Problem::warning(format!("{name} (U+{code:04X}) in place of `{meant}`")).help(format!(
+            "YAML reads it as text. Write `{meant}` and a space, or put the text in quotes."
+        ))
+    }
+}
+
 /// A key or value without quotes.
 pub(super) struct Plain<'a> {
     pub source: &'a Arc<Source>,
@@ -71,7 +110,10 @@ impl Plain<'_> {
             let span = self.span_of(offset, character);
             return Err(invisible_error(self.source, span, character, place));
         }
-        Ok(self.invisible_warning().or_else(|| self.quote_warning()))
+        let warning = self
+            .lookalike_warning()
+            .or_else(|| self.invisible_warning());
+        Ok(warning.or_else(|| self.quote_warning()))
     }
 
     fn text(&self) -> &str {
@@ -142,6 +184,13 @@ impl Plain<'_> {
             (pending, previous_is_ascii, is_first) = (None, character.is_ascii(), false);
         }
         pending
+    }
+
+    fn lookalike_warning(&self) -> Option<Problem> {
+        let found = Lookalike::find(self.text())?;
+        let is_in_place = self.begins_line() || found.offset > 0 && self.begins_entry();
+        let span = self.span_of(found.offset, found.character);
+        is_in_place.then(|| found.warning().in_source(self.source.clone(), span, "here"))
     }
 
     fn invisible_warning(&self) -> Option<Problem> {
