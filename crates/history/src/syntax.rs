@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 /// Brackets that are nested deeper cannot be read.
-const MAX_DEPTH: usize = 32;
+pub(crate) const MAX_DEPTH: usize = 32;
 
 /// Names that languages print before the brackets of a collection or of a boxed value.
 const WRAPPERS: [&str; 13] = [
@@ -67,6 +67,15 @@ fn item_length(text: &str, is_end: fn(char) -> bool) -> Option<usize> {
         index += character.len_utf8();
     }
     closers.is_empty().then_some(index)
+}
+
+pub(crate) fn is_nested_too_deeply(text: &str) -> bool {
+    let mut depth = 0_usize;
+    text.chars().any(|it| {
+        depth += usize::from("[({".contains(it));
+        depth = depth.saturating_sub(usize::from("])}".contains(it)));
+        depth > MAX_DEPTH
+    })
 }
 
 /// Splits at blanks and commas. `None` if quotes or brackets do not match.

@@ -112,8 +112,13 @@ impl Check {
             Self::Counter => Shape::Number,
             Self::Queue | Self::Register => Shape::Single,
         };
-        let unreadable =
-            |operation: &Operation| format!("it knows {}, but not `{operation}`", self.usage());
+        let unreadable = |operation: &Operation| {
+            if crate::syntax::is_nested_too_deeply(operation.printed_values()) {
+                let limit = crate::syntax::MAX_DEPTH;
+                return format!("brackets are nested more than {limit} deep in `{operation}`");
+            }
+            format!("it knows {}, but not `{operation}`", self.usage())
+        };
         let mut respelled = Respelled::new();
         for operations in group_by_key(history, &Respelled::new()).values() {
             let changed = values::respell(shape, operations).map_err(unreadable)?;

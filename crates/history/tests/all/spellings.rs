@@ -350,6 +350,12 @@ fn deep_nesting_is_undecided() {
         "]".repeat(100_000)
     );
     assert_eq!(judge_after_two_adds(&[&line]), "undecided");
+    let mut history = History::default();
+    for line in ["invoke 1 read k", &line] {
+        assert!(history.add(line, 0).is_ok());
+    }
+    let verdict = Check::Set.run(&history, &|| false);
+    assert!(matches!(verdict, Verdict::Undecided(why) if why.contains("more than 32 deep")));
 }
 
 #[test]
