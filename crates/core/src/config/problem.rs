@@ -266,6 +266,11 @@ impl Problems {
         });
     }
 
+    pub(crate) fn sort_by_place(&mut self) {
+        let position = |place: &Place| (place.span.file, place.span.line, place.span.column);
+        self.list.sort_by_key(|it| it.place().map(position));
+    }
+
     /// The warnings, or all problems as an error where one of them is one, or `strict` and any is.
     pub fn finish(mut self, strict: bool) -> Result<Vec<Problem>, Error> {
         if strict {
@@ -275,11 +280,7 @@ impl Problems {
         }
         let fatal = |problem: &Problem| problem.severity == Severity::Error;
         if self.list.iter().any(fatal) {
-            self.list.sort_by_key(|problem| {
-                problem
-                    .place()
-                    .map(|place| (place.span.file, place.span.line, place.span.column))
-            });
+            self.sort_by_place();
             return Err(Error {
                 problems: self.list,
             });

@@ -292,12 +292,10 @@ impl<'a> Reader<'a> {
 
     fn warn_of_twice(&mut self, name: &str, first: Span, second: Span) {
         let message = format!("the key `{name}`{TWICE}");
-        let mut problem = self
-            .problem(message, second, "this one counts")
-            .in_source(self.source.clone(), first, "first given here")
-            .help("Remove one of them.");
-        problem.severity = miette::Severity::Warning;
-        self.warnings.push(problem);
+        let problem = Problem::warning(message)
+            .in_source(self.source.clone(), second, "this one counts")
+            .in_source(self.source.clone(), first, "first given here");
+        self.warnings.push(problem.help("Remove one of them."));
     }
 
     /// Keys must be text, as in Test Kitchen, which makes symbols of them.

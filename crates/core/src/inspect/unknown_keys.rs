@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::Session;
 use crate::config::{self, Config, Node, Problem, Severity};
 use crate::matrix::actions::ACTIONS;
-use crate::matrix::{Instance, Kind, Plugins, strangers};
+use crate::matrix::{Instance, Plugins, plugin_uses, strangers};
 use crate::registry::Registry;
 use crate::run::check_hook;
 
@@ -29,11 +29,7 @@ pub(super) fn unknown_keys(
     let mut known = HashMap::new();
     let (mut sections, mut reported) = (HashSet::new(), HashSet::new());
     let mut found: Vec<Problem> = Vec::new();
-    for (instance, kind) in instances
-        .iter()
-        .flat_map(|it| Kind::ALL.map(|kind| (it, kind)))
-    {
-        let plugin = instance.plugin(kind);
+    for (_, kind, plugin) in plugin_uses(instances) {
         if !sections.insert((kind, Arc::as_ptr(&*plugin.section))) {
             continue;
         }
@@ -60,12 +56,6 @@ pub(super) fn hooks(config: &Config) -> Vec<Problem> {
             actions.map(move |action| format!("{timing}_{}", action.word))
         })
         .collect();
-    let items = ["platforms", "suites"].map(|key| config::items(&config.tree, key));
-    let items = items.into_iter().flatten();
-    let top = config.tree.get("lifecycle").map(|entry| &entry.node);
-    let sections = top
-        .into_iter()
-        .chain(items.filter_map(|item| item.get("lifecycle")));
     let platforms = config::items(&config.tree, "platforms").iter();
     let platforms: Vec<&str> = platforms
         .filter_map(|it| it.get("name")?.as_str())
@@ -81,7 +71,11 @@ pub(super) fn hooks(config: &Config) -> Vec<Problem> {
     };
     let suites = config::items(&config.tree, "suites").iter();
     let mut found: Vec<Problem> = suites.flat_map(strange).collect();
-    for (key, entry) in sections.filter_map(Node::as_map).flatten() {
+    for (key, entry) in config
+        .sections("lifecycle")
+        .filter_map(Node::as_map)
+        .flatten()
+    {
         if !known.contains(key) {
             let problem = Problem::warning(format!("unknown key `{key}` of `lifecycle`"));
             let problem = problem.at(&config.sources, entry.key, "nothing reads this");

@@ -11,7 +11,7 @@ use super::preflight::Preflight;
 use super::unknown_keys::{hooks, unknown_keys};
 use crate::SessionOptions;
 use crate::config::{self, Config, LoadOptions, Node, Problem, Problems, Severity, Span};
-use crate::matrix::{Instance, Kind, Matrix};
+use crate::matrix::{Instance, Kind, Matrix, plugin_uses};
 use crate::plan::misnamed;
 use crate::registry::Registry;
 use crate::state::Project;
@@ -45,10 +45,7 @@ impl Validation {
         });
         // A mistake that an early check finds is often found again by a later one.
         problems.remove_duplicates();
-        problems.list.sort_by_key(|problem| {
-            let place = problem.place();
-            place.map(|place| (place.span.file, place.span.line, place.span.column))
-        });
+        problems.sort_by_place();
         Self {
             problems: problems.list,
             strict: options.configuration.strict,
@@ -153,21 +150,15 @@ fn unknown_plugins(
     registry: &Registry,
     config: &Config,
 ) -> Vec<Problem> {
-    let mut seen = Vec::new();
+    let mut seen = HashSet::new();
     let mut found = Vec::new();
-    for (instance, kind) in instances
-        .iter()
-        .flat_map(|it| Kind::ALL.map(|kind| (it, kind)))
-    {
-        let plugin = instance.plugin(kind);
+    for (instance, kind, plugin) in plugin_uses(instances) {
+        if !seen.insert((kind, &plugin.name)) {
+            continue;
+        }
         let Some(unknown) = registry.unknown(kind, &plugin.name) else {
             continue;
         };
-        let key = (kind, plugin.name.as_str());
-        if seen.contains(&key) {
-            continue;
-        }
-        seen.push(key);
         let problem = if plugin.named {
             Problem::error(unknown.to_string())
         } else {
@@ -184,17 +175,9 @@ fn unknown_plugins(
 
 /// Where the configuration names a plugin: at the top, on a platform or on a suite.
 fn place(config: &Config, kind: Kind, name: &str) -> Option<Span> {
-    let lists = ["platforms", "suites"];
-    let items = lists
-        .into_iter()
-        .flat_map(|key| config::items(&config.tree, key));
-    let top = config.tree.get(kind.key()).map(|entry| &entry.node);
-    let sections = top
-        .into_iter()
-        .chain(items.filter_map(|item| item.get(kind.key())));
     let named = |section: &Node| {
         let written = section.get("name").unwrap_or(section);
         (written.as_str() == Some(name)).then_some(written.span)
     };
-    sections.into_iter().find_map(named)
+    config.sections(kind.key()).find_map(named)
 }

@@ -3,6 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::files::expand_home;
 use serde_json::{Map, Value, json};
 
 use super::{Instance, Kind};
@@ -30,7 +31,8 @@ impl Instance {
         };
         scope.defaults(kind, name, &mut settings);
         scope.finalize(kind, name, &mut settings);
-        sorted(settings)
+        settings.sort_keys();
+        settings
     }
 
     /// The lifecycle hooks, in the order of their keys.
@@ -38,14 +40,9 @@ impl Instance {
         let mut settings = self.lifecycle.values.clone();
         let keys = ["kitchen_root", "test_base_path", "log_level", "debug"];
         kitchen_settings(&keys, config, &mut settings);
-        sorted(settings)
+        settings.sort_keys();
+        settings
     }
-}
-
-fn sorted(settings: Settings) -> Settings {
-    let mut entries: Vec<_> = settings.into_iter().collect();
-    entries.sort_by(|a, b| a.0.cmp(&b.0));
-    entries.into_iter().collect()
 }
 
 /// What the kitchen says to every plugin, whatever the plugin's section says: as the section
@@ -271,9 +268,7 @@ fn busser(settings: &Settings, windows: bool) -> Value {
 /// Adds what is not there.
 fn fill(settings: &mut Settings, defaults: &Value) {
     for (key, value) in defaults.as_object().into_iter().flatten() {
-        if !settings.contains_key(key) {
-            settings.insert(key.clone(), value.clone());
-        }
+        settings.entry(key).or_insert_with(|| value.clone());
     }
 }
 
@@ -287,12 +282,9 @@ fn expand(config: &Config, value: &mut Value) {
 }
 
 fn absolute(config: &Config, text: &str) -> String {
-    let path = match (text.strip_prefix('~'), &config.environment.home) {
-        (Some(rest), Some(home)) if rest.is_empty() || rest.starts_with('/') => {
-            home.join(rest.trim_start_matches('/'))
-        }
-        _ => config.root.join(text),
-    };
+    let path = config
+        .root
+        .join(expand_home(text, config.environment.home.as_deref()));
     let mut result = PathBuf::new();
     for part in path.components() {
         match part {

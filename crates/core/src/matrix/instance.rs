@@ -126,3 +126,11 @@ impl Instance {
         }
     }
 }
+
+/// Each plugin of each of `instances`.
+pub(crate) fn plugin_uses(
+    instances: &[Arc<Instance>],
+) -> impl Iterator<Item = (&Instance, Kind, &PluginUse)> {
+    let instances = instances.iter();
+    instances.flat_map(|it| Kind::ALL.map(|kind| (&**it, kind, it.plugin(kind))))
+}

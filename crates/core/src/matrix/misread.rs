@@ -9,13 +9,12 @@ use serde_json::Value as Json;
 
 use super::notation::{Quantity, surprise, warning};
 use super::{Instance, Kind, Plugins};
-use crate::config::{Config, Map, Node, Problem, Problems, Severity, Sources, Value, items};
+use crate::config::{Config, Map, Node, Problem, Problems, Sources, Value, items};
 
 /// Schemas may refer to themselves.
 const MAX_ALTERNATIVES: usize = 256;
 
-/// Adds the warnings about all numbers that [`Fields`](super::fields::Fields) does not read. It is
-/// called last, because it also removes the repeated ones of steps.
+/// Adds the warnings about all numbers that [`Fields`](super::fields::Fields) does not read.
 pub(super) fn check(
     config: &Config,
     instances: &[Arc<Instance>],
@@ -37,7 +36,6 @@ pub(super) fn check(
     problems
         .list
         .extend(of_instances(instances, plugins, sources));
-    remove_repeated_warnings(problems);
 }
 
 /// Warnings about the settings of the plugins of `instances`.
@@ -48,13 +46,10 @@ fn of_instances(
 ) -> Vec<Problem> {
     let mut seen = HashSet::new();
     let mut found = Vec::new();
-    for instance in instances {
-        for kind in Kind::ALL {
-            let used = instance.plugin(kind);
-            for level in used.section.levels() {
-                if seen.insert((Arc::as_ptr(level), used.name.as_str())) {
-                    found.extend(of_settings(level, kind, &used.name, plugins, sources));
-                }
+    for (_, kind, used) in super::plugin_uses(instances) {
+        for level in used.section.levels() {
+            if seen.insert((Arc::as_ptr(level), used.name.as_str())) {
+                found.extend(of_settings(level, kind, &used.name, plugins, sources));
             }
         }
     }
@@ -184,14 +179,4 @@ fn is_file_mode(key: &str) -> bool {
     let key = key.to_ascii_lowercase();
     let endings = ["mode", "mask", "perm", "perms", "permission", "permissions"];
     endings.iter().any(|it| key.ends_with(it))
-}
-
-/// Keeps the first of equal warnings: a step is read for each of its members, and a section for each
-/// plugin that it applies to.
-fn remove_repeated_warnings(problems: &mut Problems) {
-    let mut seen = HashSet::new();
-    problems.list.retain(|it| {
-        let span = it.place().map(|place| place.span);
-        it.severity != Severity::Warning || seen.insert((span, it.message.clone()))
-    });
 }

@@ -46,6 +46,7 @@ pub use by_suite::BySuite;
 pub use cluster::{Cluster, Matrix};
 pub use fault::{Chaos, Choice, Fault, Inside, OwnFault, Packets, Share};
 pub use heartbeat::{Heartbeat, Probe};
+pub(crate) use instance::plugin_uses;
 pub use instance::{Instance, PluginUse, Service};
 pub use keeping::{Keeping, snapshot_name};
 pub use kind::Kind;
