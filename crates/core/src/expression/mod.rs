@@ -10,6 +10,7 @@ mod split;
 mod tag;
 mod wrong;
 
+pub(crate) use names::ROOTS;
 pub use names::{Names, parse_port};
 pub use place::exact;
 pub use reach::{Endpoint, EndpointUse, Owner, host_and_port};

@@ -2,8 +2,14 @@
 
 use std::sync::Arc;
 
+use super::wrong::Wrong;
 use crate::config::nearest;
 use crate::matrix::{Cluster, Instance};
+
+/// The words with which a path begins.
+pub(crate) const ROOTS: [&str; 6] = [
+    "peers", "cluster", "instance", "suite", "platform", "member",
+];
 
 /// What is known of every member.
 pub const FACTS: [&str; 6] = [
@@ -57,43 +63,6 @@ pub struct Names {
     pub of_member: bool,
     /// Whether it is in a turn of `rolling`: then there is `member`.
     pub rolling: bool,
-}
-
-/// A word of a path that names nothing.
-pub struct Unknown {
-    /// What is wrong, as a clause.
-    pub reason: String,
-    /// What to do, as sentences.
-    pub help: String,
-    /// Whether a cluster is asked for where there is none.
-    pub outside: bool,
-}
-
-impl Unknown {
-    pub fn new(reason: impl Into<String>, help: impl Into<String>) -> Self {
-        Self {
-            reason: reason.into(),
-            help: help.into(),
-            outside: false,
-        }
-    }
-
-    fn among<'a>(
-        reason: String,
-        wrong: &str,
-        what: &str,
-        known: impl IntoIterator<Item = &'a str>,
-    ) -> Self {
-        let known: Vec<&str> = known.into_iter().collect();
-        let near = nearest(wrong, known.iter().copied());
-        let near = near.map(|near| format!("Did you mean `{near}`? "));
-        let all = if known.is_empty() {
-            format!("There are no {what}.")
-        } else {
-            format!("The {what} are {}.", known.join(", "))
-        };
-        Self::new(reason, near.unwrap_or_default() + &all)
-    }
 }
 
 impl Names {
@@ -150,22 +119,17 @@ impl Names {
 
     /// Whether `path` begins with a word of ours and goes on.
     pub fn begins(path: &str) -> bool {
-        let word = path.split_once('.').map(|(word, _)| word);
-        word.is_some_and(|it| {
-            [
-                "peers", "cluster", "instance", "suite", "platform", "member",
-            ]
-            .contains(&it)
-        })
+        path.split_once('.')
+            .is_some_and(|(word, _)| ROOTS.contains(&word))
     }
 
     /// What `word` leads to from a thing of `shape`.
-    pub fn step(&self, shape: Shape, word: &str) -> Result<Shape, Unknown> {
+    pub fn step(&self, shape: Shape, word: &str) -> Result<Shape, Wrong> {
         match shape {
             Shape::Root => self.root(word),
             Shape::Peers => self.peer(word),
             Shape::Roles if self.roles.iter().any(|role| role == word) => Ok(Shape::Members),
-            Shape::Roles => Err(Unknown::among(
+            Shape::Roles => Err(Wrong::among(
                 format!("no member has the role `{word}`"),
                 word,
                 "roles",
@@ -173,7 +137,7 @@ impl Names {
             )),
             Shape::Members if is_number(word) => Ok(Shape::Member),
             Shape::Texts if is_number(word) => Ok(Shape::Text),
-            Shape::Members | Shape::Texts => Err(Unknown::new(
+            Shape::Members | Shape::Texts => Err(Wrong::unplaced(
                 format!("a list has no `{word}`"),
                 "Go through it: `{{#each peers.role.ROLE}}{{this.address}} {{/each}}`.",
             )),
@@ -188,7 +152,7 @@ impl Names {
                 )),
             },
             Shape::Ports if parse_port(word).is_some() => Ok(Shape::Text),
-            Shape::Ports => Err(Unknown::new(
+            Shape::Ports => Err(Wrong::unplaced(
                 format!("`{word}` is not a port"),
                 "Write a number from 1 to 65535, as in `ports.8080`.",
             )),
@@ -196,16 +160,16 @@ impl Names {
             Shape::Cluster => Err(unknown_fact("a cluster", word, &CLUSTER)),
             Shape::Named if word == "name" => Ok(Shape::Text),
             Shape::Named => Err(unknown_fact("this", word, &NAME)),
-            Shape::Text => Err(Unknown::new(
+            Shape::Text => Err(Wrong::unplaced(
                 format!("a text has no `{word}`"),
                 "Leave out what is behind the fact.",
             )),
         }
     }
 
-    fn root(&self, word: &str) -> Result<Shape, Unknown> {
+    fn root(&self, word: &str) -> Result<Shape, Wrong> {
         let no_member = || {
-            Unknown::new(
+            Wrong::unplaced(
                 format!("`{word}` is known only where a value belongs to one member"),
                 "Name the member: `peers.SUITE.FACT`.",
             )
@@ -219,29 +183,27 @@ impl Names {
             "instance" if self.of_member => Ok(Shape::Member),
             "member" if self.rolling => Ok(Shape::Member),
             "instance" | "suite" | "platform" => Err(no_member()),
-            "member" => Err(Unknown::new(
+            "member" => Err(Wrong::unplaced(
                 "`member` is known in `rolling` alone",
                 "Name the member: `peers.SUITE.FACT`.",
             )),
-            _ => Err(Unknown::among(
+            _ => Err(Wrong::among(
                 format!("there is no `{word}`"),
                 word,
                 "words",
-                [
-                    "peers", "cluster", "instance", "suite", "platform", "member",
-                ],
+                ROOTS,
             )),
         }
     }
 
-    fn peer(&self, word: &str) -> Result<Shape, Unknown> {
+    fn peer(&self, word: &str) -> Result<Shape, Wrong> {
         if self.members.iter().any(|suite| suite == word) {
             return Ok(Shape::Member);
         }
         if word == "role" {
             return Ok(Shape::Roles);
         }
-        Err(Unknown::among(
+        Err(Wrong::among(
             format!("the cluster has no member `{word}`"),
             word,
             "members",
@@ -250,10 +212,10 @@ impl Names {
     }
 }
 
-fn outside_of_cluster() -> Unknown {
-    Unknown {
+fn outside_of_cluster() -> Wrong {
+    Wrong {
         outside: true,
-        ..Unknown::new(
+        ..Wrong::unplaced(
             "the instance belongs to no cluster",
             "Put the value into a suite or step of a multisuite.",
         )
@@ -274,7 +236,7 @@ fn is_number(word: &str) -> bool {
     !word.is_empty() && word.chars().all(|c| c.is_ascii_digit())
 }
 
-fn unknown_fact(of: &str, word: &str, facts: &[&str]) -> Unknown {
+fn unknown_fact(of: &str, word: &str, facts: &[&str]) -> Wrong {
     let reason = format!("{of} has no fact `{word}`");
-    Unknown::among(reason, word, "facts", facts.iter().copied())
+    Wrong::among(reason, word, "facts", facts.iter().copied())
 }

@@ -2,12 +2,11 @@
 
 use std::fmt::Write;
 
-use super::names::{Names, SHORT_FORMS, Shape, Unknown};
+use super::names::{Names, SHORT_FORMS, Shape};
 use super::reach::{EndpointUse, Reached};
-use super::split::{BLOCKS, HELPERS, Piece, split, split_step};
+use super::split::{BLOCKS, HELPERS, Piece, split_text};
 use super::tag::{Kind, Tag, Word};
 use super::wrong::{ESCAPE, Wrong};
-use crate::config::nearest;
 
 /// So many loops may be in each other: more would run for hours in a large cluster.
 const LOOPS: usize = 3;
@@ -55,12 +54,12 @@ impl Template {
 
 /// `text`, of which all expressions name what there is. None where nothing in it is ours.
 pub fn read(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
-    template(text, &split(text, names)?, names)
+    template(text, &split_text(text, names, false)?, names)
 }
 
 /// As [`read`], for the text of a step, which can also have short forms such as `{{suite}}`.
 pub fn read_step(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
-    template(text, &split_step(text, names)?, names)
+    template(text, &split_text(text, names, true)?, names)
 }
 
 fn template(text: &str, pieces: &[Piece<'_>], names: &Names) -> Result<Option<Template>, Wrong> {
@@ -80,7 +79,7 @@ fn template(text: &str, pieces: &[Piece<'_>], names: &Names) -> Result<Option<Te
     for piece in pieces {
         match piece {
             Piece::Text(text) => reader.text(text),
-            Piece::Tag(tag) => reader.tag(tag)?,
+            Piece::Tag(tag) => reader.tag(tag).map_err(|it| it.in_expression(tag.source))?,
         }
     }
     Ok(Some(reader.template))
@@ -152,18 +151,14 @@ impl<'a> Reader<'a> {
         let [Word::Path(path, at)] = tag.words.as_slice() else {
             let helper = tag.first().unwrap_or_default();
             if self.blocks.is_empty() && !HELPERS.contains(&helper) {
-                return Err(Wrong::new(
-                    tag.source,
-                    "nothing can stand behind the fact",
-                    ESCAPE,
-                ));
+                return Err(Wrong::unplaced("nothing can stand behind the fact", ESCAPE));
             }
-            self.helper(tag, helper)?;
+            check_helper(helper)?;
             let source = self.rewritten(tag, &tag.words[1..])?;
             self.template.source += &source;
             return Ok(());
         };
-        let followed = self.follow(tag, path)?;
+        let followed = self.follow(path)?;
         if let Some(fact) = implied_fact(path, followed.end.shape) {
             let (before, after) = tag.source.split_at(at + path.len());
             let _ = write!(self.template.source, "{before}.{fact}{after}");
@@ -186,17 +181,13 @@ impl<'a> Reader<'a> {
                 let help = format!(
                     "Go through it: `{{{{#each {path}}}}}{{{{this.address}}}} {{{{/each}}}}`."
                 );
-                return Err(Wrong::new(tag.source, "it names a list of members", help));
+                return Err(Wrong::unplaced("it names a list of members", help));
             }
             Shape::Member => {
                 let help = format!("Write `{{{{{path}.address}}}}`, or another fact.");
-                return Err(Wrong::new(
-                    tag.source,
-                    "it names a member and no fact",
-                    help,
-                ));
+                return Err(Wrong::unplaced("it names a member and no fact", help));
             }
-            _ => return Err(Wrong::new(tag.source, "it names no fact", ESCAPE)),
+            _ => return Err(Wrong::unplaced("it names no fact", ESCAPE)),
         }
         Ok(())
     }
@@ -204,17 +195,8 @@ impl<'a> Reader<'a> {
     fn open(&self, tag: &Tag<'a>) -> Result<Open<'a>, Wrong> {
         let name = tag.first().unwrap_or_default();
         if !BLOCKS.contains(&name) {
-            let near = nearest(name, BLOCKS).map(|near| format!("Did you mean `{near}`? "));
-            let help = format!(
-                "{}The blocks are {}.",
-                near.unwrap_or_default(),
-                BLOCKS.join(", ")
-            );
-            return Err(Wrong::new(
-                tag.source,
-                format!("there is no block `{name}`"),
-                help,
-            ));
+            let reason = format!("there is no block `{name}`");
+            return Err(Wrong::among(reason, name, "blocks", BLOCKS));
         }
         let mut open = Open {
             scope: None,
@@ -222,19 +204,18 @@ impl<'a> Reader<'a> {
             loops: name == "each",
             turned: false,
         };
-        asks(tag, 1)?;
+        check_argument(tag)?;
         if matches!(name, "if" | "unless") {
             return Ok(open);
         }
         let Some(Word::Path(path, _)) = tag.words.get(1) else {
             let reason = format!("`{name}` needs a path");
-            return Err(Wrong::new(
-                tag.source,
+            return Err(Wrong::unplaced(
                 reason,
                 "Write `{{#each peers.role.ROLE}}`.",
             ));
         };
-        let mut inner = self.follow(tag, path)?.end;
+        let mut inner = self.follow(path)?.end;
         inner.shape = match (name, inner.shape) {
             ("each", Shape::Members) => Shape::Member,
             ("each", Shape::Texts) => Shape::Text,
@@ -242,12 +223,12 @@ impl<'a> Reader<'a> {
             _ => {
                 let help =
                     "Write `{{#each peers.role.ROLE}}`, or `{{#with peers.SUITE}}` for one member.";
-                return Err(Wrong::new(tag.source, "it goes through no list", help));
+                return Err(Wrong::unplaced("it goes through no list", help));
             }
         };
         if open.loops && self.blocks.iter().filter(|block| block.loops).count() == LOOPS {
             let reason = format!("loops are nested more than {LOOPS} deep");
-            return Err(Wrong::new(tag.source, reason, "Nest fewer loops."));
+            return Err(Wrong::unplaced(reason, "Nest fewer loops."));
         }
         open.scope = Some(inner.clone());
         let params = tag.words.iter().filter_map(|word| match word {
@@ -261,11 +242,11 @@ impl<'a> Reader<'a> {
     /// `{{else}}` and `{{else if …}}`: the part is as outside of the block.
     fn otherwise(&mut self, tag: &Tag<'a>) -> Result<String, Wrong> {
         let Some(block) = self.blocks.last_mut() else {
-            return Err(Wrong::new(tag.source, "it belongs to no block", ESCAPE));
+            return Err(Wrong::unplaced("it belongs to no block", ESCAPE));
         };
         if block.turned {
             let help = "Leave out all but the last one.";
-            return Err(Wrong::new(tag.source, "the block has had its `else`", help));
+            return Err(Wrong::unplaced("the block has had its `else`", help));
         }
         block.scope = None;
         block.params.clear();
@@ -273,31 +254,14 @@ impl<'a> Reader<'a> {
         match tag.first() {
             None => Ok(tag.source.into()),
             Some("if" | "unless") => {
-                asks(tag, 1)?;
+                check_argument(tag)?;
                 self.rewritten(tag, &tag.words[1..])
             }
             Some(_) => {
                 let help = "Write `{{else}}` or `{{else if …}}`.";
-                Err(Wrong::new(tag.source, "`else` knows `if` alone", help))
+                Err(Wrong::unplaced("`else` knows `if` alone", help))
             }
         }
-    }
-
-    fn helper(&self, tag: &Tag<'_>, name: &str) -> Result<(), Wrong> {
-        if HELPERS.contains(&name) {
-            return Ok(());
-        }
-        let near = nearest(name, HELPERS).map(|near| format!("Did you mean `{near}`? "));
-        let help = format!(
-            "{}The helpers are {}.",
-            near.unwrap_or_default(),
-            HELPERS.join(", ")
-        );
-        Err(Wrong::new(
-            tag.source,
-            format!("there is no helper `{name}`"),
-            help,
-        ))
     }
 
     /// The tag's source, with all paths in `words` checked and as Handlebars finds them from here.
@@ -308,12 +272,12 @@ impl<'a> Reader<'a> {
             match word {
                 Word::Path(path, at) if called => {
                     // `(fact)` alone is the fact in parentheses.
-                    self.helper(tag, path)?;
+                    check_helper(path)?;
                     source += &tag.source[done..at + path.len()];
                     done = at + path.len();
                 }
                 Word::Path(path, at) if *path != "as" => {
-                    let followed = self.follow(tag, path)?;
+                    let followed = self.follow(path)?;
                     source += &tag.source[done..*at];
                     source += &followed.path;
                     done = at + path.len();
@@ -335,14 +299,7 @@ impl<'a> Reader<'a> {
     }
 
     /// What `path` leads to from here.
-    fn follow(&self, tag: &Tag<'_>, path: &str) -> Result<Followed, Wrong> {
-        self.followed(path).map_err(|unknown| Wrong {
-            outside: unknown.outside,
-            ..Wrong::new(tag.source, unknown.reason, unknown.help)
-        })
-    }
-
-    fn followed(&self, path: &str) -> Result<Followed, Unknown> {
+    fn follow(&self, path: &str) -> Result<Followed, Wrong> {
         let root = || Reached::new(Shape::Root);
         let same = |end| Followed {
             end,
@@ -371,7 +328,7 @@ impl<'a> Reader<'a> {
             .checked_sub(ups + 1)
             .map(|index| scopes[index].clone())
         else {
-            return Err(Unknown::new(
+            return Err(Wrong::unplaced(
                 format!("`{path}` leads out of all blocks"),
                 "Write `@root.` and the path.",
             ));
@@ -402,28 +359,36 @@ impl<'a> Reader<'a> {
     }
 
     /// `@index` and its like, in a loop.
-    fn local(&self, name: &str) -> Result<(), Unknown> {
+    fn local(&self, name: &str) -> Result<(), Wrong> {
         const LOCALS: [&str; 4] = ["first", "index", "key", "last"];
         let loops = self.blocks.iter().any(|block| block.loops);
         if loops && LOCALS.contains(&name.trim_start_matches("../")) {
             Ok(())
         } else {
-            Err(Unknown::new(
+            Err(Wrong::unplaced(
                 format!("there is no `@{name}` here"),
                 "In `#each` there are `@first`, `@index` and `@last`.",
             ))
         }
     }
 
-    fn steps(&self, from: Reached, path: &str) -> Result<Reached, Unknown> {
+    fn steps(&self, from: Reached, path: &str) -> Result<Reached, Wrong> {
         let mut words = path_words(path).into_iter();
         let end = words.try_fold(from, |reached, word| reached.step(self.names, word))?;
         if end.shape == Shape::Ports {
             let help = "Add the number of the port, as in `ports.8080`.";
-            return Err(Unknown::new("it names no port", help));
+            return Err(Wrong::unplaced("it names no port", help));
         }
         Ok(end)
     }
+}
+
+fn check_helper(name: &str) -> Result<(), Wrong> {
+    if HELPERS.contains(&name) {
+        return Ok(());
+    }
+    let reason = format!("there is no helper `{name}`");
+    Err(Wrong::among(reason, name, "helpers", HELPERS))
 }
 
 /// The fact that `path` leaves out, if it is a short form such as `suite` or `../suite`.
@@ -434,16 +399,12 @@ fn implied_fact(path: &str, shape: Shape) -> Option<&'static str> {
 }
 
 /// The words behind the first of `tag` must begin with a value.
-fn asks(tag: &Tag<'_>, first: usize) -> Result<(), Wrong> {
-    match tag.words.get(first) {
+fn check_argument(tag: &Tag<'_>) -> Result<(), Wrong> {
+    match tag.words.get(1) {
         Some(Word::Path(..) | Word::Literal | Word::Begin) => Ok(()),
         _ => {
             let reason = "it does not say what it is about";
-            Err(Wrong::new(
-                tag.source,
-                reason,
-                "Write `{{#if peers.SUITE}}`.",
-            ))
+            Err(Wrong::unplaced(reason, "Write `{{#if peers.SUITE}}`."))
         }
     }
 }

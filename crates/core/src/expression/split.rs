@@ -22,16 +22,12 @@ pub enum Piece<'a> {
 }
 
 /// The pieces of `text`, in order. Blocks of ours are closed in them and not too deep.
-pub fn split<'a>(text: &'a str, names: &Names) -> Result<Vec<Piece<'a>>, Wrong> {
-    split_text(text, names, false)
-}
-
-/// As [`split`], for the text of a step, in which short forms such as `{{suite}}` are ours too.
-pub fn split_step<'a>(text: &'a str, names: &Names) -> Result<Vec<Piece<'a>>, Wrong> {
-    split_text(text, names, true)
-}
-
-fn split_text<'a>(text: &'a str, names: &Names, in_step: bool) -> Result<Vec<Piece<'a>>, Wrong> {
+/// In a step, short forms such as `{{suite}}` are ours too.
+pub fn split_text<'a>(
+    text: &'a str,
+    names: &Names,
+    in_step: bool,
+) -> Result<Vec<Piece<'a>>, Wrong> {
     let mut pieces = Vec::new();
     let mut open: Vec<Tag<'a>> = Vec::new();
     let (mut start, mut at) = (0, 0);
@@ -80,7 +76,7 @@ pub fn peers(text: &str, names: &Names) -> Vec<(String, String)> {
     }
     let mut depth = 0_usize;
     // What is wrong with it is reported elsewhere.
-    for piece in split(text, names).unwrap_or_default() {
+    for piece in split_text(text, names, false).unwrap_or_default() {
         let Piece::Tag(tag) = piece else { continue };
         match tag.kind {
             Kind::Open => depth += 1,

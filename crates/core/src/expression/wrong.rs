@@ -1,5 +1,7 @@
 //! Why a text with expressions cannot be used.
 
+use crate::config::nearest;
+
 /// Why a text with expressions cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("`{expression}`: {reason}")]
@@ -30,6 +32,34 @@ impl Wrong {
             help: help.into(),
             outside: false,
         }
+    }
+
+    /// An error whose expression [`Wrong::in_expression`] adds later.
+    pub(super) fn unplaced(reason: impl Into<String>, help: impl Into<String>) -> Self {
+        Self::new("", reason, help)
+    }
+
+    pub(super) fn in_expression(mut self, expression: &str) -> Self {
+        self.expression = shortened(expression);
+        self
+    }
+
+    /// An unplaced error for the word `wrong`, which is not one of the `known` ones.
+    pub(super) fn among<'a>(
+        reason: String,
+        wrong: &str,
+        what: &str,
+        known: impl IntoIterator<Item = &'a str>,
+    ) -> Self {
+        let known: Vec<&str> = known.into_iter().collect();
+        let near = nearest(wrong, known.iter().copied());
+        let near = near.map(|near| format!("Did you mean `{near}`? "));
+        let all = if known.is_empty() {
+            format!("There are no {what}.")
+        } else {
+            format!("The {what} are {}.", known.join(", "))
+        };
+        Self::unplaced(reason, near.unwrap_or_default() + &all)
     }
 }
 

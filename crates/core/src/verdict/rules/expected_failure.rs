@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::evidence::{Evidence, FailureOutput, FaultClass, Observation};
+use crate::expression::ROOTS;
 use crate::matrix::{
     Action, Cluster, Condition, Probe, Shape, Step, StepNode, WarningCode, WeakPass,
 };
@@ -165,12 +166,9 @@ fn misspelt_expression(command: &str) -> Option<String> {
         Regex::new(r"(?:^|[^\\])(\{\{\s*([A-Za-z_][\w-]*)\.[\w.-]+\s*\}\})")
             .expect("a constant pattern")
     });
-    const ROOTS: [&str; 7] = [
-        "peers", "cluster", "instance", "member", "suite", "platform", "this",
-    ];
     let found = EXPRESSION
         .captures_iter(command)
-        .find(|it| !ROOTS.contains(&&it[2]))?;
+        .find(|it| &it[2] != "this" && !ROOTS.contains(&&it[2]))?;
     Some(format!(
         "`{}` is not an expression, and stayed in the command as text",
         &found[1]
