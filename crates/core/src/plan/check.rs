@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Context, Error, Power};
+use banquet_sdk::{Context, Error, Power, Section};
 use banquet_sdk_tools::lookup::look_up;
 use banquet_sdk_tools::settings::missing_of;
 
@@ -176,14 +176,7 @@ impl Planner<'_> {
     }
 
     pub(super) fn plugin(&self, instance: &Instance, kind: Kind, found: &mut Vec<Obstacle>) {
-        let name = &instance.plugin(kind).name;
-        let unknown = match kind {
-            Kind::Driver => self.registry.driver(name).err(),
-            Kind::Transport => self.registry.transport(name).err(),
-            Kind::Provisioner => self.registry.provisioner(name).err(),
-            Kind::Verifier => self.registry.verifier(name).err(),
-        };
-        if let Some(unknown) = unknown {
+        if let Some(unknown) = self.registry.unknown(kind, &instance.plugin(kind).name) {
             let obstacle = Obstacle::new(unknown.to_string(), vec![unknown.hint()]).in_files();
             obstacle.add_to(found);
         }
@@ -201,14 +194,8 @@ impl Planner<'_> {
         let Some(info) = self.registry.info(kind, &used.name) else {
             return;
         };
-        let is_open = |error: &Error| {
-            let key = error.key.as_deref().unwrap_or_default();
-            let first = key.split('/').nth(1).unwrap_or_default();
-            let value = section.values.get(first);
-            value.is_some_and(|value| value.to_string().contains("{{"))
-        };
         let mut wrong = info.type_errors(section);
-        wrong.retain(|error| !is_open(error));
+        wrong.retain(|error| !has_expression_at_key(section, error));
         if wrong.is_empty() {
             let cx = context(self.project, instance, section.clone(), "");
             let message = match kind {
@@ -284,13 +271,7 @@ impl Planner<'_> {
     fn tests_dir(&self, step: &Step, found: &mut Vec<Obstacle>) {
         let project = self.project;
         if let Some((message, hint)) = wrong_tests_dir(step, &project.test_dir, &project.root) {
-            found.push(Obstacle {
-                message,
-                hints: vec![hint],
-                at: step.origin.clone(),
-                of_files: true,
-                ..Obstacle::default()
-            });
+            found.push(Obstacle::new(message, vec![hint]).in_files_at(step.origin.clone()));
         }
     }
 
@@ -301,15 +282,11 @@ impl Planner<'_> {
             .driver(name)
             .is_ok_and(|it| !it.capabilities().diff)
         {
-            found.push(Obstacle {
-                message: format!(
-                    "`idempotent` on {}: driver {name} cannot list changed files",
-                    instance.name
-                ),
-                hints: vec!["With `idempotent: true` the provisioner reports its changes.".into()],
-                of_files: true,
-                ..Obstacle::default()
-            });
+            let member = &instance.name;
+            let message =
+                format!("`idempotent` on {member}: driver {name} cannot list changed files");
+            let hint = "With `idempotent: true` the provisioner reports its changes.";
+            found.push(Obstacle::new(message, vec![hint.into()]).in_files());
         }
     }
 
@@ -354,13 +331,9 @@ impl Planner<'_> {
 fn checked(kind: Kind, used: &PluginUse, error: Error, found: &mut Vec<Obstacle>) {
     let open = if error.missing {
         error.message.contains("{{")
-    } else if let (Kind::Provisioner, Some(key)) = (kind, &error.key) {
+    } else if kind == Kind::Provisioner && error.key.is_some() {
         // Other keys often hold Jinja for Ansible or Salt, which says nothing about this one.
-        let value = used
-            .section
-            .values
-            .get(key.split('/').nth(1).unwrap_or_default());
-        error.message.contains("{{") || value.is_some_and(|it| it.to_string().contains("{{"))
+        error.message.contains("{{") || has_expression_at_key(&used.section, &error)
     } else {
         let mut values = used.section.values.values();
         values.any(|value| value.to_string().contains("{{"))
@@ -369,4 +342,13 @@ fn checked(kind: Kind, used: &PluginUse, error: Error, found: &mut Vec<Obstacle>
     if !open && !found.contains(&obstacle) {
         found.push(obstacle);
     }
+}
+
+/// Whether the setting that `error` is about has an expression, whose value is not known yet.
+fn has_expression_at_key(section: &Section, error: &Error) -> bool {
+    let key = error.key.as_deref().unwrap_or_default();
+    let value = section
+        .values
+        .get(key.split('/').nth(1).unwrap_or_default());
+    value.is_some_and(|value| value.to_string().contains("{{"))
 }

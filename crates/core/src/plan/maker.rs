@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use banquet_sdk::lenient::List;
-use banquet_sdk::{PathKind, Section};
+use banquet_sdk::{Origin, PathKind, Section};
 use banquet_sdk_tools::settings::{missing, missing_program};
 use serde_json::Value;
 
@@ -107,13 +107,7 @@ impl Maker {
                 let at = member.lifecycle.origin(&pointer).cloned();
                 let place = at.as_ref().map(|at| format!(" ({at})")).unwrap_or_default();
                 let first = found.len();
-                found.push(Obstacle {
-                    message: format!("hook {key}{place}: {reason}"),
-                    hints: vec![FROM.into()],
-                    at,
-                    of_files: true,
-                    missing: true,
-                });
+                found.push(missing_path(format!("hook {key}{place}: {reason}"), at));
                 self.check(found, first);
             }
         }
@@ -122,13 +116,8 @@ impl Maker {
     /// What the command of a `run` step needs and is not there.
     pub fn run(&self, action: &Action, text: &str) -> Option<Obstacle> {
         let (key, reason) = Local::of(action)?.missing(&self.root)?;
-        Some(Obstacle {
-            message: format!("`{}` of `{text}`: {reason}", key.trim_start_matches('/')),
-            hints: vec![FROM.into()],
-            at: None,
-            of_files: true,
-            missing: true,
-        })
+        let key = key.trim_start_matches('/');
+        Some(missing_path(format!("`{key}` of `{text}`: {reason}"), None))
     }
 
     /// Takes those of `found` from `first` on that stop nothing, and those that are known.
@@ -143,7 +132,13 @@ impl Maker {
     }
 }
 
-const FROM: &str = "Relative paths count from the directory of the configuration.";
+fn missing_path(message: String, at: Option<Origin>) -> Obstacle {
+    let hint = "Relative paths count from the directory of the configuration.";
+    Obstacle {
+        missing: true,
+        ..Obstacle::new(message, vec![hint.into()]).in_files_at(at)
+    }
+}
 
 const TIMINGS: [&str; 3] = ["pre", "post", "finally"];
 

@@ -37,6 +37,12 @@ impl Obstacle {
         }
     }
 
+    /// Sets `of_files` and `at`.
+    pub(super) fn in_files_at(mut self, at: Option<Origin>) -> Self {
+        self.at = at;
+        self.in_files()
+    }
+
     /// Adds it to `found`, unless that has it already.
     pub(crate) fn add_to(self, found: &mut Vec<Self>) {
         if !found.contains(&self) {

@@ -106,17 +106,12 @@ impl Printer<'_> {
         for (name, pointer, value) in leaves {
             let value = value.to_string();
             let value = secrets.mask(&value);
-            match section.origin(&pointer) {
-                Some(origin) => {
-                    let file = origin.file.file_name().unwrap_or(origin.file.as_os_str());
-                    let file = file.to_string_lossy();
-                    self.line(
-                        depth,
-                        format_args!("{name}: {value}  [{file}:{}]", origin.line),
-                    );
-                }
-                None => self.line(depth, format_args!("{name}: {value}")),
-            }
+            let place = section.origin(&pointer).map(|at| {
+                let file = at.file.file_name().unwrap_or(at.file.as_os_str());
+                format!("  [{}:{}]", file.display(), at.line)
+            });
+            let place = place.unwrap_or_default();
+            self.line(depth, format_args!("{name}: {value}{place}"));
         }
     }
 

@@ -45,20 +45,15 @@ pub fn as_made(
 /// Why a command that does not remove the machine of `instance` must leave it alone, and what helps.
 pub fn made_otherwise(instance: &Instance, made: &Instance) -> (String, [String; 2]) {
     let name = &instance.name;
-    let (was, is) = if made.driver.name != instance.driver.name {
+    let (by, was, is) = if made.driver.name != instance.driver.name {
         let driver = |it: &Instance| format!("driver {}", it.driver.name);
-        (driver(made), driver(instance))
+        ("was made by", driver(made), driver(instance))
     } else {
         let cluster = |it: &Instance| match &it.cluster {
             Some(cluster) => format!("cluster {cluster}"),
             None => "no cluster".into(),
         };
-        (cluster(made), cluster(instance))
-    };
-    let by = if made.driver.name != instance.driver.name {
-        "was made by"
-    } else {
-        "was made as a member of"
+        ("was made as a member of", cluster(made), cluster(instance))
     };
     (
         format!("{name} {by} {was}, and the configuration has {is} now"),

@@ -159,16 +159,11 @@ impl Task {
                     warning.code
                 ));
             }
-            self.obstacles.push(Obstacle {
-                message: format!(
-                    "a gate allows no weak pass: warning[{}]: {}",
-                    warning.code, warning.message
-                ),
-                hints,
-                at: node.and_then(StepNode::origin).cloned(),
-                of_files: true,
-                missing: false,
-            });
+            let (code, message) = (warning.code, warning.message);
+            let message = format!("a gate allows no weak pass: warning[{code}]: {message}");
+            let at = node.and_then(StepNode::origin).cloned();
+            self.obstacles
+                .push(Obstacle::new(message, hints).in_files_at(at));
         }
     }
 

@@ -15,18 +15,14 @@ const CASE: usize = 200;
 /// What a person calls a step: its name, else its text with what it does, as reports and `--resume`
 /// know it again.
 pub fn title(node: &StepNode) -> String {
-    match node {
-        StepNode::Step(step) => match &step.options.name {
-            Some(name) => name.clone(),
-            None => described(step, TITLE),
+    node.options().name.clone().unwrap_or_else(|| match node {
+        StepNode::Step(step) => described(step, TITLE),
+        StepNode::Block(block) => match &block.part {
+            Some(part) => part.title.clone(),
+            None if block.options.group.is_some() => describe_group(block, TITLE),
+            None => describe_block(block, title),
         },
-        StepNode::Block(block) => match (&block.options.name, &block.part) {
-            (Some(name), _) => name.clone(),
-            (None, Some(part)) => part.title.clone(),
-            (None, None) if block.options.group.is_some() => describe_group(block, TITLE),
-            (None, None) => describe_block(block, title),
-        },
-    }
+    })
 }
 
 /// The title that release 20f5c1f stored for `--resume`.
@@ -64,17 +60,11 @@ fn describe_block(block: &Block, title: fn(&StepNode) -> String) -> String {
 /// ask something else are called otherwise. Of a block without a name it is the kind, whatever steps
 /// are in it.
 pub fn case(node: &StepNode) -> String {
-    match node {
-        StepNode::Step(step) => match &step.options.name {
-            Some(name) => name.clone(),
-            None => described(step, CASE),
-        },
-        StepNode::Block(block) => match &block.options.name {
-            Some(name) => name.clone(),
-            None if block.options.group.is_some() => describe_group(block, CASE),
-            None => block.shape.kind().word().into(),
-        },
-    }
+    node.options().name.clone().unwrap_or_else(|| match node {
+        StepNode::Step(step) => described(step, CASE),
+        StepNode::Block(block) if block.options.group.is_some() => describe_group(block, CASE),
+        StepNode::Block(block) => block.shape.kind().word().into(),
+    })
 }
 
 /// A step with several members, described like a single step.

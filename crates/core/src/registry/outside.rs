@@ -31,14 +31,8 @@ pub struct Outside {
 /// Executables that look like plugins, by name.
 type Found = BTreeMap<String, Vec<PathBuf>>;
 
-/// What came of looking for a plugin.
-#[derive(Clone)]
-enum Asked {
-    Absent,
-    /// It cannot be used.
-    Broken(Box<Error>),
-    There(Arc<Plugin>),
-}
+/// What came of looking for a plugin. An error says why it cannot be used.
+type Asked = Result<Option<Arc<Plugin>>, Error>;
 
 impl Outside {
     /// Those of the project in directory `root`, and those on `path`.
@@ -58,23 +52,14 @@ impl Outside {
     pub fn plugin(&self, kind: Kind, name: &str) -> Result<Option<Arc<Plugin>>, Error> {
         // Held while it starts, so that it starts once.
         let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
-        let asked = asked
-            .entry((kind.key(), name.to_owned()))
-            .or_insert_with(|| match self.place(kind, name) {
-                None => Asked::Absent,
-                Some(path) => {
-                    let plugin = self.at(kind, name, &path);
-                    match plugin.hello() {
-                        Ok(_) => Asked::There(plugin),
-                        Err(error) => Asked::Broken(Box::new(error)),
-                    }
-                }
-            });
-        match asked {
-            Asked::Absent => Ok(None),
-            Asked::Broken(error) => Err((**error).clone()),
-            Asked::There(plugin) => Ok(Some(plugin.clone())),
-        }
+        let start = |path: PathBuf| {
+            let plugin = self.at(kind, name, &path);
+            plugin.hello()?;
+            Ok(plugin)
+        };
+        let asked = asked.entry((kind.key(), name.to_owned()));
+        let asked = asked.or_insert_with(|| self.place(kind, name).map(start).transpose());
+        asked.clone()
     }
 
     /// Ends the processes of all plugins, and blocks the thread until they are gone.
