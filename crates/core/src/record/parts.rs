@@ -4,7 +4,7 @@
 
 use std::collections::HashMap;
 use std::fs::File;
-use std::io::{self, BufReader, Read, Write};
+use std::io::{self, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::vec::IntoIter;
 
@@ -55,15 +55,12 @@ pub fn compress(path: &Path) -> io::Result<(PathBuf, u64)> {
 }
 
 fn pack(from: &Path, to: &Path) -> io::Result<u64> {
-    let mut source = File::open(from)?;
+    let source = File::open(from)?;
     let mut packed = GzEncoder::new(private::create(to)?, Compression::fast());
-    let mut bytes = vec![0; 256 << 10];
-    loop {
-        match source.read(&mut bytes)? {
-            0 => break,
-            read => packed.write_all(&bytes[..read])?,
-        }
-    }
+    io::copy(
+        &mut BufReader::with_capacity(256 << 10, &source),
+        &mut packed,
+    )?;
     let packed = packed.finish()?;
     // Its age is that of what it holds.
     if let Ok(modified) = source.metadata().and_then(|about| about.modified()) {
@@ -113,7 +110,7 @@ fn parsed(name: &str) -> Option<(&str, u32)> {
 /// The text of several files, one after another; those whose names say so are unpacked.
 pub struct Joined {
     rest: IntoIter<PathBuf>,
-    current: Option<Box<dyn Read>>,
+    current: Box<dyn Read>,
 }
 
 impl Joined {
@@ -121,7 +118,7 @@ impl Joined {
     pub fn of(paths: Vec<PathBuf>) -> Self {
         Self {
             rest: paths.into_iter(),
-            current: None,
+            current: Box::new(io::empty()),
         }
     }
 }
@@ -129,20 +126,14 @@ impl Joined {
 impl Read for Joined {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
         loop {
-            if self.current.is_none() {
-                let Some(next) = self.rest.next() else {
-                    return Ok(0);
-                };
-                self.current = Some(open(&next)?);
-            }
-            let read = match &mut self.current {
-                Some(current) => current.read(into)?,
-                None => 0,
-            };
+            let read = self.current.read(into)?;
             if read > 0 || into.is_empty() {
                 return Ok(read);
             }
-            self.current = None;
+            let Some(next) = self.rest.next() else {
+                return Ok(0);
+            };
+            self.current = open(&next)?;
         }
     }
 }

@@ -88,12 +88,8 @@ impl Runs {
 
     /// All records, the newest first.
     pub fn list(&self) -> Vec<Entry> {
-        let Ok(found) = std::fs::read_dir(&self.dir) else {
-            return Vec::new();
-        };
-        let mut entries: Vec<Entry> = found
-            .filter_map(|found| Entry::of(found.ok()?.path()))
-            .collect();
+        let found = std::fs::read_dir(&self.dir).into_iter().flatten().flatten();
+        let mut entries: Vec<Entry> = found.filter_map(|it| Entry::of(it.path())).collect();
         entries.sort_by(|a, b| (b.at, &b.run).cmp(&(a.at, &a.run)));
         entries
     }

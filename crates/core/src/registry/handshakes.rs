@@ -112,16 +112,12 @@ impl Handshakes {
     }
 
     fn read(&self) -> Kept {
-        let text = std::fs::read(self.file()).unwrap_or_default();
-        let kept: Kept = serde_json::from_slice(&text).unwrap_or_default();
-        if kept.protocol == PROTOCOL && Format::PLUGINS.check_json(&text).is_ok() {
-            kept
-        } else {
-            Kept {
+        let kept = Format::PLUGINS.read_json::<Kept>(&self.file());
+        kept.filter(|it| it.protocol == PROTOCOL)
+            .unwrap_or_else(|| Kept {
                 protocol: PROTOCOL.into(),
                 ..Kept::default()
-            }
-        }
+            })
     }
 }
 

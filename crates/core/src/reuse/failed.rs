@@ -11,11 +11,8 @@ use super::inputs::Inputs;
 use super::point::Marks;
 use crate::state::Format;
 
-const FORMAT: u32 = Format::REUSE.version;
-
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct FailedRun {
-    format: u32,
     /// The hashes of each stage after the creation, up to the one that failed.
     stages: Vec<BTreeMap<String, String>>,
 }
@@ -23,20 +20,16 @@ pub(crate) struct FailedRun {
 impl FailedRun {
     pub fn new(stages: impl Iterator<Item = Inputs>) -> Self {
         Self {
-            format: FORMAT,
             stages: stages.map(|inputs| inputs.hashes).collect(),
         }
     }
 
     pub fn read(marks: &Marks) -> Option<Self> {
-        let text = std::fs::read(marks.failed()).ok()?;
-        serde_json::from_slice(&text)
-            .ok()
-            .filter(|it: &Self| it.format == FORMAT)
+        Format::REUSE.read_json(&marks.failed())
     }
 
     pub fn write(&self, marks: &Marks) -> io::Result<()> {
-        private::replace(&marks.failed(), &serde_json::to_vec(self)?)
+        private::replace(&marks.failed(), &Format::REUSE.to_json(self)?)
     }
 
     /// The index of the stage that failed, if `inputs` are unchanged up to it. They begin with the creation.

@@ -93,9 +93,7 @@ impl Point {
 
     /// None also if the file is damaged or has a newer format.
     pub fn read(file: &Path) -> Option<Self> {
-        let json = std::fs::read(file).ok()?;
-        Format::REUSE.check_json(&json).ok()?;
-        serde_json::from_slice(&json).ok()
+        Format::REUSE.read_json(file)
     }
 
     pub fn write(&self, file: &Path) -> io::Result<()> {

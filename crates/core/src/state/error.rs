@@ -56,10 +56,7 @@ impl NewerFormat {
 
     /// The error of reading the file at `path`.
     pub fn in_file(self, path: &Path) -> Error {
-        Error::Unreadable {
-            path: path.into(),
-            source: self.into(),
-        }
+        Error::unreadable(path, self.into())
     }
 
     /// Whether `error` was made from a `NewerFormat`.
@@ -93,6 +90,16 @@ impl std::fmt::Display for Holder {
 }
 
 impl Error {
+    pub(super) fn unreadable(path: &Path, source: io::Error) -> Self {
+        let path = path.into();
+        Self::Unreadable { path, source }
+    }
+
+    pub(super) fn broken(path: &Path, reason: impl std::fmt::Display) -> Self {
+        let (path, reason) = (path.into(), reason.to_string());
+        Self::Broken { path, reason }
+    }
+
     pub(super) fn unwritable(path: &Path, source: std::io::Error) -> Self {
         Self::Unwritable {
             path: path.into(),

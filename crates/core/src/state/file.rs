@@ -29,13 +29,10 @@ impl StateFile {
     /// that old versions wrote as Ruby symbols (`:hostname`) lose their colon. The version of the
     /// format is checked, and is not among the keys.
     pub fn read(&self) -> Result<Map<String, Value>, Error> {
-        let broken = |reason: String| Error::Broken {
-            path: self.path.clone(),
-            reason,
-        };
+        let broken = |reason: &str| Error::broken(&self.path, reason);
         let text = match read_if_there(&self.path) {
             Err(Error::Unreadable { .. }) if self.path.is_dir() => {
-                return Err(broken("it is a directory".into()));
+                return Err(broken("it is a directory"));
             }
             text => text?.filter(|text| !text.trim().is_empty()),
         };
@@ -49,8 +46,8 @@ impl StateFile {
                 .into_iter()
                 .map(|(key, value)| (key.trim_start_matches(':').to_owned(), value))
                 .collect(),
-            Ok(_) => return Err(broken("it holds no keys".into())),
-            Err(error) => return Err(broken(first_line(&error.to_string()))),
+            Ok(_) => return Err(broken("it holds no keys")),
+            Err(error) => return Err(broken(error.to_string().lines().next().unwrap_or_default())),
         };
         let version = values.shift_remove(Format::STATE.key);
         Format::STATE.check(version.as_ref()).map_err(refused)?;
@@ -92,14 +89,7 @@ impl StateFile {
 pub(super) fn yaml(value: &impl serde::Serialize, path: &Path) -> Result<String, Error> {
     serde_saphyr::to_string(value)
         .map(|text| format!("---\n{text}"))
-        .map_err(|error| Error::Broken {
-            path: path.into(),
-            reason: error.to_string(),
-        })
-}
-
-fn first_line(text: &str) -> String {
-    text.lines().next().unwrap_or_default().to_owned()
+        .map_err(|error| Error::broken(path, error))
 }
 
 #[cfg(test)]

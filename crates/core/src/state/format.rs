@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use serde::Serialize;
-use serde::de::{Deserializer, IgnoredAny, MapAccess, Visitor};
+use serde::de::{DeserializeOwned, Deserializer, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;
 
 use super::{Error, NewerFormat, read_if_there};
@@ -89,6 +89,13 @@ impl Format {
     pub(super) fn check_text(self, text: &str) -> Result<(), NewerFormat> {
         self.check_json(text.as_bytes())?;
         self.check_lines(text)
+    }
+
+    /// Reads a JSON file. None if it is missing or damaged, or has a newer format.
+    pub(crate) fn read_json<T: DeserializeOwned>(self, path: &Path) -> Option<T> {
+        let json = std::fs::read(path).ok()?;
+        self.check_json(&json).ok()?;
+        serde_json::from_slice(&json).ok()
     }
 
     /// `content`, which must be a struct or a map, as JSON with the version as its first key.

@@ -149,10 +149,7 @@ impl Lock {
     /// How the lock is, without taking it.
     pub fn look(kitchen: &Path, name: &str) -> Result<Found, Error> {
         let path = path(kitchen, name);
-        let unreadable = |source| Error::Unreadable {
-            path: path.clone(),
-            source,
-        };
+        let unreadable = |source| Error::unreadable(&path, source);
         let mut file = match open(&path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Found::Free),
             file => file.map_err(unreadable)?,
@@ -170,12 +167,7 @@ impl Lock {
 
     /// The names of the locks that were ever taken here.
     pub fn known(kitchen: &Path) -> Result<BTreeSet<String>, Error> {
-        let entries = super::listed(&kitchen.join("locks"))?.into_iter();
-        let names = entries.filter_map(|entry| {
-            let name = entry.file_name().into_string().ok()?;
-            Some(name.strip_suffix(".lock")?.to_owned())
-        });
-        Ok(names.collect())
+        super::names_ending_with(&kitchen.join("locks"), ".lock")
     }
 
     /// Lets go so that the next one finds it as this one did: where the last holder was killed,

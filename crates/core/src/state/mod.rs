@@ -18,10 +18,11 @@ pub use maker::{Maker, is_state};
 pub use project::{Project, project_id, unique_id};
 pub use record::{Broken, ClusterRecord, Damage, Ended, Site};
 
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::Path;
 
-use banquet_sdk_tools::files::remove_if_exists;
+use banquet_sdk_tools::files::{if_exists, remove_if_exists};
 use banquet_sdk_tools::scratch;
 
 use banquet_sdk_tools::outside::file as outside;
@@ -59,29 +60,31 @@ fn append(path: &Path, bytes: &[u8]) -> Result<(), Error> {
 
 /// The text of the file at `path`; none where there is no such file.
 fn read_if_there(path: &Path) -> Result<Option<String>, Error> {
-    match outside::read(path, LARGEST) {
-        Ok(bytes) => Ok(Some(String::from_utf8_lossy(&bytes).into_owned())),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-        Err(source) => Err(Error::Unreadable {
-            path: path.into(),
-            source,
-        }),
-    }
+    let bytes =
+        if_exists(outside::read(path, LARGEST)).map_err(|it| Error::unreadable(path, it))?;
+    Ok(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
 }
 
 /// What is in a directory of `.kitchen`; nothing where there is no such directory.
 fn listed(directory: &Path) -> Result<Vec<std::fs::DirEntry>, Error> {
-    let unreadable = |source| Error::Unreadable {
-        path: directory.into(),
-        source,
+    let entries = if_exists(directory.read_dir().and_then(Iterator::collect));
+    let entries = entries.map_err(|error| Error::unreadable(directory, error))?;
+    Ok(entries.unwrap_or_default())
+}
+
+/// The names of the files `NAME.yml` in `directory` that are not hidden, sorted.
+fn yaml_names(directory: &Path) -> Result<Vec<String>, Error> {
+    let mut names = names_ending_with(directory, ".yml")?;
+    names.retain(|name| !name.is_empty() && !name.starts_with('.'));
+    Ok(names.into_iter().collect())
+}
+
+/// The names in `directory` that end with `suffix`, without it.
+fn names_ending_with(directory: &Path, suffix: &str) -> Result<BTreeSet<String>, Error> {
+    let name = |entry: &std::fs::DirEntry| {
+        Some(entry.file_name().to_str()?.strip_suffix(suffix)?.to_owned())
     };
-    match std::fs::read_dir(directory) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
-        entries => {
-            let entries: std::io::Result<_> = entries.map_err(unreadable)?.collect();
-            entries.map_err(unreadable)
-        }
-    }
+    Ok(listed(directory)?.iter().filter_map(name).collect())
 }
 
 fn remove_if_there(path: &Path) -> Result<(), Error> {

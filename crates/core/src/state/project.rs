@@ -134,24 +134,9 @@ impl Project {
 
     /// Every state file, by the name of its instance; the configuration need not know of it.
     pub fn state_files(&self) -> Result<BTreeMap<String, super::StateFile>, Error> {
-        let kitchen = self.kitchen();
-        let entries = match std::fs::read_dir(&kitchen) {
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-                return Ok(BTreeMap::new());
-            }
-            entries => entries.map_err(|source| Error::Unreadable {
-                path: kitchen.clone(),
-                source,
-            })?,
-        };
-        let names = entries.flatten().filter_map(|entry| {
-            let name = entry.file_name().into_string().ok()?;
-            let name = name.strip_suffix(".yml")?;
-            (!name.is_empty() && !name.starts_with('.')).then(|| name.to_owned())
-        });
-        Ok(names
-            .map(|name| (name.clone(), self.state_file(&name)))
-            .collect())
+        let names = super::yaml_names(&self.kitchen())?.into_iter();
+        let files = names.map(|name| (name.clone(), self.state_file(&name)));
+        Ok(files.collect())
     }
 
     /// The log file of an instance.

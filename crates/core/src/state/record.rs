@@ -174,10 +174,7 @@ pub struct Ended {
 impl Ended {
     /// The item of the list, as JSON, which YAML is a superset of.
     fn line(&self, path: &Path) -> Result<String, Error> {
-        let json = serde_json::to_string(self).map_err(|error| Error::Broken {
-            path: path.into(),
-            reason: error.to_string(),
-        })?;
+        let json = serde_json::to_string(self).map_err(|error| Error::broken(path, error))?;
         Ok(format!("- {json}\n"))
     }
 }
@@ -200,15 +197,7 @@ impl ClusterRecord {
 
     /// The clusters that have a record in directory `kitchen` (`.kitchen`), by name.
     pub fn names(kitchen: &Path) -> Vec<String> {
-        let entries = std::fs::read_dir(kitchen.join("clusters"));
-        let names = entries.into_iter().flatten().flatten().filter_map(|entry| {
-            let name = entry.file_name().into_string().ok()?;
-            let name = name.strip_suffix(".yml")?;
-            (!name.is_empty() && !name.starts_with('.')).then(|| name.to_owned())
-        });
-        let mut names: Vec<String> = names.collect();
-        names.sort();
-        names
+        super::yaml_names(&kitchen.join("clusters")).unwrap_or_default()
     }
 
     /// The record of `cluster` in directory `kitchen` (`.kitchen`); an empty one where there is none.
@@ -218,10 +207,7 @@ impl ClusterRecord {
             Some(text) => {
                 let checked = Format::CLUSTER.check_text(&text);
                 checked.map_err(|newer| newer.in_file(&path))?;
-                serde_saphyr::from_str(&text).map_err(|error| Error::Broken {
-                    reason: error.to_string(),
-                    path,
-                })
+                serde_saphyr::from_str(&text).map_err(|error| Error::broken(&path, error))
             }
             None => Ok(Self::default()),
         }

@@ -18,12 +18,9 @@ use crate::verdict::rules::Fact;
 /// The hashes of the inputs of each numbered step that has passed on the machines that are kept.
 #[derive(Serialize, Deserialize)]
 struct ResumeInputs {
-    format: u32,
     key: [u8; 32],
     steps: BTreeMap<usize, BTreeMap<String, String>>,
 }
-
-const FORMAT: u32 = Format::RESUME_INPUTS.version;
 
 impl ResumeInputs {
     fn path(job: &Job<'_>, cluster: &Cluster) -> PathBuf {
@@ -31,10 +28,7 @@ impl ResumeInputs {
     }
 
     fn read(job: &Job<'_>, cluster: &Cluster) -> Option<Self> {
-        let text = std::fs::read(Self::path(job, cluster)).ok()?;
-        serde_json::from_slice(&text)
-            .ok()
-            .filter(|it: &Self| it.format == FORMAT)
+        Format::RESUME_INPUTS.read_json(&Self::path(job, cluster))
     }
 }
 
@@ -97,7 +91,6 @@ pub(crate) fn store_resume_inputs(job: &Job<'_>, passed: &[usize]) -> io::Result
         return Ok(());
     }
     let mut inputs = ResumeInputs::read(job, cluster).unwrap_or_else(|| ResumeInputs {
-        format: FORMAT,
         key: rand::random(),
         steps: BTreeMap::new(),
     });
@@ -107,7 +100,7 @@ pub(crate) fn store_resume_inputs(job: &Job<'_>, passed: &[usize]) -> io::Result
     inputs.steps.extend(hash_steps(job, inputs.key, nodes));
     let path = ResumeInputs::path(job, cluster);
     private::directory(&path.with_file_name(""))?;
-    private::replace(&path, &serde_json::to_vec(&inputs)?)
+    private::replace(&path, &Format::RESUME_INPUTS.to_json(&inputs)?)
 }
 
 /// Remembers a failure of a whole test at the item `last_item`, or forgets it after a pass. A project
