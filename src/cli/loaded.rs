@@ -152,10 +152,8 @@ impl Loaded {
         let Some(first) = alone.first().filter(|_| !matrix.clusters.is_empty()) else {
             return;
         };
-        let names = match alone.len() {
-            0..=SHOWN => alone.join(", "),
-            many => format!("{} and {} more", alone[..SHOWN].join(", "), many - SHOWN),
-        };
+        let (shown, others) = alone.split_at(alone.len().min(SHOWN));
+        let names = shown.join(", ") + &plan::and_more(others.len());
         mask::note(&format!(
             "-----> Not tested, because no multisuite has them: {names}. `kitchen test {first}` tests one."
         ));

@@ -1,8 +1,8 @@
 //! `kitchen runs`: lists the recorded runs.
 
 use std::io::{self, Write};
-use std::time::Duration;
 
+use banquet_core::plan::and_more;
 use banquet_core::record::Entry;
 use banquet_core::run::Cause;
 use banquet_core::verdict::progress::Progress;
@@ -14,7 +14,7 @@ use crate::cli::exit::Exit;
 use crate::cli::records;
 use crate::cli::terminal::table::{self, Cell, GREEN, RED, WHITE};
 use crate::cli::terminal::{mask, streams};
-use crate::report::verdict::{Ended, Verdict};
+use crate::report::verdict::{Ended, Verdict, duration};
 use crate::report::{SHORT, minutes};
 
 #[derive(Args, Clone, Debug)]
@@ -63,13 +63,10 @@ const NAMES: usize = 24;
 const RESULT: usize = 30;
 
 fn row(entry: &Entry, verdict: &Verdict, running: bool) -> Vec<Cell> {
-    let names: Vec<&str> = verdict.subjects.iter().map(|it| it.name.as_str()).collect();
-    let what = match names.len() {
-        0..=1 => names.join(""),
-        many => format!("{} and {} more", names[0], many - 1),
-    };
+    let mut names = verdict.subjects.iter().map(|it| it.name.clone());
+    let what = names.next().unwrap_or_default() + &and_more(names.count());
     let cut = |text: &str, most| console::truncate_str(text, most, "…").into_owned();
-    let took = Duration::try_from_secs_f64(verdict.seconds).unwrap_or_default();
+    let took = duration(verdict.seconds);
     let (result, colour) = match (running, verdict.result) {
         (true, _) => ("running".into(), WHITE),
         (_, Ended::Passed) if verdict.flaky() => ("passed, flaky".into(), GREEN),

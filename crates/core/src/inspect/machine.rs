@@ -48,8 +48,7 @@ impl Machine<'_> {
 
     /// The context for a call of its plugin of this kind.
     pub fn context(&self, kind: Kind) -> Context {
-        let section = self.instance.plugin(kind).section.shared();
-        let mut context = plan::context(self.session.project(), self.instance, section, "");
+        let mut context = plan::plugin_context(self.session.project(), self.instance, kind, "");
         context.secrets = Arc::new(self.session.secrets().clone());
         context.deadline = self.limit.map(|limit| Instant::now() + limit);
         context

@@ -124,9 +124,7 @@ impl Facts {
         Self {
             instances: instances.collect(),
             clusters: clusters.collect(),
-            states: BTreeMap::new(),
-            elsewhere: BTreeSet::new(),
-            newer: NewerFiles::default(),
+            ..Self::default()
         }
     }
 

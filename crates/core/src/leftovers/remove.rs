@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Error, Identity, Orphan, State};
+use banquet_sdk::{Error, Identity, MemoryStore, Orphan, State};
 
 use super::classify::{Class, Facts, is_ended};
 use super::survey::{Asked, Thing, is_same};
@@ -106,11 +106,14 @@ impl Group {
         how: How,
     ) -> Result<Vec<Row>, state::Error> {
         let locks = facts.ours(project, &self.locks)?;
-        let grip = match Grip::on(project, &locks, how.remove) {
-            Ok(grip) => grip,
-            Err(held @ state::Error::Held { .. }) => return Ok(self.held(&held.to_string())),
-            Err(error) => return Err(error),
-        };
+        let mut grip = Grip::default();
+        if let Err(error) = grip.acquire(project, &locks, how.remove) {
+            grip.let_go(true);
+            return match error {
+                state::Error::Held { .. } => Ok(self.held(&error.to_string())),
+                _ => Err(error),
+            };
+        }
         // Not before the locks are held: until then states change.
         facts.read_states(project)?;
         let classify = |thing: &Thing| facts.classify(&thing.orphan, &grip.killed);
@@ -156,6 +159,7 @@ impl Group {
 }
 
 /// The locks of a group: held, or only looked at where nothing is to be removed.
+#[derive(Default)]
 struct Grip {
     taken: Vec<Lock>,
     /// Their last holders, where those were killed.
@@ -163,47 +167,35 @@ struct Grip {
 }
 
 impl Grip {
-    fn on(project: &Project, locks: &BTreeSet<String>, take: bool) -> Result<Self, state::Error> {
+    fn acquire(
+        &mut self,
+        project: &Project,
+        locks: &BTreeSet<String>,
+        take: bool,
+    ) -> Result<(), state::Error> {
         let kitchen = project.kitchen();
-        let mut grip = Self {
-            taken: Vec::new(),
-            killed: Vec::new(),
-        };
         for name in locks {
             let killed = match Lock::look(&kitchen, name)? {
                 Found::Free => None,
                 Found::Killed(holder) => Some(holder),
                 Found::Held(holder) => {
-                    grip.let_go(true);
-                    return Err(state::Error::Held {
-                        name: name.clone(),
-                        holder: Some(holder),
-                    });
+                    let (name, holder) = (name.clone(), Some(holder));
+                    return Err(state::Error::Held { name, holder });
                 }
             };
             if take {
                 let run = killed.as_ref().and_then(|holder| holder.run.as_deref());
-                match Lock::take(&kitchen, name, "gc", run) {
-                    Ok(lock) => grip.taken.push(lock),
-                    Err(error) => {
-                        grip.let_go(true);
-                        return Err(error);
-                    }
-                }
+                self.taken.push(Lock::take(&kitchen, name, "gc", run)?);
             }
-            grip.killed.extend(killed);
+            self.killed.extend(killed);
         }
-        Ok(grip)
+        Ok(())
     }
 
     /// Lets go. Where something of a killed run remains, the next holder learns of it as well.
     fn let_go(self, remains: bool) {
-        for lock in self.taken {
-            if remains {
-                lock.give_back();
-            } else {
-                drop(lock);
-            }
+        if remains {
+            self.taken.into_iter().for_each(Lock::give_back);
         }
     }
 }
@@ -279,12 +271,9 @@ impl Clearing<'_> {
         cx.after_crash = self.after_crash;
         match whole {
             Whole::Instance(_, instance) => {
-                let mut state = State::in_memory();
-                if let Some(Some(values)) = self.facts.states.get(instance) {
-                    values
-                        .iter()
-                        .for_each(|(key, value)| state.set(key, value.clone()));
-                }
+                let values = self.facts.states.get(instance).cloned().flatten();
+                let mut state =
+                    State::new(values.unwrap_or_default(), Arc::new(MemoryStore::default()));
                 let what = format!("destroying {instance}");
                 cx.bounded(&what, asked.driver.destroy(&cx, &mut state))
                     .await

@@ -57,4 +57,4 @@ pub(crate) use task::Gap;
 pub use planner::Planner;
 pub use request::{Command, DestroyPolicy, Error, Options};
 pub use task::{Item, Plan, Subject, Task};
-pub use title::{case, title};
+pub use title::{and_more, case, title};

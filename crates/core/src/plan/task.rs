@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::obstacle::Obstacle;
 use super::request::{Command, DestroyPolicy};
+use super::title::and_more;
 use crate::matrix::{Action, Cluster, Instance, Step, StepNode, WeakPass};
 use crate::state::Broken;
 
@@ -178,10 +179,7 @@ impl Task {
             .filter(|it| it.has_no_machine())
             .map(|it| &it.name);
         let first = names.next()?;
-        let others = match names.count() {
-            0 => String::new(),
-            count => format!(" and {count} more"),
-        };
+        let others = and_more(names.count());
         Some(format!(
             "no `driver` is set for {first}{others}: converges, hooks and faults there only pretend"
         ))

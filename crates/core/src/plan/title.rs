@@ -50,10 +50,8 @@ fn describe_block(block: &Block, title: fn(&StepNode) -> String) -> String {
         Shape::Rolling { turns, .. } => ("rolling".into(), turns.iter().collect()),
     };
     let first: Vec<_> = steps.iter().take(SHOWN).copied().map(title).collect();
-    match steps.len() - first.len() {
-        0 => format!("{word}: {}", first.join(", ")),
-        more => format!("{word}: {} and {more} more", first.join(", ")),
-    }
+    let others = and_more(steps.len() - first.len());
+    format!("{word}: {}{others}", first.join(", "))
 }
 
 /// What names a step among the cases of reports: its name, else all that it asks, so that steps which
@@ -128,5 +126,13 @@ pub(crate) fn condition(condition: &Condition) -> String {
         Condition::Command(command) => format!("command `{command}`"),
         Condition::File(file) => format!("file {file}"),
         Condition::Log { file, matches } => format!("a line of {file} that matches /{matches}/"),
+    }
+}
+
+/// The end of a list of which `count` items are left out: ` and 2 more`, or nothing.
+pub fn and_more(count: usize) -> String {
+    match count {
+        0 => String::new(),
+        _ => format!(" and {count} more"),
     }
 }

@@ -11,6 +11,7 @@ use super::failed::FailedRun;
 use super::inputs::{Inputs, Reader, differences};
 use super::point::{Marks, Point};
 use super::stage::{Stage, stages};
+use crate::plan::and_more;
 use crate::snapshots::Snapshot;
 
 /// So many changes are named in a reason.
@@ -66,13 +67,12 @@ impl Assessment {
             }
         }
         let (store, name) = (reader.store, reader.task.subject.name());
-        let living =
-            Point::read(&Marks::of(&store.project.kitchen(), name).current).map(|point| Start {
-                point,
-                snapshot: None,
-            });
+        let marks = Marks::of(&store.project.kitchen(), name);
+        let living = Point::read(&marks.current).map(|point| Start {
+            point,
+            snapshot: None,
+        });
         let saved = store.of(name).into_iter().filter(Snapshot::is_complete);
-        let saved = saved.filter(|it| it.check_format().is_ok());
         let saved = saved.filter_map(|it| {
             Some(Start {
                 point: Point::read(&Point::file_of(&it))?,
@@ -86,7 +86,7 @@ impl Assessment {
         if let Some(nearest) = all.first() {
             it.changes = it.differences(&nearest.point, reader);
         }
-        let failed = FailedRun::read(&Marks::of(&store.project.kitchen(), name));
+        let failed = FailedRun::read(&marks);
         if let Some(index) = failed.and_then(|failed| failed.unchanged_stage(&it.inputs)) {
             let title = &it.stages[index].title;
             it.loss = Some(format!(
@@ -109,10 +109,7 @@ impl Assessment {
 
     /// The number of stages up to the last checkpoint.
     pub fn kept(&self) -> usize {
-        self.stages
-            .iter()
-            .rposition(|it| it.is_checkpoint)
-            .map_or(0, |last| last + 1)
+        Stage::count_kept(&self.stages)
     }
 
     /// The number of first stages whose inputs are those of `point`.
@@ -186,12 +183,10 @@ impl Assessment {
             (Some(why), ..) => why.clone(),
             (_, Some(other), _) => format!("`{}` before it always runs", title(other)),
             _ if index >= self.kept() => "no checkpoint follows it".into(),
-            _ if own.len() > NAMED => format!(
-                "{} and {} more changed",
-                own[..NAMED].join(", "),
-                own.len() - NAMED
-            ),
-            _ if !own.is_empty() => format!("{} changed", own.join(", ")),
+            _ if !own.is_empty() => {
+                let (named, others) = own.split_at(own.len().min(NAMED));
+                format!("{}{} changed", named.join(", "), and_more(others.len()))
+            }
             (.., Some(other)) if other < index => format!("`{}` before it changed", title(other)),
             (.., Some(other)) if self.loss.is_none() => format!(
                 "`{}` changed, and no checkpoint is between them",

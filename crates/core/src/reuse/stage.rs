@@ -21,6 +21,12 @@ pub struct Stage {
 }
 
 impl Stage {
+    /// The number of `stages` up to the last checkpoint.
+    pub fn count_kept(stages: &[Self]) -> usize {
+        let last = stages.iter().rposition(|it| it.is_checkpoint);
+        last.map_or(0, |last| last + 1)
+    }
+
     /// Whether machines still count as what they were, after it has `passed` or failed. Tests are
     /// trusted to leave nothing behind, unless they have `reuse: false`.
     pub fn only_looks(&self, passed: bool) -> bool {

@@ -44,13 +44,7 @@ pub(super) fn done_again(parts: &[Part]) -> HashMap<usize, usize> {
             Some(earlier) if weight(earlier) > weight(part) && !attempts.have(part) => {
                 replaced.insert(part.number, earlier.number);
             }
-            Some(earlier) => {
-                replaced.insert(earlier.number, part.number);
-                counts.insert(step, part);
-            }
-            None => {
-                counts.insert(step, part);
-            }
+            _ => replaced.extend(counts.insert(step, part).map(|it| (it.number, part.number))),
         }
     }
     let last = |part: &usize| {

@@ -33,23 +33,19 @@ fn add(word: &str, kept: &mut String) {
         Some((host, port)) if host.contains('.') && is_number(port) => (host, &bare[host.len()..]),
         _ => (bare, ""),
     };
-    let replaced = match () {
-        () if is_address(host) => Some("ADDRESS"),
-        () if is_moment(bare) => Some("TIME"),
-        () if is_uuid(bare) => Some("ID"),
-        () => None,
-    };
-    match replaced {
-        Some("ADDRESS") => kept.extend(["ADDRESS", port]),
-        Some(replaced) => kept.push_str(replaced),
-        None => {
-            for piece in bare.split_inclusive(['-', '_', '.', ':']) {
-                let core = piece.trim_end_matches(['-', '_', '.', ':']);
-                if is_id(core) {
-                    kept.extend(["ID", &piece[core.len()..]]);
-                } else {
-                    kept.push_str(piece);
-                }
+    if is_address(host) {
+        kept.extend(["ADDRESS", port]);
+    } else if is_moment(bare) {
+        kept.push_str("TIME");
+    } else if is_uuid(bare) {
+        kept.push_str("ID");
+    } else {
+        for piece in bare.split_inclusive(['-', '_', '.', ':']) {
+            let core = piece.trim_end_matches(['-', '_', '.', ':']);
+            if is_id(core) {
+                kept.extend(["ID", &piece[core.len()..]]);
+            } else {
+                kept.push_str(piece);
             }
         }
     }

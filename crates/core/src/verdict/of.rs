@@ -178,32 +178,12 @@ fn not_run(subject: &progress::Subject, parts: &[Part]) -> Vec<Part> {
             action: planned.action.word().into(),
             instance: planned.instance.clone(),
             result: Ended::NotRun,
-            ..Part::empty()
+            ..Part::default()
         })
         .collect()
 }
 
 impl Part {
-    fn empty() -> Self {
-        Self {
-            number: 0,
-            step: Vec::new(),
-            block: false,
-            title: String::new(),
-            action: String::new(),
-            instance: None,
-            started: None,
-            seconds: 0.0,
-            result: Ended::NotRun,
-            attempts: 0,
-            flaky: false,
-            failure: None,
-            reason: None,
-            retried: Vec::new(),
-            expected_failure: false,
-        }
-    }
-
     fn done(done: &Done) -> Self {
         let (failure, reason) = why(&done.outcome);
         Self {
@@ -219,7 +199,7 @@ impl Part {
             failure,
             reason,
             retried: done.retried.clone(),
-            ..Self::empty()
+            ..Self::default()
         }
     }
 
@@ -235,7 +215,7 @@ impl Part {
             result: Ended::Unfinished,
             attempts: u32::try_from(running.retried.len() + 1).unwrap_or(u32::MAX),
             retried: running.retried.clone(),
-            ..Self::empty()
+            ..Self::default()
         }
     }
 }

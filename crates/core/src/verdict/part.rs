@@ -11,7 +11,7 @@ use crate::verdict::text::path;
 
 /// How something ended.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Ended {
@@ -24,6 +24,7 @@ pub enum Ended {
     /// It was not done, for a reason.
     Skipped,
     /// It was not reached.
+    #[default]
     NotRun,
     /// The record ends while it goes on.
     Unfinished,
@@ -34,7 +35,7 @@ pub enum Ended {
 }
 
 /// A step, or an action outside of steps.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Part {
     /// Counts what the subject has begun, from 0; tests name it.
     pub number: usize,

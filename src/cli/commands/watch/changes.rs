@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_core::plan::{Command, Facts, Options, Plan};
-use banquet_core::reuse::{Files, Marks, Point, stages};
+use banquet_core::reuse::{Files, Marks, Point, Stage, stages};
 use notify::{Event, RecommendedWatcher, RecursiveMode, Watcher};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -207,10 +207,7 @@ impl<'a> Changes<'a> {
         }
         for task in &plan.tasks {
             let (mut reader, stages) = (loaded.session.inputs(task, files), stages(task));
-            let kept = stages
-                .iter()
-                .rposition(|it| it.is_checkpoint)
-                .map_or(0, |last| last + 1);
+            let kept = Stage::count_kept(&stages);
             for (index, stage) in stages.iter().enumerate() {
                 for (name, hash) in reader.local(stage).hashes {
                     *hashes.entry((name, index < kept)).or_default() += &hash;

@@ -34,7 +34,7 @@ pub struct Fault {
     pub healed: Option<Timestamp>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Heartbeat {
     pub place: Place,
     /// The step's text or name.
@@ -107,10 +107,7 @@ impl FaultsAndHeartbeats {
                 place: place.clone(),
                 title: title.unwrap_or("heartbeat").into(),
                 since: at,
-                sent: 0,
-                lost: 0,
-                last: None,
-                summary: None,
+                ..Heartbeat::default()
             });
             self.heartbeats.len() - 1
         });

@@ -6,7 +6,7 @@ use crate::event::{Failure, Place};
 use jiff::Timestamp;
 
 /// An action or a step that runs now.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Running {
     pub place: Place,
     /// The action's word, or the step's title.

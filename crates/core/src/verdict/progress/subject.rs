@@ -16,7 +16,7 @@ use crate::verdict::text::OTHER_REASON;
 use crate::verdict::text::doing;
 
 /// A cluster, or an instance by itself.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Subject {
     pub name: String,
     pub cluster: bool,
@@ -132,28 +132,10 @@ impl Subject {
     pub(super) fn unstarted(name: &str, at: Timestamp) -> Self {
         Self {
             name: name.into(),
-            cluster: false,
             suite: name.into(),
-            platform: String::new(),
-            members: Vec::new(),
-            suites: Vec::new(),
             command: "work".into(),
-            planned: Vec::new(),
-            items: Vec::new(),
             started: at,
-            running: AllRunning::default(),
-            reached: HashMap::new(),
-            done: Vec::new(),
-            failures: Vec::new(),
-            tests: Vec::new(),
-            faults: FaultsAndHeartbeats::default(),
-            weak_passes: Vec::new(),
-            failed_rounds: Vec::new(),
-            expected_failures: HashSet::new(),
-            begun: 0,
-            by_path: HashMap::new(),
-            steps: 0,
-            ended: None,
+            ..Self::default()
         }
     }
 
@@ -324,8 +306,7 @@ impl Subject {
                 step,
                 since,
                 number,
-                round: 0,
-                retried: Vec::new(),
+                ..Running::default()
             });
         }
     }
@@ -333,13 +314,9 @@ impl Subject {
     /// What has ended and nobody said that it began: as begun now.
     fn unheard_of(&mut self, now: Timestamp) -> Running {
         Running {
-            place: Place::default(),
-            what: String::new(),
-            step: false,
             since: now,
             number: self.number(),
-            round: 0,
-            retried: Vec::new(),
+            ..Running::default()
         }
     }
 

@@ -10,7 +10,7 @@ use crate::expression::ROOTS;
 use crate::matrix::{
     Action, Cluster, Condition, Probe, Shape, Step, StepNode, WarningCode, WeakPass,
 };
-use crate::plan::title;
+use crate::plan::{and_more, title};
 
 /// What common tools print if a name does not resolve.
 const RESOLVER_ERRORS: [&str; 9] = [
@@ -79,10 +79,7 @@ fn unreached_warning(
         }
     });
     let first = unreached.first()?;
-    let others = match unreached.len() - 1 {
-        0 => String::new(),
-        count => format!(" and {count} more"),
-    };
+    let others = and_more(unreached.len() - 1);
     Some(WeakPass::new(
         WarningCode::ChecksNotReached,
         path,

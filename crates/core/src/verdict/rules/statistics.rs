@@ -108,19 +108,17 @@ impl Statistics {
             known: sample.planned + sample.took,
             error: error.clone(),
         };
-        let mut first = sample.number;
+        let first = sample.number;
         if let Some(next) = self.runs.remove(&(sample.number + 1)) {
             run.last = next.last;
             run.ended = next.ended;
         }
         let before = self.runs.range_mut(..first).next_back();
-        if let Some((start, before)) = before
+        if let Some((_, before)) = before
             && before.last + 1 == first
         {
             before.last = run.last;
             before.ended = run.ended;
-            first = *start;
-            debug_assert!(first < sample.number);
             return;
         }
         self.runs.insert(first, run);
@@ -138,6 +136,7 @@ impl Statistics {
     /// What came of it; each outage follows the last of `faults` that began before its first
     /// question was given up.
     pub fn summary(&self, faults: &[Begun]) -> HeartbeatSummary {
+        let last_fault = |at: u64| Some(faults.iter().rfind(|it| it.at <= at)?.what.clone());
         let outage = |(first, run): (&u64, &Run)| {
             let lost = run.last - first + 1;
             let mut lasted = lost * self.every;
@@ -147,13 +146,12 @@ impl Statistics {
                 // No later question was answered: it is known to have lasted so long.
                 lasted = lasted.min(run.ended - run.since);
             }
-            let before = faults.iter().rev().find(|fault| fault.at <= run.known);
             Outage {
                 since: run.since,
                 lasted,
                 lost,
                 error: run.error.clone(),
-                follows: before.map(|fault| fault.what.clone()),
+                follows: last_fault(run.known),
             }
         };
         let mut outages: Vec<_> = self.runs.iter().take(MOST).map(outage).collect();
@@ -165,16 +163,12 @@ impl Statistics {
             .unwrap_or(0);
         let silence = self.silences.longest;
         if silence.lasted > self.tolerated_silence && longest <= self.tolerated_silence {
-            let before = faults
-                .iter()
-                .rev()
-                .find(|fault| fault.at <= silence.since + self.tolerated_silence);
             let late = Outage {
                 since: silence.since,
                 lasted: silence.lasted,
                 lost: 0,
                 error: "the answers came too late".into(),
-                follows: before.map(|fault| fault.what.clone()),
+                follows: last_fault(silence.since + self.tolerated_silence),
             };
             outages.insert(outages.partition_point(|it| it.since < late.since), late);
             longest = silence.lasted;
