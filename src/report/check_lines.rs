@@ -5,7 +5,7 @@ use std::time::Duration;
 use banquet_core::run::{HeartbeatSummary, Place};
 use banquet_sdk::{CaseStatus, TestCase, wording};
 
-use super::line::{Kind, Level, Line, word};
+use super::line::{Kind, Level, Line, info, word};
 use super::text::{AS_EXPECTED, minutes};
 
 /// So many outages of a heartbeat are shown, the longest first.
@@ -37,7 +37,7 @@ pub(super) fn heartbeat(place: &Place, summary: &HeartbeatSummary) -> Vec<Line> 
             time(summary.late_p99)
         )
     };
-    let mut lines = vec![word(Level::Info, place, counts)];
+    let mut lines = vec![info(place, counts)];
     let more = summary.outages.len().saturating_sub(OUTAGES);
     let mut outages: Vec<_> = summary.outages.iter().collect();
     outages.sort_by_key(|outage| std::cmp::Reverse(outage.lasted));
@@ -62,15 +62,11 @@ pub(super) fn heartbeat(place: &Place, summary: &HeartbeatSummary) -> Vec<Line> 
 }
 
 pub(super) fn test(place: &Place, case: &TestCase, is_failure_expected: bool) -> Vec<Line> {
-    let mark = match case.status {
-        CaseStatus::Passed => "ok",
-        CaseStatus::Failed if is_failure_expected => AS_EXPECTED,
-        CaseStatus::Failed => "FAILED",
-        CaseStatus::Skipped => "skipped",
-    };
-    let level = match case.status {
-        CaseStatus::Failed if !is_failure_expected => Level::Error,
-        _ => Level::Info,
+    let (mark, level) = match case.status {
+        CaseStatus::Passed => ("ok", Level::Info),
+        CaseStatus::Failed if is_failure_expected => (AS_EXPECTED, Level::Info),
+        CaseStatus::Failed => ("FAILED", Level::Error),
+        CaseStatus::Skipped => ("skipped", Level::Info),
     };
     let took = case
         .duration

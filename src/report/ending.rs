@@ -170,12 +170,10 @@ fn words(counts: Counts) -> String {
         flaky,
         not_run,
     } = counts;
-    let mut text = match counts.ran() {
-        0 => return format!("No tests ran; {not_run} not run"),
-        1 => "1 test: ".to_owned(),
-        ran => format!("{ran} tests: "),
-    };
-    let _ = write!(text, "{passed} passed");
+    if counts.ran() == 0 {
+        return format!("No tests ran; {not_run} not run");
+    }
+    let mut text = format!("{}: {passed} passed", count_of(counts.ran(), "test"));
     if flaky > 0 {
         let _ = write!(text, " ({flaky} flaky)");
     }

@@ -13,8 +13,7 @@ use quick_junit::{
 
 use super::links::relative_path;
 use super::outputs::Outputs;
-use super::text::AS_EXPECTED;
-use super::text::safe;
+use super::text::{AS_EXPECTED, safe_lines};
 
 /// Bytes of output that are attached to what passed.
 const PASSED: usize = 4 << 10;
@@ -238,13 +237,11 @@ fn of_test(test: &Test) -> TestCaseStatus {
             with(NonSuccessKind::Failure, &clean(message), kind)
         }
     };
-    status.add_reruns(test.retried.iter().map(|message| {
-        let mut rerun = TestRerun::new(NonSuccessKind::Failure);
-        let text = clean(message);
-        rerun.set_message(first(&text, kind)).set_type(kind);
-        rerun.set_description(text);
-        rerun
-    }));
+    let reruns = test
+        .retried
+        .iter()
+        .map(|it| rerun_with(Cause::Verify, &clean(it)));
+    status.add_reruns(reruns);
     status
 }
 
@@ -253,10 +250,13 @@ fn failed(failure: &Failure) -> TestCaseStatus {
 }
 
 fn rerun(failure: &Failure) -> TestRerun {
-    let (text, kind_of) = (text(failure), failure.cause.word());
-    let mut rerun = TestRerun::new(kind(failure.cause));
-    rerun.set_message(first(&text, kind_of)).set_type(kind_of);
-    rerun.set_description(text);
+    rerun_with(failure.cause, &text(failure))
+}
+
+fn rerun_with(cause: Cause, text: &str) -> TestRerun {
+    let mut rerun = TestRerun::new(kind(cause));
+    rerun.set_message(first(text, cause.word()));
+    rerun.set_type(cause.word()).set_description(text);
     rerun
 }
 
@@ -322,7 +322,5 @@ fn unfinished() -> TestCaseStatus {
 
 /// Without what a terminal would obey and what XML does not have; lines stay.
 fn clean(text: &str) -> String {
-    let lines: Vec<_> = text.lines().map(|line| safe(line, false)).collect();
-    let text = lines.join("\n");
-    text.replace(['\u{fffe}', '\u{ffff}'], "")
+    safe_lines(text.lines()).replace(['\u{fffe}', '\u{ffff}'], "")
 }

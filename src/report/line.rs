@@ -15,6 +15,13 @@ pub enum Level {
     Fatal,
 }
 
+impl Level {
+    /// The name in log files.
+    pub(super) fn name(self) -> &'static str {
+        ["debug", "info", "warn", "error", "fatal"][self as usize]
+    }
+}
+
 /// What a line is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
@@ -51,6 +58,10 @@ pub(super) fn word(level: Level, place: &Place, text: impl Into<String>) -> Line
 pub(super) fn banner(place: &Place, text: impl Into<String>) -> Line {
     Line {
         kind: Kind::Banner,
-        ..word(Level::Info, place, text)
+        ..info(place, text)
     }
+}
+
+pub(super) fn info(place: &Place, text: impl Into<String>) -> Line {
+    word(Level::Info, place, text)
 }

@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 
+use banquet_core::record::Runs;
 use banquet_core::verdict::progress::Progress;
 use console::Term;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
@@ -20,8 +21,8 @@ pub struct Live {
 }
 
 impl Live {
-    /// A view on standard output, with the times that are expected.
-    pub fn new(expected: Expected) -> Self {
+    /// A view on standard output, which expects the times of earlier `runs`.
+    pub fn new(runs: Option<&Runs>) -> Self {
         let term = Term::stdout();
         let target = ProgressDrawTarget::term(term.clone(), 20);
         let style = ProgressStyle::with_template("{msg}");
@@ -31,7 +32,7 @@ impl Live {
             bar,
             term,
             above: Vec::new(),
-            expected,
+            expected: runs.map(Expected::read).unwrap_or_default(),
         }
     }
 

@@ -100,13 +100,7 @@ impl Logs {
     }
 
     fn put(&mut self, name: &str, at: Timestamp, line: &Line) -> io::Result<()> {
-        let severity = match line.level {
-            Level::Debug => "DEBUG",
-            Level::Info => "INFO",
-            Level::Warn => "WARN",
-            Level::Error => "ERROR",
-            Level::Fatal => "FATAL",
-        };
+        let severity = line.level.name().to_ascii_uppercase();
         let program = if name == "kitchen" { "Kitchen" } else { name };
         let mark = if line.kind == Kind::Banner {
             "-----> "

@@ -43,7 +43,7 @@ use ending::More;
 pub use ending::SHORT;
 pub use format::{Format, prepare, put};
 pub use line::Level;
-use line::{Line, banner, word};
+use line::{Line, banner, info};
 pub(crate) use links::workspace_root;
 use live::Live;
 use logs::Logs;
@@ -167,7 +167,7 @@ impl Report {
             screen: match options.style {
                 Style::Lines => Screen::Lines,
                 Style::Blocks => Screen::Blocks(Blocks::new(options.ci.server)),
-                Style::Live => Screen::Live(Live::new(expected(options))),
+                Style::Live => Screen::Live(Live::new(options.runs.as_ref().map(|it| &it.0))),
                 Style::Quiet => Screen::Quiet,
                 Style::Json => Screen::Json,
             },
@@ -273,15 +273,11 @@ impl Report {
 
     fn show(&mut self, line: &Line) {
         let shown = match &mut self.screen {
-            Screen::Lines => self.printer.print(line, &mut self.out),
             Screen::Blocks(blocks) if !line.subject.is_empty() => {
                 let held = self.printer.print(line, blocks.of(&line.subject));
-                match held {
-                    Ok(()) => Ok(()),
-                    Err(error) => self.hold_no_more(line, &error),
-                }
+                held.or_else(|error| self.hold_no_more(line, &error))
             }
-            Screen::Blocks(_) => self.printer.print(line, &mut self.out),
+            Screen::Lines | Screen::Blocks(_) => self.printer.print(line, &mut self.out),
             Screen::Live(live) => self.printer.print(line, live.above()),
             Screen::Quiet | Screen::Json => Ok(()),
         };
@@ -346,8 +342,7 @@ impl Report {
     /// A headline and words of the kitchen, to the output and the log files.
     fn say(&mut self, event: &Event, headline: &str, words: Vec<String>) {
         let nobody = Place::default();
-        let words = words.into_iter();
-        let words = words.map(|text| word(Level::Info, &nobody, text));
+        let words = words.into_iter().map(|text| info(&nobody, text));
         for line in std::iter::once(banner(&nobody, headline)).chain(words) {
             self.log(|logs| logs.write(event.at, &line));
             self.show(&line);
@@ -468,13 +463,6 @@ impl Report {
             let _ = writeln!(self.err, "$$$$$$ the log files end here: {error}");
         }
     }
-}
-
-/// What is known of earlier runs.
-fn expected(options: &Options) -> expected::Expected {
-    let runs = options.runs.as_ref();
-    runs.map(|(runs, _)| expected::Expected::read(runs))
-        .unwrap_or_default()
 }
 
 fn no_record(err: &mut Out, error: &io::Error) {

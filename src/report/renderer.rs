@@ -9,7 +9,7 @@ use banquet_core::verdict::progress::{Progress, Subject};
 use banquet_sdk::{CaseStatus, Stream, wording};
 
 use super::check_lines::{heartbeat, test};
-use super::line::{Kind, Level, Line, banner, word};
+use super::line::{Kind, Level, Line, banner, info, word};
 use super::text::{AS_EXPECTED, capital, doing, left_out, minutes, path, reused};
 
 /// Makes lines of events.
@@ -97,20 +97,18 @@ impl Renderer {
             }
             EventKind::FaultSet {
                 place, what, took, ..
-            } => vec![word(
-                Level::Info,
+            } => vec![info(
                 place,
                 format!("In force: {what} (after {}).", wording::time(*took)),
             )],
             EventKind::FaultHealed {
                 place, what, took, ..
-            } => vec![word(
-                Level::Info,
+            } => vec![info(
                 place,
                 format!("Healed: {what} (in {}).", wording::time(*took)),
             )],
             EventKind::Collected { place, path } => {
-                vec![word(Level::Info, place, format!("Stored {path}"))]
+                vec![info(place, format!("Stored {path}"))]
             }
             EventKind::HeartbeatFinished { place, summary } => heartbeat(place, summary),
             EventKind::Printed {
@@ -120,7 +118,7 @@ impl Renderer {
             } => vec![word(Level::Debug, place, text)],
             EventKind::Printed { place, text, .. } => vec![Line {
                 kind: Kind::Output,
-                ..word(Level::Info, place, text)
+                ..info(place, text)
             }],
             EventKind::SubjectFinished {
                 subject,
@@ -128,7 +126,7 @@ impl Renderer {
                 duration,
             } if self.testing.contains(subject) => {
                 let text = format!("Finished testing <{subject}> ({}).", minutes(*duration));
-                vec![word(Level::Info, &whole(subject), text)]
+                vec![info(&whole(subject), text)]
             }
             EventKind::Interrupted => vec![word(
                 Level::Warn,
@@ -178,30 +176,22 @@ impl Renderer {
     ) -> Vec<Line> {
         let who = who(place);
         let known = doing(action);
+        let level = known.map_or(Level::Debug, |_| Level::Info);
         if known.is_some() {
             let step = (place.subject.clone(), place.step.clone());
             self.shown.insert(step, *outcome == Outcome::Passed);
         }
         match outcome {
-            Outcome::Reused(since) => vec![word(
-                Level::Info,
+            Outcome::Reused(since) => vec![info(
                 place,
                 format!("The {action} of <{who}> is {}.", reused(*since)),
             )],
             Outcome::Passed | Outcome::Partly(_) => {
-                let (level, doing) = match known {
-                    Some(doing) => (Level::Info, doing.to_lowercase()),
-                    None => (Level::Debug, action.to_owned()),
-                };
+                let doing = known.map_or_else(|| action.to_owned(), str::to_lowercase);
                 let text = format!("Finished {doing} <{who}> ({}).", minutes(duration));
                 vec![word(level, place, text)]
             }
             Outcome::Skipped(reason) => {
-                let level = if known.is_some() {
-                    Level::Info
-                } else {
-                    Level::Debug
-                };
                 vec![word(
                     level,
                     place,
@@ -263,7 +253,7 @@ impl Renderer {
                     path(&place.step),
                     minutes(duration)
                 );
-                vec![word(Level::Info, place, text)]
+                vec![info(place, text)]
             }
             Outcome::Failed(failure)
                 if failure.verdict && expecting.is_some_and(|it| it.len() < place.step.len()) =>
@@ -278,24 +268,19 @@ impl Renderer {
             Outcome::Passed if shown == Some(true) => Vec::new(),
             Outcome::Passed => {
                 let text = format!("Finished {step} ({}).", minutes(duration));
-                vec![word(Level::Info, place, text)]
+                vec![info(place, text)]
             }
-            Outcome::Reused(since) => vec![word(
-                Level::Info,
+            Outcome::Reused(since) => vec![info(
                 place,
                 format!("Step {} is {}.", path(&place.step), reused(*since)),
             )],
             Outcome::Partly(left) => {
                 let (took, left) = (minutes(duration), left_out(left));
                 let text = format!("Ran a part of {step} ({took}); {left}.");
-                vec![word(Level::Info, place, text)]
+                vec![info(place, text)]
             }
             Outcome::Skipped(reason) => {
-                vec![word(
-                    Level::Info,
-                    place,
-                    format!("Skipped {step}: {reason}"),
-                )]
+                vec![info(place, format!("Skipped {step}: {reason}"))]
             }
             Outcome::Allowed(failure) => failed(
                 Level::Warn,

@@ -8,7 +8,7 @@ use banquet_core::run::{Event, EventKind};
 use banquet_sdk::names::RunId;
 use serde::Serialize;
 
-use super::line::{Kind, Level, Line};
+use super::line::{Kind, Line};
 
 /// What is known of a run beside its lines.
 #[derive(Debug, Default)]
@@ -20,13 +20,13 @@ pub struct Structured {
     sequences: HashMap<String, u64>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Serialize)]
 struct Attempt {
     suite: String,
     platform: String,
     action: &'static str,
     action_id: String,
-    session: String,
+    instance_session_id: String,
 }
 
 /// A line; the names and their order are Test Kitchen's. What is not known is left out.
@@ -36,16 +36,8 @@ struct Entry<'a> {
     kitchen_run_id: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     instance: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    suite: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    platform: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    action: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    action_id: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    instance_session_id: Option<&'a str>,
+    #[serde(flatten)]
+    attempt: Option<&'a Attempt>,
     timestamp: String,
     level: &'static str,
     event_type: &'static str,
@@ -72,7 +64,7 @@ impl Structured {
                     platform: platform.clone(),
                     action: action.word(),
                     action_id: action_id.clone(),
-                    session: session.clone(),
+                    instance_session_id: session.clone(),
                 };
                 let instance = place.instance.as_ref().unwrap_or(&place.subject);
                 self.attempts.insert(instance.clone(), attempt);
@@ -92,19 +84,9 @@ impl Structured {
         let entry = Entry {
             kitchen_run_id: self.run.as_deref(),
             instance: whose,
-            suite: attempt.map(|it| it.suite.as_str()),
-            platform: attempt.map(|it| it.platform.as_str()),
-            action: attempt.map(|it| it.action),
-            action_id: attempt.map(|it| it.action_id.as_str()),
-            instance_session_id: attempt.map(|it| it.session.as_str()),
+            attempt,
             timestamp: at,
-            level: match line.level {
-                Level::Debug => "debug",
-                Level::Info => "info",
-                Level::Warn => "warn",
-                Level::Error => "error",
-                Level::Fatal => "fatal",
-            },
+            level: line.level.name(),
             event_type: match line.kind {
                 Kind::Banner => "banner",
                 Kind::Word => "log",
@@ -125,6 +107,7 @@ mod tests {
     use jiff::Timestamp;
 
     use super::*;
+    use crate::report::Level;
     use banquet_core::run::Place;
 
     #[test]

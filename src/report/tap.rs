@@ -5,8 +5,7 @@ use std::fmt::Write;
 
 use banquet_core::verdict::{Case, Ended, Part, Subject, UNTESTED, Verdict};
 
-use super::text::AS_EXPECTED;
-use super::text::safe;
+use super::text::{AS_EXPECTED, safe, safe_lines};
 
 /// The whole report.
 pub fn tap(verdict: &Verdict) -> String {
@@ -37,28 +36,30 @@ pub fn tap(verdict: &Verdict) -> String {
 struct Point {
     result: Ended,
     what: String,
-    message: Option<String>,
+    message: String,
     attempts: u32,
     is_expected: bool,
 }
 
 /// The line of a case: its class and its name, which are the same in the next run.
 fn of_case(subject: &Subject, case: &Case) -> Point {
-    let what = format!("{}: {}", case.class, case.name);
+    let point = |message: Option<&str>, attempts, is_expected| Point {
+        result: case.result,
+        what: format!("{}: {}", case.class, case.name),
+        message: message.unwrap_or_default().to_owned(),
+        attempts,
+        is_expected,
+    };
     if let Some(test) = case.test.and_then(|index| subject.tests.get(index)) {
         let attempts = u32::try_from(test.retried.len() + 1).unwrap_or(u32::MAX);
-        return Point {
-            attempts,
-            is_expected: test.expected_failure,
-            ..Point::new(case.result, what, test.message.as_deref())
-        };
+        return point(test.message.as_deref(), attempts, test.expected_failure);
     }
     if case.parts.is_empty() {
         let failure = subject.failure.as_ref();
         let failure = failure.map(|failure| failure.message.as_str());
         let untested = (case.result == Ended::Skipped).then_some(UNTESTED);
         let reason = subject.reason.as_deref().or(untested);
-        return Point::new(case.result, what, failure.or(reason));
+        return point(failure.or(reason), 1, false);
     }
     let parts = || case.parts.iter().filter_map(|it| subject.part(*it));
     let several = case.parts.len() > 1;
@@ -78,32 +79,19 @@ fn of_case(subject: &Subject, case: &Case) -> Point {
         Ended::Partly | Ended::Skipped | Ended::Allowed => "; ",
         _ => "\n",
     };
-    let message = (!messages.is_empty()).then(|| messages.join(between));
-    Point {
-        attempts: parts().map(|part| part.attempts).max().unwrap_or(1),
-        is_expected: parts().any(|part| part.expected_failure),
-        ..Point::new(case.result, what, message.as_deref())
-    }
+    let attempts = parts().map(|part| part.attempts).max().unwrap_or(1);
+    let is_expected = parts().any(|part| part.expected_failure);
+    point(Some(&messages.join(between)), attempts, is_expected)
 }
 
 impl Point {
-    fn new(result: Ended, what: String, message: Option<&str>) -> Self {
-        Self {
-            result,
-            what,
-            message: message.map(ToOwned::to_owned),
-            attempts: 1,
-            is_expected: false,
-        }
-    }
-
     fn write(&self, number: usize, text: &mut String) {
         let good = matches!(
             self.result,
             Ended::Passed | Ended::Partly | Ended::Skipped | Ended::NotRun
         );
         let ok = if good { "ok" } else { "not ok" };
-        let reason = one_line(self.message.as_deref().unwrap_or_default());
+        let reason = one_line(&self.message);
         let directive = match self.result {
             Ended::Partly | Ended::Skipped => format!(" # SKIP {reason}"),
             Ended::NotRun => " # SKIP not run".into(),
@@ -128,7 +116,7 @@ impl Point {
         }
         if reported {
             let _ = writeln!(text, "  result: {}", self.result.word());
-            write_message(self.message.as_deref().unwrap_or_default(), text);
+            write_message(&self.message, text);
         }
         text.push_str("  ...\n");
     }
@@ -137,8 +125,7 @@ impl Point {
 /// Writes a block that Perl's YAMLish can read. It knows `|` only without indicators, and takes the
 /// indentation from the first line, which must therefore start with text.
 fn write_message(message: &str, text: &mut String) {
-    let lines: Vec<_> = message.lines().map(|line| safe(line, false)).collect();
-    let message = lines.join("\n");
+    let message = safe_lines(message.lines());
     let message = Some(message.trim()).filter(|it| !it.is_empty());
     text.push_str("  message: |\n");
     for line in message
@@ -184,9 +171,13 @@ mod tests {
             .iter()
             .flat_map(|result| texts.map(|it| (*result, it)));
         for (number, (result, words)) in (1..).zip(cases) {
-            let what = words.chars().take(3000).collect();
-            let mut point = Point::new(result, what, Some(words));
-            point.attempts = 2;
+            let point = Point {
+                result,
+                what: words.chars().take(3000).collect(),
+                message: words.into(),
+                attempts: 2,
+                is_expected: false,
+            };
             point.write(number, &mut text);
         }
         let file = tempfile::NamedTempFile::new().unwrap();

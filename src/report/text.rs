@@ -71,6 +71,17 @@ pub fn safe(line: &str, colours: bool) -> Cow<'_, str> {
     Cow::Owned(kept)
 }
 
+/// Joins `lines`, each [`safe`] and without colours.
+pub fn safe_lines<'a>(lines: impl IntoIterator<Item = &'a str>) -> String {
+    Vec::from_iter(lines.into_iter().map(|line| safe(line, false))).join("\n")
+}
+
+/// `12 passed, 1 failed`: the counts that are not zero.
+pub fn nonzero_counts<'a>(counts: impl IntoIterator<Item = (usize, &'a str)>) -> String {
+    let counts = counts.into_iter().filter(|(count, _)| *count > 0);
+    Vec::from_iter(counts.map(|(count, word)| format!("{count} {word}"))).join(", ")
+}
+
 /// Controls other than the tab, and characters that turn the direction of text.
 fn unsafe_character(character: char) -> bool {
     is_harmful(character) && character != '\t'

@@ -46,10 +46,7 @@ pub fn view(
     if rows.len() > room {
         let hidden = rows.len() - (room - 1);
         rows.truncate(room - 1);
-        rows.push(Row {
-            left: format!("  … and {hidden} more"),
-            right: String::new(),
-        });
+        rows.push(Row::new(format!("  … and {hidden} more"), ""));
     }
     let lines: Vec<String> = rows.iter().map(|row| row.fit(width)).collect();
     lines.join("\n")

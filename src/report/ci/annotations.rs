@@ -3,9 +3,10 @@
 use banquet_core::matrix::WeakPass;
 use banquet_core::run::Place;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
+use banquet_sdk::Origin;
 
 use super::{Options, Server};
-use crate::report::text::{capital, path, safe};
+use crate::report::text::{capital, path, safe, safe_lines};
 
 /// GitHub shows so many errors of a step; the summary of the job has all.
 const SHOWN: usize = 10;
@@ -37,43 +38,31 @@ fn warning_annotation(subject: &Subject, warning: &WeakPass, options: &Options) 
         instance: None,
         step: warning.step.clone(),
     };
-    let title = property(&safe(
-        &format!("Weak pass on {} [{}]", subject.name, warning.code),
-        false,
-    ));
-    let text = format!(
-        "{}\n{}",
-        safe(&warning.message, false),
-        safe(&warning.help, false)
-    );
-    let text: String = text.chars().take(LONGEST).collect();
-    format!(
-        "::warning {}title={title}::{}",
-        location(&place, options),
-        data(&text)
-    )
-}
-
-/// The keys of an annotation that name the line of the file, each with its comma.
-fn location(place: &Place, options: &Options) -> String {
-    let keys = options.places.of(place).map(|origin| {
-        let file = property(&origin.file.display().to_string());
-        format!("file={file},line={},col={},", origin.line, origin.column)
-    });
-    keys.unwrap_or_default()
+    let title = format!("Weak pass on {} [{}]", subject.name, warning.code);
+    let lines = [warning.message.as_str(), &warning.help];
+    command("warning", options.places.of(&place), &title, lines)
 }
 
 fn annotation(subject: &Subject, failed: &Failed, options: &Options) -> String {
-    let keys = location(&failed.place, options);
     let lines = failed.failure.message.lines();
     let lines = lines.chain(failed.failure.hints.iter().flat_map(|hint| hint.lines()));
-    let text = lines
-        .map(|line| safe(line, false))
-        .collect::<Vec<_>>()
-        .join("\n");
-    let text: String = text.chars().take(LONGEST).collect();
-    let title = property(&safe(&title(subject, failed), false));
-    format!("::error {keys}title={title}::{}", data(&text))
+    let origin = options.places.of(&failed.place);
+    command("error", origin, &title(subject, failed), lines)
+}
+
+fn command<'a>(
+    name: &str,
+    origin: Option<&Origin>,
+    title: &str,
+    lines: impl IntoIterator<Item = &'a str>,
+) -> String {
+    let keys = origin.map_or_else(String::new, |origin| {
+        let file = property(&origin.file.display().to_string());
+        format!("file={file},line={},col={},", origin.line, origin.column)
+    });
+    let text: String = safe_lines(lines).chars().take(LONGEST).collect();
+    let title = property(&safe(title, false));
+    format!("::{name} {keys}title={title}::{}", data(&text))
 }
 
 /// What failed, of whom.

@@ -21,37 +21,28 @@ const FIRST: &str = "::";
 /// is as it was. A blank, as some servers compare texts as people do, who do not see characters
 /// without width.
 pub fn neutral(line: &str) -> Cow<'_, str> {
-    let marks = marks(line);
-    if marks.is_empty() {
-        return Cow::Borrowed(line);
-    }
-    let mut text = String::with_capacity(line.len() + marks.len());
-    let mut from = 0;
-    for (_, cut) in marks {
-        text.push_str(&line[from..cut]);
-        text.push(' ');
-        from = cut;
-    }
-    text.push_str(&line[from..]);
-    Cow::Owned(text)
+    neutralise(line, Content::Text)
 }
 
-/// The same for a line of JSON whose value stays the same: the first letter of what would be a
-/// command is written by its number.
-fn neutral_json(line: &str) -> Cow<'_, str> {
-    let marks = marks(line);
-    if marks.is_empty() {
-        return Cow::Borrowed(line);
+/// As [`neutral`]. In JSON the value stays the same: the first letter of what would be a command is
+/// written by its number.
+fn neutralise(line: &str, content: Content) -> Cow<'_, str> {
+    let (mut text, mut from) = (String::new(), 0);
+    for (start, cut) in marks(line) {
+        let (replaced, replacement) = match content {
+            Content::Text => (cut..cut, " ".to_owned()),
+            Content::Json => (
+                start..start + 1,
+                format!("\\u{:04x}", line.as_bytes()[start]),
+            ),
+        };
+        text.extend([&line[from..replaced.start], &replacement]);
+        from = replaced.end;
     }
-    let mut text = String::with_capacity(line.len() + 6 * marks.len());
-    let mut from = 0;
-    for (start, _) in marks {
-        text.push_str(&line[from..start]);
-        text.push_str(&format!("\\u{:04x}", line.as_bytes()[start]));
-        from = start + 1;
+    match from {
+        0 => Cow::Borrowed(line),
+        _ => Cow::Owned(text + &line[from..]),
     }
-    text.push_str(&line[from..]);
-    Cow::Owned(text)
 }
 
 /// Where commands begin, and where they are broken: both in bytes, in order.
@@ -156,14 +147,10 @@ impl<W: Write> Guard<W> {
     fn pass(&mut self) -> io::Result<()> {
         let line = std::mem::take(&mut self.line);
         let text = String::from_utf8_lossy(&line);
-        let safe = match self.content {
-            Content::Text => neutral(&text),
-            Content::Json => neutral_json(&text),
-        };
-        match (&safe, &text) {
+        match neutralise(&text, self.content) {
             // As it was, also where it is no text.
-            (Cow::Borrowed(_), _) => self.to.write_all(&line),
-            (Cow::Owned(safe), _) => self.to.write_all(safe.as_bytes()),
+            Cow::Borrowed(_) => self.to.write_all(&line),
+            Cow::Owned(safe) => self.to.write_all(safe.as_bytes()),
         }
     }
 }

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::annotations::title;
-use crate::report::text::{minutes, safe};
+use crate::report::text::{minutes, nonzero_counts, safe};
 
 use banquet_core::run::Outcome;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
@@ -90,23 +90,18 @@ fn row(subject: &Subject) -> String {
 
 /// How many tests there were: `12 passed, 1 failed`.
 fn tests(subject: &Subject) -> String {
-    let mut text = String::new();
-    for (status, word) in [
-        (CaseStatus::Passed, "passed"),
-        (CaseStatus::Failed, "failed"),
-        (CaseStatus::Skipped, "skipped"),
-    ] {
-        let count = subject
+    let count = |status| {
+        subject
             .tests
             .iter()
-            .filter(|test| test.case.status == status)
-            .count();
-        if count > 0 {
-            let comma = if text.is_empty() { "" } else { ", " };
-            let _ = write!(text, "{comma}{count} {word}");
-        }
-    }
-    text
+            .filter(|it| it.case.status == status)
+            .count()
+    };
+    nonzero_counts([
+        (count(CaseStatus::Passed), "passed"),
+        (count(CaseStatus::Failed), "failed"),
+        (count(CaseStatus::Skipped), "skipped"),
+    ])
 }
 
 fn failure(subject: &Subject, failed: &Failed) -> String {

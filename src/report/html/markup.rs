@@ -1,8 +1,6 @@
 //! How times, texts and results are written on the page.
 
-use std::time::Duration;
-
-use banquet_core::verdict::{Ended, Verdict};
+use banquet_core::verdict::{Ended, Verdict, duration};
 use jiff::Timestamp;
 use maud::{Markup, Render, html};
 
@@ -82,20 +80,18 @@ pub(super) fn result_class(result: Ended, flaky: bool) -> &'static str {
 
 /// `850 ms`, `12.3 s`, `4m07s`.
 pub(super) fn took(seconds: f64) -> String {
-    let whole = Duration::try_from_secs_f64(seconds).unwrap_or_default();
     match seconds {
         ..1.0 => format!("{:.0} ms", seconds * 1000.0),
         ..100.0 => format!("{seconds:.1} s"),
-        _ => elapsed(whole),
+        _ => elapsed(duration(seconds)),
     }
 }
 
 /// A moment of the run: `+12.345 s`, `+4m07.10s`.
 pub(super) fn moment(seconds: f64) -> String {
-    let whole = Duration::try_from_secs_f64(seconds).unwrap_or_default();
     match seconds {
         ..60.0 => format!("+{seconds:.3} s"),
-        _ => format!("+{}", minutes(whole)),
+        _ => format!("+{}", minutes(duration(seconds))),
     }
 }
 

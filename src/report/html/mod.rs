@@ -16,6 +16,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::renderer::Renderer;
 use super::replay::Replay;
+use super::text::nonzero_counts;
 use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{Ended, Verdict};
 use beats::Plots;
@@ -153,16 +154,12 @@ fn facts(verdict: &Verdict) -> [(&'static str, String); 9] {
         (all, bad) => format!("{all}, {bad} failed"),
     };
     let counts = verdict.tests;
-    let others = [
+    let tested = nonzero_counts([
         (counts.passed, "passed"),
         (counts.failed, "failed"),
         (counts.skipped, "skipped"),
         (counts.not_run, "not run"),
-    ];
-    let tested = others.iter().filter(|(count, _)| *count > 0);
-    let tested: Vec<String> = tested
-        .map(|(count, word)| format!("{count} {word}"))
-        .collect();
+    ]);
     let tests = verdict.subjects.iter().flat_map(|it| &it.tests);
     let flaky = parts().filter(|it| it.flaky).count() + tests.filter(|it| it.flaky).count();
     [
@@ -171,7 +168,7 @@ fn facts(verdict: &Verdict) -> [(&'static str, String); 9] {
         ("Took", took(verdict.seconds)),
         ("Members", members.to_string()),
         ("Steps", steps),
-        ("Tests", tested.join(", ")),
+        ("Tests", tested),
         ("Flaky", flaky.to_string()),
         ("Warnings", verdict.warning_count().to_string()),
         ("Run", verdict.run.clone()),

@@ -6,7 +6,6 @@ use maud::{Markup, html};
 
 use super::beats::{self, Plots};
 use super::markup::{Clock, Text, moment, result_class, took};
-use crate::report::text::path;
 
 /// What the colours mean, by the names of their styles.
 const LEGEND: [(&str, &str); 12] = [
@@ -132,10 +131,7 @@ fn stacked<'a>(parts: impl Iterator<Item = &'a Part>, clock: Clock) -> Vec<(&'a 
 fn bar(index: usize, part: &Part, row: usize, clock: Clock) -> Markup {
     let at = part.started.map_or(0.0, |at| clock.seconds(at));
     let (place, _) = clock.place(at, at + part.seconds);
-    let label = match &part.step[..] {
-        [] => part.title.clone(),
-        step => format!("{} {}", path(step), part.title),
-    };
+    let label = part.headline();
     let class = result_class(part.result, part.flaky);
     let group = Form::named(&part.action).map_or("other", |form| form.group);
     html! {
