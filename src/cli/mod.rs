@@ -24,6 +24,7 @@ use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
 
+use banquet_core::plan;
 use clap::{CommandFactory, Parser};
 
 use command::{Arguments, Command};
@@ -95,16 +96,16 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         Some(Command::Version) => commands::version::version(),
         Some(Command::List(list)) => commands::list::list(&list),
         Some(Command::Diagnose(diagnose)) => commands::diagnose::diagnose(&diagnose),
-        Some(Command::Create(args)) => commands::create::create(&args),
-        Some(Command::Converge(args)) => commands::converge::converge(&args),
-        Some(Command::Setup(args)) => commands::setup::setup(&args),
+        Some(Command::Create(args)) => run::perform(plan::Command::Create, &args),
+        Some(Command::Converge(args)) => run::perform(plan::Command::Converge, &args),
+        Some(Command::Setup(args)) => run::perform(plan::Command::Setup, &args),
         Some(Command::Verify(args)) => commands::verify::verify(&args),
         Some(Command::Destroy(args)) => commands::destroy::destroy(&args),
         Some(Command::Watch(args)) => commands::watch::watch(&args),
         Some(Command::Snapshot(args)) => commands::snapshot::snapshot(&args),
         Some(Command::Restore(args)) => commands::restore::restore(&args),
         Some(Command::Gc(args)) => commands::gc::gc(&args),
-        Some(Command::Heal(args)) => commands::heal::heal(&args),
+        Some(Command::Heal(args)) => run::perform(plan::Command::Heal, &args),
         Some(Command::Test(test)) => commands::test::test(&test),
         Some(Command::Plan(plan)) => commands::plan::plan(&plan),
         Some(Command::Plugin(plugin)) => commands::plugin::plugin(&plugin),

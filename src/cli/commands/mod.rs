@@ -1,15 +1,13 @@
 //! One file or folder for each command. It parses its arguments, calls the library, and prints.
+//! `create`, `converge`, `setup` and `heal` only call `run::perform`, and have no file.
 
 pub(crate) mod completions;
 pub(crate) mod console;
-pub(crate) mod converge;
-pub(crate) mod create;
 pub(crate) mod destroy;
 pub(crate) mod diagnose;
 pub(crate) mod doctor;
 pub(crate) mod exec;
 pub(crate) mod gc;
-pub(crate) mod heal;
 pub(crate) mod help;
 pub(crate) mod init;
 pub(crate) mod list;
@@ -24,7 +22,6 @@ pub(crate) mod report;
 pub(crate) mod restore;
 pub(crate) mod runs;
 pub(crate) mod schema;
-pub(crate) mod setup;
 pub(crate) mod sink;
 pub(crate) mod snapshot;
 pub(crate) mod test;
