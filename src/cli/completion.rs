@@ -5,7 +5,7 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use banquet_core::config::LoadOptions;
-use banquet_core::matrix::{Matrix, StepNode};
+use banquet_core::matrix::Matrix;
 use banquet_core::record::Runs;
 use banquet_core::{Environment, Session, SessionOptions};
 use clap_complete::CompleteEnv;
@@ -21,9 +21,7 @@ pub fn answer(command: fn() -> clap::Command) {
 
 /// Names of clusters and instances that begin so.
 pub fn names(current: &OsStr) -> Vec<CompletionCandidate> {
-    let Some(matrix) = matrix() else {
-        return Vec::new();
-    };
+    let matrix = matrix().unwrap_or_default();
     let clusters = matrix.clusters.iter().map(|cluster| {
         let members = cluster.members.len();
         (cluster.name.clone(), format!("cluster of {members}"))
@@ -37,19 +35,17 @@ pub fn names(current: &OsStr) -> Vec<CompletionCandidate> {
 
 /// Numbers and names of the steps of all clusters that begin so.
 pub fn steps(current: &OsStr) -> Vec<CompletionCandidate> {
-    let Some(matrix) = matrix() else {
-        return Vec::new();
-    };
+    let matrix = matrix().unwrap_or_default();
     let mut found: Vec<(String, String)> = Vec::new();
     for cluster in &matrix.clusters {
         for (number, node) in (1..).zip(&cluster.steps) {
             let title = banquet_core::plan::title(node);
-            let options = match node {
-                StepNode::Step(step) => &step.options,
-                StepNode::Block(block) => &block.options,
-            };
             let help = format!("{title} of {}", cluster.name);
-            let named = options.name.iter().map(|name| (name.clone(), help.clone()));
+            let named = node
+                .options()
+                .name
+                .iter()
+                .map(|name| (name.clone(), help.clone()));
             found.extend(named.chain([(number.to_string(), help.clone())]));
         }
     }

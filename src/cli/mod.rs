@@ -2,6 +2,7 @@
 //! are shared by several commands.
 
 mod args;
+mod choice;
 mod command;
 mod commands;
 mod completion;

@@ -2,8 +2,8 @@
 
 use std::io::Write;
 
-use clap::{Args, ValueEnum};
-use clap_complete::env::{Bash, EnvCompleter, Fish, Powershell, Zsh};
+use clap::Args;
+use clap_complete::env::Shells;
 
 use crate::cli::completion::VARIABLE;
 use crate::cli::error::CliError;
@@ -13,28 +13,16 @@ use crate::cli::terminal::streams;
 #[derive(Args, Clone, Debug)]
 pub struct Completions {
     /// Shell that the completions are for
-    #[arg(value_enum)]
-    pub shell: Shell,
-}
-
-/// Shells that can ask.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-#[allow(missing_docs, reason = "names of shells")]
-pub enum Shell {
-    Bash,
-    Zsh,
-    Fish,
-    Powershell,
+    #[arg(value_parser = ["bash", "zsh", "fish", "powershell"])]
+    pub shell: String,
 }
 
 /// Prints what a shell must know in order to ask.
 pub fn completions(completions: &Completions) -> Result<Exit, CliError> {
-    let shell: &dyn EnvCompleter = match completions.shell {
-        Shell::Bash => &Bash,
-        Shell::Zsh => &Zsh,
-        Shell::Fish => &Fish,
-        Shell::Powershell => &Powershell,
-    };
+    let shells = Shells::builtins();
+    let shell = shells
+        .completer(&completions.shell)
+        .expect("all accepted shells are built in");
     let mut script = Vec::new();
     shell.write_registration(VARIABLE, "kitchen", "kitchen", "kitchen", &mut script)?;
     streams::stdout().write_all(&script)?;

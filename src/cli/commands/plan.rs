@@ -4,9 +4,10 @@ use std::io::Write;
 
 use banquet_core::plan::{self, Command, Task, render};
 use banquet_core::reuse::{Assessment, Files};
-use clap::{Args, ValueEnum};
+use clap::Args;
 
 use crate::cli::args::{Common, Destroy, Names, Part};
+use crate::cli::choice::one_of;
 use crate::cli::error::{CliError, refuse};
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
@@ -19,8 +20,9 @@ pub struct Plan {
     #[command(flatten)]
     pub names: Names,
     /// The command that would run
-    #[arg(long = "for", value_name = "COMMAND", default_value = "test")]
-    pub command: Planned,
+    #[arg(long = "for", value_name = "COMMAND", default_value = "test",
+        value_parser = one_of(PLANNED, Command::word))]
+    pub command: Command,
     /// When `test` would destroy afterwards
     #[arg(short, long, value_name = "WHEN", default_value = "passing")]
     pub destroy: Destroy,
@@ -33,31 +35,22 @@ pub struct Plan {
     pub common: Common,
 }
 
-/// A command that can be planned.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-#[allow(missing_docs, reason = "each is the command of its name")]
-pub enum Planned {
-    Create,
-    Converge,
-    Setup,
-    Verify,
-    Destroy,
-    Test,
-}
+/// The commands that can be planned.
+const PLANNED: &[Command] = &[
+    Command::Create,
+    Command::Converge,
+    Command::Setup,
+    Command::Verify,
+    Command::Destroy,
+    Command::Test,
+];
 
 /// Prints the plan, which changes nothing; one that could not run is an error all the same.
 pub fn plan(plan: &Plan) -> Result<Exit, CliError> {
-    let loaded = match plan.command {
-        Planned::Test => Loaded::read_for_test(&plan.common, &plan.part)?,
+    let command = plan.command;
+    let loaded = match command {
+        Command::Test => Loaded::read_for_test(&plan.common, &plan.part)?,
         _ => Loaded::read(&plan.common)?,
-    };
-    let command = match plan.command {
-        Planned::Create => Command::Create,
-        Planned::Converge => Command::Converge,
-        Planned::Setup => Command::Setup,
-        Planned::Verify => Command::Verify,
-        Planned::Destroy => Command::Destroy,
-        Planned::Test => Command::Test,
     };
     let selection = loaded.choose_for(command, &plan.names)?;
     let (mut options, why) = (plan.part.options(plan.destroy), plan.why.as_deref());

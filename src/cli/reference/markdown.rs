@@ -13,8 +13,8 @@ use super::example::technology;
 use super::excerpts::{self, Excerpts, TECHNOLOGIES, readme_path};
 use super::key::Key;
 use super::key_list::{self, Plugin};
+use super::section;
 use super::steps::{self, Part};
-use super::{KINDS, section};
 
 const MADE: &str =
     "<!-- Made by `kitchen help --markdown .` from the documentation comments of the settings. -->";
@@ -66,7 +66,7 @@ pub(super) fn mark(kind: Kind) -> String {
 fn with_keys(registry: &Registry, groups: &[Group], path: &str, page: &str) -> String {
     let mut text = page.to_owned();
     let mut described = Vec::new();
-    for kind in KINDS {
+    for kind in Kind::ALL {
         let mark = mark(kind);
         if let Some((before, rest)) = text.split_once(&mark)
             && let Some((_, after)) = rest.split_once(END)

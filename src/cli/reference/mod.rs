@@ -18,13 +18,6 @@ pub use excerpts::Excerpts;
 pub use markdown::write;
 pub use text::{plugin as page, steps};
 
-const KINDS: [Kind; 4] = [
-    Kind::Driver,
-    Kind::Transport,
-    Kind::Provisioner,
-    Kind::Verifier,
-];
-
 /// A plugin of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Section {
@@ -36,7 +29,7 @@ struct Section {
 
 /// The names of all plugins, each once.
 pub fn names(registry: &Registry) -> Vec<String> {
-    let mut names: Vec<String> = KINDS
+    let mut names: Vec<String> = Kind::ALL
         .into_iter()
         .flat_map(|kind| registry.names(kind))
         .collect();
@@ -47,7 +40,7 @@ pub fn names(registry: &Registry) -> Vec<String> {
 
 /// The plugins of this name, one of a kind.
 fn sections(registry: &Registry, name: &str) -> Vec<Section> {
-    let found = KINDS.into_iter();
+    let found = Kind::ALL.into_iter();
     found
         .filter_map(|kind| section(registry, kind, name))
         .collect()

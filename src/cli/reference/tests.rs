@@ -10,7 +10,7 @@ fn a_plugin_has_a_page_with_all_its_keys_and_what_they_mean() {
     let registry = crate::registry::builtin();
     for name in names(&registry) {
         let page = page(&registry, &name).expect("a page");
-        for kind in KINDS {
+        for kind in Kind::ALL {
             for key in registry.keys(kind, &name).unwrap_or_default() {
                 assert!(page.contains(&format!("\n  {key}: ")), "{key}: {page}");
             }

@@ -28,11 +28,7 @@ pub fn of(plan: &Plan, root: &Path) -> Places {
 }
 
 fn add(name: &str, path: &mut Vec<usize>, node: &StepNode, root: &Path, places: &mut Places) {
-    let origin = match node {
-        StepNode::Step(step) => step.origin.as_ref(),
-        StepNode::Block(block) => block.origin.as_ref(),
-    };
-    if let Some(origin) = origin {
+    if let Some(origin) = node.origin() {
         places.insert(name, path.clone(), within(origin, root));
     }
     if let StepNode::Block(block) = node {

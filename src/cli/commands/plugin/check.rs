@@ -12,9 +12,10 @@ use banquet_sdk_testing::{
     self as conformance, ProvisionerSubject, Subject, Verdict, VerifierSubject, settings, unique,
 };
 use banquet_sdk_wire::message::{Examples, Partner};
-use clap::{Args, ValueEnum, ValueHint};
+use clap::{Args, ValueHint};
 use serde_json::Value;
 
+use crate::cli::choice::one_of;
 use crate::cli::error::{self, CliError};
 use crate::cli::exit::Exit;
 use crate::cli::loaded::working_directory;
@@ -26,32 +27,11 @@ pub struct Check {
     /// The plugin's name in the configuration
     pub name: String,
     /// The kind of the plugin, if several kinds have this name
-    #[arg(long, value_enum)]
-    pub kind: Option<Which>,
+    #[arg(long, value_parser = one_of(&Kind::ALL, Kind::key))]
+    pub kind: Option<Kind>,
     /// Settings to check with, as YAML, in place of the plugin's own examples
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub examples: Option<PathBuf>,
-}
-
-/// The four kinds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-#[allow(missing_docs, reason = "names of kinds")]
-pub enum Which {
-    Driver,
-    Transport,
-    Provisioner,
-    Verifier,
-}
-
-impl From<Which> for Kind {
-    fn from(which: Which) -> Self {
-        match which {
-            Which::Driver => Self::Driver,
-            Which::Transport => Self::Transport,
-            Which::Provisioner => Self::Provisioner,
-            Which::Verifier => Self::Verifier,
-        }
-    }
 }
 
 /// Checks it; a problem where a check did not hold.
@@ -82,7 +62,7 @@ pub fn check(check: &Check) -> Result<Exit, CliError> {
 /// The kind that is meant.
 fn kind(check: &Check, registry: &Registry) -> Result<Kind, CliError> {
     if let Some(kind) = check.kind {
-        return Ok(kind.into());
+        return Ok(kind);
     }
     let name = &check.name;
     let has = |kind: &Kind| registry.names(*kind).iter().any(|known| known == name);

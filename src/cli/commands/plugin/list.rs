@@ -42,12 +42,10 @@ pub fn list(list: &List) -> Result<Exit, CliError> {
         .into_iter()
         .flat_map(|kind| rows(&registry, kind))
         .collect();
-    let mut out = mask::out_as(list.json);
     if list.json {
-        let json = serde_json::to_string_pretty(&rows).unwrap_or_default();
-        writeln!(out, "{json}")?;
+        mask::print_json(&rows)?;
     } else {
-        print_table(&rows, &mut out)?;
+        print_table(&rows, &mut mask::out())?;
     }
     Ok(Exit::Success)
 }

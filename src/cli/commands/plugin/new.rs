@@ -7,7 +7,7 @@ use std::path::Path;
 use banquet_core::matrix::Kind;
 use clap::{Args, ValueEnum};
 
-use super::check::Which;
+use crate::cli::choice::one_of;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::terminal::streams;
@@ -15,8 +15,8 @@ use crate::cli::terminal::streams;
 #[derive(Args, Clone, Debug)]
 pub struct New {
     /// The kind of the plugin
-    #[arg(value_enum)]
-    pub kind: Which,
+    #[arg(value_parser = one_of(&Kind::ALL, Kind::key))]
+    pub kind: Kind,
     /// Its name in the configuration: letters, digits, - and _
     pub name: String,
     /// The language of the plugin
@@ -35,8 +35,7 @@ pub enum Language {
 
 /// Writes `kitchen-plugins/kitchen-KIND-NAME`, which passes `kitchen plugin check NAME`.
 pub fn new(new: &New) -> Result<Exit, CliError> {
-    let kind = Kind::from(new.kind);
-    let (name, registry) = (&new.name, crate::registry::builtin());
+    let (kind, name, registry) = (new.kind, &new.name, crate::registry::builtin());
     if name.is_empty() || !name.bytes().all(is_of_name) {
         let message = format!("{name:?} is no name of a plugin");
         return Err(CliError::usage(
