@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::io::{self, IsTerminal, Write};
 
-use banquet_core::matrix::SelectError;
+use banquet_core::matrix::{Cluster, SelectError};
 use banquet_core::registry::Unknown;
 use banquet_core::{config, inspect, plan, state};
 use banquet_sdk::{ErrorKind, wording};
@@ -80,6 +80,12 @@ impl CliError {
             names.join("\n")
         );
         Self::invalid(message)
+    }
+
+    /// A usage error for a command that takes the members of `cluster`, which it lists, and not the whole.
+    pub fn not_for_cluster(cluster: &Cluster, reason: &str) -> Self {
+        let members = cluster.members.iter().map(|it| format!("* {}", it.name));
+        Self::usage(format!("{} is a cluster: {reason}", cluster.name), members)
     }
 
     /// Writes what is to be said on standard error.

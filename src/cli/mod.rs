@@ -50,10 +50,8 @@ fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
         Ok(arguments) => arguments,
         Err(error) => {
             let text = error.render();
-            let text = if error.use_stderr()
-                && io::stderr().is_terminal()
-                && !terminal::streams::no_colour()
-            {
+            let is_coloured = io::stderr().is_terminal() && !terminal::streams::no_colour();
+            let text = if is_coloured {
                 text.ansi().to_string()
             } else {
                 text.to_string()

@@ -156,12 +156,8 @@ fn by_time<'a>(
     let mut loads = vec![0.0; of];
     let mut parts = HashMap::new();
     for (seconds, name) in timed {
-        let mut least = 0;
-        for (part, load) in loads.iter().enumerate() {
-            if *load < loads[least] {
-                least = part;
-            }
-        }
+        let least = (0..of).min_by(|a, b| f64::total_cmp(&loads[*a], &loads[*b]));
+        let least = least.unwrap_or_default();
         loads[least] += seconds;
         parts.insert(name, least);
     }

@@ -59,14 +59,8 @@ fn narrow_to_existing(loaded: &Loaded, selection: Selection, arguments: &[String
 /// The one instance that is meant.
 fn only<'a>(selection: &'a Selection, arguments: &[String]) -> Result<&'a Arc<Instance>, CliError> {
     if let Some(cluster) = selection.clusters.first() {
-        let members = cluster.members.iter();
-        return Err(CliError::usage(
-            format!(
-                "{} is a cluster: log in to one of its members",
-                cluster.name
-            ),
-            members.map(|member| format!("* {}", member.name)),
-        ));
+        let advice = "log in to one of its members";
+        return Err(CliError::not_for_cluster(cluster, advice));
     }
     match selection.instances.as_slice() {
         [instance] => Ok(instance),

@@ -10,6 +10,7 @@ use banquet_core::matrix::pattern::regex;
 use banquet_core::matrix::{Instance, SelectError};
 use banquet_core::record::growing::Growing;
 use banquet_core::record::parts::{self, Joined, Part};
+use banquet_sdk_tools::files::with_extension;
 use clap::Args;
 use serde::Deserialize;
 use serde_json::Value;
@@ -84,7 +85,7 @@ pub fn logs(logs: &Logs) -> Result<Exit, CliError> {
                 tail.copy(&mut text, &wanted, &mut out)?;
             }
         }
-        tail.finish(&wanted, &mut out)?;
+        tail.print(&wanted, &mut out)?;
     }
     out.flush()?;
     Ok(Exit::Success)
@@ -209,25 +210,17 @@ fn every(argument: Option<&str>) -> Result<Vec<Log>, CliError> {
             session: None,
         }
     };
-    let mut paths: Vec<PathBuf> = match std::fs::read_dir(DIRECTORY) {
-        Ok(entries) => entries
-            .filter_map(|entry| Some(entry.ok()?.path()))
-            .collect(),
-        Err(_) => Vec::new(),
-    };
-    paths.retain(|path| path.extension().is_some_and(|it| it == "ndjson"));
+    let mut paths = with_extension(Path::new(DIRECTORY), "ndjson").unwrap_or_default();
     paths.sort();
     let mut logs: Vec<Log> = paths.into_iter().map(log).collect();
     logs.retain(|log| log.name != "kitchen");
     if let Some(argument) = argument.filter(|argument| *argument != "all") {
-        let exact = logs.iter().any(|log| log.name == argument);
-        let found = if exact {
-            regex(&format!("^{}$", ::regex::escape(argument)), "")
+        if logs.iter().any(|log| log.name == argument) {
+            logs.retain(|log| log.name == argument);
         } else {
-            regex(argument, "")
-        };
-        let found = found.map_err(|error| CliError::from(SelectError::BadPattern(error)))?;
-        logs.retain(|log| found.is_match(&log.name).unwrap_or(false));
+            let found = regex(argument, "").map_err(SelectError::BadPattern)?;
+            logs.retain(|log| found.is_match(&log.name).unwrap_or(false));
+        }
     }
     if logs.is_empty() {
         Err(CliError::invalid(format!(
@@ -326,20 +319,16 @@ impl Tail {
                 return Ok(());
             }
             if self.0.ends_with(b"\n") {
-                if let Some(line) = wanted.shown(&self.0) {
-                    writeln!(out, "{line}")?;
-                }
-                self.0.clear();
+                self.print(wanted, out)?;
             }
         }
     }
 
-    /// Prints a last line that has no end, if it is whole.
-    fn finish(self, wanted: &Wanted, out: &mut impl Write) -> Result<(), CliError> {
-        match wanted.shown(&self.0) {
-            Some(line) => Ok(writeln!(out, "{line}")?),
-            None => Ok(()),
-        }
+    /// Prints the line so far, if it is a whole event, and forgets it.
+    fn print(&mut self, wanted: &Wanted, out: &mut impl Write) -> io::Result<()> {
+        let line = wanted.shown(&self.0);
+        self.0.clear();
+        line.map_or(Ok(()), |line| writeln!(out, "{line}"))
     }
 }
 
@@ -359,8 +348,7 @@ not JSON
         let mut out = Vec::new();
         let mut tail = Tail::default();
         let copied = tail.copy(&mut EVENTS.as_bytes(), wanted, &mut out);
-        let done = copied.and_then(|()| tail.finish(wanted, &mut out));
-        assert!(done.is_ok());
+        assert!(copied.is_ok() && tail.print(wanted, &mut out).is_ok());
         let out = String::from_utf8(out).expect("text");
         out.lines().map(str::to_owned).collect()
     }
@@ -400,7 +388,7 @@ not JSON
             &Wanted::default(),
             &mut out,
         );
-        assert!(copied.is_ok() && tail.finish(&Wanted::default(), &mut out).is_ok());
+        assert!(copied.is_ok() && tail.print(&Wanted::default(), &mut out).is_ok());
         assert_eq!(out, b"last\n");
     }
 

@@ -19,17 +19,8 @@ pub fn package(package: &args::Named) -> Result<Exit, CliError> {
     let loaded = Loaded::read(&package.common)?;
     let selection = loaded.choose(&package.names)?;
     if let Some(cluster) = selection.clusters.first() {
-        let names = cluster
-            .members
-            .iter()
-            .map(|member| format!("* {}", member.name));
-        return Err(CliError::usage(
-            format!(
-                "{} is a cluster: package is not defined for it; its members are",
-                cluster.name
-            ),
-            names,
-        ));
+        let reason = "package is not defined for it; its members are";
+        return Err(CliError::not_for_cluster(cluster, reason));
     }
     faults::heal(&loaded.session, &package.common, &selection)?;
     let runtime = runtime()?;

@@ -2,7 +2,6 @@
 //! found by their words, with the loops and the variables of shell, make and Ruby around them.
 
 use std::ops::Range;
-use std::sync::LazyLock;
 
 use fancy_regex::Regex;
 
@@ -20,13 +19,15 @@ pub struct Call {
     pub command: Option<String>,
 }
 
-/// A constant pattern, compiled once; none cannot be, which a test sees.
+/// A constant pattern, compiled once.
 macro_rules! pattern {
     ($text:literal) => {{
-        static PATTERN: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new($text).ok());
-        PATTERN.as_ref()
+        static PATTERN: std::sync::LazyLock<fancy_regex::Regex> =
+            std::sync::LazyLock::new(|| $text.parse().expect("a constant pattern"));
+        &*PATTERN
     }};
 }
+pub(super) use pattern;
 
 /// The calls in a text, in the order in which they happen; those in comments are left out, and
 /// those whose argument only the script itself knows. A `test` counts where it keeps its machine.
@@ -53,17 +54,14 @@ pub fn calls(text: &str) -> Vec<Call> {
 }
 
 /// A call: its action, and what follows it.
-fn call_pattern() -> Option<&'static Regex> {
+fn call_pattern() -> &'static Regex {
     pattern!(
         r#"\bkitchen(?:["']\s*,\s*["']|[ \t]+)(create|converge|setup|verify|destroy|test|exec)\b([^&|;)`\n]*)"#
     )
 }
 
-fn all<'t>(pattern: Option<&Regex>, text: &'t str) -> Vec<Captures<'t>> {
-    let matches = pattern
-        .into_iter()
-        .flat_map(|pattern| pattern.captures_iter(text));
-    matches.filter_map(Result::ok).collect()
+fn all<'t>(pattern: &Regex, text: &'t str) -> Vec<Captures<'t>> {
+    pattern.captures_iter(text).filter_map(Result::ok).collect()
 }
 
 fn range(captures: &Captures<'_>, group: usize) -> Range<usize> {
@@ -120,7 +118,7 @@ fn loops(code: &str) -> Vec<Loop> {
         code,
     ) {
         let start = range(&captures, 0).end;
-        let end = pattern!(r"\bdone\b").and_then(|done| done.find(&code[start..]).ok()?);
+        let end = pattern!(r"\bdone\b").find(&code[start..]).ok().flatten();
         found.push(Loop {
             variable: part(&captures, 1).into(),
             values: words(part(&captures, 2)),
@@ -168,18 +166,14 @@ fn call(captures: &Captures<'_>, code: &str, known: &[(String, String)]) -> Opti
     let rest = replaced(part(captures, 2), &code[..at], known);
     let argument = argument(&rest)?;
     let from = range(captures, 2).start;
-    let command = pattern!(r#"(?:-c|--command)[ =]?\s*(['"])(.*?)\1"#)
-        .filter(|_| action == "exec")
-        .and_then(|pattern| {
-            let line = code[from..].lines().next()?;
-            let captures = pattern.captures(line).ok()??;
-            Some(part(&captures, 2).to_owned())
-        });
-    if action == "exec" && command.is_none() {
-        return None;
+    let mut command = None;
+    if action == "exec" {
+        let option = pattern!(r#"(?:-c|--command)[ =]?\s*(['"])(.*?)\1"#);
+        let captures = option.captures(code[from..].lines().next()?).ok()??;
+        command = Some(part(&captures, 2).to_owned());
     }
     if action == "test" {
-        let keeps = pattern!(r"(?:-d|--destroy)[ =]*never\b")?;
+        let keeps = pattern!(r"(?:-d|--destroy)[ =]*never\b");
         if !keeps.is_match(&rest).unwrap_or(false) {
             return None;
         }

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use banquet_core::matrix::{Instance, Matrix};
 use serde_json::{Map, Value};
 
+use super::propose::distinct;
 use super::yaml::scalar;
 
 type Defaults = Map<String, Value>;
@@ -26,17 +27,12 @@ pub fn write(matrix: &Matrix, file: &str, text: &mut String) {
         text.push_str("driver:\n");
         return write_settings(common, "  ", text);
     }
-    let mut platforms: Vec<&str> = Vec::new();
-    for instance in instances.iter().filter(|it| !defaults(it).is_empty()) {
-        if !platforms.contains(&instance.platform.as_str()) {
-            platforms.push(&instance.platform);
-        }
-    }
+    let with_defaults = instances.iter().filter(|it| !defaults(it).is_empty());
     text.push_str("platforms:\n");
-    for platform in platforms {
+    for platform in distinct(with_defaults.map(|it| &it.platform)) {
         let mut members = instances.clone();
         members.retain(|it| it.platform == platform);
-        write_platform(platform, &members, text);
+        write_platform(&platform, &members, text);
     }
 }
 

@@ -1,15 +1,14 @@
 //! Multisuites in place of suites that are run in order by hand, or that are wired to each other
 //! by hand.
 
+use std::collections::HashSet;
 use std::net::Ipv4Addr;
-use std::sync::LazyLock;
 
 use banquet_core::config::{Config, items};
 use banquet_core::matrix::Matrix;
-use fancy_regex::Regex;
 use serde_json::Value;
 
-use super::calls::Call;
+use super::calls::{Call, pattern};
 use super::scripts::Script;
 
 /// A multisuite that could be.
@@ -79,35 +78,24 @@ pub fn proposals(config: &Config, matrix: &Matrix, scripts: &[Script]) -> Vec<Pr
 }
 
 fn suites(matrix: &Matrix) -> Vec<String> {
-    distinct(
-        matrix
-            .instances
-            .iter()
-            .map(|instance| instance.suite.clone()),
-    )
+    distinct(matrix.instances.iter().map(|it| &it.suite))
 }
 
 fn platforms(matrix: &Matrix) -> Vec<String> {
-    distinct(
-        matrix
-            .instances
-            .iter()
-            .map(|instance| instance.platform.clone()),
-    )
+    distinct(matrix.instances.iter().map(|it| &it.platform))
 }
 
 fn members(steps: &[Step]) -> Vec<String> {
-    distinct(steps.iter().map(|step| step.suite().to_owned()))
+    distinct(steps.iter().map(Step::suite))
 }
 
-fn distinct(names: impl Iterator<Item = String>) -> Vec<String> {
-    let mut kept = Vec::new();
-    for name in names {
-        if !kept.contains(&name) {
-            kept.push(name);
-        }
-    }
-    kept
+/// The first of equal names, in order.
+pub(super) fn distinct(names: impl Iterator<Item = impl ToString>) -> Vec<String> {
+    let mut seen = HashSet::new();
+    names
+        .map(|name| name.to_string())
+        .filter(|name| seen.insert(name.clone()))
+        .collect()
 }
 
 /// Platforms on which all of these suites have an instance.
@@ -238,19 +226,16 @@ fn in_order(suites: &[String]) -> Vec<Step> {
 
 /// Suites named `1-server`, `2-client`, or `step1_server`, `step2_client`.
 fn numbered(matrix: &Matrix) -> Option<Proposal> {
-    static NUMBERED: LazyLock<Option<Regex>> = LazyLock::new(|| {
-        Regex::new(r"(?i)^(?:(?:step|stage|phase|part)[-_ ]?)?(\d{1,2})[-_.](.+)$").ok()
-    });
+    let pattern = pattern!(r"(?i)^(?:(?:step|stage|phase|part)[-_ ]?)?(\d{1,2})[-_.](.+)$");
     let numbered = |suite: String| {
-        let captures = NUMBERED.as_ref()?.captures(&suite).ok()??;
+        let captures = pattern.captures(&suite).ok()??;
         let number: u8 = captures.get(1)?.as_str().parse().ok()?;
         Some((number, captures.get(2)?.as_str().to_owned(), suite))
     };
     let mut found: Vec<_> = suites(matrix).into_iter().filter_map(numbered).collect();
     found.sort();
     let count = found.len();
-    let numbers = found.iter().map(|(number, ..)| number.to_string());
-    let numbers = distinct(numbers).len();
+    let numbers = distinct(found.iter().map(|(number, ..)| number)).len();
     // `12-default`, `14-default`: versions of a tool, not steps.
     let rests = distinct(found.iter().map(|(_, rest, _)| rest.clone())).len();
     if numbers != count || rests != count || found.first()?.0 > 1 {

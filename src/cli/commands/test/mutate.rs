@@ -1,10 +1,9 @@
 //! `kitchen test --mutate`: repeats a passing test with one change at a time, and reports the changes
 //! that no check notices.
 
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::io::{self, Write};
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use banquet_core::Session;
 use banquet_core::plan::{Command, Mutation, Plan, Task};
@@ -82,7 +81,7 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
 }
 
 /// The mutations of one task that no worker has taken, each with its index among all.
-type Queue = Mutex<VecDeque<(usize, Mutation)>>;
+type Queue = RefCell<VecDeque<(usize, Mutation)>>;
 
 /// Runs the changed tests. Each worker has its own names for the machines.
 struct Runner<'a> {
@@ -90,7 +89,7 @@ struct Runner<'a> {
     options: &'a Options,
     stop: Stop,
     queues: Vec<(&'a Task, Queue)>,
-    done: AtomicUsize,
+    done: Cell<usize>,
     total: usize,
 }
 
@@ -104,14 +103,14 @@ fn run_mutations(
     for task in tasks {
         let queue: VecDeque<_> = (total..).zip(Mutation::list(task)).collect();
         total += queue.len();
-        queues.push((task, Mutex::new(queue)));
+        queues.push((task, RefCell::new(queue)));
     }
     let runner = Runner {
         session,
         options,
         stop: Stop::default(),
         queues,
-        done: AtomicUsize::new(0),
+        done: Cell::new(0),
         total,
     };
     mask::note(&format!(
@@ -137,24 +136,16 @@ impl Runner<'_> {
         // Under other names or beside a twin, a test may fail without any change, for example because of
         // a fixed port. That would count as noticed, so such a worker leaves the work to the first one.
         for (task, queue) in &self.queues {
-            let next = || {
-                queue
-                    .lock()
-                    .unwrap_or_else(PoisonError::into_inner)
-                    .pop_front()
-            };
-            let is_empty = queue.lock().is_ok_and(|it| it.is_empty());
+            let next = || queue.borrow_mut().pop_front();
+            let is_empty = queue.borrow().is_empty();
             if worker > 0 && (is_empty || !self.passes_unchanged(task, &suffix).await) {
                 continue;
             }
             while let Some((index, mutation)) = next() {
                 let report = self.try_mutation(task, mutation, &suffix).await;
-                let done = self.done.fetch_add(1, Ordering::Relaxed) + 1;
-                mask::note(&format!(
-                    "       [{done}/{}] {}",
-                    self.total,
-                    describe(&report)
-                ));
+                self.done.update(|done| done + 1);
+                let (done, total) = (self.done.get(), self.total);
+                mask::note(&format!("       [{done}/{total}] {}", describe(&report)));
                 reports.push((index, report));
             }
         }
@@ -168,8 +159,9 @@ impl Runner<'_> {
     }
 
     async fn try_mutation(&self, task: &Task, mutation: Mutation, suffix: &str) -> Report {
-        let suite = match &mutation {
-            Mutation::SkipConverge { suite, .. } | Mutation::SwitchOff { suite, .. } => suite,
+        let needed = match &mutation {
+            Mutation::SkipConverge { suite, .. } => format!("this converge of {suite}"),
+            Mutation::SwitchOff { suite, .. } => suite.clone(),
         };
         let (result, message, cause) = match mutation.apply(task, self.session.registry()) {
             Err(reason) => (Finding::Skipped, reason, None),
@@ -184,14 +176,7 @@ impl Runner<'_> {
                     (Finding::Undecided, failure.message, Some(failure.cause))
                 }
                 Outcome::Skipped(reason) => (Finding::Undecided, reason, Some(Cause::Interrupted)),
-                _ if matches!(mutation, Mutation::SwitchOff { .. }) => {
-                    (Finding::Unnoticed, format!("no check needs {suite}"), None)
-                }
-                _ => (
-                    Finding::Unnoticed,
-                    format!("no check needs this converge of {suite}"),
-                    None,
-                ),
+                _ => (Finding::Unnoticed, format!("no check needs {needed}"), None),
             },
         };
         Report {
