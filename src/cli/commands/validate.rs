@@ -1,6 +1,6 @@
 //! `kitchen validate`: everything that is wrong with a configuration, at once.
 
-use std::io::Write;
+use std::io::{BufWriter, Write};
 
 use banquet_core::config::Severity;
 use banquet_core::inspect::Validation;
@@ -29,11 +29,13 @@ pub fn validate(validate: &Validate) -> Result<Exit, CliError> {
     if validate.json {
         mask::print_json(&validation)?;
     } else {
-        let (mut out, colours) = (mask::out(), streams::colours(validate.common.color));
+        let mut out = BufWriter::new(mask::out());
+        let (colours, columns) = (streams::colours(validate.common.color), streams::columns());
         for problem in &validation.problems {
-            writeln!(out, "{}", render(problem, colours, streams::columns()))?;
+            writeln!(out, "{}", render(problem, colours, columns))?;
         }
         writeln!(out, "{}", summary(&validation))?;
+        out.flush()?;
     }
     Ok(if validation.is_valid() {
         Exit::Success

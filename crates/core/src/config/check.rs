@@ -1,6 +1,6 @@
 //! Shapes and keys: what can be said to be wrong before anything is merged.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use banquet_sdk::names::is_harmful;
 use banquet_sdk::{Origin, Section};
@@ -52,20 +52,30 @@ impl Keys {
 /// Reports the keys of `map` that nothing reads: on a multisuite, which is no file of Test Kitchen,
 /// an error. Keys that begin with `x-`, `_` or `.` hold anchors and are left alone.
 pub fn keys_of(map: &Map, level: Keys, sources: &Sources, problems: &mut Problems) {
+    keys_of_all([map], level, sources, problems);
+}
+
+fn keys_of_all<'a>(
+    maps: impl IntoIterator<Item = &'a Map>,
+    level: Keys,
+    sources: &Sources,
+    problems: &mut Problems,
+) {
     let known = level.known();
-    for (key, entry) in map {
+    // A template repeats a misspelt key, and the search for a suggestion is slow.
+    let mut described = HashMap::new();
+    for (key, entry) in maps.into_iter().flatten() {
         let anchors = key.starts_with("x-") || key.starts_with(['_', '.']);
         if !anchors && !known.contains(&key.as_str()) {
-            let message = format!("unknown key `{key}` {}", level.level());
-            let problem = match level {
-                Keys::Multisuite => Problem::error(message),
-                _ => Problem::warning(message),
-            };
-            problems.push(
-                problem
-                    .at(sources, entry.key, "nothing reads this")
-                    .suggest(key, known.iter().copied()),
-            );
+            let problem = described.entry(key).or_insert_with(|| {
+                let message = format!("unknown key `{key}` {}", level.level());
+                let problem = match level {
+                    Keys::Multisuite => Problem::error(message),
+                    _ => Problem::warning(message),
+                };
+                problem.suggest(key, known.iter().copied())
+            });
+            problems.push(problem.clone().at(sources, entry.key, "nothing reads this"));
         }
     }
 }
@@ -74,11 +84,8 @@ pub fn keys_of(map: &Map, level: Keys, sources: &Sources, problems: &mut Problem
 pub fn keys(tree: &Map, sources: &Sources, problems: &mut Problems) {
     keys_of(tree, Keys::Top, sources, problems);
     for (list, level) in [("platforms", Keys::Platform), ("suites", Keys::Suite)] {
-        for item in items(tree, list) {
-            if let Some(map) = item.as_map() {
-                keys_of(map, level, sources, problems);
-            }
-        }
+        let maps = items(tree, list).iter().filter_map(Node::as_map);
+        keys_of_all(maps, level, sources, problems);
     }
 }
 

@@ -8,10 +8,8 @@ use banquet_sdk::{Section, Shell};
 
 use crate::Session;
 use crate::config::{Config, Problem, Severity};
-use crate::matrix::{Cluster, Instance, Matrix, Selection};
+use crate::matrix::{Cluster, Instance, Selection};
 use crate::plan::{Command, Facts, Obstacle, Options, Plan, Planner, Subject};
-use crate::registry::Registry;
-use crate::state::Project;
 
 impl Session {
     /// The errors for which `command` must not start on `selection`: the configuration is known to
@@ -23,12 +21,14 @@ impl Session {
         };
         // The other commands work on existing machines, and check their own needs.
         if matches!(command, Command::Create | Command::Converge | Command::Test) {
-            let preflight = Preflight {
-                config: self.configuration(),
+            let planner = Planner {
+                project: self.project(),
                 matrix: self.matrix(),
                 registry: self.registry(),
-                project: self.project(),
+                facts: &Facts::default(),
             };
+            let config = self.configuration();
+            let preflight = Preflight { config, planner };
             let found = preflight.check_clusters(&selection.clusters).into_iter();
             problems.extend(found.filter(|it| it.severity == Severity::Error));
         }
@@ -48,9 +48,8 @@ pub fn obstacle_problems(plan: &Plan, config: &Config) -> Vec<Problem> {
 
 pub(super) struct Preflight<'a> {
     pub config: &'a Config,
-    pub matrix: &'a Matrix,
-    pub registry: &'a Registry,
-    pub project: &'a Project,
+    /// Without facts, so that no state is read.
+    pub planner: Planner<'a>,
 }
 
 impl Preflight<'_> {
@@ -64,20 +63,18 @@ impl Preflight<'_> {
     /// name and that are missing, as warnings.
     pub fn check_standalone_instances(&self) -> Vec<Problem> {
         let mut seen = HashSet::new();
-        let instances = self.matrix.instances.iter();
+        let instances = self.planner.matrix.instances.iter();
         let new = instances.filter(|it| it.cluster.is_none() && has_new_settings(it, &mut seen));
-        let subjects = new.cloned().map(Subject::Instance);
+        let suspects = self.planner.suspect_instances(new);
+        let subjects = suspects.cloned().map(Subject::Instance);
         self.problems(&Vec::from_iter(subjects), false)
     }
 
     fn problems(&self, subjects: &[Subject], obstacles: bool) -> Vec<Problem> {
-        let planner = Planner {
-            project: self.project,
-            matrix: self.matrix,
-            registry: self.registry,
-            facts: &Facts::default(),
-        };
-        let Ok(plan) = planner.plan(subjects, Command::Test, &Options::default()) else {
+        let Ok(plan) = self
+            .planner
+            .plan(subjects, Command::Test, &Options::default())
+        else {
             return Vec::new();
         };
         let (mut found, mut messages) = (Vec::new(), HashSet::new());

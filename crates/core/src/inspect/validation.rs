@@ -12,7 +12,7 @@ use super::unknown_keys::{hooks, unknown_keys};
 use crate::SessionOptions;
 use crate::config::{self, Config, LoadOptions, Node, Problem, Problems, Severity, Span};
 use crate::matrix::{Instance, Kind, Matrix, plugin_uses};
-use crate::plan::misnamed;
+use crate::plan::{Facts, Planner, misnamed};
 use crate::registry::Registry;
 use crate::state::Project;
 
@@ -116,12 +116,13 @@ fn check_matrix(config: &Config, registry: &Registry, problems: &mut Vec<Problem
     problems.extend(expressions(&matrix, config));
     if can_plan {
         let tests = Some(config.test_base_path.as_path());
-        let preflight = Preflight {
-            config,
+        let planner = Planner {
             matrix: &matrix,
             registry,
             project: &Project::new(&config.root, tests, &config.environment),
+            facts: &Facts::default(),
         };
+        let preflight = Preflight { config, planner };
         let mut found = preflight.check_clusters(&matrix.clusters);
         found.extend(preflight.check_standalone_instances());
         let known: HashSet<&String> = problems.iter().map(|it| &it.message).collect();

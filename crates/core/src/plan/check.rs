@@ -1,4 +1,5 @@
-//! What keeps a plan from running, checked before anything runs.
+//! What keeps a plan from running, checked before anything runs. A new check of the settings of a
+//! single instance also belongs in `screening.rs`.
 
 use std::sync::Arc;
 

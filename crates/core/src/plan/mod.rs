@@ -22,6 +22,7 @@ mod planner;
 mod ports;
 mod render;
 mod request;
+mod screening;
 mod shrink;
 mod snapshot;
 mod strays;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use banquet_erb::Environment;
+use banquet_sdk::{Connection, Context, Error, PluginInfo, State, TestCase};
 
 use super::planner::Planner;
 use super::request::{Command, Options};
@@ -369,4 +370,79 @@ impl banquet_sdk::Driver for Switch {
     ) -> banquet_sdk::Result<banquet_sdk::Status> {
         Ok(banquet_sdk::Status::Absent)
     }
+}
+
+/// Refuses the suite `refused`, and warns about the suite `doubted`.
+struct PickyVerifier;
+
+#[banquet_sdk::async_trait]
+impl banquet_sdk::Verifier for PickyVerifier {
+    fn info(&self) -> PluginInfo {
+        PluginInfo::of_schema("picky", "", None)
+    }
+
+    fn check(&self, cx: &Context) -> banquet_sdk::Result<()> {
+        match cx.identity.suite.as_str() {
+            "refused" => Err(Error::config("", "refused")),
+            _ => Ok(()),
+        }
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        Vec::from_iter((cx.identity.suite == "doubted").then(|| Error::config("", "doubted")))
+    }
+
+    async fn verify(
+        &self,
+        _: &Context,
+        _: &dyn Connection,
+        _: &mut State,
+    ) -> banquet_sdk::Result<Vec<TestCase>> {
+        Ok(Vec::new())
+    }
+}
+
+#[test]
+fn screening_keeps_the_instances_whose_plans_find_something() {
+    let text = "
+driver: dummy
+transport: dummy
+provisioner: dummy
+verifier: picky
+platforms: [{name: p}]
+suites:
+- {name: good}
+- {name: refused}
+- {name: doubted}
+- {name: fine}
+- {name: mistyped, driver: {sleep: [1]}}
+- {name: unknown, provisioner: absent}
+- {name: hooked, lifecycle: {pre_converge: ./absent.sh}}
+";
+    let mut registry = dummies();
+    registry.add_verifier(PickyVerifier);
+    let matrix = Matrix::build(&load(text).unwrap(), &registry).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let planner = Planner {
+        project: &Project::new(directory.path(), None, &Environment::default()),
+        matrix: &matrix,
+        registry: &registry,
+        facts: &Facts::default(),
+    };
+    let suspects = Vec::from_iter(
+        planner
+            .suspect_instances(matrix.instances.iter())
+            .map(|it| &it.name),
+    );
+    let subjects = Vec::from_iter(matrix.instances.iter().cloned().map(Subject::Instance));
+    let mut plan = planner
+        .plan(&subjects, Command::Test, &Options::default())
+        .unwrap();
+    plan.tasks
+        .retain(|it| !it.obstacles.is_empty() || !it.doubts.is_empty());
+    assert_eq!(
+        suspects,
+        Vec::from_iter(plan.tasks.iter().map(|it| it.subject.name()))
+    );
+    assert_eq!(suspects.len(), 5);
 }
