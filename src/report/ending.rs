@@ -285,14 +285,10 @@ fn title(subject: &Subject, failed: &Failed) -> String {
         [] => String::new(),
         step => format!(" in step {} of {}", path(step), subject.name),
     };
+    let what = capital(&failed.what);
     match &failed.place.instance {
-        Some(instance) => format!(
-            "{} failed on instance <{instance}>{step}:",
-            capital(&failed.what)
-        ),
-        None if step.is_empty() => {
-            format!("{} failed on <{}>:", capital(&failed.what), subject.name)
-        }
-        None => format!("{} failed{step}:", capital(&failed.what)),
+        Some(instance) => format!("{what} failed on instance <{instance}>{step}:"),
+        None if step.is_empty() => format!("{what} failed on <{}>:", subject.name),
+        None => format!("{what} failed{step}:"),
     }
 }

@@ -107,9 +107,7 @@ impl LogFiles {
 
     /// Adds what `write` writes to a file, which is begun if it is not.
     pub fn add(&mut self, name: &str, write: impl FnOnce(&mut Vec<u8>)) -> io::Result<()> {
-        if !self.files.contains_key(name) {
-            self.begin(name)?;
-        }
+        self.begin(name)?;
         let Some(log) = self.files.get_mut(name) else {
             return Ok(());
         };
@@ -147,12 +145,11 @@ impl LogFiles {
         let Some(log) = self.files.get_mut(name) else {
             return Ok(());
         };
-        if log.file.is_none() {
-            log.file = Some(private::options().append(true).create(true).open(&path)?);
-        }
-        if let Some(file) = &mut log.file {
-            file.write_all(&log.waiting)?;
-        }
+        let file = match &mut log.file {
+            Some(file) => file,
+            closed => closed.insert(private::options().append(true).create(true).open(&path)?),
+        };
+        file.write_all(&log.waiting)?;
         log.length += log.waiting.len() as u64;
         self.waiting = self.waiting.saturating_sub(log.waiting.len());
         // Of thousands of logs most are idle, and keep no buffer.

@@ -117,17 +117,12 @@ pub struct Report {
     progress: Progress,
     renderer: Renderer,
     printer: Printer,
-    concurrent: bool,
+    options: Options,
     /// Whether nobody reads both streams together, so that each needs the reason of a failure.
     pub has_separate_streams: bool,
-    columns: usize,
-    program: String,
     screen: Screen,
     logs: Option<Logs>,
-    runs: Option<(Runs, Keep)>,
     record: Option<Writer>,
-    files: Vec<(Format, PathBuf)>,
-    ci: ci::Options,
     /// Groups of lines that are shown as they come.
     groups: Option<ci::Groups>,
     /// Whether a report that was asked for could not be written.
@@ -153,17 +148,15 @@ impl Report {
     pub fn new(options: &Options, out: Out, mut err: Out) -> Self {
         let logs = options.logs.as_ref().and_then(|dir| {
             Logs::new(dir, options.overwrite, options.level, options.log_bytes)
-                .map_err(|error| no_logs(&mut err, &error))
+                .map_err(|error| writeln!(err, "$$$$$$ no log files are written: {error}"))
                 .ok()
         });
         Self {
             progress: Progress::default(),
             renderer: Renderer::default(),
             printer: Printer::new(options.level, options.colours, options.ci.server),
-            concurrent: options.concurrent,
+            options: options.clone(),
             has_separate_streams: false,
-            columns: options.columns.unwrap_or(summary::COLUMNS),
-            program: options.program.clone(),
             screen: match options.style {
                 Style::Lines => Screen::Lines,
                 Style::Blocks => Screen::Blocks(Blocks::new(options.ci.server)),
@@ -172,10 +165,7 @@ impl Report {
                 Style::Json => Screen::Json,
             },
             logs,
-            runs: options.runs.clone(),
             record: None,
-            files: options.files.clone(),
-            ci: options.ci.clone(),
             groups: (options.style == Style::Lines && !options.concurrent)
                 .then(|| ci::Groups::new(options.ci.server)),
             unwritten: false,
@@ -190,7 +180,7 @@ impl Report {
         self.progress.event(event);
         self.record(event);
         if let Screen::Json = self.screen {
-            let reported = match self.ci.server {
+            let reported = match self.options.ci.server {
                 ci::Server::None => record::line(event, &mut self.out),
                 _ => record::line(event, &mut ci::Guard::new(&mut self.out, ci::Content::Json)),
             };
@@ -201,7 +191,7 @@ impl Report {
             subject, members, ..
         } = &event.kind
         {
-            self.printer.names |= self.concurrent || members.len() > 1;
+            self.printer.names |= self.options.concurrent || members.len() > 1;
             self.log(|logs| logs.begin(subject, members));
         }
         if let Some(groups) = &mut self.groups {
@@ -310,7 +300,8 @@ impl Report {
             self.screen = Screen::Lines;
         }
         let verdict = Verdict::of(&self.progress);
-        let table = summary::table(&self.progress, quiet, self.columns.saturating_sub(MARGIN));
+        let columns = self.options.columns.unwrap_or(summary::COLUMNS);
+        let table = summary::table(&self.progress, quiet, columns.saturating_sub(MARGIN));
         let plain = table.is_empty() && verdict.warning_count() == 0;
         let summary = [table, ending::warnings(&verdict)].concat();
         if !plain {
@@ -321,7 +312,7 @@ impl Report {
             self.print_failures();
         }
         if !plain {
-            let mut words = ending::last_words(&verdict, &self.program).into_iter();
+            let mut words = ending::last_words(&verdict, &self.options.program).into_iter();
             if let Some(first) = words.next() {
                 self.say(event, &first, words.collect());
             }
@@ -366,13 +357,15 @@ impl Report {
 
     /// What failed, for the build server.
     fn report_to_server(&mut self) {
-        let annotations = ci::annotations(&self.progress, &self.ci);
+        let annotations = ci::annotations(&self.progress, &self.options.ci);
         let reported = annotations
             .iter()
             .try_for_each(|line| writeln!(self.out, "{line}"));
         self.heard(reported);
         self.flush();
-        let Some(file) = &self.ci.summary else { return };
+        let Some(file) = &self.options.ci.summary else {
+            return;
+        };
         if let Err(error) = ci::append(&self.progress, file) {
             let file = file.display();
             let _ = writeln!(self.err, "$$$$$$ no summary is written to {file}: {error}");
@@ -381,7 +374,7 @@ impl Report {
 
     fn record(&mut self, event: &Event) {
         if let (EventKind::RunStarted { run, version, .. }, Some((runs, keep))) =
-            (&event.kind, &self.runs)
+            (&event.kind, &self.options.runs)
         {
             match runs.begin(run, version, event.at, keep) {
                 Ok(writer) => self.record = Some(writer),
@@ -413,11 +406,11 @@ impl Report {
             if let Err(error) = json.and_then(|json| record.verdict(&json)) {
                 no_record(&mut self.err, &error);
             }
-            if !self.files.is_empty() {
+            if !self.options.files.is_empty() {
                 reported = Replay::read(&record.path()).ok();
             }
         }
-        if self.files.is_empty() {
+        if self.options.files.is_empty() {
             return;
         }
         // Without a record there is still the verdict, without output.
@@ -427,10 +420,10 @@ impl Report {
             verdict,
             outputs: outputs::Outputs::default(),
             ending: record::Ending::default(),
-            program: self.program.clone(),
+            program: self.options.program.clone(),
             link_base: PathBuf::new(),
         });
-        for (format, path) in std::mem::take(&mut self.files) {
+        for (format, path) in std::mem::take(&mut self.options.files) {
             reported.link_from(format, Some(&path));
             let written = reported
                 .text(format)
@@ -470,8 +463,4 @@ fn no_record(err: &mut Out, error: &io::Error) {
         err,
         "$$$$$$ the run is not recorded any further, and can be reported only so far: {error}"
     );
-}
-
-fn no_logs(err: &mut Out, error: &io::Error) {
-    let _ = writeln!(err, "$$$$$$ no log files are written: {error}");
 }

@@ -92,7 +92,7 @@ impl Renderer {
                 test(
                     place,
                     case,
-                    expects_failure(progress, place) && !case.broken,
+                    expecting_step(progress, place).is_some() && !case.broken,
                 )
             }
             EventKind::FaultSet {
@@ -178,8 +178,8 @@ impl Renderer {
         let known = doing(action);
         let level = known.map_or(Level::Debug, |_| Level::Info);
         if known.is_some() {
-            let step = (place.subject.clone(), place.step.clone());
-            self.shown.insert(step, *outcome == Outcome::Passed);
+            self.shown
+                .insert(step_key(place), *outcome == Outcome::Passed);
         }
         match outcome {
             Outcome::Reused(since) => vec![info(
@@ -204,10 +204,11 @@ impl Renderer {
                 &format!("{} failed on instance <{who}>, as it may", capital(action)),
                 failure,
             ),
-            Outcome::Failed(failure) if failure.verdict && expects_failure(progress, place) => {
+            Outcome::Failed(failure)
+                if failure.verdict && expecting_step(progress, place).is_some() =>
+            {
                 // The end of the step says whether it was the right failure.
-                self.shown
-                    .remove(&(place.subject.clone(), place.step.clone()));
+                self.shown.remove(&step_key(place));
                 failed(
                     Level::Info,
                     place,
@@ -239,49 +240,29 @@ impl Renderer {
         outcome: &Outcome,
         duration: Duration,
     ) -> Vec<Line> {
-        let shown = self
-            .shown
-            .remove(&(place.subject.clone(), place.step.clone()));
-        let step = format!("step {}: {title}", path(&place.step));
-        let expecting = progress
-            .subject(&place.subject)
-            .and_then(|it| it.expecting_step(&place.step));
+        let shown = self.shown.remove(&step_key(place));
+        let (number, took) = (path(&place.step), minutes(duration));
+        let step = format!("step {number}: {title}");
+        let expecting = expecting_step(progress, place);
+        let say = |text: String| vec![info(place, text)];
         match outcome {
             Outcome::Passed if expecting == Some(&place.step) => {
-                let text = format!(
-                    "Step {} {AS_EXPECTED}: {title} ({}).",
-                    path(&place.step),
-                    minutes(duration)
-                );
-                vec![info(place, text)]
+                say(format!("Step {number} {AS_EXPECTED}: {title} ({took})."))
             }
             Outcome::Failed(failure)
                 if failure.verdict && expecting.is_some_and(|it| it.len() < place.step.len()) =>
             {
-                failed(
-                    Level::Info,
-                    place,
-                    &format!("Step {} {AS_EXPECTED}", path(&place.step)),
-                    failure,
-                )
+                let what = format!("Step {number} {AS_EXPECTED}");
+                failed(Level::Info, place, &what, failure)
             }
             Outcome::Passed if shown == Some(true) => Vec::new(),
-            Outcome::Passed => {
-                let text = format!("Finished {step} ({}).", minutes(duration));
-                vec![info(place, text)]
-            }
-            Outcome::Reused(since) => vec![info(
-                place,
-                format!("Step {} is {}.", path(&place.step), reused(*since)),
-            )],
-            Outcome::Partly(left) => {
-                let (took, left) = (minutes(duration), left_out(left));
-                let text = format!("Ran a part of {step} ({took}); {left}.");
-                vec![info(place, text)]
-            }
-            Outcome::Skipped(reason) => {
-                vec![info(place, format!("Skipped {step}: {reason}"))]
-            }
+            Outcome::Passed => say(format!("Finished {step} ({took}).")),
+            Outcome::Reused(since) => say(format!("Step {number} is {}.", reused(*since))),
+            Outcome::Partly(left) => say(format!(
+                "Ran a part of {step} ({took}); {}.",
+                left_out(left)
+            )),
+            Outcome::Skipped(reason) => say(format!("Skipped {step}: {reason}")),
             Outcome::Allowed(failure) => failed(
                 Level::Warn,
                 place,
@@ -324,10 +305,10 @@ fn added_by_block(progress: &Progress, place: &Place, failure: &Failure) -> Opti
     (!inner.is_empty()).then(|| rest.replace('\n', " "))
 }
 
-fn expects_failure(progress: &Progress, place: &Place) -> bool {
+fn expecting_step<'a>(progress: &Progress, place: &'a Place) -> Option<&'a [usize]> {
     progress
-        .subject(&place.subject)
-        .is_some_and(|it| it.expecting_step(&place.step).is_some())
+        .subject(&place.subject)?
+        .expecting_step(&place.step)
 }
 
 /// A place that is a subject as a whole.
@@ -336,6 +317,10 @@ fn whole(subject: &str) -> Place {
         subject: subject.into(),
         ..Place::default()
     }
+}
+
+fn step_key(place: &Place) -> (String, Vec<usize>) {
+    (place.subject.clone(), place.step.clone())
 }
 
 fn who(place: &Place) -> &str {

@@ -108,24 +108,18 @@ fn one(instance: &Instance, loaded: &Loaded) -> Value {
 }
 
 fn plugins(instances: &[Arc<Instance>]) -> Value {
-    let mut tree = Map::new();
-    if instances.is_empty() {
-        return Value::Object(tree);
-    }
+    let mut tree = json!({});
     for kind in KINDS_BY_NAME {
-        let mut known = Map::new();
         for instance in instances {
             let class = class_name(&instance.plugin(kind).name);
-            let about = json!({
+            tree[kind.key()][&class] = json!({
                 "class": format!("Kitchen::{}::{class}", class_name(kind.key())),
                 "version": env!("CARGO_PKG_VERSION"),
                 "api_version": null,
             });
-            known.insert(class, about);
         }
-        tree.insert(kind.key().into(), Value::Object(known));
     }
-    Value::Object(tree)
+    tree
 }
 
 fn loader(loaded: &Loaded) -> Value {

@@ -16,15 +16,11 @@ pub struct Key {
     pub meaning: String,
 }
 
-/// The keys of the map that `schema` describes, each followed by those of the maps in it.
-pub fn keys(schema: &Value) -> Vec<Key> {
-    keys_of(schema, schema)
-}
-
-fn keys_of(root: &Value, map: &Value) -> Vec<Key> {
+/// The keys of the map that the schema `root` describes, each followed by those of the maps in it.
+pub fn keys(root: &Value) -> Vec<Key> {
     let mut keys = Vec::new();
-    for (name, property) in properties(map) {
-        keys.push(key(root, map, name, property));
+    for (name, property) in properties(root) {
+        keys.push(key(root, root, name, property));
         for inner in maps(root, property) {
             keys.extend(properties(inner).map(|(own, property)| Key {
                 name: format!("{name}.{own}"),

@@ -10,6 +10,8 @@ mod markdown;
 mod steps;
 mod text;
 
+use std::collections::BTreeSet;
+
 use banquet_core::matrix::Kind;
 use banquet_core::registry::Registry;
 use key::Key;
@@ -29,13 +31,8 @@ struct Section {
 
 /// The names of all plugins, each once.
 pub fn names(registry: &Registry) -> Vec<String> {
-    let mut names: Vec<String> = Kind::ALL
-        .into_iter()
-        .flat_map(|kind| registry.names(kind))
-        .collect();
-    names.sort();
-    names.dedup();
-    names
+    let names = Kind::ALL.into_iter().flat_map(|kind| registry.names(kind));
+    Vec::from_iter(BTreeSet::from_iter(names))
 }
 
 /// The plugins of this name, one of a kind.

@@ -13,7 +13,7 @@ use banquet_sdk_testing::{
 };
 use banquet_sdk_wire::message::{Examples, Partner};
 use clap::{Args, ValueHint};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::cli::choice::one_of;
 use crate::cli::error::{self, CliError};
@@ -166,11 +166,7 @@ impl Bench<'_> {
             return Ok(partner_or_exec(Some(partner)));
         }
         let own = self.registry.driver(&self.driver().0)?.capabilities();
-        let own = own.transport.map(|name| Partner {
-            name: name.into_owned(),
-            settings: serde_json::Map::new(),
-        });
-        Ok(partner_or_exec(own.as_ref()))
+        Ok((own.transport.unwrap_or("exec".into()).into(), json!({})))
     }
 
     fn subject(&self) -> Result<Subject, CliError> {
@@ -275,6 +271,6 @@ fn partner_or_exec(partner: Option<&Partner>) -> (String, Value) {
             partner.name.clone(),
             Value::Object(partner.settings.clone()),
         ),
-        None => ("exec".into(), Value::Object(serde_json::Map::new())),
+        None => ("exec".into(), json!({})),
     }
 }

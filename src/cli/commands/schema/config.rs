@@ -2,6 +2,7 @@
 
 use banquet_core::matrix::{self, Kind};
 use banquet_core::registry::Registry;
+use banquet_sdk::PluginInfo;
 use schemars::Schema;
 use schemars::transform::{RecursiveTransform, Transform};
 use serde_json::{Map, Value, json};
@@ -53,8 +54,7 @@ fn schema(registry: &Registry) -> Schema {
         definitions.insert(kind.key().into(), section(kind, &names));
         for name in &names {
             if let Some(info) = registry.info(kind, name) {
-                let summary = info.summary.to_string();
-                plugin(kind, name, &summary, info.schema(), &mut definitions);
+                plugin(kind, name, &info, &mut definitions);
             }
         }
     }
@@ -115,16 +115,20 @@ fn place(kind: Kind, name: &str) -> String {
 
 /// Puts the schema of a plugin and all that it refers to among the definitions, under names of
 /// their own.
-fn plugin(kind: Kind, name: &str, summary: &str, schema: Schema, into: &mut Map<String, Value>) {
-    let place = place(kind, name);
-    let mut schema = schema.to_value();
-    rename(&mut schema, &place);
-    let Value::Object(mut map) = schema else {
+fn plugin(kind: Kind, name: &str, info: &PluginInfo, into: &mut Map<String, Value>) {
+    let (place, mut schema) = (place(kind, name), info.schema());
+    let rename_reference = |schema: &mut Schema| {
+        if let Some(Value::String(target)) = schema.get_mut("$ref") {
+            *target = target.replacen("#/$defs/", &format!("#/$defs/{place}-"), 1);
+        }
+    };
+    RecursiveTransform(rename_reference).transform(&mut schema);
+    let Value::Object(mut map) = schema.to_value() else {
         return;
     };
     map.remove("$schema");
-    if !summary.is_empty() {
-        map.insert("description".into(), summary.into());
+    if !info.summary.is_empty() {
+        map.insert("description".into(), info.summary.as_ref().into());
     }
     if let Some(Value::Object(own)) = map.remove("$defs") {
         for (name, definition) in own {
@@ -132,23 +136,4 @@ fn plugin(kind: Kind, name: &str, summary: &str, schema: Schema, into: &mut Map<
         }
     }
     into.insert(place, Value::Object(map));
-}
-
-fn rename(value: &mut Value, place: &str) {
-    match value {
-        Value::Object(map) => {
-            for (key, value) in map {
-                match value {
-                    Value::String(target) if key == "$ref" => {
-                        if let Some(name) = target.strip_prefix("#/$defs/") {
-                            *target = format!("#/$defs/{place}-{name}");
-                        }
-                    }
-                    other => rename(other, place),
-                }
-            }
-        }
-        Value::Array(list) => list.iter_mut().for_each(|value| rename(value, place)),
-        _ => {}
-    }
 }
