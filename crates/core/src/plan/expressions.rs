@@ -174,24 +174,17 @@ pub(crate) fn texts(action: &Action) -> Vec<&str> {
             environment,
             expect,
         } => {
-            let expected = [&expect.contains, &expect.matches];
-            let others = environment.values().chain(expected.into_iter().flatten());
-            let others = others.map(String::as_str);
-            std::iter::once(command.as_str()).chain(others).collect()
+            let expected = expect.contains.iter().chain(&expect.matches);
+            with_others(command, environment.values().chain(expected))
         }
         Action::Run {
             command,
             environment,
             ..
-        } => {
-            let values = environment.values().map(String::as_str);
-            std::iter::once(command.as_str()).chain(values).collect()
-        }
+        } => with_others(command, environment.values()),
         Action::Wait { condition, .. } => match condition {
             Condition::Port(_) => Vec::new(),
-            Condition::Http { url, body, .. } => std::iter::once(url.as_str())
-                .chain(body.as_deref())
-                .collect(),
+            Condition::Http { url, body, .. } => with_others(url, body),
             Condition::Command(text) | Condition::File(text) => vec![text],
             Condition::Log { file, matches } => vec![file, matches],
         },
@@ -201,10 +194,13 @@ pub(crate) fn texts(action: &Action) -> Vec<&str> {
         },
         Action::Heartbeat(beat) => match &beat.probe {
             Probe::Exec(text) | Probe::Tcp(text) => vec![text],
-            Probe::Http { url, body, .. } => std::iter::once(url.as_str())
-                .chain(body.as_deref())
-                .collect(),
+            Probe::Http { url, body, .. } => with_others(url, body),
         },
         other => other.expression_texts(),
     }
+}
+
+fn with_others<'a>(first: &'a str, others: impl IntoIterator<Item = &'a String>) -> Vec<&'a str> {
+    let others = others.into_iter().map(String::as_str);
+    std::iter::once(first).chain(others).collect()
 }

@@ -122,9 +122,7 @@ impl Maker {
 
     /// Takes those of `found` from `first` on that stop nothing, and those that are known.
     pub fn check(&mut self, found: &mut Vec<Obstacle>, first: usize) {
-        let first = first.min(found.len());
-        let new: Vec<Obstacle> = found.drain(first..).collect();
-        for obstacle in new {
+        for obstacle in found.split_off(first.min(found.len())) {
             let stops = !obstacle.missing || !(self.alone || self.may_have);
             let list = if stops { &mut *found } else { &mut self.doubts };
             obstacle.add_to(list);

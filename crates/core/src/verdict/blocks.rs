@@ -9,10 +9,12 @@ use super::part::{Ended, Part, Test};
 /// Marks what failed in such blocks as failed as it may, so that all reports agree with the exit
 /// code.
 pub(super) fn forgive(parts: &mut [Part], tests: &mut [Test]) {
-    let blocks = Blocks::of(parts, |block| {
-        matches!(block.result, Ended::Passed | Ended::Allowed)
-    });
-    let inside = parts.iter().filter(|part| blocks.have(part));
+    let is_good = |part: &Part| matches!(part.result, Ended::Passed | Ended::Allowed);
+    let blocks = Blocks::of(parts, is_good);
+    // A step that passed or may fail forgives its own tests too.
+    let inside = parts
+        .iter()
+        .filter(|part| is_good(part) || blocks.have(part));
     let forgiven: HashSet<usize> = inside.map(|part| part.number).collect();
     let parts = parts.iter_mut().filter(|it| forgiven.contains(&it.number));
     let inside = |test: &&mut Test| test.part.is_some_and(|part| forgiven.contains(&part));

@@ -65,18 +65,7 @@ impl Subject {
             part.action = subject.action(&part.step, &part.title).to_owned();
         }
         parts.extend(not_run(subject, &parts));
-        let mut tests = tests(&subject.tests);
-        let good = parts
-            .iter()
-            .filter(|it| matches!(it.result, Ended::Passed | Ended::Allowed));
-        let good: HashSet<usize> = good.map(|part| part.number).collect();
-        for test in &mut tests {
-            let good = test.part.is_some_and(|part| good.contains(&part));
-            // The step was expected or allowed to fail.
-            if test.result == Ended::Failed && good {
-                test.result = Ended::Allowed;
-            }
-        }
+        let tests = tests(&subject.tests);
         let (result, took, failure, reason) = match &subject.ended {
             Some((outcome, took)) => {
                 let (failure, reason) = why(outcome);
