@@ -119,7 +119,7 @@ fn title(progress: &Progress, kind: &EventKind) -> Option<String> {
             let &[number] = &place.step[..] else {
                 return None;
             };
-            let steps = progress.subject(&place.subject)?.titles().count();
+            let steps = progress.subject(&place.subject)?.steps();
             Some(format!(
                 "{}: step {number} of {steps}: {title}",
                 place.subject

@@ -66,20 +66,12 @@ pub struct Script {
 pub fn read(root: &Path) -> Vec<Script> {
     let mut paths: Vec<PathBuf> = FILES.iter().map(PathBuf::from).collect();
     for (directory, end) in DIRECTORIES {
-        let Ok(entries) = std::fs::read_dir(root.join(directory)) else {
-            continue;
-        };
+        let entries = root.join(directory).read_dir().into_iter().flatten();
         let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
         let mut names: Vec<String> = names.filter(|name| name.ends_with(end)).collect();
         names.sort();
-        let directory = Path::new(directory);
-        paths.extend(names.iter().map(|name| {
-            if directory == Path::new(".") {
-                name.into()
-            } else {
-                directory.join(name)
-            }
-        }));
+        let directory = Path::new(directory.trim_end_matches('.'));
+        paths.extend(names.iter().map(|name| directory.join(name)));
     }
     let script = |path: PathBuf| {
         let data = std::fs::metadata(root.join(&path)).ok()?;
