@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use banquet_core::matrix::StepNode;
 use banquet_core::plan::{Item, Plan, Subject};
 use banquet_sdk::Origin;
 
@@ -20,24 +19,15 @@ pub fn of(plan: &Plan, root: &Path) -> Places {
         }
         for item in &task.items {
             if let Item::Step { number, node } = item {
-                add(name, &mut vec![*number], node, root, &mut places);
+                node.visit(&mut vec![*number], &mut |path, node| {
+                    if let Some(origin) = node.origin() {
+                        places.insert(name, path.to_vec(), within(origin, root));
+                    }
+                });
             }
         }
     }
     places
-}
-
-fn add(name: &str, path: &mut Vec<usize>, node: &StepNode, root: &Path, places: &mut Places) {
-    if let Some(origin) = node.origin() {
-        places.insert(name, path.clone(), within(origin, root));
-    }
-    if let StepNode::Block(block) = node {
-        for (index, child) in block.shape.children().enumerate() {
-            path.push(index + 1);
-            add(name, path, child, root, places);
-            path.pop();
-        }
-    }
 }
 
 fn of_subject(subject: &Subject) -> Option<Origin> {
