@@ -116,16 +116,20 @@ fn collect_snapshots(session: &Session, how: How) -> Result<bool, CliError> {
 
 /// The more important of two, as of the failures of a run (docs/exit-codes.md).
 fn worse(one: Exit, other: Exit) -> Exit {
-    use Exit::{Config, Infrastructure, Internal, Interrupted, Success, Timeout};
+    // An error of a driver can have any code, and each one is worse than success.
     let order = [
-        Success,
-        Infrastructure,
-        Timeout,
-        Config,
-        Interrupted,
-        Internal,
+        Exit::Infrastructure,
+        Exit::Timeout,
+        Exit::Config,
+        Exit::Interrupted,
+        Exit::Internal,
     ];
-    let rank = |exit| order.iter().position(|it| *it == exit);
+    let rank = |exit| {
+        (
+            exit != Exit::Success,
+            order.iter().position(|it| *it == exit),
+        )
+    };
     if rank(other) > rank(one) { other } else { one }
 }
 
