@@ -124,6 +124,8 @@ platforms:
     env: {STAGE: test}
     run_command: sleep infinity
     # entrypoint: /sbin/init
+    # systemd: true         # boot systemd as the first process; leave run_command out
+    # prepare: true         # install sudo, sshd and curl and add a user, as kitchen-docker does
     cap_add: [NET_ADMIN]
     cap_drop: [MKNOD]
     privileged: false
