@@ -6,7 +6,7 @@ use super::key::{Key, Type, keys};
 pub(crate) const TOP: &[Key] = keys! {
     /// Operating systems and images. A suite on a platform is an instance.
     platforms: List(&Ref("Platform"));
-    /// What is installed and tested on one machine.
+    /// Suites: the software to install and test on one machine.
     suites: List(&Ref("Suite"));
     /// Clusters: several suites, created, converged and verified step by step.
     multisuites: List(&Ref("Multisuite"));
@@ -14,7 +14,7 @@ pub(crate) const TOP: &[Key] = keys! {
     supersuites: List(&Ref("Multisuite"));
     /// Settings of the program itself.
     kitchen: OpenObject(PROGRAM);
-    /// What is written of runs.
+    /// Reports and records of runs.
     report: Ref("Report");
     /// Names of keys and variables of the workstation whose values are never shown, beside those
     /// that are named like secrets (`password`, `API_TOKEN`, `DB_PASS`). The files' lists add up.
@@ -177,9 +177,9 @@ pub(crate) const MULTISUITE: &[Key] = keys! {
     includes: NAMES, default "all";
     /// Platforms on which it is not.
     excludes: NAMES;
-    /// What is done, in order. The first failure ends the test.
+    /// The steps, in order. The first failure ends the test.
     steps: List(&STEP), required;
-    /// What happens when a member does not come up.
+    /// Retries and recovery for a member that does not come up.
     create: OpenObject(CREATE);
     /// Roles that are asked for when a fault needs them: `kill role:leader`.
     roles: Map(&Object(keys! {
@@ -193,6 +193,6 @@ pub(crate) const MULTISUITE: &[Key] = keys! {
 pub(crate) const CREATE: &[Key] = keys! {
     /// Number of further attempts to create it.
     retries: Count;
-    /// What to try before: `reboot`.
+    /// Recovery to try before another attempt: `reboot`.
     recover: Text;
 };
