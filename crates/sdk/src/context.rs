@@ -12,8 +12,8 @@ use tokio_util::sync::CancellationToken;
 
 use crate::names::Identity;
 use crate::{
-    Connection, Discard, Environment, Error, Line, Output, Peers, Result, Section, State, Stream,
-    Target, Transport,
+    Connection, Discard, Environment, Error, Output, Peers, Result, Section, State, Target,
+    Transport,
 };
 
 /// Names of the plugins that an instance uses, as the configuration has them.
@@ -254,12 +254,7 @@ impl Context {
 
     /// Says what the plugin is doing.
     pub async fn note(&self, text: impl Into<String>) {
-        self.output
-            .line(Line {
-                stream: Stream::Note,
-                text: text.into(),
-            })
-            .await;
+        self.output.note(text.into()).await;
     }
 
     /// Time that is left, at most `limit`.

@@ -116,11 +116,8 @@ fn is_id(text: &str) -> Result<(), &'static str> {
 
 fn is_file_name(text: &str) -> Result<(), &'static str> {
     is_text(text)?;
-    if text.contains(['/', '\\']) {
-        return Err("it is a path");
-    }
     // A colon is part of a path on Windows alone.
-    if cfg!(windows) && text.contains(':') {
+    if text.contains(['/', '\\']) || (cfg!(windows) && text.contains(':')) {
         return Err("it is a path");
     }
     if text.starts_with('.') {

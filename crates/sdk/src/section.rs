@@ -183,14 +183,9 @@ impl PluginInfo {
         summary: &'static str,
     ) -> Self {
         Self {
-            name: name.into(),
-            summary: summary.into(),
             schema: Arc::new(|| schemars::schema_for!(T)),
             fits: vec![|section| section.parse::<T>().map(drop)],
-            weaker: &[],
-            private_keys: &[],
-            paths: Vec::new(),
-            alternatives: &[],
+            ..Self::of_schema(name, summary, None)
         }
     }
 
@@ -228,18 +223,15 @@ impl PluginInfo {
     /// Sets the default of `key`, if it differs from that of a type that several plugins share.
     #[must_use]
     pub fn default_of(self, key: &'static str, value: impl Into<Value>) -> Self {
-        let (own, value) = (self.schema, value.into());
-        Self {
-            schema: Arc::new(move || {
-                let mut schema = own();
-                let property = schema.ensure_object().get_mut("properties");
-                if let Some(property) = property.and_then(|all| all.get_mut(key)) {
-                    property["default"] = value.clone();
-                }
-                schema
-            }),
-            ..self
-        }
+        let value = value.into();
+        self.edit_schema(move |schema| {
+            if let Some(property) = schema
+                .get_mut("properties")
+                .and_then(|all| all.get_mut(key))
+            {
+                property["default"] = value.clone();
+            }
+        })
     }
 
     /// Information of a plugin that reports its schema itself; none: it reports no keys.
@@ -263,37 +255,36 @@ impl PluginInfo {
     #[must_use]
     pub fn with<T: schemars::JsonSchema + DeserializeOwned>(mut self) -> Self {
         self.fits.push(|section| section.parse::<T>().map(drop));
-        let own = self.schema;
-        Self {
-            schema: Arc::new(move || {
-                let (mut schema, more) = (own(), schemars::schema_for!(T));
-                let more = more.get("properties").and_then(Value::as_object);
-                let all = schema.ensure_object();
-                let all = all.entry("properties").or_insert_with(|| Map::new().into());
-                if let (Some(all), Some(more)) = (all.as_object_mut(), more) {
-                    all.extend(more.clone());
-                }
-                schema
-            }),
-            ..self
-        }
+        self.edit_schema(|schema| {
+            let more = schemars::schema_for!(T);
+            let more = more.get("properties").and_then(Value::as_object);
+            let all = schema
+                .entry("properties")
+                .or_insert_with(|| Map::new().into());
+            if let (Some(all), Some(more)) = (all.as_object_mut(), more) {
+                all.extend(more.clone());
+            }
+        })
     }
 
     /// Removes keys that belong to other plugins with the same type of settings.
     #[must_use]
     pub fn without(self, keys: Vec<&'static str>) -> Self {
+        self.edit_schema(move |schema| {
+            if let Some(Value::Object(properties)) = schema.get_mut("properties") {
+                properties.retain(|key, _| !keys.contains(&key.as_str()));
+            }
+        })
+    }
+
+    fn edit_schema(self, edit: impl Fn(&mut Map<String, Value>) + Send + Sync + 'static) -> Self {
         let own = self.schema;
-        Self {
-            schema: Arc::new(move || {
-                let mut schema = own();
-                let properties = schema.ensure_object().get_mut("properties");
-                if let Some(properties) = properties.and_then(Value::as_object_mut) {
-                    properties.retain(|key, _| !keys.contains(&key.as_str()));
-                }
-                schema
-            }),
-            ..self
-        }
+        let schema = Arc::new(move || {
+            let mut schema = own();
+            edit(schema.ensure_object());
+            schema
+        });
+        Self { schema, ..self }
     }
 
     /// The settings of `section` that are not what the plugin's types have, each as an error that

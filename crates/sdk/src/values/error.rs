@@ -1,9 +1,8 @@
 //! The error of all parsers of values.
 
-use std::fmt;
-
 /// A text that is not a value of the expected kind.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{text}` is not {expected}{}", self.reason().map(|it| format!(": {it}")).unwrap_or_default())]
 pub struct ParseError {
     text: String,
     expected: &'static str,
@@ -32,12 +31,3 @@ impl ParseError {
         self.reason.as_deref()
     }
 }
-
-impl fmt::Display for ParseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` is not {}", self.text, self.expected)?;
-        self.reason().map_or(Ok(()), |it| write!(f, ": {it}"))
-    }
-}
-
-impl std::error::Error for ParseError {}
