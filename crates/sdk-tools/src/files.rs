@@ -2,7 +2,7 @@
 //! [`private`](crate::private).
 
 use std::io::{self, ErrorKind, Write};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use tempfile::NamedTempFile;
 use walkdir::{DirEntry, WalkDir};
@@ -20,6 +20,19 @@ pub fn expand_home(path: &str, home: Option<&Path>) -> PathBuf {
 /// Resolves a configured path, which is relative to `root` or begins with `~`.
 pub fn locate(path: &str, root: &Path) -> PathBuf {
     root.join(expand_home(path, std::env::home_dir().as_deref()))
+}
+
+/// Resolves `.` and `..` without looking at the file system.
+pub fn normalize(path: &Path) -> PathBuf {
+    let mut result = PathBuf::new();
+    for component in path.components() {
+        match component {
+            Component::ParentDir => drop(result.pop()),
+            Component::CurDir => {}
+            other => result.push(other),
+        }
+    }
+    result
 }
 
 /// The user's directory for state: `$XDG_STATE_HOME` or `~/.local/state`.

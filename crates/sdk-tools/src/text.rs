@@ -187,6 +187,11 @@ impl Output {
     }
 }
 
+/// A JSON string without its quotes, or any other value as JSON.
+pub fn unquoted(value: &serde_json::Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), Into::into)
+}
+
 /// `text` with its first letter in upper case.
 pub fn capitalize(text: &str) -> String {
     let mut letters = text.chars();

@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::expand_home;
+use banquet_sdk_tools::files::{expand_home, normalize};
 use serde_json::{Map, Value, json};
 
 use super::{Instance, Kind};
@@ -285,15 +285,5 @@ fn absolute(config: &Config, text: &str) -> String {
     let path = config
         .root
         .join(expand_home(text, config.environment.home.as_deref()));
-    let mut result = PathBuf::new();
-    for part in path.components() {
-        match part {
-            std::path::Component::ParentDir => {
-                result.pop();
-            }
-            std::path::Component::CurDir => {}
-            part => result.push(part),
-        }
-    }
-    result.display().to_string()
+    normalize(&path).display().to_string()
 }

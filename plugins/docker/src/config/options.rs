@@ -2,6 +2,7 @@
 //! none here, so each becomes a setting of the section, or a field of what the engine is asked.
 
 use banquet_sdk::{Error, Result, Section};
+use banquet_sdk_tools::text::unquoted;
 use serde_json::{Map, Value, json};
 
 /// Other names of keys, as kitchen-docker and kitchen-dokken have them.
@@ -49,6 +50,13 @@ enum Form {
     Map,
 }
 
+/// A field of the container's `HostConfig`.
+macro_rules! host {
+    ($name:literal, $form:ident) => {
+        To::Field(concat!("/HostConfig/", $name), Form::$form)
+    };
+}
+
 /// Options of `docker run`.
 const RUN: [Known; 60] = [
     ("add-host", None, To::Item("add_host", ':')),
@@ -57,24 +65,12 @@ const RUN: [Known; 60] = [
     ("cgroupns", None, To::Text("cgroupns")),
     ("cpu-shares", Some('c'), To::Number("cpu")),
     ("cpus", None, To::Number("cpus")),
-    (
-        "cpuset-cpus",
-        None,
-        To::Field("/HostConfig/CpusetCpus", Form::Text),
-    ),
+    ("cpuset-cpus", None, host!("CpusetCpus", Text)),
     ("detach", Some('d'), To::Nothing(false)),
     ("device", None, To::Item("devices", ' ')),
     ("dns", None, To::Item("dns", ' ')),
-    (
-        "dns-opt",
-        None,
-        To::Field("/HostConfig/DnsOptions", Form::List),
-    ),
-    (
-        "dns-option",
-        None,
-        To::Field("/HostConfig/DnsOptions", Form::List),
-    ),
+    ("dns-opt", None, host!("DnsOptions", List)),
+    ("dns-option", None, host!("DnsOptions", List)),
     ("dns-search", None, To::Item("dns_search", ' ')),
     ("domainname", None, To::Field("/Domainname", Form::Text)),
     ("entrypoint", None, To::Text("entrypoint")),
@@ -82,17 +78,13 @@ const RUN: [Known; 60] = [
     ("env-file", None, To::Item("env_file", ' ')),
     ("expose", None, To::Item("expose", ' ')),
     ("gpus", None, To::Text("gpus")),
-    (
-        "group-add",
-        None,
-        To::Field("/HostConfig/GroupAdd", Form::List),
-    ),
+    ("group-add", None, host!("GroupAdd", List)),
     ("hostname", Some('h'), To::Text("hostname")),
     ("init", None, To::Switch("init")),
     ("interactive", Some('i'), To::Switch("interactive")),
     ("ip", None, To::Text("ip")),
     ("ip6", None, To::Text("ip6")),
-    ("ipc", None, To::Field("/HostConfig/IpcMode", Form::Text)),
+    ("ipc", None, host!("IpcMode", Text)),
     ("isolation", None, To::Text("isolation")),
     ("label", Some('l'), To::Item("labels", '=')),
     ("link", None, To::Item("links", ' ')),
@@ -103,46 +95,22 @@ const RUN: [Known; 60] = [
     ("net-alias", None, To::Item("hostname_aliases", ' ')),
     ("network", None, To::Network),
     ("network-alias", None, To::Item("hostname_aliases", ' ')),
-    (
-        "oom-kill-disable",
-        None,
-        To::Field("/HostConfig/OomKillDisable", Form::Switch),
-    ),
-    (
-        "oom-score-adj",
-        None,
-        To::Field("/HostConfig/OomScoreAdj", Form::Number),
-    ),
-    ("pid", None, To::Field("/HostConfig/PidMode", Form::Text)),
-    (
-        "pids-limit",
-        None,
-        To::Field("/HostConfig/PidsLimit", Form::Number),
-    ),
+    ("oom-kill-disable", None, host!("OomKillDisable", Switch)),
+    ("oom-score-adj", None, host!("OomScoreAdj", Number)),
+    ("pid", None, host!("PidMode", Text)),
+    ("pids-limit", None, host!("PidsLimit", Number)),
     ("platform", None, To::Text("docker_platform")),
     ("privileged", None, To::Switch("privileged")),
     ("publish", Some('p'), To::Item("ports", ' ')),
     ("publish-all", Some('P'), To::Switch("publish_all")),
     ("pull", None, To::Text("pull")),
-    (
-        "read-only",
-        None,
-        To::Field("/HostConfig/ReadonlyRootfs", Form::Switch),
-    ),
-    (
-        "rm",
-        None,
-        To::Field("/HostConfig/AutoRemove", Form::Switch),
-    ),
-    (
-        "runtime",
-        None,
-        To::Field("/HostConfig/Runtime", Form::Text),
-    ),
+    ("read-only", None, host!("ReadonlyRootfs", Switch)),
+    ("rm", None, host!("AutoRemove", Switch)),
+    ("runtime", None, host!("Runtime", Text)),
     ("security-opt", None, To::Item("security_opt", ' ')),
     ("shm-size", None, To::Text("shm_size")),
     ("stop-signal", None, To::Text("stop_signal")),
-    ("sysctl", None, To::Field("/HostConfig/Sysctls", Form::Map)),
+    ("sysctl", None, host!("Sysctls", Map)),
     ("tmpfs", None, To::Item("tmpfs", ':')),
     ("tty", Some('t'), To::Switch("tty")),
     ("ulimit", None, To::Item("ulimits", '=')),
@@ -213,28 +181,16 @@ fn words(options: &Value) -> Result<Vec<String>, String> {
             let mut all = Vec::new();
             for (name, value) in map {
                 let name = name.replace('_', "-");
-                match value {
-                    Value::Null => {}
-                    Value::Array(values) => {
-                        all.extend(
-                            values
-                                .iter()
-                                .map(|value| format!("--{name}={}", text(value))),
-                        );
-                    }
-                    value => all.push(format!("--{name}={}", text(value))),
-                }
+                let values = match value {
+                    Value::Null => &[],
+                    Value::Array(values) => values.as_slice(),
+                    one => std::slice::from_ref(one),
+                };
+                all.extend(values.iter().map(|it| format!("--{name}={}", unquoted(it))));
             }
             Ok(all)
         }
-        one => shell_words::split(&text(one)).map_err(|error| error.to_string()),
-    }
-}
-
-fn text(value: &Value) -> String {
-    match value {
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
+        one => shell_words::split(&unquoted(one)).map_err(|error| error.to_string()),
     }
 }
 
@@ -307,8 +263,7 @@ fn set(
             section.insert(key.into(), with_item(there, between, value));
         }
         To::Text(key) => drop(section.insert(key.into(), json!(value))),
-        To::Number(key) => drop(section.insert(key.into(), json(&value)?)),
-        To::Switch(key) => drop(section.insert(key.into(), json(&value)?)),
+        To::Number(key) | To::Switch(key) => drop(section.insert(key.into(), json(&value)?)),
         To::Not(key) => drop(section.insert(key.into(), json!(json(&value)? == json!(false)))),
         To::Network => drop(section.insert("network".into(), json!(value))),
         To::Nothing(_) => {}
@@ -332,7 +287,7 @@ fn with_item(there: Value, between: char, item: String) -> Value {
         Value::Array(items) => items,
         Value::Object(map) => map
             .iter()
-            .map(|(name, value)| json!(format!("{name}{between}{}", text(value))))
+            .map(|(name, value)| json!(format!("{name}{between}{}", unquoted(value))))
             .collect(),
         one => vec![one],
     };

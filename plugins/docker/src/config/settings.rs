@@ -236,22 +236,17 @@ pub enum Pull {
 impl<'de> Deserialize<'de> for Pull {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(from)?;
-        match (lenient::as_bool(&value), &value) {
-            (Some(true), _) => Ok(Self::Always),
-            (Some(false), _) => Ok(Self::Missing),
-            (None, Value::String(word)) => {
-                match word.to_ascii_lowercase().replace('-', "_").as_str() {
-                    "missing" | "if_not_present" | "ifnotpresent" => Ok(Self::Missing),
-                    "always" => Ok(Self::Always),
-                    "never" => Ok(Self::Never),
-                    _ => Err(()),
-                }
+        let word = value.as_str().unwrap_or_default().to_ascii_lowercase();
+        match (lenient::as_bool(&value), word.replace('-', "_").as_str()) {
+            (Some(true), _) | (_, "always") => Ok(Self::Always),
+            (Some(false), _) | (_, "missing" | "if_not_present" | "ifnotpresent") => {
+                Ok(Self::Missing)
             }
-            _ => Err(()),
+            (_, "never") => Ok(Self::Never),
+            _ => Err(serde::de::Error::custom(format!(
+                "{value} is none of: missing, always, never"
+            ))),
         }
-        .map_err(|()| {
-            serde::de::Error::custom(format!("{value} is none of: missing, always, never"))
-        })
     }
 }
 
@@ -347,6 +342,11 @@ impl Settings {
             .image
             .clone()
             .unwrap_or_else(|| default_image(platform));
+        self.with_registry(image)
+    }
+
+    /// `image` with the prefix that `docker_registry` asks for.
+    pub(crate) fn with_registry(&self, image: String) -> String {
         match &self.docker_registry {
             Some(registry) => format!("{}/{image}", registry.trim_end_matches('/')),
             None => image,

@@ -1,5 +1,6 @@
 //! Forms in which people write values: a string or a list, commands, variables, sizes, ports.
 
+use banquet_sdk_tools::text::unquoted;
 use std::collections::{BTreeMap, HashMap};
 
 use banquet_sdk::lenient::{QUANTITY, Text, Texts};
@@ -48,13 +49,8 @@ schema!(Pairs, {"type": ["object", "array", "string", "null"]});
 schema!(Size, {"type": ["integer", "string", "null"], "title": "size", QUANTITY: "size"});
 
 /// A single value as text; none where it is a list, a map or nothing.
-fn scalar(value: &Value) -> Option<String> {
-    match value {
-        Value::String(text) => Some(text.clone()),
-        Value::Number(number) => Some(number.to_string()),
-        Value::Bool(flag) => Some(flag.to_string()),
-        _ => None,
-    }
+fn scalar(value: &Value) -> String {
+    Text::deserialize(value).unwrap_or_default().0
 }
 
 fn list(value: &Value) -> Result<Vec<String>, String> {
@@ -75,46 +71,41 @@ impl<'de> Deserialize<'de> for Command {
 
 impl<'de> Deserialize<'de> for Variables {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let value = Value::deserialize(from)?;
-        if let Value::Object(map) = &value {
-            let pairs = map
-                .iter()
-                .map(|(name, value)| (name.clone(), scalar(value).unwrap_or_default()));
-            return Ok(Self(pairs.collect()));
-        }
-        let pairs = list(&value).map_err(D::Error::custom)?;
-        let pairs = pairs
-            .into_iter()
-            .filter_map(|pair| match pair.split_once('=') {
-                Some((name, value)) => Some((name.to_owned(), value.to_owned())),
-                None => std::env::var(&pair).ok().map(|value| (pair, value)),
-            });
-        Ok(Self(pairs.collect()))
+        let pairs = pairs(from, '=', |name| std::env::var(name).ok())?;
+        Ok(Self(pairs.into_iter().collect()))
     }
 }
 
 impl<'de> Deserialize<'de> for Pairs {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let value = Value::deserialize(from)?;
-        if let Value::Object(map) = &value {
-            let pairs = map
-                .iter()
-                .map(|(key, value)| (key.clone(), scalar(value).unwrap_or_default()));
-            return Ok(Self(pairs.collect()));
-        }
-        let pairs = list(&value).map_err(D::Error::custom)?;
-        let pairs = pairs.into_iter().map(|pair| match pair.split_once(':') {
-            Some((key, value)) => (key.to_owned(), value.to_owned()),
-            None => (pair, String::new()),
-        });
-        Ok(Self(pairs.collect()))
+        pairs(from, ':', |_| Some(String::new())).map(Self)
     }
+}
+
+/// Reads a map, or texts with `separator` between name and value. `fallback` gives the value of a
+/// name that stands alone.
+fn pairs<'de, D: Deserializer<'de>>(
+    from: D,
+    separator: char,
+    fallback: fn(&str) -> Option<String>,
+) -> Result<Vec<(String, String)>, D::Error> {
+    let value = Value::deserialize(from)?;
+    if let Value::Object(map) = value {
+        let pair = |(name, value)| (name, scalar(&value));
+        return Ok(map.into_iter().map(pair).collect());
+    }
+    let texts = list(&value).map_err(D::Error::custom)?;
+    let pair = |text: String| match text.split_once(separator) {
+        Some((name, value)) => Some((name.to_owned(), value.to_owned())),
+        None => fallback(&text).map(|value| (text, value)),
+    };
+    Ok(texts.into_iter().filter_map(pair).collect())
 }
 
 impl<'de> Deserialize<'de> for Size {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(from)?;
-        let text = scalar(&value).unwrap_or_else(|| value.to_string());
+        let text = unquoted(&value);
         let bytes = parse_size(&text, SizeBase::Binary).map_err(D::Error::custom)?;
         i64::try_from(bytes)
             .map(Self)

@@ -149,8 +149,7 @@ impl Hook {
 fn text(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
+        other => banquet_sdk_tools::text::unquoted(other),
     }
 }
 

@@ -1,9 +1,9 @@
 //! Files of the workstation that the `docker` command resolves or reads before it calls the engine.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::Path;
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::files::locate;
+use banquet_sdk_tools::files::{locate, normalize};
 
 use crate::config::settings::Settings;
 
@@ -35,14 +35,7 @@ fn absolute(source: &str, root: &Path) -> String {
     if !source.starts_with(['.', '~']) {
         return source.to_owned();
     }
-    let mut path = PathBuf::new();
-    for component in locate(source, root).components() {
-        match component {
-            Component::ParentDir => drop(path.pop()),
-            other => path.push(other),
-        }
-    }
-    path.display().to_string()
+    normalize(&locate(source, root)).display().to_string()
 }
 
 fn read(key: &str, path: &str, root: &Path) -> Result<String> {
