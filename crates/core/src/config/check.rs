@@ -116,37 +116,26 @@ pub fn shapes(tree: &Map, sources: &Sources, problems: &mut Problems) {
 
 /// An item of a list must be a map with a name that is text.
 pub fn named_item(item: &Node, one: &str, sources: &Sources, problems: &mut Problems) {
+    let mut report = |message: String, span: Span, label: &str, help: &str| {
+        problems.push(Problem::error(message).at(sources, span, label).help(help));
+    };
     let Some(map) = item.as_map() else {
         let message = format!(
             "a {one} must be a map with a `name`, and is {}",
             item.described()
         );
-        problems.push(
-            Problem::error(message)
-                .at(sources, item.span, "not a map")
-                .help("Write `- name: …`."),
-        );
-        return;
+        return report(message, item.span, "not a map", "Write `- name: …`.");
     };
     let Some(name) = map.get("name") else {
-        problems.push(
-            Problem::error(format!("a {one} without a `name`"))
-                .at(sources, item.span, "no name here")
-                .help("Add `name: …`."),
-        );
-        return;
+        let message = format!("a {one} without a `name`");
+        return report(message, item.span, "no name here", "Add `name: …`.");
     };
     let Some(text) = name.node.as_str() else {
-        let message = format!(
-            "the name of a {one} must be text, and is {}",
-            name.node.described()
+        let (message, span) = (
+            name_not_text(one, &name.node),
+            place_of(&name.node, name.key),
         );
-        problems.push(
-            Problem::error(message)
-                .at(sources, place_of(&name.node, name.key), "not text")
-                .help("Put it in quotes."),
-        );
-        return;
+        return report(message, span, "not text", "Put it in quotes.");
     };
     // Names stand in files, labels, hosts files and on terminals.
     if let Some(harmful) = text.chars().find(|character| is_harmful(*character)) {
@@ -154,12 +143,14 @@ pub fn named_item(item: &Node, one: &str, sources: &Sources, problems: &mut Prob
             "the name of a {one} holds the control character U+{:04X}",
             u32::from(harmful)
         );
-        problems.push(
-            Problem::error(message)
-                .at(sources, name.node.span, "in this name")
-                .help("Write the name anew, without line breaks and invisible characters."),
-        );
+        let help = "Write the name anew, without line breaks and invisible characters.";
+        report(message, name.node.span, "in this name", help);
     }
+}
+
+fn name_not_text(owner: &str, name: &Node) -> String {
+    let found = name.described();
+    format!("the name of a {owner} must be text, and is {found}")
 }
 
 fn sections(map: &Map, sources: &Sources, problems: &mut Problems) {
@@ -181,10 +172,7 @@ fn sections(map: &Map, sources: &Sources, problems: &mut Problems) {
         }
         let name = entry.node.get("name").filter(|name| !name.is_null());
         if let Some(name) = name.filter(|name| name.as_str().is_none() && key != "lifecycle") {
-            let message = format!(
-                "the name of a {key} must be text, and is {}",
-                name.described()
-            );
+            let message = name_not_text(key, name);
             problems.push(Problem::error(message).at(sources, name.span, "not text"));
         }
     }

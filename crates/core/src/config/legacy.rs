@@ -93,23 +93,24 @@ fn put(root: &mut Map, key: &str, from: &Entry, map: Map) {
     root.insert(key.to_owned(), Entry { key: place, node });
 }
 
+/// Merges `base` into the section `key`, whose own values win.
+fn put_below(root: &mut Map, key: &str, from: &Entry, base: &Map, sources: &Sources) -> Done {
+    let map = merged(base, &section(root, key), sources)?;
+    put(root, key, from, map);
+    Ok(())
+}
+
 fn single(key: &str, entry: Entry) -> Map {
     Map::from_iter([(key.to_owned(), entry)])
 }
 
 fn driver_config(root: &mut Map, sources: &Sources) -> Done {
     if let Some(entry) = root.shift_remove("driver_config") {
-        let base = named(&entry, "name");
-        let map = merged(&base, &section(root, "driver"), sources)?;
-        put(root, "driver", &entry, map);
+        put_below(root, "driver", &entry, &named(&entry, "name"), sources)?;
     }
     if let Some(entry) = root.shift_remove("driver_plugin") {
-        let map = merged(
-            &single("name", entry.clone()),
-            &section(root, "driver"),
-            sources,
-        )?;
-        put(root, "driver", &entry, map);
+        let base = single("name", entry.clone());
+        put_below(root, "driver", &entry, &base, sources)?;
     }
     Ok(())
 }
@@ -140,13 +141,8 @@ fn chef_omnibus(root: &mut Map, sources: &Sources) -> Done {
     let Some(entry) = driver_map(root).and_then(|driver| driver.shift_remove(KEY)) else {
         return Ok(());
     };
-    let map = merged(
-        &single(KEY, entry.clone()),
-        &section(root, "provisioner"),
-        sources,
-    )?;
-    put(root, "provisioner", &entry, map);
-    Ok(())
+    let base = single(KEY, entry.clone());
+    put_below(root, "provisioner", &entry, &base, sources)
 }
 
 fn busser(root: &mut Map, sources: &Sources) -> Done {
@@ -160,9 +156,7 @@ fn busser(root: &mut Map, sources: &Sources) -> Done {
         let node = Node { value, span };
         base.insert("name".into(), Entry { key: span, node });
     }
-    let map = merged(&base, &section(root, "verifier"), sources)?;
-    put(root, "verifier", &entry, map);
-    Ok(())
+    put_below(root, "verifier", &entry, &base, sources)
 }
 
 fn proxies(root: &mut Map, sources: &Sources) -> Done {
@@ -171,8 +165,7 @@ fn proxies(root: &mut Map, sources: &Sources) -> Done {
             continue;
         };
         for kind in ["provisioner", "verifier"] {
-            let map = merged(&single(key, entry.clone()), &section(root, kind), sources)?;
-            put(root, kind, &entry, map);
+            put_below(root, kind, &entry, &single(key, entry.clone()), sources)?;
         }
     }
     Ok(())

@@ -2,46 +2,35 @@
 
 use std::path::PathBuf;
 
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::node::named_map;
 use super::{Map, Problem, Problems, Sources, section};
 
-/// What is written of runs, beside their record in `.kitchen/runs`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct Report {
-    /// Write a JUnit report here after each run, relative to the project; `--junit` says otherwise.
-    pub junit: Option<PathBuf>,
-    /// Write an HTML report here after each run, relative to the project; `--html` says otherwise.
-    pub html: Option<PathBuf>,
-    /// Whether runs are recorded. Without a record nothing can be shown again, and reports have no
-    /// output in them.
-    pub record: bool,
-    /// Records of so many runs stay in `.kitchen/runs`, the newest ones.
-    pub keep_runs: usize,
-    /// Records of runs stay so many days.
-    pub keep_days: u32,
-    /// Records of runs have so many megabytes, all together: the oldest go first, and of a run that
-    /// has more by itself no further output is recorded.
-    pub keep_mb: u32,
-    /// Full log files, which are compressed, have so many megabytes, all that a run writes together:
-    /// the oldest go first.
-    pub logs_mb: u32,
-}
-
-impl Default for Report {
-    fn default() -> Self {
-        Self {
-            junit: None,
-            html: None,
-            record: true,
-            keep_runs: 30,
-            keep_days: 30,
-            keep_mb: 4000,
-            logs_mb: 2000,
-        }
+with_defaults! {
+    /// What is written of runs, beside their record in `.kitchen/runs`.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+    #[serde(default, deny_unknown_fields)]
+    pub struct Report {
+        /// Write a JUnit report here after each run, relative to the project; `--junit` says otherwise.
+        pub junit: Option<PathBuf>,
+        /// Write an HTML report here after each run, relative to the project; `--html` says otherwise.
+        pub html: Option<PathBuf>,
+        /// Whether runs are recorded. Without a record nothing can be shown again, and reports have no
+        /// output in them.
+        pub record: bool = true,
+        /// Records of so many runs stay in `.kitchen/runs`, the newest ones.
+        pub keep_runs: usize = 30,
+        /// Records of runs stay so many days.
+        pub keep_days: u32 = 30,
+        /// Records of runs have so many megabytes, all together: the oldest go first, and of a run that
+        /// has more by itself no further output is recorded.
+        pub keep_mb: u32 = 4000,
+        /// Full log files, which are compressed, have so many megabytes, all that a run writes together:
+        /// the oldest go first.
+        pub logs_mb: u32 = 2000,
     }
 }
 

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use banquet_sdk_tools::Gather;
-use serde_json::{Map as Json, Value};
+use serde_json::Value;
 
 use super::loaded::Config;
 use super::source::Sources;
-use super::{Map, Node, Problem, Problems, Source};
+use super::{Node, Problem, Problems, Source};
 
 const KEY: &str = "secrets";
 
@@ -46,18 +46,13 @@ impl Config {
     /// named like secrets or declared as such, passwords in addresses and command lines.
     pub fn secrets(&self) -> Gather {
         let mut gather = Gather::declaring(self.declared.iter().cloned());
-        gather.tree(&Value::Object(json(&self.tree)));
+        // The names in the list are no secrets themselves.
+        let entries = self.tree.iter().filter(|(key, _)| *key != KEY);
+        let entries = entries.map(|(key, entry)| (key.clone(), entry.node.to_json()));
+        gather.tree(&Value::Object(entries.collect()));
         for (name, value) in &self.environment.variables {
             gather.variable(name, value);
         }
         gather
     }
-}
-
-/// The tree without the list of names, which are no secrets themselves.
-fn json(tree: &Map) -> Json<String, Value> {
-    let entries = tree.iter().filter(|(key, _)| *key != KEY);
-    entries
-        .map(|(key, entry)| (key.clone(), entry.node.to_json()))
-        .collect()
 }

@@ -340,7 +340,5 @@ pub fn unknown(what: &str, key: &str, entry: &Entry, sources: &Sources) -> Probl
 
 /// The reason of a [`ParseError`] as a sentence.
 pub fn sentence(reason: &str) -> String {
-    let mut letters = reason.chars();
-    let first = letters.next().map(|it| it.to_ascii_uppercase());
-    first.into_iter().chain(letters).chain(['.']).collect()
+    format!("{}.", banquet_sdk_tools::text::capitalize(reason))
 }

@@ -99,20 +99,17 @@ async fn while_paused(
         names(std::slice::from_ref(&running)),
     )?;
     let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
-    let ended = match job
-        .for_each(running.iter().copied(), |member| {
-            powered(job, member, Power::Pause, &last)
+    let last = &last;
+    let switch = |power| {
+        job.for_each(running.iter().copied(), move |member| {
+            powered(job, member, power, last)
         })
-        .await
-    {
+    };
+    let ended = match switch(Power::Pause).await {
         Ok(()) => work.await,
         failed => failed,
     };
-    let resumed = job
-        .for_each(running.iter().copied(), |member| {
-            powered(job, member, Power::Resume, &last)
-        })
-        .await;
+    let resumed = switch(Power::Resume).await;
     ended.and(resumed.and_then(|()| Ok(job.ledger.strike_off(&[paused.id])?)))
 }
 
