@@ -33,7 +33,34 @@ pub async fn upload(
     remote: &str,
 ) -> Result<()> {
     let doing = format!("upload to {remote}");
-    let (status, said) = send(engine, container, place, locals, remote).await?;
+    let command = ["sh", "-c", UNPACK, "sh", remote]
+        .map(String::from)
+        .to_vec();
+    let Running {
+        process,
+        mut output,
+        mut input,
+    } = Running::start(engine, container, command, place).await?;
+    let (mut pipe, packing) = packed(locals);
+    let mut said = Vec::new();
+    let feed = async move {
+        // Where tar ends early, its exit code and its words say more than the broken pipe.
+        let sent = tokio::io::copy(&mut pipe, &mut input).await;
+        let _ = input.shutdown().await;
+        sent.is_ok()
+    };
+    let listen = async {
+        while let Some(frame) = output.next().await {
+            complain(&mut said, &frame.map_err(lost)?.into_bytes());
+        }
+        Ok::<_, Error>(())
+    };
+    let (sent, heard) = tokio::join!(feed, listen);
+    heard?;
+    let status = process.status().await?;
+    if sent {
+        packing_ended(packing).await?;
+    }
     if status == NOT_FOUND {
         return put(engine, container, locals, remote).await;
     }
@@ -50,11 +77,35 @@ pub async fn download(
 ) -> Result<LeftOut> {
     let doing = format!("download {remote}");
     tokio::fs::create_dir_all(local).await?;
-    let (status, said, left_out) = receive(engine, container, place, remote, local).await?;
+    let (directory, name) = split(remote);
+    let command = ["sh", "-c", PACK, "sh", directory, &name]
+        .map(String::from)
+        .to_vec();
+    let mut running = Running::start(engine, container, command, place).await?;
+    let (mut pipe, unpacking) = unpacked(local);
+    let (mut said, mut refused) = (Vec::new(), false);
+    while let Some(frame) = running.output.next().await {
+        match frame.map_err(lost)? {
+            LogOutput::StdErr { message } => complain(&mut said, &message),
+            other => {
+                refused = pipe.write_all(&other.into_bytes()).await.is_err();
+                if refused {
+                    break;
+                }
+            }
+        }
+    }
+    drop(pipe);
+    let unpacked = unpacking_ended(unpacking, local).await;
+    if refused {
+        // What sends it may have no end: nobody waits for it.
+        return unpacked;
+    }
+    let status = running.process.status().await?;
     if status == NOT_FOUND {
         return get(engine, container, remote, local).await;
     }
-    result(&doing, status, &said).map(|()| left_out)
+    result(&doing, status, &said).and(unpacked)
 }
 
 /// Keeps the beginning of what a tool complains of.
@@ -88,44 +139,6 @@ async fn packing_ended(packing: JoinHandle<std::io::Result<()>>) -> Result<()> {
     packed.map_err(|error| Error::from(error).while_doing("read the files to upload"))
 }
 
-async fn send(
-    engine: &Engine,
-    container: &str,
-    place: Place,
-    locals: &[&Path],
-    remote: &str,
-) -> Result<(ExitStatus, Vec<u8>)> {
-    let command = ["sh", "-c", UNPACK, "sh", remote]
-        .map(String::from)
-        .to_vec();
-    let Running {
-        process,
-        mut output,
-        mut input,
-    } = Running::start(engine, container, command, place).await?;
-    let (mut pipe, packing) = packed(locals);
-    let mut said = Vec::new();
-    let feed = async move {
-        // Where tar ends early, its exit code and its words say more than the broken pipe.
-        let sent = tokio::io::copy(&mut pipe, &mut input).await;
-        let _ = input.shutdown().await;
-        sent.is_ok()
-    };
-    let listen = async {
-        while let Some(frame) = output.next().await {
-            complain(&mut said, &frame.map_err(lost)?.into_bytes());
-        }
-        Ok::<_, Error>(())
-    };
-    let (sent, heard) = tokio::join!(feed, listen);
-    heard?;
-    let status = process.status().await?;
-    if sent {
-        packing_ended(packing).await?;
-    }
-    Ok((status, said))
-}
-
 /// A tar archive of `files`, each a path and its content. They belong to root.
 pub fn archive(files: &[(&str, &[u8])], mode: u32) -> Result<Vec<u8>> {
     let mut archive = tar::Builder::new(Vec::new());
@@ -152,45 +165,6 @@ async fn put(engine: &Engine, container: &str, locals: &[&Path], remote: &str) -
         .await
         .map_err(engine.doing(&format!("upload to {remote}")))?;
     packing_ended(packing).await
-}
-
-async fn receive(
-    engine: &Engine,
-    container: &str,
-    place: Place,
-    remote: &str,
-    local: &Path,
-) -> Result<(ExitStatus, Vec<u8>, LeftOut)> {
-    let (directory, name) = split(remote);
-    let command = ["sh", "-c", PACK, "sh", directory, &name]
-        .map(String::from)
-        .to_vec();
-    let mut running = Running::start(engine, container, command, place).await?;
-    let (mut pipe, unpacking) = unpacked(local);
-    let (mut said, mut refused) = (Vec::new(), false);
-    while let Some(frame) = running.output.next().await {
-        match frame.map_err(lost)? {
-            LogOutput::StdErr { message } => complain(&mut said, &message),
-            other => {
-                refused = pipe.write_all(&other.into_bytes()).await.is_err();
-                if refused {
-                    break;
-                }
-            }
-        }
-    }
-    drop(pipe);
-    let unpacked = unpacking_ended(unpacking, local).await;
-    if refused {
-        // What sends it may have no end: nobody waits for it.
-        return unpacked.map(|left_out| (ExitStatus(0), said, left_out));
-    }
-    let status = running.process.status().await?;
-    if status.success() {
-        Ok((status, said, unpacked?))
-    } else {
-        Ok((status, said, LeftOut::default()))
-    }
 }
 
 async fn get(engine: &Engine, container: &str, remote: &str, local: &Path) -> Result<LeftOut> {

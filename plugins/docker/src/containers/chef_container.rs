@@ -24,11 +24,7 @@ pub async fn bring_chef(
     state: &mut State,
 ) -> Result<()> {
     let keys: Keys = cx.config()?;
-    let image = keys.image(cx);
-    let image = match &settings.docker_registry {
-        Some(registry) => format!("{}/{image}", registry.trim_end_matches('/')),
-        None => image,
-    };
+    let image = settings.with_registry(keys.image(cx));
     let name = format!("{}-chef", labels::container_name(&cx.identity));
     settings.volumes_from.0.push(name.clone());
     state.set(CHEF, name.clone());
@@ -65,30 +61,6 @@ async fn create(
     if keys.pull_chef_image != Some(false) && settings.pull() != Pull::Never {
         images.pull(engine, cx, settings, image).await?;
     }
-    let hold = images.hold(engine, cx, settings, image).await?;
-    let made = ask(engine, cx, settings, name, image).await;
-    drop(hold);
-    let made = match made {
-        Err(error) if cause(&error) == Cause::NoImage => {
-            images.pull(engine, cx, settings, image).await?;
-            let _hold = images.hold(engine, cx, settings, image).await?;
-            ask(engine, cx, settings, name, image).await
-        }
-        made => made,
-    };
-    made.map_err(|error| {
-        let error: Error = engine.error(&format!("create the container with {image}"), error);
-        error.hint("`chef_image` and `chef_version` name the image whose volume has Chef.")
-    })
-}
-
-async fn ask(
-    engine: &Engine,
-    cx: &Context,
-    settings: &Settings,
-    name: &str,
-    image: &str,
-) -> Result<(), bollard::errors::Error> {
     let options = CreateContainerOptions {
         name: Some(name.to_owned()),
         platform: settings.platform().unwrap_or_default().to_owned(),
@@ -103,6 +75,18 @@ async fn ask(
         labels: Some(labels::of_container(&cx.identity, name)),
         ..ContainerCreateBody::default()
     };
-    let made = engine.docker.create_container(Some(options), body).await;
-    made.map(drop)
+    let ask = || async {
+        let _hold = images.hold(engine, cx, settings, image).await?;
+        let (options, body) = (Some(options.clone()), body.clone());
+        Ok::<_, Error>(engine.docker.create_container(options, body).await)
+    };
+    let mut made = ask().await?;
+    if made.as_ref().is_err_and(|it| cause(it) == Cause::NoImage) {
+        images.pull(engine, cx, settings, image).await?;
+        made = ask().await?;
+    }
+    made.map(drop).map_err(|error| {
+        let error: Error = engine.error(&format!("create the container with {image}"), error);
+        error.hint("`chef_image` and `chef_version` name the image whose volume has Chef.")
+    })
 }

@@ -72,16 +72,13 @@ impl Shared {
         } else {
             None
         };
-        let wanted = Wanted {
-            name: &name,
-            network: network.as_deref(),
-        };
+        let network = network.as_deref();
         let mut hold = None;
         if saved.is_none() && !settings.is_built() {
             let held = self.images.hold(engine, cx, settings, &image).await;
             hold = Some(held.inspect_err(|_| drop(state.remove(NAME)))?);
         }
-        let mut made = wanted.ask(engine, cx, settings, &image).await;
+        let mut made = request(engine, cx, settings, &name, network, &image).await;
         drop(hold);
         if made
             .as_ref()
@@ -97,7 +94,7 @@ impl Shared {
             if settings.is_built() {
                 state.set(IMAGE, image.clone());
             }
-            made = wanted.ask(engine, cx, settings, &image).await;
+            made = request(engine, cx, settings, &name, network, &image).await;
         }
         match made {
             Ok(id) => Ok(id),
@@ -181,47 +178,41 @@ fn note_removable_image(cx: &Context, settings: &Spec, state: &mut State) -> Res
     state.checkpoint()
 }
 
-/// A container to ask for.
-struct Wanted<'a> {
-    name: &'a str,
-    network: Option<&'a str>,
-}
-
-impl Wanted<'_> {
-    async fn ask(
-        &self,
-        engine: &Engine,
-        cx: &Context,
-        settings: &Spec,
-        image: &str,
-    ) -> Result<String, bollard::errors::Error> {
-        let options = CreateContainerOptions {
-            name: Some(self.name.to_owned()),
-            platform: settings.platform().unwrap_or_default().to_owned(),
-        };
-        let mut adjusted = settings.container_settings(&engine.endpoint);
-        let proxies = proxies::defaults(settings, &engine.endpoint, &settings.environment());
-        adjusted.env.0.extend(proxies);
-        let mut body = container::body(&adjusted, &cx.identity, image, self.network);
-        if let Some(network) = self.network.filter(|it| container::is_user_defined(it)) {
-            let endpoint = attach::endpoint(&settings.first_network, cx, settings);
-            body.networking_config = Some(NetworkingConfig {
-                endpoints_config: Some([(network.to_owned(), endpoint)].into()),
-            });
-        }
-        binds::require_sources(body.host_config.get_or_insert_default());
-        if settings.keys.systemd {
-            systemd::configure(engine, settings, &mut body).await?;
-        }
-        let (exposed, _) = values::ports(&settings.keys.expose.0).unwrap_or_default();
-        body.exposed_ports.get_or_insert_default().extend(exposed);
-        let own = labels::of_container(&cx.identity, self.name);
-        body.labels.get_or_insert_default().extend(own);
-        crate::networks::proxy_bypass::add_to_container(engine, cx, &mut body).await;
-        let making = engine.docker.create_container(Some(options), body);
-        Ok(engine
-            .patiently(cx, "create the container", making)
-            .await?
-            .id)
+/// Asks the engine to create the container, and returns its id.
+async fn request(
+    engine: &Engine,
+    cx: &Context,
+    settings: &Spec,
+    name: &str,
+    network: Option<&str>,
+    image: &str,
+) -> Result<String, bollard::errors::Error> {
+    let options = CreateContainerOptions {
+        name: Some(name.to_owned()),
+        platform: settings.platform().unwrap_or_default().to_owned(),
+    };
+    let mut adjusted = settings.container_settings(&engine.endpoint);
+    let proxies = proxies::defaults(settings, &engine.endpoint, &settings.environment());
+    adjusted.env.0.extend(proxies);
+    let mut body = container::body(&adjusted, &cx.identity, image, network);
+    if let Some(network) = network.filter(|it| container::is_user_defined(it)) {
+        let endpoint = attach::endpoint(&settings.first_network, cx, settings);
+        body.networking_config = Some(NetworkingConfig {
+            endpoints_config: Some([(network.to_owned(), endpoint)].into()),
+        });
     }
+    binds::require_sources(body.host_config.get_or_insert_default());
+    if settings.keys.systemd {
+        systemd::configure(engine, settings, &mut body).await?;
+    }
+    let (exposed, _) = values::ports(&settings.keys.expose.0).unwrap_or_default();
+    body.exposed_ports.get_or_insert_default().extend(exposed);
+    let own = labels::of_container(&cx.identity, name);
+    body.labels.get_or_insert_default().extend(own);
+    crate::networks::proxy_bypass::add_to_container(engine, cx, &mut body).await;
+    let making = engine.docker.create_container(Some(options), body);
+    Ok(engine
+        .patiently(cx, "create the container", making)
+        .await?
+        .id)
 }

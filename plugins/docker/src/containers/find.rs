@@ -33,11 +33,7 @@ pub async fn adopt(engine: &Engine, cx: &Context, name: &str) -> Result<Option<S
     let Some(found) = inspect(engine, name).await? else {
         return Ok(None);
     };
-    let labels = found
-        .config
-        .as_ref()
-        .and_then(|config| config.labels.as_ref());
-    let ours = labels.and_then(labels::identity) == Some(cx.identity.clone());
+    let ours = labels_of(&found).and_then(labels::identity) == Some(cx.identity.clone());
     if ours && container::status(&found) != Status::Absent {
         cx.note(format!("adopting the container {name}")).await;
         return Ok(found.id);
@@ -66,13 +62,7 @@ pub async fn noted(
     };
     let found = inspect(engine, noted).await?;
     let by_id = state.str(ID).is_some();
-    Ok(found.filter(|found| {
-        let labels = found
-            .config
-            .as_ref()
-            .and_then(|config| config.labels.as_ref());
-        by_id || labels::is_instance(labels, &cx.identity)
-    }))
+    Ok(found.filter(|it| by_id || labels::is_instance(labels_of(it), &cx.identity)))
 }
 
 /// The containers to remove: those that bear this project's and instance's labels, and the one
@@ -91,11 +81,7 @@ pub async fn to_remove(engine: &Engine, cx: &Context, state: &State) -> Result<F
     };
     match inspect(engine, noted).await? {
         Some(found) => {
-            let labels = found
-                .config
-                .as_ref()
-                .and_then(|config| config.labels.as_ref());
-            if labels::is_instance(labels, &cx.identity) {
+            if labels::is_instance(labels_of(&found), &cx.identity) {
                 return Ok(Found::Noted(found.id.into_iter().collect()));
             }
             cx.note(format!(
@@ -123,7 +109,19 @@ pub async fn remaining(engine: &Engine, cx: &Context, noted: &[String]) -> Resul
 }
 
 async fn labelled(engine: &Engine, cx: &Context) -> Result<Vec<String>> {
-    let found = list(engine, labels::instance_filter(&cx.identity)).await?;
+    own_ids(engine, labels::instance_filter(&cx.identity)).await
+}
+
+fn labels_of(found: &ContainerInspectResponse) -> Option<&HashMap<String, String>> {
+    found.config.as_ref()?.labels.as_ref()
+}
+
+/// The ids of the matching containers, without those that only inherited labels from an image.
+pub async fn own_ids(
+    engine: &Engine,
+    filters: HashMap<String, Vec<String>>,
+) -> Result<Vec<String>> {
+    let found = list(engine, filters).await?;
     let own = |it: &ContainerSummary| labels::are_own(it.labels.as_ref(), it.names.as_deref());
     let found = found.into_iter().filter(own);
     Ok(found.filter_map(|container| container.id).collect())
@@ -145,8 +143,7 @@ pub async fn list(
         .filters(&filters)
         .build();
     let listed = engine.settled(|| engine.asked.list_containers(Some(options.clone())));
-    let found = listed.await.map_err(engine.doing("list containers"))?;
-    Ok(found)
+    listed.await.map_err(engine.doing("list containers"))
 }
 
 /// Containers that appear within [`SETTLE`].

@@ -6,6 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Error, Result, State, wording};
+use bollard::models::ImageSummary;
+use bollard::query_parameters::ListImagesOptionsBuilder;
 use bollard::{API_DEFAULT_VERSION, Docker};
 use tokio::sync::OnceCell;
 use tokio_util::task::AbortOnDropHandle;
@@ -214,6 +216,12 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Runs `work` on a thread that may block.
+pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
+    let joined = tokio::task::spawn_blocking(work).await;
+    joined.map_err(|error| Error::machine(error.to_string()))
+}
+
 impl Engine {
     /// Notes in `state` where the engine is.
     pub fn note(&self, state: &mut State) {
@@ -272,6 +280,14 @@ impl Engine {
     /// Turns errors of this engine into the kitchen's: `.map_err(engine.doing("start it"))`.
     pub fn doing<'a>(&'a self, doing: &'a str) -> impl Fn(bollard::errors::Error) -> Error + 'a {
         move |error| self.error(doing, error)
+    }
+
+    pub async fn list_images(
+        &self,
+        filters: &HashMap<String, Vec<String>>,
+    ) -> Result<Vec<ImageSummary>, bollard::errors::Error> {
+        let options = ListImagesOptionsBuilder::default().filters(filters).build();
+        self.asked.list_images(Some(options)).await
     }
 }
 

@@ -34,15 +34,10 @@ impl ClientConfig {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Value::Null),
             Err(error) => Err(error.to_string()),
         };
-        match parsed {
-            Ok(root) => Self {
-                root,
-                problem: None,
-            },
-            Err(reason) => Self {
-                root: Value::Null,
-                problem: Some(format!("{} is ignored: {reason}", path.display())),
-            },
+        let problem = parsed.as_ref().err();
+        Self {
+            problem: problem.map(|reason| format!("{} is ignored: {reason}", path.display())),
+            root: parsed.unwrap_or_default(),
         }
     }
 

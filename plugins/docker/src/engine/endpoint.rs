@@ -241,9 +241,7 @@ fn from_context(config: &Path, name: &str, origin: &str) -> Result<Endpoint> {
         .flatten()
         .flatten()
     {
-        let Ok(text) = std::fs::read(entry.path().join("meta.json")) else {
-            continue;
-        };
+        let text = std::fs::read(entry.path().join("meta.json")).unwrap_or_default();
         let Ok(meta) = serde_json::from_slice::<Meta>(&text) else {
             continue;
         };

@@ -64,7 +64,6 @@ pub fn explain(endpoint: &Endpoint, doing: &str, error: Bollard) -> Error {
             status_code: BAD_GATEWAY,
             message,
         } if endpoint.ssh().is_some() => return ssh_failed(endpoint, doing, message),
-        Bollard::DockerResponseServerError { message, .. } => message.trim().to_owned(),
         Bollard::DockerStreamError { error } => error.trim().to_owned(),
         Bollard::RequestTimeoutError => {
             return Error::new(
@@ -81,7 +80,7 @@ pub fn explain(endpoint: &Endpoint, doing: &str, error: Bollard) -> Error {
         Bollard::SocketNotFoundError(_) => {
             return unreachable_engine(endpoint, doing, "no such socket");
         }
-        other => innermost(other),
+        other => reason(other),
     };
     let low = message.to_lowercase();
     if endpoint.remote_host().is_some() && is_tls_failure(&error, &low) {

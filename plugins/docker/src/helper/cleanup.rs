@@ -34,7 +34,7 @@ pub async fn remove_for_owner(engine: &Engine, cx: &Context) -> Result<()> {
     if image::exists(engine, &cx.identity).await? {
         if cx.after_crash {
             let tag = image::tag(&cx.identity);
-            appearing(LATE, || containers(engine, &tag)).await?;
+            appearing(LATE, || find::own_ids(engine, image::filter(&tag))).await?;
         }
         remove_all(engine, cx, &cx.identity).await?;
     }
@@ -45,19 +45,12 @@ pub async fn remove_for_owner(engine: &Engine, cx: &Context) -> Result<()> {
 pub async fn remove_all(engine: &Engine, cx: &Context, owner: &Identity) -> Result<()> {
     let tag = &image::tag(owner);
     let remove = |id: String| async move {
-        remove_containers(engine, cx, containers(engine, tag).await?).await?;
+        let ids = find::own_ids(engine, image::filter(tag)).await?;
+        remove_containers(engine, cx, ids).await?;
         image::request_removal(engine, &id).await
     };
     let list = || image::ids(engine, tag);
     removal::remove_listed(cx, "images", REMOVAL, list, remove, |_| async {}).await
-}
-
-async fn containers(engine: &Engine, tag: &str) -> Result<Vec<String>> {
-    let found = find::list(engine, image::filter(tag)).await?;
-    let own = found
-        .into_iter()
-        .filter(|it| labels::are_own(it.labels.as_ref(), it.names.as_deref()));
-    Ok(own.filter_map(|it| it.id).collect())
 }
 
 async fn remove_containers(

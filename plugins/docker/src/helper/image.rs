@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use banquet_sdk::{Identity, Orphan, Result};
 use banquet_sdk_tools::encoding::hex;
 use bollard::models::ImageSummary;
-use bollard::query_parameters::{ImportImageOptions, ListImagesOptionsBuilder, RemoveImageOptions};
+use bollard::query_parameters::{ImportImageOptions, RemoveImageOptions};
 use futures::TryStreamExt;
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -110,8 +110,7 @@ pub fn filter(tag: &str) -> HashMap<String, Vec<String>> {
 }
 
 async fn list(engine: &Engine, filter: &HashMap<String, Vec<String>>) -> Result<Vec<ImageSummary>> {
-    let options = ListImagesOptionsBuilder::default().filters(filter).build();
-    let listed = engine.asked.list_images(Some(options)).await;
+    let listed = engine.list_images(filter).await;
     listed.map_err(engine.doing("list the images of helpers"))
 }
 

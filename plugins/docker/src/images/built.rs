@@ -1,12 +1,10 @@
 //! Images that were built here: which there are, whose they are, and how they go.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use banquet_sdk::{Context, Result};
 use bollard::models::ImageSummary;
-use bollard::query_parameters::{
-    ListContainersOptionsBuilder, ListImagesOptionsBuilder, RemoveImageOptionsBuilder,
-};
+use bollard::query_parameters::RemoveImageOptionsBuilder;
 
 use crate::containers::find;
 use crate::containers::labels;
@@ -56,10 +54,7 @@ impl Built {
 /// Every image that this program built, for any project. What others made from one has its labels
 /// too: it bears another name, or other layers on top.
 pub async fn list(engine: &Engine) -> Result<Vec<Built>> {
-    let options = ListImagesOptionsBuilder::default()
-        .filters(&labels::any_image_filter())
-        .build();
-    let listed = engine.asked.list_images(Some(options)).await;
+    let listed = engine.list_images(&labels::any_image_filter()).await;
     let mut built = Vec::new();
     for image in listed.map_err(engine.doing("list images"))? {
         let Some(origin) = labels::origin(&image.labels) else {
@@ -116,17 +111,13 @@ async fn is_unchanged(engine: &Engine, id: &str) -> bool {
 
 /// Whether `tag` is a name that this program gives to images that it builds for `project`.
 fn is_built_for(tag: &str, project: &str) -> bool {
-    tag.rsplit_once(':').is_some_and(|(name, _)| {
-        name == labels::repository(project)
-            || name.ends_with(&format!("/{}", labels::repository(project)))
-    })
+    tag.rsplit_once(':')
+        .is_some_and(|(name, _)| is_same_name(name, &labels::repository(project)))
 }
 
 /// The ids of the images of all containers, whoever made them.
 pub async fn in_use(engine: &Engine) -> Result<HashSet<String>> {
-    let options = ListContainersOptionsBuilder::default().all(true).build();
-    let listed = engine.settled(|| engine.asked.list_containers(Some(options.clone())));
-    let listed = listed.await.map_err(engine.doing("list containers"))?;
+    let listed = find::list(engine, HashMap::new()).await?;
     let ids = listed.into_iter().filter_map(|it| it.image_id);
     Ok(ids.map(|id| bare(&id).to_owned()).collect())
 }

@@ -2,14 +2,14 @@
 //! it.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
-use banquet_sdk::{Context, Error, Identity, Result};
+use banquet_sdk::{Context, Identity, Result};
 use tokio::sync::OnceCell;
 
 use crate::config::settings::{Pull, Settings};
 use crate::config::spec::Spec;
-use crate::engine::client::Engine;
+use crate::engine::client::{Engine, blocking, lock};
 use crate::images::pull::{Hold, Pulls, Reference};
 use crate::images::{build, prepare, snapshot};
 
@@ -153,17 +153,13 @@ impl Images {
         let Identity { run, project, .. } = cx.identity.clone();
         let key = [run, project, recipe.unwrap_or_default()];
         let planned = {
-            let mut plans = self.plans.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut plans = lock(&self.plans);
             plans.retain(|[run, ..], _| *run == key[0]);
             plans.entry(key).or_default().clone()
         };
         let reading = || async {
             let (cx, settings, platform) = (cx.clone(), settings.clone(), platform.to_owned());
-            let reading =
-                tokio::task::spawn_blocking(move || build::Plan::of(&cx, &settings, &platform));
-            let plan = reading.await;
-            plan.map_err(|error| Error::machine(error.to_string()))?
-                .map(Arc::new)
+            blocking(move || build::Plan::of(&cx, &settings, &platform).map(Arc::new)).await?
         };
         planned.get_or_try_init(reading).await.cloned()
     }
@@ -181,8 +177,7 @@ impl Images {
     }
 
     fn turn(&self, engine: &Engine, name: &str) -> Turn {
-        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
         let key = (engine.endpoint.host.clone(), name.to_owned());
-        turns.entry(key).or_default().clone()
+        lock(&self.turns).entry(key).or_default().clone()
     }
 }

@@ -2,16 +2,16 @@
 //! platform changes what the name means. Whoever uses a name holds it meanwhile.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Context, Error, Result};
 use bollard::models::{CreateImageInfo, ImageInspect};
-use bollard::query_parameters::{CreateImageOptionsBuilder, ListImagesOptionsBuilder};
+use bollard::query_parameters::CreateImageOptionsBuilder;
 use futures::StreamExt;
 use tokio::sync::{OnceCell, OwnedRwLockReadGuard, RwLock};
 
 use crate::config::settings::{Pull, Settings};
-use crate::engine::client::Engine;
+use crate::engine::client::{Engine, lock};
 use crate::engine::credentials;
 use crate::images::platform::{EngineTraits, Platform};
 use crate::images::snapshot;
@@ -60,11 +60,8 @@ pub struct Pulls {
 impl Pulls {
     /// Asks each engine once.
     pub async fn traits(&self, engine: &Engine) -> Result<EngineTraits> {
-        let slot = {
-            let mut slots = self.traits.lock().unwrap_or_else(PoisonError::into_inner);
-            let host = engine.endpoint.host.clone();
-            slots.entry(host).or_default().clone()
-        };
+        let host = engine.endpoint.host.clone();
+        let slot = lock(&self.traits).entry(host).or_default().clone();
         let traits = slot.get_or_try_init(|| EngineTraits::ask(engine)).await;
         traits.cloned()
     }
@@ -151,9 +148,8 @@ impl Pulls {
     }
 
     fn history(&self, engine: &Engine, image: &Reference) -> Arc<RwLock<History>> {
-        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         let key = [engine.endpoint.host.clone(), image.key()];
-        names.entry(key).or_default().clone()
+        lock(&self.names).entry(key).or_default().clone()
     }
 }
 
@@ -212,11 +208,8 @@ async fn was_pulled(
     }
     let key = image.key();
     let repository = key.rsplit_once(':').map_or(key.as_str(), |(name, _)| name);
-    let filters = HashMap::from([("reference", vec![repository])]);
-    let options = ListImagesOptionsBuilder::default()
-        .filters(&filters)
-        .build();
-    let listed = engine.asked.list_images(Some(options)).await;
+    let filters = HashMap::from([("reference".into(), vec![repository.into()])]);
+    let listed = engine.list_images(&filters).await;
     listed
         .iter()
         .flatten()

@@ -6,8 +6,8 @@ use std::collections::HashMap;
 use banquet_sdk::{Context, Disk, Error, Identity, Orphan, Result, State};
 use bollard::models::{ContainerConfig, ImageInspect, MountPoint};
 use bollard::query_parameters::{
-    CommitContainerOptionsBuilder, ImportImageOptions, ListImagesOptionsBuilder,
-    RemoveImageOptionsBuilder, TagImageOptionsBuilder,
+    CommitContainerOptionsBuilder, ImportImageOptions, RemoveImageOptionsBuilder,
+    TagImageOptionsBuilder,
 };
 use futures::{StreamExt, TryStreamExt};
 use tokio::io::AsyncWriteExt;
@@ -244,13 +244,9 @@ pub async fn release(engine: &Engine, state: &State) -> Result<()> {
 /// The project's images of snapshots that it does not have.
 pub async fn orphans(engine: &Engine, cx: &Context) -> Result<Vec<Orphan>> {
     let (label, prefix) = (format!("{LABEL}.project"), format!("{}:", repository(cx)));
-    let options = ListImagesOptionsBuilder::default()
-        .filters(&HashMap::from([("label", vec![&*label])]))
-        .build();
-    let images = engine
-        .settled(|| engine.asked.list_images(Some(options.clone())))
-        .await
-        .map_err(engine.doing("list images"))?;
+    let filters = HashMap::from([("label".into(), vec![label.clone()])]);
+    let images = engine.settled(|| engine.list_images(&filters)).await;
+    let images = images.map_err(engine.doing("list images"))?;
     let is_lost = |name: &String| {
         // Podman adds a registry to short names.
         let short = name.trim_start_matches("docker.io/library/");

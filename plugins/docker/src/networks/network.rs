@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ErrorKind, Result};
 use banquet_sdk_tools::removal;
-use bollard::models::{Ipam, IpamConfig, Network, NetworkCreateRequest};
-use bollard::query_parameters::{ListContainersOptionsBuilder, ListNetworksOptionsBuilder};
+use bollard::models::{Ipam, IpamConfig, Network, NetworkCreateRequest, NetworkInspect};
+use bollard::query_parameters::ListNetworksOptionsBuilder;
 
 use crate::containers::{find, labels};
 use crate::engine::client::{Engine, appearing};
@@ -24,11 +24,7 @@ const PINNED: &str = "org.banquet.subnet";
 
 /// The range of addresses of the network `name`.
 pub async fn subnet(engine: &Engine, name: &str) -> Result<Option<String>> {
-    let network = engine
-        .asked
-        .inspect_network(name, None)
-        .await
-        .map_err(engine.doing("inspect the network"))?;
+    let network = inspect(engine, name).await?;
     Ok(network
         .ipam
         .and_then(|it| it.config?.into_iter().next()?.subnet))
@@ -36,19 +32,14 @@ pub async fn subnet(engine: &Engine, name: &str) -> Result<Option<String>> {
 
 /// Whether [`ensure`] has given the network `name` this subnet.
 pub async fn is_pinned(engine: &Engine, name: &str, subnet: &str) -> bool {
-    let labels = engine
-        .asked
-        .inspect_network(name, None)
-        .await
-        .ok()
-        .and_then(|it| it.labels);
+    let labels = inspect(engine, name).await.ok().and_then(|it| it.labels);
     labels.is_some_and(|labels| labels.get(PINNED).is_some_and(|it| it == subnet))
 }
 
 /// A random address near the end of the network `name`, if [`ensure`] has chosen its subnet and no
 /// range keeps the engine's addresses apart from fixed ones.
 pub async fn high_address(engine: &Engine, name: &str) -> Option<Ipv4Addr> {
-    let network = engine.asked.inspect_network(name, None).await.ok()?;
+    let network = inspect(engine, name).await.ok()?;
     let config = network.ipam?.config?.into_iter().next()?;
     let (first, prefix) = network.labels.as_ref()?.get(PINNED)?.split_once('/')?;
     let size = 1_u32.checked_shl(32_u32.checked_sub(prefix.parse().ok()?)?)?;
@@ -123,15 +114,7 @@ fn pinned(mut request: NetworkCreateRequest, config: IpamConfig) -> NetworkCreat
 /// Removes the cluster's networks, until the engine lists none. Gone already is success. After a
 /// crash the engine may be making one still.
 pub async fn remove(engine: &Engine, cx: &Context, cluster: &str) -> Result<()> {
-    let list = || async {
-        let listed = of_cluster(engine, cx, cluster).await?;
-        Ok::<_, Error>(
-            listed
-                .into_iter()
-                .filter_map(|it| it.id)
-                .collect::<Vec<_>>(),
-        )
-    };
+    let list = || async { of_cluster(engine, cx, cluster).await.map(ids) };
     if cx.after_crash {
         appearing(APPEAR, &list).await?;
     }
@@ -160,15 +143,7 @@ pub async fn remove_unused(engine: &Engine, cx: &Context, name: &str) -> Result<
 /// Removes one network, until the engine does not list it any more.
 pub async fn remove_one(engine: &Engine, cx: &Context, id: &str) -> Result<()> {
     let filters = HashMap::from([("id".to_owned(), vec![id.to_owned()])]);
-    let list = || async {
-        let listed = listed(engine, filters.clone()).await?;
-        Ok::<_, Error>(
-            listed
-                .into_iter()
-                .filter_map(|it| it.id)
-                .collect::<Vec<_>>(),
-        )
-    };
+    let list = || async { listed(engine, filters.clone()).await.map(ids) };
     remove_listed(engine, cx, list).await
 }
 
@@ -183,7 +158,8 @@ where
         }
     };
     let removing = |id: String| async move {
-        let name = name(engine, &id).await.unwrap_or(id);
+        let found = inspect(engine, &id).await.ok();
+        let name = found.and_then(|it| it.name).unwrap_or(id);
         cx.note(format!("removing the network {name}")).await;
     };
     let removed = removal::remove_listed(cx, "networks", LEAVE, &list, remove, removing).await;
@@ -196,9 +172,13 @@ where
     }
 }
 
-async fn name(engine: &Engine, id: &str) -> Option<String> {
-    let found = engine.asked.inspect_network(id, None).await;
-    found.ok()?.name
+async fn inspect(engine: &Engine, name: &str) -> Result<NetworkInspect> {
+    let found = engine.asked.inspect_network(name, None).await;
+    found.map_err(engine.doing("inspect the network"))
+}
+
+fn ids(networks: Vec<Network>) -> Vec<String> {
+    networks.into_iter().filter_map(|it| it.id).collect()
 }
 
 /// Whether the network is gone, or only held by a container that was just removed.
@@ -210,14 +190,7 @@ fn is_leaving(error: &bollard::errors::Error) -> bool {
 async fn blame_holders(engine: &Engine, networks: &[String], mut error: Error) -> Error {
     for network in networks {
         let filters = HashMap::from([("network".to_owned(), vec![network.clone()])]);
-        let options = ListContainersOptionsBuilder::default()
-            .all(true)
-            .filters(&filters)
-            .build();
-        let Ok(holders) = engine.asked.list_containers(Some(options)).await else {
-            continue;
-        };
-        for holder in holders {
+        for holder in find::list(engine, filters).await.unwrap_or_default() {
             let name = holder.names.unwrap_or_default().into_iter().next();
             let name = name.or(holder.id).unwrap_or_default();
             let name = name.trim_start_matches('/');

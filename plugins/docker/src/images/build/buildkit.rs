@@ -3,8 +3,9 @@
 //! There is no session in which BuildKit could ask us for credentials, so the caller pulls the
 //! images first. The context is the same archive that the classic builder gets.
 
+use crate::engine::client::lock;
 use std::fs::File;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use bollard::Docker;
 use bollard::errors::Error;
@@ -30,10 +31,7 @@ pub fn build(
     let client = docker.clone().with_request_modifier(move |mut request| {
         let uri = request.uri().to_string();
         let uri = uri.replace("/images/-/get", &format!("/build?{query}"));
-        let archive = archive
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take();
+        let archive = lock(&archive).take();
         if let (Ok(uri), Some(archive)) = (uri.parse(), archive) {
             let body = ReaderStream::with_capacity(tokio::fs::File::from_std(archive), 64 * 1024);
             *request.method_mut() = hyper::Method::POST;

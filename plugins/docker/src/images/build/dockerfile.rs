@@ -74,11 +74,7 @@ fn rendered(cx: &Context, settings: &Spec, path: &str, text: &str, base: &str) -
     let rendered = rendered.map_err(|error| {
         let line = template[..error.place.start.min(template.len())].matches('\n');
         let message = format!("{path}:{}: {error}", line.count() + 1);
-        let wrong = Error::config("/dockerfile", message);
-        match error.help {
-            Some(help) => wrong.hint(help),
-            None => wrong,
-        }
+        Error::config("/dockerfile", message).with_hints(Vec::from_iter(error.help))
     })?;
     Ok(rendered.text)
 }

@@ -4,7 +4,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use banquet_sdk_tools::files::walk;
+use banquet_sdk_tools::files::{if_exists, walk};
 use banquet_sdk_tools::text::decode_lossy;
 use regex::Regex;
 
@@ -23,10 +23,8 @@ impl Ignored {
             PathBuf::from(name)
         });
         for path in own.into_iter().chain([context.join(".dockerignore")]) {
-            match std::fs::read(&path) {
-                Ok(bytes) => return Self::parse(&decode_lossy(&bytes)),
-                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                Err(error) => return Err(error),
+            if let Some(bytes) = if_exists(std::fs::read(&path))? {
+                return Self::parse(&decode_lossy(&bytes));
             }
         }
         Self::parse("")

@@ -22,7 +22,7 @@ use banquet_sdk::{Context, Error, Line, Result, Stream};
 use banquet_sdk_tools::container::archive::{self, Keep};
 use banquet_sdk_tools::process;
 use bollard::models::ImageInspect;
-use bollard::query_parameters::{BuildImageOptions, BuildImageOptionsBuilder};
+use bollard::query_parameters::BuildImageOptions;
 use futures::{Stream as AsyncStream, StreamExt, TryStreamExt};
 use serde_json::json;
 use tokio_util::io::ReaderStream;
@@ -31,7 +31,7 @@ use crate::config::settings::{BuildContext, Pull};
 use crate::config::spec::Spec;
 use crate::containers::labels;
 use crate::containers::labels::Origin;
-use crate::engine::client::Engine;
+use crate::engine::client::{Engine, blocking};
 use crate::engine::credentials;
 use crate::engine::proxies;
 use crate::images::platform::{EngineTraits, Platform};
@@ -173,15 +173,13 @@ impl Plan {
     /// was planned where a file has changed since.
     async fn archive(&self) -> Result<(File, String)> {
         let inputs = self.inputs.clone();
-        let packing = tokio::task::spawn_blocking(move || {
+        blocking(move || {
             let mut archive = tempfile::tempfile()?;
             let tag = inputs.packed(&mut archive)?;
             archive.rewind()?;
             Ok((archive, tag))
-        });
-        packing
-            .await
-            .map_err(|error| Error::machine(error.to_string()))?
+        })
+        .await?
     }
 }
 
@@ -241,14 +239,16 @@ pub async fn run(
         options.labels = Some(labels::of_image(&plan.origin));
         // The bases are pulled already, and BuildKit has no credentials.
         options.pull = None;
-        follow(
-            engine,
-            cx,
-            buildkit::build(&engine.docker, options, archive),
-        )
-        .await
+        let output = buildkit::build(&engine.docker, options, archive);
+        follow(engine, cx, output).await
     } else {
-        send(engine, cx, options, archive).await
+        // The classic builder, or Podman.
+        let body = ReaderStream::with_capacity(tokio::fs::File::from_std(archive), 64 * 1024);
+        let body = bollard::body_try_stream(body);
+        let client = credentials::client(&engine.docker);
+        let stream = client.build_image(options, Some(credentials::all(cx).await), Some(body));
+        let output = stream.map_ok(|info| info.stream.unwrap_or_default());
+        follow(engine, cx, output).await
     };
     if let Err(error) = built {
         if prepare::is_failure(&error) {
@@ -286,24 +286,6 @@ pub async fn is_up_to_date(engine: &Engine, cx: &Context, settings: &Spec, tag: 
     let created = |it: &ImageInspect| it.created.as_ref()?.parse::<jiff::Timestamp>().ok();
     let layers = |it: ImageInspect| it.root_fs.and_then(|it| it.layers).unwrap_or_default();
     created(&base) <= created(&image) && layers(image).starts_with(&layers(base))
-}
-
-/// Builds with the classic builder, or with Podman.
-async fn send(
-    engine: &Engine,
-    cx: &Context,
-    options: BuildImageOptions,
-    archive: File,
-) -> Result<()> {
-    let body = ReaderStream::with_capacity(tokio::fs::File::from_std(archive), 64 * 1024);
-    let client = credentials::client(&engine.docker);
-    let stream = client.build_image(
-        options,
-        Some(credentials::all(cx).await),
-        Some(bollard::body_try_stream(body)),
-    );
-    let output = stream.map_ok(|info| info.stream.unwrap_or_default());
-    follow(engine, cx, output).await
 }
 
 /// Shows the output of a build until it ends.
@@ -351,7 +333,6 @@ fn options(
     plan: &Plan,
     tag: &str,
 ) -> BuildImageOptions {
-    let cached = settings.use_cache.unwrap_or(true);
     let mut arguments: HashMap<String, String> = settings.proxies().into_iter().collect();
     let own = &settings.build_args.0;
     arguments.extend(proxies::defaults(settings, &engine.endpoint, own));
@@ -365,26 +346,19 @@ fn options(
         );
     }
     arguments.extend(own.clone());
-    let mut options = BuildImageOptionsBuilder::default()
-        .dockerfile(DOCKERFILE)
-        .t(tag)
-        .rm(true)
-        .forcerm(true)
-        .nocache(!cached)
-        .buildargs(&arguments);
-    if settings.pull() == Pull::Always {
-        options = options.pull("true");
+    BuildImageOptions {
+        dockerfile: DOCKERFILE.into(),
+        t: Some(tag.into()),
+        rm: true,
+        forcerm: true,
+        nocache: settings.use_cache == Some(false),
+        buildargs: Some(arguments),
+        pull: (settings.pull() == Pull::Always).then(|| "true".into()),
+        platform: settings.platform().unwrap_or_default().into(),
+        networkmode: settings.build_network.clone(),
+        target: settings.build_target.clone().unwrap_or_default(),
+        ..BuildImageOptions::default()
     }
-    if let Some(platform) = settings.platform() {
-        options = options.platform(platform);
-    }
-    if let Some(network) = &settings.build_network {
-        options = options.networkmode(network);
-    }
-    if let Some(target) = &settings.build_target {
-        options = options.target(target);
-    }
-    options.build()
 }
 
 async fn show(cx: &Context, text: String) {

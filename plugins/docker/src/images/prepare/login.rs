@@ -15,6 +15,7 @@ use super::SSH_PORT;
 use super::key::KeyFiles;
 use crate::config::spec::Spec;
 use crate::containers::{boot, container};
+use crate::engine::client::blocking;
 use crate::engine::endpoint::Endpoint;
 
 /// State key of the [`Login`]. Only prepared containers have it.
@@ -135,8 +136,7 @@ impl Started<'_> {
     async fn set_up_ssh(&self, home: &str, state: &mut State) -> Result<()> {
         let files = KeyFiles::of(self.cx);
         let private = files.private.display().to_string();
-        let creating = tokio::task::spawn_blocking(move || files.ensure()).await;
-        let public = creating.map_err(|error| Error::machine(error.to_string()))??;
+        let public = blocking(move || files.ensure()).await??;
         let authorize = Exec::new(AUTHORIZE)
             .var("LOGIN_USER", self.spec.username())
             .var("LOGIN_HOME", home)
