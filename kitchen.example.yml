@@ -363,3 +363,8 @@ multisuites:
       min_in_service: 1
       on_failure: back      # or stop
       back: ["converge {{member.suite}}"]
+- name: app-without-db
+  extends: app              # its steps run first, on machines of this multisuite
+  steps:
+  - during: stop db
+    steps: [verify web1]

@@ -173,6 +173,8 @@ pub(crate) const CHEF_PATHS: &[Key] = keys! {
 pub(crate) const MULTISUITE: &[Key] = keys! {
     /// Its name; on a platform it is a cluster `NAME-PLATFORM`.
     name: Text, required;
+    /// A multisuite whose steps run first, on machines of this one: `NAME-SUITE-PLATFORM`.
+    extends: Text;
     /// Platforms on which it is a cluster.
     includes: NAMES, default "all";
     /// Platforms on which it is not.

@@ -1,6 +1,6 @@
 //! What is found in a cluster by the name of a suite, without a search through all members or steps.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
 
 use indexmap::IndexSet;
@@ -10,7 +10,19 @@ use super::step::{Action, Step, StepNode, each};
 
 /// Made when it is first asked for: members and steps are complete then.
 #[derive(Clone, Debug, Default)]
-pub struct BySuite(OnceLock<Found>);
+pub struct BySuite {
+    found: OnceLock<Found>,
+    /// The multisuites that the cluster inherits from, the nearest first.
+    ancestors: Vec<Arc<Ancestor>>,
+}
+
+/// A multisuite that a cluster inherits steps from.
+#[derive(Debug)]
+struct Ancestor {
+    multisuite: String,
+    /// The addresses of its `verify` steps, which it shares with the cluster.
+    verifies: HashSet<usize>,
+}
 
 /// Members by their index, and the steps that verify them.
 #[derive(Clone, Debug, Default)]
@@ -23,8 +35,38 @@ pub(super) struct Found {
 }
 
 impl BySuite {
+    /// For a cluster that extends the cluster of `multisuite`, which has this index and `steps`.
+    pub(super) fn for_child(&self, multisuite: &str, steps: &[StepNode]) -> Self {
+        let mut verifies = HashSet::new();
+        for node in steps {
+            each(node, &mut |step| {
+                if step.action == Action::Verify {
+                    verifies.insert(Arc::as_ptr(step).addr());
+                }
+            });
+        }
+        let parent = Arc::new(Ancestor {
+            multisuite: multisuite.to_owned(),
+            verifies,
+        });
+        Self {
+            found: OnceLock::new(),
+            ancestors: [&[parent], &self.ancestors[..]].concat(),
+        }
+    }
+
+    /// The multisuite that has `step` as its own, then those that it inherits from. `own` is the
+    /// multisuite of the cluster, and the owner of any step that is not an inherited `verify`.
+    pub(super) fn lineage<'a>(&'a self, own: &'a String, step: Option<&Step>) -> Vec<&'a String> {
+        let address = step.map(|step| std::ptr::from_ref(step).addr());
+        let has_step = |it: &&Arc<Ancestor>| address.is_some_and(|at| it.verifies.contains(&at));
+        let heirs = self.ancestors.iter().take_while(has_step).count();
+        let ancestors = self.ancestors.iter().map(|it| &it.multisuite);
+        [own].into_iter().chain(ancestors).skip(heirs).collect()
+    }
+
     pub(super) fn of(&self, members: &[Arc<Instance>], steps: &[StepNode]) -> &Found {
-        self.0.get_or_init(|| {
+        self.found.get_or_init(|| {
             let roles: IndexSet<&String> = members.iter().flat_map(|it| &it.roles).collect();
             let suites: Vec<String> = members.iter().map(|it| it.suite.clone()).collect();
             let mut found = Found {

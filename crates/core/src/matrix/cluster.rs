@@ -85,6 +85,12 @@ impl Cluster {
         (found.suites.clone(), found.roles.clone())
     }
 
+    /// The multisuites whose tests the `verify` step looks for: the one in which it is written, then
+    /// those that this one extends. Without a step, those of the whole cluster.
+    pub(crate) fn multisuites_of(&self, step: Option<&Step>) -> Vec<&String> {
+        self.by_suite.lineage(&self.multisuite, step)
+    }
+
     /// The steps that verify the member of suite `suite`, in order.
     pub fn verifies(&self, suite: &str) -> &[Arc<Step>] {
         let steps = self.index().verifies.get(suite);
@@ -95,7 +101,7 @@ impl Cluster {
 /// Everything that a configuration describes, in its order.
 #[derive(Clone, Debug, Default)]
 pub struct Matrix {
-    /// Suites × platforms, suite-major.
+    /// Suites × platforms, suite-major, then the clusters' own copies of suites.
     pub instances: Vec<Arc<Instance>>,
     /// Multisuites × platforms, multisuite-major.
     pub clusters: Vec<Arc<Cluster>>,

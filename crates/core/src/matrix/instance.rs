@@ -42,7 +42,8 @@ pub struct Service {
 /// One suite on one platform.
 #[derive(Clone, Debug)]
 pub struct Instance {
-    /// `<suite>-<platform>` by Test Kitchen's name rules.
+    /// `<suite>-<platform>` by Test Kitchen's name rules. A cluster's own copy of a suite is
+    /// `<multisuite>-<suite>-<platform>`.
     pub name: String,
     /// The suite of the instance (`web1`).
     pub suite: String,

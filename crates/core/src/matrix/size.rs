@@ -13,11 +13,11 @@ use super::levels::Item;
 use super::names::Filter;
 use crate::config::{self, Config, Node, Problem, Span, Value};
 
-const MAX_INSTANCES: usize = 200_000;
+pub(super) const MAX_INSTANCES: usize = 200_000;
 /// Pairs of a suite or multisuite and a platform, including those that filters exclude.
 const MAX_COMBINATIONS: usize = 2_000_000;
 /// Steps of all clusters together.
-const MAX_STEPS: usize = 1_000_000;
+pub(super) const MAX_STEPS: usize = 1_000_000;
 /// Merged sections of all instances together, as [`estimate_bytes`] counts them.
 const MAX_SETTINGS_BYTES: u64 = 1 << 30;
 /// Approximate memory for one value and its origin, without their text.

@@ -49,8 +49,9 @@ impl Sought {
             names.extend(options.tests_dir.clone());
         }
         let alone = !names.is_empty();
+        let multisuites = cluster.map(|cluster| cluster.multisuites_of(step.filter(own)));
         for name in named
-            .chain(cluster.map(|cluster| &cluster.multisuite))
+            .chain(multisuites.into_iter().flatten())
             .chain([&instance.suite])
         {
             if !alone && is_below(name) && !names.contains(name) {
