@@ -88,8 +88,10 @@ fn add_copies(
             }
         }
         for (kind, name, owner) in names {
-            // Two multisuites or platforms of the same name have their own error.
-            if let Some(other) = taken.insert(name, owner).filter(|other| *other != owner) {
+            // Equal names of multisuites, suites or platforms have their own errors.
+            let is_reported = [owner, Owner::Instance(multisuite)];
+            let other = taken.insert(name, owner);
+            if let Some(other) = other.filter(|other| !is_reported.contains(other)) {
                 problems.push(
                     Problem::error(format!("the {kind} `{name}` has the name of the {other}"))
                         .at(sources, spans[multisuite], "the multisuite")
