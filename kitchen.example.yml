@@ -366,5 +366,5 @@ multisuites:
 - name: app-without-db
   extends: app              # its steps run first, on machines of this multisuite
   steps:
-  - during: stop db
-    steps: [verify web1]
+  - stop db
+  - verify web2

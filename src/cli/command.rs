@@ -43,7 +43,8 @@ On machines:
   snapshot   Save the disks of a cluster
   restore    Bring a cluster back to a snapshot
   package    Save one machine as an image
-  heal       Undo the faults of an interrupted run
+  step       Run one step, such as a fault
+  heal       Undo the faults of `step` or of an interrupted run
   console    Go through the steps one by one
 
 Configuration:
@@ -149,7 +150,13 @@ pub enum Command {
     /// to another project, or what another process uses.
     #[command(after_long_help = examples::GC)]
     Gc(super::commands::gc::Gc),
-    /// Undo the faults of an interrupted run: start and resume machines, and heal the network
+    /// Run one step, such as a fault, on a cluster that exists
+    ///
+    /// A fault stays in force until `heal`. Inside a verifier or a `run` step on the workstation,
+    /// the running kitchen executes the step, and undoes its fault when that verifier or step ends.
+    #[command(after_long_help = super::commands::step::EXAMPLES)]
+    Step(super::commands::step::Step),
+    /// Undo the faults of `step` or of an interrupted run: start and resume machines, and heal the network
     Heal(Act),
     /// Show what a command would do, step by step; change nothing
     #[command(after_long_help = examples::PLAN)]

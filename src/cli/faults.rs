@@ -4,7 +4,6 @@ use std::io;
 
 use banquet_core::Session;
 use banquet_core::matrix::Selection;
-use banquet_core::plan::{self, Command};
 use banquet_core::state::{self, Lock};
 
 use super::args::Common;
@@ -16,7 +15,8 @@ use crate::report::Style;
 use crate::report::ci::Server;
 
 /// Heals the clusters of `selection`, and shows that on standard error. The faults of a run that is
-/// still going on are intended, and only reported. Fails if a fault stays in force.
+/// still going on, and those of `kitchen step`, are intended, and only reported.
+/// Fails if a fault stays in force.
 pub fn heal(session: &Session, common: &Common, selection: &Selection) -> Result<(), CliError> {
     let mut names = Vec::new();
     for found in session.faults_in_force(selection) {
@@ -25,8 +25,10 @@ pub fn heal(session: &Session, common: &Common, selection: &Selection) -> Result
             let holder = Some(holder);
             let held = state::Error::Held { name, holder };
             mask::note(&format!("-----> {held}; {}", found.message));
-        } else {
+        } else if session.has_leftover_faults(&name) {
             names.push(name);
+        } else {
+            mask::note(&format!("-----> {name}: {}", found.message));
         }
     }
     if names.is_empty() {
@@ -35,7 +37,7 @@ pub fn heal(session: &Session, common: &Common, selection: &Selection) -> Result
     let mut broken = Selection::default();
     broken.clusters.clone_from(&session.matrix().clusters);
     broken.clusters.retain(|it| names.contains(&it.name));
-    let plan = session.plan(&broken, Command::Heal, &plan::Options::default())?;
+    let plan = session.plan_healing_leftovers(&broken)?;
     let mut run = Run::new(session, plan, common, 1);
     run.out = Box::new(io::stderr());
     run.report.style = Style::Lines;

@@ -127,6 +127,8 @@ mod tests {
             ("kitchen plu -C l l l", "kitchen plugin -C l list l"),
             ("kitchen sn s s", "kitchen snapshot save s"),
             ("kitchen con", "kitchen con"),
+            ("kitchen st", "kitchen status"),
+            ("kitchen ste", "kitchen ste"),
             ("kitchen -- se", "kitchen -- se"),
             ("kitchen -C", "kitchen -C"),
         ] {

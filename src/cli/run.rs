@@ -98,11 +98,24 @@ impl Run {
         }
         refuse(session.preflight(command, &selection))?;
         let plan = session.plan(&selection, command, plan_options)?;
+        let mut run = Self::configured(session, plan, pace, &act.common)?;
+        run.options.require_tests = require_tests || plan_options.gate;
+        run.options.gate = plan_options.gate;
+        Ok(run)
+    }
+
+    /// A run with the options of the command line and the configuration. Fails if `plan` cannot run.
+    pub fn configured(
+        session: &Session,
+        plan: Plan,
+        pace: &Pace,
+        common: &Common,
+    ) -> Result<Self, CliError> {
         refuse(obstacle_problems(&plan, session.configuration()))?;
 
         let (root, settings) = (&session.project().root, &session.configuration().report);
         let concurrency = pace.at_once().min(plan.tasks.len()).max(1);
-        let mut run = Self::new(session, plan, &act.common, concurrency);
+        let mut run = Self::new(session, plan, common, concurrency);
         let report = &mut run.report;
         report.files = report_files(pace, settings, root)?;
         report.runs = settings.record.then(|| (session.records(), keep(settings)));
@@ -123,8 +136,8 @@ impl Run {
             members: pace.at_once().max(run.options.members),
             fail_fast: pace.fail_fast,
             wait: pace.wait,
-            require_tests: require_tests || plan_options.gate,
-            gate: plan_options.gate,
+            require_tests: false,
+            gate: false,
             debug: pace.debug,
             log_debug: report.level == Level::Debug,
             reports: report.files.iter().map(|it| it.1.clone()).collect(),

@@ -7,15 +7,14 @@ use std::time::Instant;
 use banquet_sdk_tools::Secrets;
 
 use crate::config::{self, Config, LoadOptions, Problem};
-use crate::matrix::load_without_steps;
-use crate::matrix::{Matrix, Selection};
+use crate::matrix::{Cluster, Matrix, Selection, load_without_steps, read_single_step};
 use crate::plan::{self, Command, Facts, Plan, Planner, Strays, Subject};
 use crate::record::Runs;
 use crate::registry::Registry;
 use crate::reuse::{Files, Marks, Reader};
 use crate::run::{self, Kitchen, RunHandle};
 use crate::snapshots::Store;
-use crate::state::Project;
+use crate::state::{ClusterRecord, HeldFaults, Project};
 use crate::verdict::rules::review_plan;
 
 /// All that a session takes from outside.
@@ -174,13 +173,7 @@ impl Session {
         if matches!(command, Command::Destroy | Command::Test) {
             facts.strays = self.strays();
         }
-        let planner = Planner {
-            project: self.project(),
-            matrix: &self.kitchen.matrix,
-            registry: self.registry(),
-            facts: &facts,
-        };
-        let mut plan = planner.plan(&subjects, command, options)?;
+        let mut plan = self.planner(&facts).plan(&subjects, command, options)?;
         for task in &mut plan.tasks {
             task.weak_passes = review_plan(task, self.matrix(), command);
             if options.gate {
@@ -190,9 +183,53 @@ impl Session {
         Ok(plan)
     }
 
+    /// The plan for one step on `cluster`. `step` is YAML, as an item of `steps`. If the step passes,
+    /// its faults stay in force until they are healed.
+    ///
+    /// # Errors
+    ///
+    /// The mistakes in `step`.
+    pub fn plan_step(&self, cluster: &Arc<Cluster>, step: &str) -> Result<Plan, config::Error> {
+        let (config, secrets) = (self.configuration(), self.secrets());
+        let node = read_single_step(step, cluster, config, self.registry(), secrets)?;
+        let facts = Facts::read(self.project(), &[Subject::Cluster(cluster.clone())]);
+        Ok(self.planner(&facts).plan_single_step(cluster, node))
+    }
+
+    /// Whether `cluster` has a fault in force that [`Session::plan_step`] has not left on purpose.
+    pub fn has_leftover_faults(&self, cluster: &str) -> bool {
+        let kitchen = self.project().kitchen();
+        let record = ClusterRecord::read(&kitchen, cluster).unwrap_or_default();
+        let held = HeldFaults::read(&kitchen, cluster);
+        record.broken.iter().any(|fault| !held.contains(fault))
+    }
+
+    /// Like the plan of [`Command::Heal`], but it undoes only leftover faults.
+    ///
+    /// # Errors
+    ///
+    /// As [`Session::plan`].
+    pub fn plan_healing_leftovers(&self, selection: &Selection) -> Result<Plan, plan::Error> {
+        let mut plan = self.plan(selection, Command::Heal, &plan::Options::default())?;
+        for task in &mut plan.tasks {
+            task.keeps_held_faults = true;
+        }
+        Ok(plan)
+    }
+
+    fn planner<'a>(&'a self, facts: &'a Facts) -> Planner<'a> {
+        Planner {
+            project: self.project(),
+            matrix: &self.kitchen.matrix,
+            registry: self.registry(),
+            facts,
+        }
+    }
+
     /// A run of `plan`, which begins when its future is awaited or spawned.
     pub fn start(&self, plan: Plan, options: run::Options) -> RunHandle {
-        run::start(plan, self.kitchen.clone(), options)
+        let config = Some(self.configuration.clone());
+        run::start_with_config(plan, self.kitchen.clone(), config, options)
     }
 
     /// The saved disks of the project.

@@ -2,6 +2,7 @@
 
 pub(crate) mod blocks;
 pub(crate) mod cluster;
+pub(crate) mod extends;
 pub(crate) mod hooks;
 pub(crate) mod idempotent;
 pub(crate) mod no_proxy;

@@ -19,6 +19,7 @@ mod problem;
 mod report;
 mod scalar;
 mod secrets;
+mod snippet;
 mod source;
 mod spelling;
 #[cfg(test)]

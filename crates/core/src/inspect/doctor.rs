@@ -56,9 +56,11 @@ impl Session {
             (!faults.is_empty()).then(|| Diagnosis {
                 subject: name.clone(),
                 message: format!("in force: {}", faults.join("; ")),
-                advice: format!(
-                    "The end of its run undoes it, else the next command on it or `kitchen heal {name}`."
-                ),
+                advice: if self.has_leftover_faults(name) {
+format!(
+                        "The end of its run undoes it, else the next command on it or `kitchen heal {name}`."
+                    )} else { format!("`kitchen step` has set it; `kitchen heal {name}` undoes it.")
+                },
             })
         };
         let names = self.matrix().clusters.iter().map(|it| &it.name);

@@ -55,6 +55,14 @@ impl BySuite {
         }
     }
 
+    /// For the same cluster with other steps.
+    pub(super) fn without_index(&self) -> Self {
+        Self {
+            found: OnceLock::new(),
+            ancestors: self.ancestors.clone(),
+        }
+    }
+
     /// The multisuite that has `step` as its own, then those that it inherits from. `own` is the
     /// multisuite of the cluster, and the owner of any step that is not an inherited `verify`.
     pub(super) fn lineage<'a>(&'a self, own: &'a String, step: Option<&Step>) -> Vec<&'a String> {

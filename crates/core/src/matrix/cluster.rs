@@ -69,6 +69,14 @@ impl Cluster {
             || nodes.any(|node| node.options().accepted_warnings.contains(&code))
     }
 
+    /// A copy with `node` behind the last step.
+    pub(crate) fn with_step(&self, node: StepNode) -> Self {
+        let mut cluster = self.clone();
+        cluster.steps.push(node);
+        cluster.by_suite = self.by_suite.without_index();
+        cluster
+    }
+
     fn index(&self) -> &Found {
         self.by_suite.of(&self.members, &self.steps)
     }

@@ -252,24 +252,7 @@ impl Builder<'_> {
         cast.changes_members = multisuite.changes_members;
         let steps = multisuite.steps.iter();
         let steps: Vec<_> = steps.filter_map(|it| it.on(&mut cast)).collect();
-        let names: Vec<&str> = cast.members.iter().map(|it| it.suite.as_str()).collect();
-        let help = match names.as_slice() {
-            [] => format!(
-                "The cluster has no member on `{platform}`. Name its suites in a step, and look at \
-                 their `includes` and `excludes`."
-            ),
-            names => format!("The members on `{platform}` are: {}.", names.join(", ")),
-        };
-        for problem in cast.problems {
-            self.problems.push(problem);
-        }
-        for (message, span) in cast.wrong {
-            self.problems.push(
-                Problem::error(message)
-                    .at(self.sources, span, "here")
-                    .help(help.clone()),
-            );
-        }
+        self.problems.list.extend(cast.into_problems(self.sources));
         (!steps.is_empty()).then_some(steps)
     }
 

@@ -36,6 +36,7 @@ mod salvage;
 pub mod schema;
 mod select;
 mod settings;
+mod single_step;
 mod size;
 mod step;
 mod steps;
@@ -63,6 +64,7 @@ pub use plugins::{NoPlugins, Plugins};
 pub(crate) use salvage::load_without_steps;
 pub use select::{SelectError, Selection};
 pub use settings::Settings;
+pub(crate) use single_step::read_single_step;
 pub use step::{
     Action, Block, Condition, Expect, FailureReason, Part, Repeat, Rollout, Shape, Step, StepGroup,
     StepNode, StepOptions, TimeLimit, each,

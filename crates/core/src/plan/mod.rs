@@ -24,6 +24,7 @@ mod render;
 mod request;
 mod screening;
 mod shrink;
+mod single_step;
 mod snapshot;
 mod strays;
 mod task;

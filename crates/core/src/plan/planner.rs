@@ -5,7 +5,7 @@ use super::request::{Command, Error, Options};
 use super::task::{Plan, Subject};
 use crate::matrix::Matrix;
 use crate::registry::Registry;
-use crate::state::Project;
+use crate::state::{HeldFaults, Project};
 
 /// What a plan is made from.
 #[derive(Clone, Copy, Debug)]
@@ -36,11 +36,20 @@ impl Planner<'_> {
             if options.failed && task.items.is_empty() {
                 continue;
             }
+            task.keeps_held_faults = !task.begins_anew()
+                && !matches!(
+                    command,
+                    Command::Heal | Command::Destroy | Command::Snapshot | Command::Restore
+                );
             if let Some(cluster) = &task.cluster
                 && let Some(record) = self.facts.records.get(&cluster.name)
                 && !task.begins_anew()
             {
                 task.left.clone_from(&record.broken);
+                if task.keeps_held_faults && !task.left.is_empty() {
+                    let held = HeldFaults::read(&self.project.kitchen(), &cluster.name);
+                    task.left.retain(|fault| !held.contains(fault));
+                }
             }
             task.reuse = command == Command::Test
                 && !options.keeps_machines()

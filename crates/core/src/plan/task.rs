@@ -85,6 +85,10 @@ pub struct Task {
     pub weak_passes: Vec<WeakPass>,
     /// Whether it goes on after steps that passed in an earlier run.
     pub(crate) resumes: bool,
+    /// Whether it is the task of `kitchen step`.
+    pub(crate) is_single_step: bool,
+    /// Whether the faults that `kitchen step` has left in force stay in force.
+    pub(crate) keeps_held_faults: bool,
 }
 
 /// Something that a task does not run. Directories are as they are shown to the user.
@@ -129,6 +133,17 @@ impl Task {
             gaps: Vec::new(),
             weak_passes: Vec::new(),
             resumes: false,
+            is_single_step: false,
+            keeps_held_faults: false,
+        }
+    }
+
+    /// The word on the command line, if the command of the plan is `command`.
+    pub(crate) fn command_word(&self, command: Command) -> &'static str {
+        if self.is_single_step {
+            "step"
+        } else {
+            command.word()
         }
     }
 

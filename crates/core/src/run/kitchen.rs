@@ -10,6 +10,7 @@ use banquet_sdk_tools::Secrets;
 use tokio_util::sync::CancellationToken;
 
 use super::events::sink::Sink;
+use crate::config::Config;
 use crate::matrix::{Matrix, TimeLimit};
 use crate::plan::{Command, Task};
 use crate::registry::Registry;
@@ -128,6 +129,8 @@ pub(super) struct Run<'a> {
     pub id: RunId,
     pub command: Command,
     pub kitchen: &'a Kitchen,
+    /// Without it, tests cannot request steps.
+    pub config: Option<&'a Config>,
     pub options: &'a Options,
     pub stop: &'a Stop,
     pub sink: Sink,

@@ -11,6 +11,7 @@ mod kitchen;
 mod members;
 mod mutex;
 mod observers;
+mod requests;
 mod reuse;
 
 pub use crate::event::{
@@ -18,7 +19,9 @@ pub use crate::event::{
     RunVerdict, Sample,
 };
 pub use actions::hooks::check as check_hook;
+pub(crate) use engine::dispatcher::start_with_config;
 pub use engine::dispatcher::{RunHandle, start};
 pub use events::summary::{StepSummary, SubjectSummary, Summary};
 pub use kitchen::{Kitchen, Options, Stop};
 pub use observers::heartbeat::asker_main;
+pub use requests::protocol::{STEP_SOCKET_VARIABLE, StepReply, request_step};

@@ -5,6 +5,7 @@
 mod error;
 mod file;
 mod format;
+mod held;
 mod lock;
 mod maker;
 mod project;
@@ -13,6 +14,7 @@ mod record;
 pub use error::{Error, Holder, NewerFormat};
 pub use file::StateFile;
 pub use format::Format;
+pub(crate) use held::HeldFaults;
 pub use lock::{Found, Lock};
 pub use maker::{Maker, is_state};
 pub use project::{Project, project_id, unique_id};

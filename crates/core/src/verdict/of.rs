@@ -61,8 +61,9 @@ impl Subject {
             .map(|part| part.step[..part.step.len() - 1].to_vec())
             .collect();
         for part in &mut parts {
-            part.block = !part.step.is_empty() && blocks.contains(&part.step);
             part.action = subject.action(&part.step, &part.title).to_owned();
+            // A test that has requested steps is not a block: it has a result of its own.
+            part.block = blocks.contains(&part.step) && !subject.can_request_steps(&part.step);
         }
         parts.extend(not_run(subject, &parts));
         let tests = tests(&subject.tests);

@@ -32,6 +32,7 @@ At this prompt:
   next             run the next step; create what is missing before it
   skip             leave the next step of a cluster out
   continue         run all steps that are left
+  step STEP        run a step that is not in the file, such as `step kill db`
   facts            what is known of its machines
   exec [NAME] COMMAND
                    run a command on a machine (a suite's name is enough), or on all
@@ -155,6 +156,7 @@ impl Prompt {
             }
             ["use", name] => self.choose(name),
             ["steps"] => self.steps(),
+            ["step", rest @ ..] if !rest.is_empty() => self.step(rest),
             ["next" | "n"] => self.advance(true),
             ["skip"] => self.skip(),
             ["continue" | "c"] => self.advance(false),
@@ -264,6 +266,16 @@ impl Prompt {
         }
         words.extend(["--no-recreate", "--destroy=never"]);
         Ok(self.call(&words))
+    }
+
+    /// `step kill db` on the chosen cluster, unless the first word names a cluster.
+    fn step(&self, words: &[&str]) -> Result<Exit, CliError> {
+        let loaded = Loaded::quietly(&self.common)?;
+        let mut clusters = loaded.session.matrix().clusters.iter();
+        let names_cluster =
+            words.len() > 1 && clusters.any(|it| it.name == words[0] || it.multisuite == words[0]);
+        let chosen = self.subject.as_deref().filter(|_| !names_cluster);
+        Ok(self.call(&[&["step"], chosen.as_slice(), words].concat()))
     }
 
     fn skip(&mut self) -> Result<Exit, CliError> {

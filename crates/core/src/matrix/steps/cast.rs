@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use super::group::{Group, into_block};
 use super::names::{is_pattern, meant, plain, share};
-use crate::config::{Problem, Span};
+use crate::config::{Problem, Sources, Span};
 use crate::matrix::Instance;
 use crate::matrix::fault::{Choice, Fault};
 use crate::matrix::step::{Action, Step, StepGroup, StepNode};
@@ -40,6 +40,24 @@ impl<'a> Cast<'a> {
             problems: Vec::new(),
             changes_members: false,
         }
+    }
+
+    /// All problems that resolving the steps has found.
+    pub fn into_problems(mut self, sources: &Sources) -> Vec<Problem> {
+        let platform = self.platform;
+        let names: Vec<&str> = self.members.iter().map(|it| it.suite.as_str()).collect();
+        let help = match names.as_slice() {
+            [] => format!(
+                "The cluster has no member on `{platform}`. Name its suites in a step, and look at \
+                 their `includes` and `excludes`."
+            ),
+            names => format!("The members on `{platform}` are: {}.", names.join(", ")),
+        };
+        for (message, span) in self.wrong {
+            let problem = Problem::error(message).at(sources, span, "here");
+            self.problems.push(problem.help(help.clone()));
+        }
+        self.problems
     }
 }
 

@@ -9,7 +9,7 @@ use super::converge::converge;
 use super::create::create;
 use super::destroy::destroy;
 use super::hooks;
-use super::verify::run_tests;
+use super::verify::{rebase_state, run_tests};
 use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::Action;
 use crate::run::engine::infrastructure::blame_infrastructure;
@@ -75,6 +75,7 @@ async fn hooked(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let mut state = member.state();
+    let initial = scope.step_socket.is_some().then(|| state.clone());
     let mut access = None;
     let mut ended = scope
         .limit(work.action.kind().word(), async {
@@ -92,6 +93,9 @@ async fn hooked(
             perform(job, member, work, &mut state, scope).await
         })
         .await;
+    if let Some(initial) = initial {
+        state = rebase_state(member, &initial, &state);
+    }
     if let Some(access) = access {
         ended = access.close(job, ended).boxed().await;
     }

@@ -12,7 +12,7 @@ use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Expect, Step};
 use crate::reuse::{Marks, Point};
-use crate::run::engine::context::{on_member, on_workstation};
+use crate::run::engine::context::{on_member, on_workstation, set_step_variables};
 use crate::run::engine::expression::Expressions;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -110,6 +110,7 @@ pub(crate) async fn run_step(
     let command = expressions.command(command, step.origin.as_ref())?;
     let mut variables = on_workstation(job);
     scope.set_port_variables(&mut variables);
+    set_step_variables(job, scope, &mut variables);
     let project = &job.run.kitchen.project;
     let directory = cwd.map_or_else(|| project.root.clone(), |cwd| project.root.join(cwd));
     let line = Host::workstation(&project.kitchen(), &directory).prepare(&command)?;

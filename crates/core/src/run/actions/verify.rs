@@ -88,6 +88,23 @@ pub(crate) async fn run_tests(
     check_cases(&cases)
 }
 
+/// The member's current state with the changes that a verifier has made to its copy of `initial`.
+/// A step that the tests requested may have restarted the member meanwhile.
+pub(crate) fn rebase_state(member: &Member, initial: &State, changed: &State) -> State {
+    let mut state = member.state();
+    for (key, value) in changed.values() {
+        if initial.get(key) != Some(value) {
+            state.set(key, value.clone());
+        }
+    }
+    for key in initial.values().keys() {
+        if changed.get(key).is_none() {
+            state.remove(key);
+        }
+    }
+    state
+}
+
 /// Keeps the messages of the failed tests, and the exit code that a verifier gives as its message.
 fn capture_failures(cases: &[TestCase], scope: &Scope) {
     let failed = cases

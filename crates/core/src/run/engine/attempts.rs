@@ -18,6 +18,7 @@ use super::step::perform;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::matrix::{Action, FailureReason, Repeat, Shape, StepNode, StepOptions, TimeLimit};
 use crate::plan::title;
+use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::undo_faults_of;
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::heartbeat::prepare_relays;
@@ -99,6 +100,8 @@ impl<'a> Tries<'a> {
             Err(failure) => self.job.failed(failure),
         };
         match (&outcome, self.node) {
+            // The test that has requested a check uses its result, so a failure is evidence too.
+            (Outcome::Allowed(_), _) if RequestedFaults::current().is_some() => {}
             (Outcome::Allowed(_), node) if node.checks() => {
                 self.job.recorder.discard_attempt(&scope.step, began);
                 self.job

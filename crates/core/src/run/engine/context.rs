@@ -15,7 +15,8 @@ use crate::matrix::{Action, Instance, Kind};
 use crate::plan;
 use crate::run::events::sink::Printed;
 use crate::run::members::member::Member;
-use crate::run::members::workstation;
+use crate::run::members::{own, workstation};
+use crate::run::requests::protocol::STEP_SOCKET_VARIABLE;
 
 /// The variable in which the user's commands find the name of the test directory.
 pub(crate) const TESTS_NAME: &str = "KITCHEN_TESTS_NAME";
@@ -47,6 +48,9 @@ pub(crate) async fn context(
         // Drivers run none of the user's code that asks for peers.
         cx.environment.share(known.environment.clone());
         scope.set_port_variables(&mut cx.environment);
+    }
+    if kind == Kind::Verifier {
+        set_step_variables(job, scope, &mut cx.environment);
     }
     cx.environment.insert(TESTS_NAME, cx.tests_name.as_str());
     if job.run.options.gate {
@@ -157,6 +161,19 @@ pub(crate) fn name_peers_file(job: &Job<'_>, instance: &Instance, cx: &mut Conte
     if !job.is_workstation(instance) {
         cx.environment
             .insert("KITCHEN_PEERS_FILE", cx.shell().peers_file());
+    }
+}
+
+/// Gives a test what it needs to call `kitchen step`, if the scope accepts requests.
+pub(crate) fn set_step_variables(job: &Job<'_>, scope: &Scope, environment: &mut Environment) {
+    let Some(socket) = &scope.step_socket else {
+        return;
+    };
+    environment.insert(STEP_SOCKET_VARIABLE, socket.to_string_lossy());
+    environment.insert("KITCHEN_CLUSTER", job.task.subject.lock());
+    if let Some(program) = &job.run.kitchen.program {
+        let program = own::still_there(program);
+        environment.insert("KITCHEN_PROGRAM", program.to_string_lossy());
     }
 }
 

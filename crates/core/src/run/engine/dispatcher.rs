@@ -15,6 +15,7 @@ use tokio::time::Instant;
 
 use super::executor::Executor;
 use super::job::Job;
+use crate::config::Config;
 use crate::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict};
 use crate::plan::{Plan, Task};
 use crate::run::events::described;
@@ -44,6 +45,16 @@ const WAITING: usize = 1024;
 
 /// A run of `plan`, not begun yet.
 pub fn start(plan: Plan, kitchen: Kitchen, options: Options) -> RunHandle {
+    start_with_config(plan, kitchen, None, options)
+}
+
+/// Like [`start`]. With `config`, the tests of the run can request steps.
+pub(crate) fn start_with_config(
+    plan: Plan,
+    kitchen: Kitchen,
+    config: Option<Arc<Config>>,
+    options: Options,
+) -> RunHandle {
     let (sender, events) = mpsc::channel(WAITING);
     let stop = Stop::default();
     let stopped = stop.clone();
@@ -52,7 +63,15 @@ pub fn start(plan: Plan, kitchen: Kitchen, options: Options) -> RunHandle {
         let programs = own::directory_of_own(&kitchen);
         let other = programs.as_ref().err().map(ToString::to_string);
         let owner = Owner::new(&kitchen.project.kitchen(), programs.ok().flatten());
-        let run = run(&plan, &kitchen, &options, &stopped, sender, other);
+        let run = run(
+            &plan,
+            &kitchen,
+            config.as_deref(),
+            &options,
+            &stopped,
+            sender,
+            other,
+        );
         owner.own(run).await
     };
     RunHandle {
@@ -66,6 +85,7 @@ pub fn start(plan: Plan, kitchen: Kitchen, options: Options) -> RunHandle {
 async fn run(
     plan: &Plan,
     kitchen: &Kitchen,
+    config: Option<&Config>,
     options: &Options,
     stop: &Stop,
     events: mpsc::Sender<Event>,
@@ -77,6 +97,7 @@ async fn run(
             id: RunId::parse(unique_id()).expect("a UUID has only digits, letters and hyphens"),
             command: plan.command,
             kitchen,
+            config,
             options,
             stop,
             sink: Sink::new(events, secrets(plan, kitchen), options.log_debug),
@@ -221,7 +242,7 @@ impl Dispatcher<'_> {
 
     async fn task(&self, task: &Task) -> SubjectSummary {
         let started = Instant::now();
-        let began = described::subject(task, self.run.command.word());
+        let began = described::subject(task, task.command_word(self.run.command));
         self.run.sink.send(began).await;
         let (outcome, steps) = self.job(task).await;
         self.finished(task, outcome, started.elapsed(), steps).await
@@ -273,7 +294,7 @@ impl Dispatcher<'_> {
         if let Some(lock) = locks.get(name).and_then(Weak::upgrade) {
             return Ok(lock);
         }
-        let command = self.run.command.word();
+        let command = task.command_word(self.run.command);
         // Runs wait for locks in the order of their names, or two would wait for each other.
         let taken = if !(self.run.options.wait && name >= task.subject.lock()) {
             Lock::take(&kitchen, name, command, Some(&self.run.id))

@@ -10,16 +10,16 @@ use super::infrastructure::{blame_infrastructure, check_infrastructure};
 use super::job::Job;
 use super::node::RunNode;
 use super::scope::Scope;
+use super::step::action_with_requests;
 use super::work::Work;
 use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::{Action, Instance, StepNode};
 use crate::plan::{Command, DestroyPolicy, Item, Subject, inputs, title};
-use crate::run::actions::action::action;
 use crate::run::actions::destroy::dissolve;
 use crate::run::actions::gossip::{gossip, late_gossip};
 use crate::run::actions::{collect, snapshot};
 use crate::run::events::summary::StepSummary;
-use crate::run::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier};
+use crate::run::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier, warn_of_held};
 use crate::run::reuse::freshness;
 use crate::run::reuse::stages::{Reuse, replay};
 use crate::state::Ended;
@@ -72,7 +72,9 @@ impl<'a> Executor<'a> {
         if ended.is_ok() && self.lacks_verdict() {
             ended = self.without_test().await;
         }
-        if ended.is_ok() {
+        if ended.is_ok() && task.is_single_step {
+            ended = self.hold_faults().await;
+        } else if ended.is_ok() {
             ended = self.judge().await;
         }
         self.remember_inputs(&ended).await;
@@ -82,6 +84,13 @@ impl<'a> Executor<'a> {
             Err(failure) => Outcome::Failed(failure),
         };
         (outcome, self.steps)
+    }
+
+    /// Leaves the faults of `kitchen step` in force, also for later commands.
+    async fn hold_faults(&self) -> Result<(), Failure> {
+        self.job.ledger.hold_all()?;
+        warn_of_held(&self.job).await;
+        Ok(())
     }
 
     /// Reports the weak passes that the observations show. In a gate they fail the task.
@@ -137,6 +146,9 @@ impl<'a> Executor<'a> {
         } else {
             Vec::new()
         };
+        if destroys(ended.is_ok()) {
+            job.ledger.release_held();
+        }
         // What a command has broken may outlive `destroy`, and a member that is off gives no files.
         let has_commands = job
             .ledger
@@ -306,6 +318,7 @@ impl<'a> Executor<'a> {
     fn note(&self, number: usize, node: &StepNode, outcome: &Outcome) -> Result<(), Failure> {
         let secrets = &self.job.run.sink.secrets;
         let error = match outcome {
+            _ if self.job.task.is_single_step => return Ok(()),
             Outcome::Partly(_) => return Ok(()),
             Outcome::Failed(failure) => Some(secrets.mask(&failure.message).into_owned()),
             _ => None,
@@ -347,7 +360,7 @@ async fn all(
                     let instance = made.as_ref().unwrap_or(instance);
                     let work = Work::of(what.clone(), instance, job.task);
                     // Boxed, so that a member that waits for its turn needs little memory.
-                    Box::pin(action(job, member, &work, scope)).await
+                    Box::pin(action_with_requests(job, member, &work, scope)).await
                 }
                 Err(failure) => Err(failure),
             };

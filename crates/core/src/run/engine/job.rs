@@ -1,8 +1,8 @@
 //! What the work on one subject has at hand: its members, their faults, and the way out for events.
 
 use std::collections::HashSet;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Driver, Target};
 use futures::StreamExt;
@@ -19,10 +19,12 @@ use crate::reuse::{Files, Marks, Reader};
 use crate::run::actions::baselines::Baselines;
 use crate::run::fault::address_book::AddressBook;
 use crate::run::fault::ledger::Ledger;
+use crate::run::fault::requested::RequestedFaults;
 use crate::run::kitchen::Run;
 use crate::run::members::member::Member;
 use crate::run::members::ports::table::PortTable;
 use crate::run::members::roster::Members;
+use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
 use crate::run::observers::log_marks::LogMarks;
 use crate::run::observers::recorder::Recorder;
@@ -57,6 +59,8 @@ pub(crate) struct Job<'a> {
     /// Steps that create or destroy a member share it. Telling the members about each other takes
     /// it alone, so that it neither reaches a member that is going nor writes an outdated list.
     pub membership: tokio::sync::RwLock<()>,
+    /// The instances whose running verifies accept requests, once for each verify.
+    pub local_verifies: Mutex<Vec<String>>,
     /// Whether anything has given a verdict.
     tested: AtomicBool,
 }
@@ -164,10 +168,24 @@ impl<'a> Job<'a> {
             journal: Journal::default(),
             snapshots: Default::default(),
             membership: Default::default(),
+            local_verifies: Mutex::default(),
             tested: AtomicBool::new(false),
         };
         job.look_around();
         Ok(job)
+    }
+
+    /// Waits for the running action of `member`, and delays the next one while the guard lives. A
+    /// requested step does not wait for a verify on the workstation, which may be waiting for it.
+    pub async fn exclude_actions<'m>(
+        &self,
+        member: &'m Member,
+    ) -> Option<tokio::sync::MutexGuard<'m, ()>> {
+        let is_verified = locked(&self.local_verifies).contains(&member.instance.name);
+        if is_verified && RequestedFaults::current().is_some() {
+            return None;
+        }
+        Some(member.busy.lock().await)
     }
 
     /// Something has given a verdict.

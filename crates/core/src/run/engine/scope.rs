@@ -1,5 +1,6 @@
 //! Within which limits and where something is done.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -41,6 +42,8 @@ pub(crate) struct Scope {
     pub seat: Option<Seat>,
     /// Set if its command runs on the workstation.
     pub forwarded: Option<Arc<Forwarded>>,
+    /// Set if its command can request steps.
+    pub step_socket: Option<Arc<Path>>,
 }
 
 /// The end of the steps that something runs beside.
@@ -68,6 +71,7 @@ impl Scope {
             misread: None,
             seat: None,
             forwarded: None,
+            step_socket: None,
         }
     }
 
@@ -102,7 +106,9 @@ impl Scope {
     pub fn capture(&self, exit_code: Option<i32>, text: &str) {
         if let Some(captured) = &self.captured {
             captured.set_exit_code(exit_code);
-            captured.add_line(text);
+            if !text.is_empty() {
+                captured.add_line(text);
+            }
         }
     }
 

@@ -18,11 +18,14 @@ use crate::run::fault::{
 };
 use crate::run::members::member::Member;
 use crate::run::members::ports::access::{Access, LocalCommand};
+use crate::run::members::ports::plugins::local_tool;
+use crate::run::mutex::locked;
 use crate::run::observers::heartbeat::heartbeat;
 use crate::run::observers::log_marking::mark_before_restart;
 use crate::run::observers::observe::{blame_timeout, can_lose_data};
 use crate::run::observers::wait::wait;
 use crate::run::observers::workload::workload;
+use crate::run::requests::serve::with_requests;
 
 /// One step, within its limits. An action of an instance limits itself, so that its hooks and
 /// its state have the last word.
@@ -87,8 +90,11 @@ async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(),
             cwd,
             environment,
         } => {
-            let work = run_step(job, step, command, cwd.as_deref(), environment, scope);
-            limited(work.boxed()).await
+            let run = |scope: Scope| async move {
+                let work = run_step(job, step, command, cwd.as_deref(), environment, &scope);
+                scope.limit(&step.text, work.boxed()).await
+            };
+            with_requests(job, scope, run).boxed().await
         }
         Action::Exec {
             command,
@@ -134,7 +140,30 @@ async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(),
 
 async fn act(job: &Job<'_>, member: &Member, step: &Step, scope: &Scope) -> Result<(), Failure> {
     let work = Work::step(step, &member.instance, job.task);
-    action(job, member, &work, scope).await
+    action_with_requests(job, member, &work, scope).await
+}
+
+/// Does `work`. The tests of a verifier on the workstation can request steps meanwhile.
+pub(super) async fn action_with_requests(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    if work.action != Action::Verify || local_tool(job, work).is_none() {
+        return action(job, member, work, scope).await;
+    }
+    let name = &member.instance.name;
+    let verify = |scope: Scope| async move {
+        locked(&job.local_verifies).push(name.clone());
+        let result = action(job, member, work, &scope).await;
+        let mut names = locked(&job.local_verifies);
+        if let Some(index) = names.iter().position(|it| it == name) {
+            names.swap_remove(index);
+        }
+        result
+    };
+    with_requests(job, scope, verify).boxed().await
 }
 
 async fn create(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {

@@ -4,12 +4,14 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use jiff::Timestamp;
 
+use super::requested::RequestedFaults;
 use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
-use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, Site};
+use crate::state::{Broken, ClusterRecord, Damage, Ended, Error, HeldFaults, Site};
 pub(in crate::run) use crate::verdict::rules::statistics::Begun;
 
 /// What is broken in one cluster. An instance without a cluster has an empty ledger, which is never
@@ -25,6 +27,10 @@ pub(crate) struct Ledger {
     begun: Mutex<Vec<Begun>>,
     /// Numbers of the faults that are being undone.
     undoing: Mutex<Vec<u64>>,
+    /// Numbers of the faults that stay in force when the run ends.
+    held: Mutex<Vec<u64>>,
+    /// The highest number that this run has given to a fault.
+    last_id: AtomicU64,
     /// What was broken from each moment on, in microseconds since 1970.
     timeline: Mutex<Vec<(u64, Vec<String>)>>,
 }
@@ -41,7 +47,8 @@ impl Drop for Undoing<'_> {
     }
 }
 
-fn named(broken: &Broken) -> String {
+/// A fault and its members, for messages.
+pub(crate) fn named(broken: &Broken) -> String {
     format!("`{}` on {}", broken.step, broken.members())
 }
 
@@ -73,6 +80,8 @@ impl Ledger {
             record: Mutex::new(record),
             begun: Mutex::default(),
             undoing: Mutex::default(),
+            held: Mutex::default(),
+            last_id: AtomicU64::new(0),
             timeline: Mutex::default(),
         })
     }
@@ -122,7 +131,12 @@ impl Ledger {
         self.change(|record| {
             // No number is used twice in a run: a step with `for` may still hold that of a fault that has ended.
             let highest = record.broken.iter().map(|it| it.id).max().unwrap_or(0);
+            let highest = highest.max(self.last_id.load(Ordering::Relaxed));
             broken.id = highest.max(locked(&self.begun).len() as u64) + 1;
+            self.last_id.store(broken.id, Ordering::Relaxed);
+            if let Some(requested) = RequestedFaults::current() {
+                requested.add(broken.id);
+            }
             record.broken.push(broken.clone());
         })?;
         self.begins(step);
@@ -140,6 +154,41 @@ impl Ledger {
     /// What is broken, also what is being undone.
     pub fn broken(&self) -> Vec<Broken> {
         locked(&self.record).broken.clone()
+    }
+
+    /// Keeps the faults that an earlier `kitchen step` has left in force.
+    pub fn load_held(&self) {
+        let broken = self.broken();
+        if let Some((kitchen, cluster)) = self.place.as_ref().filter(|_| !broken.is_empty()) {
+            let stored = HeldFaults::read(kitchen, cluster);
+            let held = broken.iter().filter(|fault| stored.contains(fault));
+            *locked(&self.held) = held.map(|fault| fault.id).collect();
+            // A new fault must not get the number of a held one that has been healed.
+            let highest = locked(&self.held).iter().copied().max().unwrap_or(0);
+            self.last_id.fetch_max(highest, Ordering::Relaxed);
+        }
+    }
+
+    /// Keeps all current faults in force, in this run and in later ones.
+    pub fn hold_all(&self) -> Result<(), Error> {
+        let broken = self.broken();
+        if let Some((kitchen, cluster)) = &self.place {
+            HeldFaults::write(kitchen, cluster, &broken)?;
+        }
+        *locked(&self.held) = broken.iter().map(|fault| fault.id).collect();
+        Ok(())
+    }
+
+    /// Lets the end of the run undo the held faults too.
+    pub fn release_held(&self) {
+        locked(&self.held).clear();
+    }
+
+    /// The faults that stay in force when the run ends, and the others.
+    pub fn held_and_transient(&self) -> (Vec<Broken>, Vec<Broken>) {
+        let held = locked(&self.held).clone();
+        let broken = self.broken().into_iter();
+        broken.partition(|fault| held.contains(&fault.id))
     }
 
     /// What is broken and is to stay so.

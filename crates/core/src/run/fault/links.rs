@@ -109,9 +109,14 @@ pub(super) async fn put_those(
     join_all(work).await.into_iter().collect()
 }
 
+/// Lists the addresses that the network faults in force cover.
+pub(super) async fn list_covered_addresses(job: &Job<'_>, scope: &Scope) {
+    refresh_or_warn(job, &involved(job, &link_faults(job)), scope).await;
+}
+
 /// The links of every member become what the record says: an address has changed.
 pub(in crate::run) async fn relink_all(job: &Job<'_>, scope: &Scope) -> Result<(), Failure> {
-    refresh_or_warn(job, &involved(job, &link_faults(job)), scope).await;
+    list_covered_addresses(job, scope).await;
     let work = job.members.iter().map(|it| put_if_affected(job, it, scope));
     join_all(work).await.into_iter().collect()
 }

@@ -11,6 +11,7 @@ pub(crate) mod ledger;
 mod links;
 mod power;
 mod report;
+pub(crate) mod requested;
 mod rules;
 mod set;
 mod undo;
@@ -22,4 +23,7 @@ pub(super) use destroyed::{lost, unlink};
 pub(super) use links::{cover_new_addresses, relink_all};
 pub(super) use power::{powered, status};
 pub(super) use set::fault_step;
-pub(super) use undo::{heal_step, nothing_to_heal, undo_all, undo_earlier, undo_faults_of};
+pub(super) use undo::{
+    heal_step, nothing_to_heal, undo_all, undo_earlier, undo_faults_of, undo_requested,
+    warn_of_held,
+};

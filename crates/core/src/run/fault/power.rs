@@ -172,7 +172,7 @@ async fn struck(
 async fn on(job: &Job<'_>, member: &Member, power: Power, scope: &Scope) -> Result<(), Failure> {
     let before = member.peer().address;
     // What runs on it may change its state until it has ended.
-    let _busy = member.busy.lock().await;
+    let _busy = job.exclude_actions(member).await;
     powered(job, member, power, scope).await?;
     connect_member(job, member, scope).await?;
     if member.peer().address == before {

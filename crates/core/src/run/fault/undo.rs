@@ -4,8 +4,9 @@ use std::slice;
 
 use futures::future::join_all;
 
-use super::links::undo_links;
+use super::links::{list_covered_addresses, undo_links};
 use super::power::undo_power;
+use super::requested::RequestedFaults;
 use super::{choice, command};
 use crate::event::Failure;
 use crate::matrix::Step;
@@ -25,6 +26,7 @@ impl Failure {
 }
 
 /// `heal`: undoes the faults, but not those of power, of the members that it names, else all.
+/// With `kitchen step` it includes those of power. A test can heal only the faults that it requested.
 pub(in crate::run) async fn heal_step(
     job: &Job<'_>,
     step: &Step,
@@ -32,9 +34,14 @@ pub(in crate::run) async fn heal_step(
 ) -> Result<(), Failure> {
     let named = choice::groups(job, step, scope).await?;
     let named: Vec<&Member> = named.into_iter().flatten().collect();
+    let requested = RequestedFaults::current().map(|faults| faults.ids());
     let concerned = |broken: &Broken| {
         let name = |member: &&Member| broken.concerns(&member.instance.name);
-        !broken.what.is_of_power() && (named.is_empty() || named.iter().any(name))
+        let may_heal = match &requested {
+            Some(ids) => ids.contains(&broken.id),
+            None => job.task.is_single_step || !broken.what.is_of_power(),
+        };
+        may_heal && (named.is_empty() || named.iter().any(name))
     };
     let broken: Vec<u64> = job
         .ledger
@@ -63,6 +70,20 @@ pub(in crate::run) async fn undo_faults_of(
         &Scope::new(&job.run.stop.now).at_step(&scope.step),
     )
     .await
+}
+
+/// Undoes the faults that a test has requested, when its step has ended.
+pub(in crate::run) async fn undo_requested(
+    job: &Job<'_>,
+    faults: &RequestedFaults,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    // After an interruption, the cleanup undoes everything.
+    if job.run.stop.soon.is_cancelled() {
+        return Ok(());
+    }
+    let scope = Scope::new(&job.run.stop.now).at_step(&scope.step);
+    faults.track(undo(job, &faults.ids(), &scope)).await
 }
 
 /// Undoes these faults, and waits until the members that were off or paused are `ready`.
@@ -129,9 +150,9 @@ async fn mend(job: &Job<'_>, broken: Vec<Broken>, scope: &Scope) -> Result<(), F
     all.map_or(Ok(()), Err)
 }
 
-/// Everything that is broken is undone; at the end of a run, whatever it came to.
+/// Everything that is broken and not held is undone; at the end of a run, whatever it came to.
 pub(in crate::run) async fn undo_all(job: &Job<'_>) -> Result<(), Failure> {
-    let broken = job.ledger.broken();
+    let (_, broken) = job.ledger.held_and_transient();
     if broken.is_empty() {
         return Ok(());
     }
@@ -149,7 +170,16 @@ pub(in crate::run) async fn undo_all(job: &Job<'_>) -> Result<(), Failure> {
 
 /// What an earlier run left broken is reported and undone. Gives whether there was anything.
 pub(in crate::run) async fn undo_earlier(job: &Job<'_>) -> Result<bool, Failure> {
-    let broken = job.ledger.broken();
+    if job.task.keeps_held_faults {
+        job.ledger.load_held();
+    }
+    let (held, broken) = job.ledger.held_and_transient();
+    if !held.is_empty() {
+        list_covered_addresses(job, &Scope::new(&job.run.stop.soon)).await;
+    }
+    if !job.task.is_single_step {
+        warn_of_held(job).await;
+    }
     for left in &broken {
         let message = format!(
             "an earlier run left `{}` in force on {} (since {}): it is undone first",
@@ -162,6 +192,14 @@ pub(in crate::run) async fn undo_earlier(job: &Job<'_>) -> Result<bool, Failure>
     undo_all(job).await?;
     in_service(job, &broken, &Scope::new(&job.run.stop.soon)).await?;
     Ok(!broken.is_empty())
+}
+
+pub(in crate::run) async fn warn_of_held(job: &Job<'_>) {
+    if let Some(left) = left(&job.ledger.held_and_transient().0) {
+        let cluster = job.task.subject.lock();
+        job.warn(&format!("{left} `kitchen heal {cluster}` undoes it."))
+            .await;
+    }
 }
 
 /// `kitchen heal`, where there was nothing to heal.

@@ -35,7 +35,7 @@ fn real(file: &Path) -> Option<PathBuf> {
 }
 
 /// The running `program`: also where its file was replaced or removed since it started.
-fn still_there(program: &Path) -> PathBuf {
+pub(crate) fn still_there(program: &Path) -> PathBuf {
     if cfg!(target_os = "linux") && !program.is_file() {
         format!("/proc/{}/exe", std::process::id()).into()
     } else {

@@ -36,6 +36,10 @@ impl Captured {
         self.set_exit_code(inner.exit_code);
     }
 
+    pub fn text(&self) -> String {
+        tail(&locked(&self.0).text, SEARCHED_BYTES).to_owned()
+    }
+
     pub fn summary(&self) -> FailureOutput {
         let output = locked(&self.0);
         FailureOutput {

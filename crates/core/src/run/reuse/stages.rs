@@ -189,7 +189,7 @@ impl<'a> Reuse<'a> {
                 .building
                 .exists()
                 .then_some(())
-                .ok_or_else(|| unusable("`kitchen exec` or `login` was used meanwhile"))
+                .ok_or_else(|| unusable("`kitchen exec`, `login` or `step` was used meanwhile"))
         };
         untouched()?;
         if job.members.living().all(|it| {

@@ -279,6 +279,13 @@ impl Subject {
             .is_some_and(|path| self.expected_failures.contains(path))
     }
 
+    /// Whether the step at `path` can have children that its tests have requested.
+    pub(crate) fn can_request_steps(&self, path: &[usize]) -> bool {
+        let planned = self.by_path.get(path).map(|index| &self.planned[*index]);
+        let is_test = planned.is_some_and(|it| ["verify", "run"].contains(&it.action.word()));
+        is_test && !self.by_path.contains_key(&[path, &[1]].concat())
+    }
+
     /// How many steps are in no block.
     pub fn steps(&self) -> usize {
         self.steps

@@ -44,13 +44,14 @@ pub(super) fn unobserved_faults(cluster: &Cluster, evidence: &Evidence) -> Vec<W
     let mut warnings = Vec::new();
     let mut reported = Vec::new();
     for (check, observations) in &checks {
+        let is_continuous = matches!(observations[0].timing, Timing::Continuous(_));
         let paired = faults
             .iter()
+            .filter(|(fault, _)| is_continuous || !is_requested(cluster, fault))
             .filter(|(fault, _)| run_side_by_side(cluster, check, fault));
         let contacts: Vec<_> = paired
             .map(|(_, spans)| (spans[0].1, best_contact(observations, spans)))
             .collect();
-        let is_continuous = matches!(observations[0].timing, Timing::Continuous(_));
         if let Some((span, contact)) = worst_pairing(&contacts, is_continuous) {
             warnings.push(warning(check, span, contact));
             reported.push(&span.step);
@@ -62,6 +63,7 @@ pub(super) fn unobserved_faults(cluster: &Cluster, evidence: &Evidence) -> Vec<W
     {
         let paired: Vec<_> = checks
             .iter()
+            .filter(|_| !is_requested(cluster, fault))
             .filter(|(check, _)| run_side_by_side(cluster, check, fault))
             .collect();
         let candidates: Vec<_> = if paired.is_empty() {
@@ -92,6 +94,12 @@ pub(super) fn unobserved_faults(cluster: &Cluster, evidence: &Evidence) -> Vec<W
         }
     }
     warnings
+}
+
+/// Whether a test has set the fault with `kitchen step`. It is meant for that test, and not for the
+/// checks that happen to run beside it.
+fn is_requested(cluster: &Cluster, fault: &[usize]) -> bool {
+    !fault.is_empty() && cluster.node_at(fault).is_none()
 }
 
 /// A crash leaves traces, so a later check of the same member is a test of it. A network fault does not.

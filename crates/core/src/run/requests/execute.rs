@@ -1,0 +1,251 @@
+//! Checks and runs the steps that one running step requests, and undoes their faults at its end.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+
+use tokio_util::sync::CancellationToken;
+
+use super::protocol::{STEP_SOCKET_VARIABLE, StepReply, StepRequest};
+use crate::config::Config;
+use crate::event::{Cause, EventKind, Failure, Outcome};
+use crate::matrix::{Action, Cluster, Step, StepNode, each, read_single_step};
+use crate::plan::{Facts, Planner, title};
+use crate::run::engine::job::Job;
+use crate::run::engine::node::RunNode;
+use crate::run::engine::scope::Scope;
+use crate::run::fault::ledger::named;
+use crate::run::fault::requested::RequestedFaults;
+use crate::run::fault::undo_requested;
+use crate::run::mutex::locked;
+use crate::run::observers::expected_failure::Captured;
+use crate::run::observers::observe::observe;
+use crate::verdict::rules::{Timing, Viewpoint};
+
+/// A running `run` step or verify, and the effects of its requests.
+pub(super) struct Requester<'a> {
+    job: &'a Job<'a>,
+    cluster: &'a Cluster,
+    config: &'a Config,
+    scope: &'a Scope,
+    began: u64,
+    children: AtomicUsize,
+    faults: RequestedFaults,
+    /// The first failure of a requested step that was not the result of a check.
+    failure: Mutex<Option<Failure>>,
+}
+
+impl<'a> Requester<'a> {
+    pub fn new(
+        job: &'a Job<'a>,
+        cluster: &'a Cluster,
+        config: &'a Config,
+        scope: &'a Scope,
+    ) -> Self {
+        Self {
+            job,
+            cluster,
+            config,
+            scope,
+            began: job.clock.now(),
+            children: AtomicUsize::new(0),
+            faults: RequestedFaults::default(),
+            failure: Mutex::default(),
+        }
+    }
+
+    pub async fn execute(&self, request: &StepRequest, cancel: &CancellationToken) -> StepReply {
+        if !self.is_own_cluster(&request.cluster) {
+            let (own, other) = (&self.cluster.name, &request.cluster);
+            let message = format!("this test runs on {own}, and not on `{other}`");
+            let hint = format!(
+                "Write \"$KITCHEN_CLUSTER\". To work on another cluster, unset {STEP_SOCKET_VARIABLE}."
+            );
+            return self.refuse_invalid(message, vec![hint]).await;
+        }
+        let (registry, secrets) = (self.job.registry(), &self.job.run.sink.secrets);
+        let node =
+            match read_single_step(&request.step, self.cluster, self.config, registry, secrets) {
+                Ok(node) => node,
+                Err(error) => {
+                    let messages =
+                        Vec::from_iter(error.problems.iter().map(|it| it.message.as_str()));
+                    let hints = error.problems.iter().filter_map(|it| it.help.clone());
+                    return self
+                        .refuse_invalid(messages.join("\n"), hints.collect())
+                        .await;
+                }
+            };
+        if let Some(message) = self.find_conflict(&node) {
+            let hint = "Make it a step of the multisuite.".into();
+            return self.refuse_invalid(message, vec![hint]).await;
+        }
+        match self.find_obstacle(&node) {
+            Some(failure) => self.refuse(failure).await,
+            None => self.run(&node, cancel).await,
+        }
+    }
+
+    /// Undoes the requested faults, and returns the final result of the requesting step.
+    pub async fn finish(&self, result: Result<(), Failure>) -> Result<(), Failure> {
+        if self.children.load(Ordering::Relaxed) == 0 {
+            return result;
+        }
+        // A verify outside of steps is not observed by anything else.
+        if self.scope.step.is_empty() {
+            let check = (Viewpoint::default(), Timing::Once);
+            observe(self.job, self.scope, check, self.began, &result);
+        }
+        let undone = undo_requested(self.job, &self.faults, self.scope).await;
+        // A test that goes on without its fault proves nothing, whether it passes or fails.
+        let failure = locked(&self.failure).take();
+        let failures = [failure, undone.err()].into_iter().flatten();
+        let failures = failures.map(|failure| failure.with_verdict(false));
+        let failure = failures.chain(result.err()).reduce(Failure::or_worse);
+        failure.map_or(Ok(()), Err)
+    }
+
+    pub async fn refuse_invalid(&self, message: String, hints: Vec<String>) -> StepReply {
+        let failure = Failure {
+            hints,
+            ..Failure::new(Cause::Config, message)
+        };
+        StepReply {
+            is_invalid: true,
+            ..self.refuse(failure).await
+        }
+    }
+
+    async fn refuse(&self, failure: Failure) -> StepReply {
+        let place = self.job.place_of_subject(self.scope);
+        let message = format!("`kitchen step` was refused: {}", failure.message);
+        self.job.send(EventKind::Warned { place, message }).await;
+        StepReply {
+            failure: Some(self.mask_failure(&failure)),
+            ..StepReply::default()
+        }
+    }
+
+    fn is_own_cluster(&self, name: &str) -> bool {
+        let own = self.cluster;
+        let selects_own = || {
+            let selection = self.job.run.kitchen.matrix.select(Some(name));
+            selection.is_ok_and(|it| it.clusters.iter().any(|it| it.name == own.name))
+        };
+        name == own.name || name == own.multisuite || selects_own()
+    }
+
+    /// Why `node` cannot run beside the requesting step.
+    fn find_conflict(&self, node: &StepNode) -> Option<String> {
+        let is_busy = |step: &Step| {
+            let member = self.job.of_step(step);
+            member.is_ok_and(|member| member.busy.try_lock().is_err())
+        };
+        let mut conflict = None;
+        each(node, &mut |step| {
+            let reason = match step.action {
+                Action::Snapshot(_) | Action::Restore(_) => "it stops all members",
+                // It would wait for the running action, which may be waiting for this request.
+                Action::Create
+                | Action::Converge
+                | Action::Setup
+                | Action::Verify
+                | Action::Destroy
+                    if is_busy(step) =>
+                {
+                    "another action is running on that member"
+                }
+                _ => return,
+            };
+            conflict = Some(format!(
+                "`{}` cannot run inside a test: {reason}",
+                step.text
+            ));
+        });
+        conflict
+    }
+
+    /// Applies the checks of a plan, such as whether the driver supports a fault.
+    fn find_obstacle(&self, node: &StepNode) -> Option<Failure> {
+        let kitchen = self.job.run.kitchen;
+        let planner = Planner {
+            project: &kitchen.project,
+            matrix: &kitchen.matrix,
+            registry: &kitchen.registry,
+            facts: &Facts::default(),
+        };
+        let obstacles = planner.single_step(self.cluster, node.clone()).obstacles;
+        obstacles.into_iter().next().map(|obstacle| Failure {
+            hints: obstacle.hints,
+            ..Failure::new(Cause::Config, obstacle.message)
+        })
+    }
+
+    async fn run(&self, node: &StepNode, cancel: &CancellationToken) -> StepReply {
+        let output = Captured::default();
+        let mut scope = Scope::new(cancel).at_step(&self.next_path());
+        scope.captured = Some(output.clone());
+        let failure = self.run_in(node, &scope).await.err();
+        if let Some(failure) = &failure {
+            let is_check_result = failure.cause == Cause::Verify && node.checks();
+            if !is_check_result && failure.cause != Cause::Interrupted {
+                let failure = failure.clone().prefixed("`kitchen step`");
+                locked(&self.failure).get_or_insert(failure);
+            }
+        }
+        let ids = self.faults.ids();
+        let in_force = self.job.ledger.in_force();
+        let in_force = in_force.iter().filter(|fault| ids.contains(&fault.id));
+        StepReply {
+            title: self.mask(&title(node)),
+            output: self.mask(&output.text()),
+            in_force: in_force.map(|fault| self.mask(&named(fault))).collect(),
+            failure: failure.map(|failure| self.mask_failure(&failure)),
+            is_invalid: false,
+        }
+    }
+
+    async fn run_in(&self, node: &StepNode, scope: &Scope) -> Result<(), Failure> {
+        // `--reuse` assumes that a verify changes nothing.
+        if node.has(&|step| !step.action.kind().form().is_read_only) {
+            self.job.marks().touch()?;
+        }
+        // Reports show the child's failure as allowed: the result of its parent decides.
+        let child = allow_failure(node);
+        match self.faults.track(self.job.node(&child, scope)).await {
+            Outcome::Allowed(_) if node.options().allow_failure => Ok(()),
+            Outcome::Allowed(failure) | Outcome::Failed(failure) => Err(failure),
+            Outcome::Skipped(_) => Err(Failure::interrupted()),
+            Outcome::Passed | Outcome::Partly(_) | Outcome::Reused(_) => Ok(()),
+        }
+    }
+
+    /// The children of a verify outside of steps are numbered 0.1, 0.2 and so on.
+    fn next_path(&self) -> Vec<usize> {
+        let number = self.children.fetch_add(1, Ordering::Relaxed) + 1;
+        match &self.scope.step[..] {
+            [] => vec![0, number],
+            parent => [parent, &[number]].concat(),
+        }
+    }
+
+    fn mask(&self, text: &str) -> String {
+        self.job.run.sink.secrets.mask(text).into_owned()
+    }
+
+    fn mask_failure(&self, failure: &Failure) -> Failure {
+        Failure {
+            message: self.mask(&failure.message),
+            hints: failure.hints.iter().map(|hint| self.mask(hint)).collect(),
+            ..*failure
+        }
+    }
+}
+
+fn allow_failure(node: &StepNode) -> StepNode {
+    let mut node = node.clone();
+    match &mut node {
+        StepNode::Step(step) => Arc::make_mut(step).options.allow_failure = true,
+        StepNode::Block(block) => Arc::make_mut(block).options.allow_failure = true,
+    }
+    node
+}
