@@ -202,6 +202,9 @@ fn a_single_member_can_be_verified_with_faults() {
 fn machines_that_a_verify_has_changed_are_not_reused() {
     let converges_again = |script| {
         let project = dummies("step: verify a", script);
+        // A `run` step would prevent the reuse by itself.
+        let text = project.read("kitchen.yml");
+        project.write("kitchen.yml", text.split("  - {step: run").next().unwrap());
         let test = || project.kitchen("test --reuse --destroy=never");
         test().succeeds();
         test().succeeds().out.contains("Converging <a-host>")
