@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use crate::error::Finding;
 use crate::{
     Context, Disk, DiskAction, Error, Identity, LinkFault, Links, Peers, PluginInfo, Relay,
-    RelayPlace, Result, Snapshots, State, async_trait,
+    RelayPlace, Result, Services, Snapshots, State, async_trait,
 };
 
 /// What a driver can do; the plan refuses what it cannot before anything runs.
@@ -343,6 +343,12 @@ pub trait Driver: Send + Sync {
             "driver {} cannot package",
             self.info().name
         )))
+    }
+
+    /// If this returns a value, the members are services and not machines. Plugins in other
+    /// processes cannot offer this.
+    fn as_services(&self) -> Option<&dyn Services> {
+        None
     }
 
     /// Checks what it needs on the workstation (engine, kernel, tools).

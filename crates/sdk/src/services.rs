@@ -1,0 +1,71 @@
+//! The contract of a driver whose members are services. A service has one main process, may have no
+//! shell, and may end when its work is done.
+
+use std::net::IpAddr;
+
+use serde_json::Value;
+
+use crate::{Changes, Context, Result, Section, State, async_trait};
+
+/// Key of the state: the suite whose network stack the member uses, if it has none of its own.
+pub const NETWORK_OWNER: &str = "network_owner";
+
+/// Key of the state: the host ports that the service's definition asks for and does not get, each
+/// with the service's own port.
+pub const UNPUBLISHED_PORTS: &str = "unpublished_ports";
+
+/// The condition of a service. Each text continues the sentence "the service …".
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Health {
+    /// It runs, and passes its health check if it has one.
+    Ready,
+    /// It runs or restarts, and is not ready.
+    NotReady(String),
+    /// It has done its work and ended.
+    Finished,
+    /// It has ended, which its settings allow.
+    Down(String),
+    /// It has ended, although it should run.
+    Exited(String),
+}
+
+/// A place in the output of a service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OutputPosition {
+    /// Before the first line.
+    Beginning,
+    /// Before the first line since the service was last started.
+    LastStart,
+    /// After the last line so far.
+    End,
+    /// After the line with this time stamp, in nanoseconds on the driver's clock.
+    After(i128),
+}
+
+/// See [`Driver::as_services`](crate::Driver::as_services). All calls get the driver's context.
+#[async_trait]
+pub trait Services: Send + Sync {
+    /// The condition of the service now.
+    async fn health(&self, cx: &Context, state: &State) -> Result<Health>;
+
+    /// Sends the output after `position` to [`Context::output`], and advances `position` with each
+    /// line. With `follow`, it returns only when the service has ended.
+    async fn read_output(
+        &self,
+        cx: &Context,
+        state: &State,
+        position: &mut OutputPosition,
+        follow: bool,
+    ) -> Result<()>;
+
+    /// Brings the service to its definition, changed by `settings`, and waits until it is ready. This
+    /// is the converge of the provisioner that has the driver's name, and `settings` is its section.
+    async fn update(&self, cx: &Context, state: &mut State, settings: &Section) -> Result<Changes>;
+
+    /// The address at which this service reaches `host`. None if no running service has that name.
+    async fn resolve(&self, cx: &Context, state: &State, host: &str) -> Result<Option<IpAddr>>;
+
+    /// The variables of all services of the cluster, in which the kitchen looks for secrets.
+    async fn variables(&self, cx: &Context) -> Result<Value>;
+}
