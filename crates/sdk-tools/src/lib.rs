@@ -8,6 +8,9 @@ pub mod cases;
 pub mod cleanup;
 #[cfg(feature = "cloud")]
 pub mod cloud;
+// Shared by the core and the driver `compose`, and not meant for other plugins.
+#[doc(hidden)]
+pub mod compose;
 pub mod container;
 pub mod encoding;
 pub mod escapes;

@@ -1,6 +1,6 @@
 //! The keys of kitchen.yml outside of steps and of plugins.
 
-use super::key::{Key, Type, keys};
+use super::key::{Key, NAMES, Type, keys};
 
 /// The top level of a file, without [`SECTIONS`].
 pub(crate) const TOP: &[Key] = keys! {
@@ -10,6 +10,8 @@ pub(crate) const TOP: &[Key] = keys! {
     suites: List(&Ref("Suite"));
     /// Clusters: several suites, created, converged and verified step by step.
     multisuites: List(&Ref("Multisuite"));
+    /// Compose files. Each of their services is a suite, and a member of every multisuite.
+    compose: COMPOSE;
     /// Another name of `multisuites`.
     supersuites: List(&Ref("Multisuite"));
     /// Settings of the program itself.
@@ -48,6 +50,19 @@ pub(crate) const TOP: &[Key] = keys! {
         /// Time limit of each command.
         timeout: DURATION, default "60s";
     }));
+};
+
+const COMPOSE: Type = Type::Either(&[NAMES, Type::Object(COMPOSE_KEYS)]);
+
+pub(crate) const COMPOSE_KEYS: &[Key] = keys! {
+    /// Compose files. A later one overrides an earlier one.
+    files: NAMES, default "those that Compose finds";
+    /// Active profiles.
+    profiles: NAMES;
+    /// Files with variables for the Compose files.
+    env_file: NAMES, default ".env";
+    /// Variables for the Compose files. They win over those of the workstation.
+    environment: ANY_MAP;
 };
 
 pub(crate) const PROGRAM: &[Key] = keys! {
@@ -114,6 +129,8 @@ pub(crate) const PLATFORM: &[Key] = keys! {
     os_type: Text;
     /// `bourne` or `powershell`; guessed from the name.
     shell_type: Text;
+    /// Changes to `compose` for this platform, such as the variable for a version.
+    compose: COMPOSE;
 };
 
 pub(crate) const SUITE: &[Key] = keys! {

@@ -3,6 +3,7 @@
 
 mod characters;
 mod check;
+mod compose;
 mod erb;
 mod excerpt;
 pub(crate) mod file_keys;
@@ -122,6 +123,13 @@ fn assembled(
     let report = report::read(&tree, &layers.sources, problems);
     let declared = secrets::read(&layers.raw, &layers.sources, problems);
     let log_level = kitchen("log_level").or_else(|| options.log_level.clone());
+    compose::expand(
+        &mut tree,
+        &options.root,
+        &declared,
+        &layers.sources,
+        problems,
+    );
     Config {
         root: options.root.clone(),
         files,

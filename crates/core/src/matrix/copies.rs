@@ -12,7 +12,9 @@ const COMPOSE_DRIVER: &str = "compose";
 
 /// Whether every cluster on its platform has a copy of `instance`.
 pub(super) fn joins_every_cluster(instance: &Instance) -> bool {
+    // The key `compose` sets `projects`. Without it, the driver is a user's own plugin of that name.
     instance.driver.name == COMPOSE_DRIVER
+        && instance.driver.section.values.contains_key("projects")
 }
 
 /// The indexes of the instances that join every cluster, by platform.

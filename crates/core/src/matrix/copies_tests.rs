@@ -12,8 +12,8 @@ multisuites:
 const SERVICES: &str = "
 platforms: [{name: a}]
 suites:
-- {name: web, driver: compose}
-- {name: db, driver: {name: compose}}
+- {name: web, driver: {name: compose, projects: {}}}
+- {name: db, driver: {name: compose, projects: {}}}
 - {name: client}
 ";
 

@@ -9,7 +9,7 @@ use crate::config::{self, Config, LoadOptions, Node, Problem, Severity, Span, Va
 const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
 
 /// The configuration with one `destroy` step for each suite that the steps of a multisuite name.
-/// `None` if there are errors outside of multisuites and faults.
+/// `None` if there are errors outside of multisuites, faults and Compose files.
 pub(crate) fn load_without_steps(
     options: &LoadOptions,
     plugins: &dyn Plugins,
@@ -17,12 +17,16 @@ pub(crate) fn load_without_steps(
     let (config, mut problems) = config::survey(options);
     let mut config = config?;
     let mut ignored = HashSet::new();
-    for key in MULTISUITES.into_iter().chain(["faults"]) {
+    for key in MULTISUITES.into_iter().chain(["faults", "compose"]) {
         for (_, file) in &config.raw {
             if let Some(node) = file.get(key) {
                 node.collect_spans(&mut ignored);
             }
         }
+    }
+    let platforms = config::items(&config.tree, "platforms").iter();
+    for node in platforms.filter_map(|it| it.get("compose")) {
+        node.collect_spans(&mut ignored);
     }
     replace_steps(&mut config);
     let (mut matrix, matrix_problems) = Matrix::survey(&config, plugins);

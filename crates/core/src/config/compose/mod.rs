@@ -1,0 +1,140 @@
+//! The key `compose`. Its services become ordinary suites of the tree, so the rest of the
+//! configuration works with them as with any others.
+
+mod key;
+mod suites;
+#[cfg(test)]
+mod tests;
+
+use std::path::Path;
+
+use banquet_sdk_tools::compose::{NAME, Outline, Project, read_outline};
+use serde_json::{Value as Json, json};
+
+use super::check::items;
+use super::node::{Entry, Map, Node, Value};
+use super::problem::{Problem, Problems};
+use super::source::{Sources, Span};
+
+/// The project of one platform, and its services.
+struct Variant {
+    platform: String,
+    project: Project,
+    outline: Outline,
+}
+
+/// Adds the suites of the Compose project in `root`, if the tree has one. `secrets` are the names
+/// of variables whose values must be masked.
+pub(super) fn expand(
+    tree: &mut Map,
+    root: &Path,
+    secrets: &[String],
+    sources: &Sources,
+    problems: &mut Problems,
+) {
+    let read = |project: &Project| read_outline(project, root);
+    expand_with(tree, root, secrets, &read, sources, problems);
+}
+
+type ReadOutline<'a> = &'a dyn Fn(&Project) -> banquet_sdk::Result<Outline>;
+
+fn expand_with(
+    tree: &mut Map,
+    root: &Path,
+    secrets: &[String],
+    read: ReadOutline<'_>,
+    sources: &Sources,
+    problems: &mut Problems,
+) {
+    let on_platform = items(tree, "platforms").iter().find_map(|it| it.get(NAME));
+    let on_top = tree.get(NAME).map(|entry| &entry.node);
+    let Some(span) = on_top.or(on_platform).map(|node| node.span) else {
+        return;
+    };
+    if items(tree, "platforms").is_empty() {
+        insert(tree, "platforms", &json!([{"name": NAME}]), span);
+    }
+    let added = read_variants(tree, root, read, sources, span)
+        .and_then(|variants| suites::add(tree, &variants, secrets, sources, span));
+    if let Err(problem) = added {
+        problems.push(problem);
+        // Without the services, every step would be an error too.
+        tree.retain(|key, _| !["suites", "multisuites", "supersuites"].contains(&key.as_str()));
+    }
+}
+
+fn read_variants(
+    tree: &Map,
+    root: &Path,
+    read: ReadOutline<'_>,
+    sources: &Sources,
+    first_span: Span,
+) -> Result<Vec<Variant>, Problem> {
+    let common = tree.get(NAME).map(|entry| &entry.node);
+    let mut variants = Vec::new();
+    for platform in items(tree, "platforms") {
+        let own = platform.get(NAME);
+        let name = platform.get("name").and_then(Node::as_str);
+        let Some(name) = name.filter(|_| common.or(own).is_some()) else {
+            continue;
+        };
+        let mut project = Project::default();
+        for level in [common, own].into_iter().flatten() {
+            key::apply(&mut project, level, sources)?;
+        }
+        let span = own.map_or(first_span, |node| node.span);
+        let at_key = |problem: Problem| problem.at(sources, span, "this project");
+        if project.files.is_empty() {
+            project.files = Project::default_files(root);
+        }
+        if project.files.is_empty() {
+            let problem = Problem::error("`compose` names no file, and there is no compose.yaml");
+            return Err(at_key(problem).help("Write `compose: FILE`."));
+        }
+        let outline = read(&project).map_err(|error| {
+            let mut problem = at_key(Problem::error(error.message));
+            problem.help = Some(error.hints.join("\n")).filter(|it| !it.is_empty());
+            problem
+        })?;
+        let platform = name.to_owned();
+        variants.push(Variant {
+            platform,
+            project,
+            outline,
+        });
+    }
+    if !variants.is_empty()
+        && variants
+            .iter()
+            .all(|it| it.outline.members().next().is_none())
+    {
+        let message = format!("{} has no active service", variants[0].project.name());
+        return Err(Problem::warning(message)
+            .at(sources, first_span, "this project")
+            .help(
+                "If its services have profiles, write `compose: {files: FILE, profiles: [NAME]}`.",
+            ));
+    }
+    Ok(variants)
+}
+
+/// Sets `key` to a value that no file has. Messages about it point to `span`.
+fn insert(map: &mut Map, key: &str, value: &Json, span: Span) {
+    let node = generated(value, span);
+    map.insert(key.to_owned(), Entry { key: span, node });
+}
+
+fn generated(value: &Json, span: Span) -> Node {
+    let value = match value {
+        Json::Array(list) => Value::List(list.iter().map(|it| generated(it, span)).collect()),
+        Json::Object(entries) => {
+            let mut map = Map::new();
+            for (key, value) in entries {
+                insert(&mut map, key, value, span);
+            }
+            Value::Map(map)
+        }
+        scalar => Value::Scalar(scalar.clone()),
+    };
+    Node { value, span }
+}

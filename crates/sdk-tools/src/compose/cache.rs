@@ -1,0 +1,229 @@
+//! Keeps the outline of a project in `.kitchen/compose`, so that commands such as `list` start no
+//! process while its files and variables stay the same.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use banquet_sdk::{Error, ErrorKind, Result};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::outline::Outline;
+use super::program::Program;
+use super::project::Project;
+use crate::encoding::hex;
+use crate::files::locate;
+use crate::{private, text};
+
+/// An entry of another format is computed again.
+const FORMAT: u32 = 1;
+/// Limits of the search for inputs. Beyond them nothing is cached.
+const LARGEST_FILE: u64 = 8 << 20;
+const MOST_FILES: usize = 500;
+
+#[derive(Serialize, Deserialize)]
+struct Entry {
+    format: u32,
+    inputs: String,
+    outline: Outline,
+}
+
+/// The outline of `project`, whose paths are relative to `root`. Blocks while Compose runs.
+pub fn read_outline(project: &Project, root: &Path) -> Result<Outline> {
+    for file in project.files.iter().chain(&project.env_file) {
+        if !locate(file, root).exists() {
+            let message = format!("the file {file} does not exist");
+            return Err(Error::new(ErrorKind::Config, message));
+        }
+    }
+    let name = hash(&(&project.files, &project.profiles, &project.environment));
+    let path = root.join(format!(".kitchen/compose/{}.json", &name[..16]));
+    let inputs = hash_inputs(project, root, &|name| std::env::var(name).ok());
+    let entry = std::fs::read(&path).ok();
+    let entry = entry.and_then(|bytes| serde_json::from_slice::<Entry>(&bytes).ok());
+    if let Some(entry) =
+        entry.filter(|it| it.format == FORMAT && Some(&it.inputs) == inputs.as_ref())
+    {
+        return Ok(entry.outline);
+    }
+    let outline = ask_compose(project, root)?;
+    if let Some(inputs) = inputs {
+        let (format, outline) = (FORMAT, outline.clone());
+        let entry = serde_json::json!(Entry {
+            format,
+            inputs,
+            outline
+        });
+        // In a read-only project, Compose is asked each time.
+        let _ = private::replace(&path, entry.to_string().as_bytes());
+    }
+    Ok(outline)
+}
+
+/// Runs on a thread of its own, because the caller may or may not be inside a runtime.
+fn ask_compose(project: &Project, root: &Path) -> Result<Outline> {
+    let ask = || {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        runtime.block_on(async {
+            let (model, _) = Program::find().await?.resolve(project, root).await?;
+            Outline::from_model(&model)
+        })
+    };
+    std::thread::scope(|scope| scope.spawn(ask).join())
+        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
+
+/// A hash of all files and variables that Compose may read for `project`. It does not parse the
+/// files: each word that names a YAML or env file counts as an input, and so does each word that
+/// names a variable. None if that is not enough to know the inputs.
+fn hash_inputs(
+    project: &Project,
+    root: &Path,
+    variable: &dyn Fn(&str) -> Option<String>,
+) -> Option<String> {
+    let directory = project.directory(root);
+    let named = project.files.iter().chain(&project.env_file);
+    let mut pending: Vec<PathBuf> = named.map(|file| locate(file, root)).collect();
+    pending.push(directory.join(".env"));
+    let mut contents = BTreeMap::new();
+    let mut names = BTreeSet::from(["COMPOSE_PROFILES", "COMPOSE_ENV_FILES"].map(String::from));
+    // Variables can name files, as in `include: ["${PART}"]`.
+    let mut values: Vec<String> = project.environment.values().cloned().collect();
+    while let Some(file) = pending.pop() {
+        let file = file.canonicalize().ok().filter(|it| it.is_file());
+        let Some(file) = file.filter(|it| !contents.contains_key(it)) else {
+            continue;
+        };
+        let content = text::read(&file, LARGEST_FILE).ok()?;
+        if contents.len() == MOST_FILES || has_computed_include(&content) {
+            return None;
+        }
+        for name in variable_names(&content) {
+            if names.insert(name.to_owned()) {
+                values.extend(variable(name));
+            }
+        }
+        let parent = file.parent()?;
+        let texts = std::iter::once(&content).chain(&values);
+        for word in texts.flat_map(|text| file_names(text)) {
+            pending.extend([parent.join(word), directory.join(word)]);
+        }
+        pending.push(parent.join(".env"));
+        values.clear();
+        contents.insert(file, content);
+    }
+    let variables: Vec<_> = names.iter().map(|name| (name, variable(name))).collect();
+    let contents: Vec<_> = contents
+        .iter()
+        .map(|(file, text)| (file.to_string_lossy(), text))
+        .collect();
+    Some(hash(&(
+        env!("CARGO_PKG_VERSION"),
+        project,
+        contents,
+        variables,
+    )))
+}
+
+/// Whether a file that is included or extended has a variable in its path, or is remote.
+fn has_computed_include(content: &str) -> bool {
+    let mut is_in_include = false;
+    content.lines().any(|line| {
+        if line.starts_with(|it: char| it.is_alphabetic()) {
+            is_in_include = line.starts_with("include:");
+        }
+        let names_file = is_in_include || line.trim_start().starts_with("file:");
+        names_file && (line.contains('$') || line.contains("://") || line.contains("git@"))
+    })
+}
+
+fn variable_names(content: &str) -> impl Iterator<Item = &str> {
+    content.split('$').skip(1).filter_map(|rest| {
+        let rest = rest.trim_start_matches('{');
+        let name = rest
+            .split(|it: char| !it.is_ascii_alphanumeric() && it != '_')
+            .next();
+        name.filter(|name| !name.is_empty())
+    })
+}
+
+/// Quoted texts and whole values count too, because a path can contain blanks.
+fn file_names(content: &str) -> impl Iterator<Item = &str> {
+    let words = content.split(|it: char| it.is_whitespace() || "\"'[]{},:=".contains(it));
+    let phrases = content.split(|it: char| "\n\"'[]{},:=".contains(it));
+    let phrases = phrases.map(|it| it.trim().trim_start_matches("- "));
+    words.chain(phrases).filter(|word| {
+        let name = word.rsplit('/').next().unwrap_or(word);
+        name.contains("env")
+            || [".yml", ".yaml", ".json"]
+                .iter()
+                .any(|it| name.ends_with(it))
+    })
+}
+
+fn hash(value: &impl Serialize) -> String {
+    hex(&Sha256::digest(
+        serde_json::to_vec(value).unwrap_or_default(),
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn project() -> Project {
+        Project {
+            files: vec!["compose.yaml".into()],
+            ..Project::default()
+        }
+    }
+
+    #[test]
+    fn every_file_that_compose_may_read_changes_the_hash() {
+        let root = tempfile::tempdir().unwrap();
+        let write = |name: &str, text: &str| {
+            private::replace(&root.path().join(name), text.as_bytes()).unwrap();
+            hash_inputs(&project(), root.path(), &|_| None).unwrap()
+        };
+        let mut hashes = BTreeSet::new();
+        for (name, text) in [
+            (
+                "compose.yaml",
+                "include:\n- my parts/db.yml\nenv_file: [web.env]",
+            ),
+            (".env", "A=1"),
+            ("web.env", "B=1"),
+            ("my parts/db.yml", "extends: {file: ../base.yaml}"),
+            ("my parts/.env", "C=1"),
+            ("base.yaml", "services: {}"),
+        ] {
+            assert!(hashes.insert(write(name, text)), "{name}");
+        }
+        assert!(hashes.contains(&write("unrelated.yml", "a: 1")));
+    }
+
+    #[test]
+    fn only_variables_that_the_files_use_change_the_hash() {
+        let root = tempfile::tempdir().unwrap();
+        std::fs::write(root.path().join("compose.yaml"), "a: ${COUNT:-2} $TAG").unwrap();
+        let with = |set: &str| {
+            hash_inputs(&project(), root.path(), &|name| {
+                (name == set).then(|| "3".into())
+            })
+        };
+        assert_eq!(with("OTHER"), with(""));
+        for name in ["COUNT", "TAG", "COMPOSE_PROFILES"] {
+            assert_ne!(with(name), with(""), "{name}");
+        }
+    }
+
+    #[test]
+    fn include_with_a_variable_is_never_cached() {
+        assert!(has_computed_include("include:\n  - db-${KIND}.yml\n"));
+        assert!(!has_computed_include(
+            "include: [db.yml]\nservices:\n  a: {image: $I}\n"
+        ));
+    }
+}

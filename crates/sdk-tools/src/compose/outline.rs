@@ -1,0 +1,230 @@
+//! The facts about a Compose project that planning needs. They contain no secrets.
+
+use std::collections::{BTreeMap, HashSet};
+use std::time::Duration;
+
+use banquet_sdk::values::parse_duration;
+use banquet_sdk::{Error, ErrorKind, Result};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// Docker's default of `interval` and `timeout` in a health check.
+const PROBE_DEFAULT: Duration = Duration::from_secs(30);
+const DEFAULT_RETRIES: u64 = 3;
+/// The file does not show a health check of the image, so the limit is never less than this.
+const LEAST_READY_LIMIT: Duration = Duration::from_secs(120);
+const MOST_REPLICAS: u64 = 1000;
+
+/// The services of a project.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Outline {
+    /// The services of the active profiles.
+    pub services: Vec<Service>,
+}
+
+/// How long a service is meant to run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Lifetime {
+    /// Another service waits until it has completed.
+    OneShot,
+    /// It has a health check, ports or the restart policy `always` or `unless-stopped`.
+    Server,
+    /// The file does not say. An exit with 0 means that its work is done.
+    Unknown,
+}
+
+/// One service.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Service {
+    /// Its name in the Compose file.
+    pub name: String,
+    /// The suites of its containers: its name, or `NAME-1`, `NAME-2` and so on for replicas.
+    pub members: Vec<String>,
+    /// How long it is meant to run.
+    pub lifetime: Lifetime,
+    /// Whether it has a restart policy.
+    pub restarts: bool,
+    /// Seconds after which its health check has succeeded or given up.
+    pub ready_seconds: u64,
+    /// Its `network_mode`.
+    pub network_mode: Option<String>,
+    /// The external networks that it joins.
+    pub external_networks: Vec<String>,
+    /// Its TCP ports, by the host ports on which the file publishes them.
+    pub published_ports: BTreeMap<String, u64>,
+    /// Whether it has `pid: host`.
+    pub shares_host_processes: bool,
+}
+
+impl Outline {
+    /// Reads a model from [`Program::resolve`](super::Program::resolve).
+    pub fn from_model(model: &Value) -> Result<Self> {
+        let awaited: HashSet<&String> = entries(&model["services"])
+            .flat_map(|(_, service)| entries(&service["depends_on"]))
+            .filter(|(_, it)| it["condition"] == "service_completed_successfully")
+            .map(|(name, _)| name)
+            .collect();
+        let services = entries(&model["services"])
+            .map(|(name, service)| Service::new(name, service, model, awaited.contains(name)));
+        let outline = Self {
+            services: services.collect::<Result<_>>()?,
+        };
+        let mut names = HashSet::new();
+        if let Some((_, member)) = outline.members().find(|(_, member)| !names.insert(*member)) {
+            let message = format!("`{member}` is the name of a service and of a replica");
+            return Err(Error::new(ErrorKind::Config, message).hint("Rename the service."));
+        }
+        Ok(outline)
+    }
+
+    /// Each member with its service.
+    pub fn members(&self) -> impl Iterator<Item = (&Service, &str)> {
+        let services = self.services.iter();
+        services.flat_map(|it| it.members.iter().map(move |member| (it, member.as_str())))
+    }
+
+    /// The service of the member `suite`.
+    pub fn service_of(&self, suite: &str) -> Option<&Service> {
+        let found = self.members().find(|(_, member)| *member == suite);
+        found.map(|(service, _)| service)
+    }
+}
+
+impl Service {
+    fn new(name: &str, service: &Value, model: &Value, is_awaited: bool) -> Result<Self> {
+        let replicas = service["scale"].as_u64();
+        let members = match replicas.or(service["deploy"]["replicas"].as_u64()) {
+            None | Some(1) => vec![name.to_owned()],
+            Some(count @ ..=MOST_REPLICAS) => {
+                (1..=count).map(|it| format!("{name}-{it}")).collect()
+            }
+            Some(count) => {
+                let message = format!(
+                    "the service `{name}` has {count} replicas, and the limit is {MOST_REPLICAS}"
+                );
+                return Err(Error::new(ErrorKind::Config, message));
+            }
+        };
+        let restart = match service["deploy"]["restart_policy"].as_object() {
+            Some(policy) => policy
+                .get("condition")
+                .and_then(Value::as_str)
+                .unwrap_or("any"),
+            None => service["restart"].as_str().unwrap_or("no"),
+        };
+        let check = &service["healthcheck"];
+        let has_check = check.is_object() && check["disable"] != true && check["test"][0] != "NONE";
+        let has_ports = ["ports", "expose"]
+            .iter()
+            .any(|key| !service[key][0].is_null());
+        let always_restarts = ["always", "unless-stopped", "any"].contains(&restart);
+        let networks = entries(&service["networks"]).map(|(network, _)| network);
+        Ok(Self {
+            name: name.to_owned(),
+            members,
+            lifetime: if is_awaited {
+                Lifetime::OneShot
+            } else if has_check || has_ports || always_restarts {
+                Lifetime::Server
+            } else {
+                Lifetime::Unknown
+            },
+            restarts: !["no", "none"].contains(&restart),
+            ready_seconds: ready_limit(has_check.then_some(check)).as_secs(),
+            network_mode: service["network_mode"].as_str().map(String::from),
+            external_networks: networks
+                .filter(|network| model["networks"][network]["external"] == true)
+                .cloned()
+                .collect(),
+            published_ports: service["ports"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .filter(|it| it["protocol"] != "udp")
+                .filter_map(|it| Some((it["published"].as_str()?.into(), it["target"].as_u64()?)))
+                .collect(),
+            shares_host_processes: service["pid"] == "host",
+        })
+    }
+}
+
+fn ready_limit(check: Option<&Value>) -> Duration {
+    let Some(check) = check else {
+        return LEAST_READY_LIMIT;
+    };
+    let time = |key: &str| check[key].as_str().and_then(|it| parse_duration(it).ok());
+    let probe = time("interval").unwrap_or(PROBE_DEFAULT);
+    let probes = check["retries"].as_u64().unwrap_or(DEFAULT_RETRIES) + 1;
+    let probing = probe.saturating_mul(probes.try_into().unwrap_or(u32::MAX));
+    let limit = probing
+        .saturating_add(time("timeout").unwrap_or(PROBE_DEFAULT))
+        .saturating_add(time("start_period").unwrap_or_default());
+    limit.clamp(Duration::from_secs(60), Duration::from_secs(3600))
+}
+
+fn entries(map: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    map.as_object().into_iter().flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn outline(services: &Value) -> Result<Outline> {
+        Outline::from_model(&json!({"services": services}))
+    }
+
+    #[test]
+    fn replicas_are_numbered_and_a_service_without_any_has_no_member() {
+        let services = json!({
+            "a": {"deploy": {"replicas": 2}}, "b": {"scale": 1}, "c": {"scale": 0}, "d": {},
+        });
+        let outline = outline(&services).unwrap();
+        let members: Vec<_> = outline.members().map(|(_, member)| member).collect();
+        assert_eq!(members, ["a-1", "a-2", "b", "d"]);
+        assert_eq!(outline.service_of("a-2").unwrap().name, "a");
+    }
+
+    #[test]
+    fn replica_with_the_name_of_a_service_is_refused() {
+        let error = outline(&json!({"a": {"scale": 2}, "a-2": {}})).unwrap_err();
+        assert!(error.message.contains("`a-2`"), "{error}");
+    }
+
+    #[test]
+    fn lifetime_follows_from_the_file() {
+        let services = json!({
+            "awaited": {"ports": [{"target": 1}]},
+            "checked": {
+                "healthcheck": {"test": ["CMD", "true"]},
+                "depends_on": {"awaited": {"condition": "service_completed_successfully"}},
+            },
+            "restarted": {"restart": "unless-stopped"},
+            "retried": {"restart": "on-failure:3", "healthcheck": {"disable": true}},
+        });
+        let services = outline(&services).unwrap().services;
+        let found: Vec<_> = services
+            .iter()
+            .map(|it| (it.lifetime, it.restarts))
+            .collect();
+        let expected = [
+            (Lifetime::OneShot, false),
+            (Lifetime::Server, false),
+            (Lifetime::Server, true),
+            (Lifetime::Unknown, true),
+        ];
+        assert_eq!(found, expected);
+    }
+
+    #[test]
+    fn slow_health_check_gets_its_time() {
+        let check =
+            json!({"interval": "1m30s", "timeout": "5s", "retries": 1, "start_period": "10s"});
+        assert_eq!(ready_limit(Some(&check)).as_secs(), 195);
+    }
+}
