@@ -24,6 +24,8 @@ pub struct Renderer {
     tests: HashMap<Place, (usize, usize)>,
     /// The last failure that was reported for each subject.
     failed: HashMap<String, String>,
+    /// The places outside of steps at which an action runs.
+    acting: HashSet<Place>,
     /// After an event about a failure whose reason is printed at the end of the run: the line for the
     /// screen. Log files get the lines with the reason.
     pub headline: Option<Line>,
@@ -71,6 +73,8 @@ impl Renderer {
             } => self.step_finished(progress, place, title, outcome, *duration),
             EventKind::ActionStarted { place, action } => {
                 self.tests.remove(place);
+                self.acting
+                    .extend(place.step.is_empty().then(|| place.clone()));
                 self.action_started(progress, place, action.word())
             }
             EventKind::ActionRetried {
@@ -84,7 +88,10 @@ impl Renderer {
                 action,
                 outcome,
                 duration,
-            } => self.action_finished(progress, place, action.word(), outcome, *duration),
+            } => {
+                self.acting.remove(place);
+                self.action_finished(progress, place, action.word(), outcome, *duration)
+            }
             EventKind::TestFinished { place, case } => {
                 let (failed, all) = self.tests.entry(place.clone()).or_default();
                 *failed += usize::from(case.status == CaseStatus::Failed);
@@ -139,6 +146,12 @@ impl Renderer {
             | EventKind::SubjectFinished { .. }
             | EventKind::RunFinished { .. } => Vec::new(),
         }
+    }
+
+    /// Whether a member has printed this outside of all steps and actions, as a service does.
+    pub fn is_background_output(&self, event: &Event) -> bool {
+        matches!(&event.kind, EventKind::Printed { place, stream: Stream::Out | Stream::Err, .. }
+            if place.instance.is_some() && place.step.is_empty() && !self.acting.contains(place))
     }
 
     fn action_started(&mut self, progress: &Progress, place: &Place, action: &str) -> Vec<Line> {

@@ -127,6 +127,9 @@ impl Planner<'_> {
                 let Error { message, hints, .. } = no_machine();
                 found.push(Obstacle::new(message, hints).in_files());
             }
+            if matches!(&step.action, Action::Wait { condition, .. } if condition.is_of_service()) {
+                found.extend(self.require_service(step, &member));
+            }
             let step_at = At {
                 task,
                 step: Some(step),
@@ -134,6 +137,14 @@ impl Planner<'_> {
             self.action(&step_at, &step.action, &member, maker, found);
         }
         found.extend(maker.run(&step.action, &step.text));
+    }
+
+    fn require_service(&self, step: &Step, member: &Instance) -> Option<Obstacle> {
+        let driver = self.registry.driver(&member.driver.name).ok()?;
+        let message = format!("`{}`: {} is not a Compose service", step.text, member.suite);
+        let hint = "`healthy`, and `log` without `file`, work only for services.".to_owned();
+        let obstacle = Obstacle::new(message, vec![hint]).in_files();
+        driver.as_services().is_none().then_some(obstacle)
     }
 
     fn action(

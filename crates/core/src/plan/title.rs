@@ -81,7 +81,7 @@ pub(super) fn described(step: &Step, most: usize) -> String {
         Action::Wait {
             condition: Condition::Command(command),
             ..
-        } => brief(command, most),
+        } if !command.is_empty() => brief(command, most),
         Action::Wait { condition, .. } => self::condition(condition),
         Action::Workload(workload) => brief(&workload.command, most),
         Action::Verify if most == CASE => step.options.tests_dir.clone().unwrap_or_default(),
@@ -123,6 +123,10 @@ pub(crate) fn condition(condition: &Condition) -> String {
     match condition {
         Condition::Port(port) => format!("port {port}"),
         Condition::Http { url, .. } => format!("http {url}"),
+        Condition::Command(command) if command.is_empty() => "until healthy".into(),
+        Condition::Log { file, matches } if file.is_empty() => {
+            format!("a line of its output that matches /{matches}/")
+        }
         Condition::Command(command) => format!("command `{command}`"),
         Condition::File(file) => format!("file {file}"),
         Condition::Log { file, matches } => format!("a line of {file} that matches /{matches}/"),

@@ -13,6 +13,7 @@ mod mutex;
 mod observers;
 mod requests;
 mod reuse;
+mod services;
 
 pub use crate::event::{
     Cause, Event, EventKind, Failure, HeartbeatSummary, NO_TEST, Outage, Outcome, Place, Planned,

@@ -137,14 +137,22 @@ pub enum Condition {
         /// The body matches this regular expression.
         body: Option<String>,
     },
-    /// This command exits with 0 on the member; may hold expressions.
+    /// This command exits with 0 on the member; may hold expressions. Empty: the health check of a
+    /// service.
     Command(String),
     /// This file exists on the member; may hold expressions.
     File(String),
     /// A line of this file on the member matches.
     Log {
-        /// Path on the member; may hold expressions.
+        /// Path on the member; may hold expressions. Empty: the output of a service.
         file: String,
         matches: String,
     },
+}
+
+impl Condition {
+    /// Whether it asks for the health or the output of a service.
+    pub fn is_of_service(&self) -> bool {
+        matches!(self, Self::Command(text) | Self::Log { file: text, .. } if text.is_empty())
+    }
 }

@@ -19,8 +19,8 @@ pub(super) const HTTP_BODY: Key = key! {
 };
 
 pub(super) const WAIT: Form = Form {
-    meaning: "Waits until one of `port`, `http`, `command`, `file` and `log` holds; without \
-              one, until the suite is `ready`. Every other key \
+    meaning: "Waits until one of `port`, `http`, `command`, `file`, `log` and `healthy` holds; \
+              without one, until the suite is `ready`. Every other key \
               is a setting of the transport for this step.",
     declared_keys: keys! {
         /// Until this port accepts connections.
@@ -38,10 +38,12 @@ pub(super) const WAIT: Form = Form {
         /// Until a line of a file matches.
         log: Object(keys! {
             /// The file on the member.
-            file: Text, required;
+            file: Text, default "the output of a Compose service since its last start";
             /// A regular expression that a line of it matches.
             matches: Text, required;
         });
+        /// Until a Compose service passes its health check, or has completed if it is a one-shot.
+        healthy: Flag;
         /// Pause between two checks.
         interval: DURATION, default "500ms";
         TRANSPORT;
@@ -64,7 +66,7 @@ pub(super) fn wait(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Action, I
     })
 }
 
-pub(super) const CONDITIONS: [&str; 5] = key_names(WAIT.declared_keys);
+pub(super) const CONDITIONS: [&str; 6] = key_names(WAIT.declared_keys);
 
 fn condition(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Condition, Incomplete> {
     let given: Vec<_> = CONDITIONS
@@ -82,7 +84,7 @@ fn condition(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Condition, Inco
         };
         return Err(incomplete(
             message,
-            "give one of `port`, `http`, `command`, `file`, `log`; several conditions are several steps",
+            "give one of `port`, `http`, `command`, `file`, `log`, `healthy`; several conditions are several steps",
         ));
     };
     let condition = match *one {
@@ -90,10 +92,17 @@ fn condition(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Condition, Inco
         "command" => fields.command("command").map(Condition::Command),
         "file" => fields.text("file").map(Condition::File),
         "http" => http(fields),
+        "healthy" if fields.flag("healthy") => Some(Condition::Command(String::new())),
+        "healthy" => {
+            return Err(incomplete(
+                "`healthy` must be true".to_owned(),
+                "to check that a service is down, add `expect_failure: true`",
+            ));
+        }
         _ => log(fields),
     };
     let needed = if *one == "log" {
-        "`file` and `matches`"
+        "`matches`, and `file` unless the member is a Compose service"
     } else {
         "`url`"
     };
@@ -127,7 +136,10 @@ fn http(fields: &mut Fields<'_, '_>) -> Option<Condition> {
 
 fn log(fields: &mut Fields<'_, '_>) -> Option<Condition> {
     let mut inner = fields.inner("log")?;
-    let file = inner.text("file");
+    let file = match inner.take("file") {
+        Some(_) => inner.text("file"),
+        None => Some(String::new()),
+    };
     let matches = inner.pattern("matches");
     inner.finish("`log`");
     Some(Condition::Log {

@@ -13,6 +13,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
 use crate::run::members::connect::connect;
 use crate::run::members::member::Member;
+use crate::run::services::update::update_service;
 
 /// Converges, and fails where that changes something and must not.
 pub(crate) async fn converge(
@@ -30,7 +31,13 @@ pub(crate) async fn converge(
         // If this attempt fails or runs out of time, the next one compares with the same files.
         job.baselines.keep_files(&scope.step, before.0.clone());
     }
-    let reported = provision(job, member, work, state, scope).await?;
+    let reported = match update_service(job, member, work, state, scope)
+        .boxed()
+        .await?
+    {
+        Some(changes) => changes,
+        None => provision(job, member, work, state, scope).await?,
+    };
     let after = Files::of(job, member, work, scope).await?;
     job.baselines.take_files(&scope.step);
     let result = match (before.zip(after), reported) {

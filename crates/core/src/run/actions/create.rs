@@ -14,6 +14,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
 use crate::run::members::connect::connect;
 use crate::run::members::member::Member;
+use crate::run::services::health::{is_service, learn_secrets};
 
 /// The setting `create` of a multisuite.
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
@@ -104,15 +105,25 @@ impl Creation<'_> {
         let driver = job.registry().driver(&work.instance.driver.name)?;
         let cx = context(job, work, Kind::Driver, state, scope).await?;
         self.member.connection.forget().await;
+        let is_service = is_service(job, self.member);
+        Box::pin(learn_secrets(job, self.member)).await?;
+        // A service that does not come up fails the test, as one that exits later does.
+        let cause = if is_service {
+            Cause::Verify
+        } else {
+            Cause::Infrastructure
+        };
         let created = driver.create(&cx, state).await;
-        created.map_err(|error| Failure::driver(error, &cx))?;
+        created.map_err(|error| Failure::plugin(cause, error, &cx, Kind::Driver))?;
         for (key, value) in state.values() {
             if let Some(value) = value.as_str() {
                 cx.output.debug(|| format!("state {key}: {value}")).await;
             }
         }
-        // As in Test Kitchen, an instance outside of clusters connects when an action needs it.
-        if matches!(job.task.subject, Subject::Cluster(_)) {
+        if is_service {
+            job.services.mark_new(&work.instance.suite);
+        } else if matches!(job.task.subject, Subject::Cluster(_)) {
+            // As in Test Kitchen, an instance outside of clusters connects when an action needs it.
             connect(job, self.member, work, state, scope).await?;
         }
         Ok(())

@@ -158,7 +158,9 @@ pub(crate) async fn on_member(
 
 /// Says where the list of peers is on the member.
 pub(crate) fn name_peers_file(job: &Job<'_>, instance: &Instance, cx: &mut Context) {
-    if !job.is_workstation(instance) {
+    let driver = job.registry().drivers.get(&instance.driver.name);
+    let is_service = driver.is_some_and(|it| it.as_services().is_some());
+    if !job.is_workstation(instance) && !is_service {
         cx.environment
             .insert("KITCHEN_PEERS_FILE", cx.shell().peers_file());
     }

@@ -22,6 +22,8 @@ use crate::run::events::summary::StepSummary;
 use crate::run::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier, warn_of_held};
 use crate::run::reuse::freshness;
 use crate::run::reuse::stages::{Reuse, replay};
+use crate::run::services::health::check_services;
+use crate::run::services::output::with_service_output;
 use crate::state::Ended;
 use crate::verdict::rules;
 
@@ -60,7 +62,10 @@ impl<'a> Executor<'a> {
         let heals = undone.is_ok();
         let mut ended = match undone {
             Ok(_) if self.needs_test() && !task.checks() => Err(self.no_test()),
-            Ok(undone) => self.items(&Scope::new(&run.stop.soon), undone).await,
+            Ok(undone) => {
+                let (job, scope) = (self.job.clone(), Scope::new(&run.stop.soon));
+                with_service_output(&job, self.items(&scope, undone).boxed()).await
+            }
             Err(failure) => Err(failure),
         };
         // Steps can pass because a machine is gone, so a pass needs intact infrastructure too.
@@ -69,6 +74,9 @@ impl<'a> Executor<'a> {
             Ok(()) => check_infrastructure(&self.job, None).boxed().await,
             failed => blame_infrastructure(&self.job, None, failed).await,
         };
+        if ended.is_ok() {
+            ended = check_services(&self.job).boxed().await;
+        }
         if ended.is_ok() && self.lacks_verdict() {
             ended = self.without_test().await;
         }
@@ -268,10 +276,16 @@ impl<'a> Executor<'a> {
             if scope.cancel.is_cancelled() {
                 return Err(Failure::interrupted());
             }
+            if matches!(item, Item::Step { .. }) {
+                self.job.services.start();
+            }
             match item {
                 Item::Gossip(members) => gossip(&self.job, members, scope).await?,
                 Item::All { action, members } => all(&self.job, action, members, scope).await?,
-                Item::LateGossip => late_gossip(&self.job, scope).await?,
+                Item::LateGossip => {
+                    late_gossip(&self.job, scope).await?;
+                    self.job.services.start();
+                }
                 Item::Snapshot(name) => drop(snapshot::save(&self.job, name, scope).boxed().await?),
                 Item::Restore(name) => {
                     snapshot::restore_step(&self.job, name, scope)

@@ -72,8 +72,8 @@ pub(crate) async fn blame_infrastructure(
     })
 }
 
-/// Ends `work` early if the infrastructure is interrupted. For steps that would otherwise go on
-/// until their time limit.
+/// Ends `work` early if the infrastructure is interrupted or a service exits. For steps that would
+/// otherwise go on until their time limit.
 pub(crate) async fn until_interruption(
     job: &Job<'_>,
     member: Option<&Member>,
@@ -82,7 +82,8 @@ pub(crate) async fn until_interruption(
     let watching = async {
         loop {
             tokio::time::sleep(WATCH_INTERVAL).await;
-            if let Err(interruption) = Box::pin(check_infrastructure(job, member)).await {
+            let checked = Box::pin(check_infrastructure(job, member)).await;
+            if let Err(interruption) = checked.and_then(|()| job.services.check_exits()) {
                 return interruption;
             }
         }

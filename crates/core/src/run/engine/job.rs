@@ -29,6 +29,7 @@ use crate::run::observers::clock::Clock;
 use crate::run::observers::log_marks::LogMarks;
 use crate::run::observers::recorder::Recorder;
 use crate::run::reuse::journal::Journal;
+use crate::run::services::table::ServiceTable;
 use crate::state::{ClusterRecord, Damage, Error, Lock, Project};
 
 /// Why something was ended that did not fail itself.
@@ -54,6 +55,7 @@ pub(crate) struct Job<'a> {
     pub log_marks: LogMarks,
     pub baselines: Baselines,
     pub ports: PortTable,
+    pub services: Arc<ServiceTable>,
     /// Names of the snapshots that this run has saved or restored. No limit removes them now.
     pub snapshots: tokio::sync::Mutex<Vec<String>>,
     /// Steps that create or destroy a member share it. Telling the members about each other takes
@@ -165,6 +167,7 @@ impl<'a> Job<'a> {
             log_marks: LogMarks::default(),
             baselines: Baselines::default(),
             ports: PortTable::default(),
+            services: Arc::default(),
             journal: Journal::default(),
             snapshots: Default::default(),
             membership: Default::default(),

@@ -26,6 +26,7 @@ use crate::run::observers::observe::{blame_timeout, can_lose_data};
 use crate::run::observers::wait::wait;
 use crate::run::observers::workload::workload;
 use crate::run::requests::serve::with_requests;
+use crate::run::services::health::explain_failure;
 
 /// One step, within its limits. An action of an instance limits itself, so that its hooks and
 /// its state have the last word.
@@ -33,6 +34,7 @@ use crate::run::requests::serve::with_requests;
 /// Each action is boxed by itself: ten thousand steps at once must not each have the size of the
 /// largest.
 pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
+    job.services.check_exits()?;
     let is_change = can_lose_data(step);
     if is_change {
         job.recorder.record_change(&step.text);
@@ -61,7 +63,12 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
     if is_change && !scope.cancel.is_cancelled() {
         job.recorder.record_change(&step.text);
     }
-    result.map_err(|failure| blame_timeout(failure, &step.action, job.of_step(step).ok()))?;
+    if let Err(failure) = result {
+        let failure = blame_timeout(failure, &step.action, job.of_step(step).ok());
+        return Err(explain_failure(job, step.suite.as_deref(), failure)
+            .boxed()
+            .await);
+    }
     if matches!(step.action, Action::Converge | Action::Exec { .. }) {
         let covered = cover_new_addresses(job, job.of_step(step)?, scope);
         covered.boxed().await.map_err(|it| it.of_driver(step))?;

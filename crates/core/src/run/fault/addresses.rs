@@ -20,6 +20,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::fault::address_book::Addresses;
 use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
+use crate::run::services::faults::lacks_network;
 use crate::state::{Broken, Damage};
 
 /// How long a member may take to list its addresses.
@@ -56,7 +57,7 @@ pub(super) fn known_hosts<'a>(job: &'a Job<'_>, faults: &[Broken]) -> Vec<Host<'
 
 fn presence(job: &Job<'_>, member: &Member) -> Presence {
     let silences = job.ledger.silences(&member.instance.name);
-    if silences.iter().any(|it| it.what == Damage::Off) {
+    if silences.iter().any(|it| it.what == Damage::Off) || lacks_network(job, member) {
         Presence::Off
     } else if silences.is_empty() {
         Presence::Running

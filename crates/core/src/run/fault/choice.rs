@@ -11,6 +11,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
 use crate::run::members::runner::Runner;
+use crate::run::services::health::check_services;
 
 /// A member that takes longer does not have the role.
 const ANSWER: Duration = Duration::from_secs(30);
@@ -24,6 +25,8 @@ pub(in crate::run) async fn groups<'a>(
     if step.choices.is_empty() {
         return job.groups(step);
     }
+    // Services that have ended by now are not chosen.
+    Box::pin(check_services(job)).await?;
     let mut all: Vec<_> = step
         .choices
         .iter()
@@ -106,6 +109,7 @@ impl<'a> Chooser<'a> {
                         ..*self
                     };
                     let mut all = everybody.choose(of).await?;
+                    all.retain(|it| !self.job.services.has_ended(&it.instance.suite));
                     let round = self
                         .job
                         .ledger
@@ -152,6 +156,7 @@ impl<'a> Chooser<'a> {
 
     fn answers(&self, member: &Member) -> bool {
         self.job.ledger.silenced(&member.instance.name).is_none()
+            && !self.job.services.has_ended(&member.instance.suite)
     }
 
     /// The suites that have the role now.

@@ -17,6 +17,7 @@ use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::{Member, names};
+use crate::run::services::faults::lacks_network;
 use crate::state::{Broken, Damage};
 
 /// Breaks links; gives the number of what is broken by it.
@@ -185,7 +186,7 @@ pub(super) async fn set_links(
     rules: &Rules,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    if !member.lives() {
+    if !member.lives() || lacks_network(job, member) {
         return Ok(());
     }
     let driver = job.driver_of(member)?;

@@ -16,6 +16,7 @@ use crate::run::members::connect::connect_member;
 use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::observers::log_marking::mark_before_restart;
+use crate::run::services::health::{check_services, is_service};
 use crate::state::{Broken, Damage, Site};
 
 /// Switches a member; gives the number of what is broken by it.
@@ -174,7 +175,40 @@ async fn on(job: &Job<'_>, member: &Member, power: Power, scope: &Scope) -> Resu
     // What runs on it may change its state until it has ended.
     let _busy = job.exclude_actions(member).await;
     powered(job, member, power, scope).await?;
-    connect_member(job, member, scope).await?;
+    if is_service(job, member) {
+        job.services.set_ended(&member.instance.suite, false);
+    } else {
+        connect_member(job, member, scope).await?;
+    }
+    rejoin(job, member, before, scope).await
+}
+
+/// A service was created again. It gets its network faults back, and is ready.
+pub(in crate::run) async fn rejoin_after_update(
+    job: &Job<'_>,
+    member: &Member,
+    address_before: Option<String>,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let has_moved = member.peer().address != address_before;
+    // A one-shot service has ended again by now, and takes no faults.
+    check_services(job).await?;
+    rejoin(job, member, address_before, scope).await?;
+    ended_with_power(job, member, scope).await?;
+    if has_moved {
+        late_gossip(job, scope).await?;
+    }
+    service::start(job, member, scope).await?;
+    service::ready(job, member, scope).await
+}
+
+/// Restores the links of a member that has a new network stack. `before` is its former address.
+async fn rejoin(
+    job: &Job<'_>,
+    member: &Member,
+    before: Option<String>,
+    scope: &Scope,
+) -> Result<(), Failure> {
     if member.peer().address == before {
         remind(job, member, scope).await?;
         relink(job, member, scope).await?;

@@ -16,6 +16,7 @@ use crate::run::engine::scope::{Scope, sleep};
 use crate::run::members::member::Member;
 use crate::run::observers::clock::micros;
 use crate::run::observers::log_marking::mark_before_restart;
+use crate::run::services::faults::affected_groups;
 use crate::state::Damage;
 
 /// A step that breaks or switches something; one with a duration ends once it is undone.
@@ -65,6 +66,9 @@ pub(super) async fn set(
     groups: &[Vec<&Member>],
     scope: &Scope,
 ) -> Result<Vec<u64>, Failure> {
+    let Some(groups) = &Box::pin(affected_groups(job, text, fault, groups)).await? else {
+        return Ok(Vec::new());
+    };
     let damage = match *fault {
         Fault::Inside(ref inside) => {
             if matches!(inside, Inside::Signal { signal, .. } if ["KILL", "TERM", "INT"].contains(&signal.as_str()))

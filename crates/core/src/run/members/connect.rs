@@ -127,7 +127,9 @@ pub(crate) async fn relay_to(
 ) -> Result<Option<Arc<dyn Relay>>, Failure> {
     let is_on = |member: &&Member| {
         let fault = job.ledger.silenced(&member.instance.name);
-        member.lives() && fault.is_none_or(|it| it.what != Damage::Off)
+        member.lives()
+            && fault.is_none_or(|it| it.what != Damage::Off)
+            && !job.services.has_ended(&member.instance.suite)
     };
     // A member that is off has no network, so another one of its driver stands in for it.
     let others = job.members.iter();

@@ -11,6 +11,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::observers::observe::{blame_timeout, observe};
 use crate::run::observers::wait::wait;
+use crate::run::services::health::is_service;
 use crate::verdict::rules::{Timing, Viewpoint};
 
 /// Runs the commands of `start`.
@@ -96,6 +97,7 @@ pub(crate) async fn at_least(
     let members = suites.iter().filter_map(|it| job.members.of_suite(it));
     let mut waits: FuturesUnordered<_> = members
         .filter(|it| it.lives() && !job.ledger.is_down(&it.instance.name))
+        .filter(|it| !job.services.has_ended(&it.instance.suite))
         .map(|it| ready(job, it, scope))
         .collect();
     let (mut count, mut why) = (
@@ -116,7 +118,7 @@ pub(crate) async fn at_least(
     Ok(())
 }
 
-/// Before its first converge, a member has nothing to start.
+/// Before its first converge, a machine has nothing to start.
 fn is_installed(job: &Job<'_>, member: &Member) -> bool {
     let converges = |step: &Step| step.does(&Action::Converge, &member.instance.suite);
     let never_converges = || {
@@ -125,7 +127,8 @@ fn is_installed(job: &Job<'_>, member: &Member) -> bool {
             .as_ref()
             .is_some_and(|it| !it.steps.iter().any(|node| node.has(&converges)))
     };
-    member.lives() && (member.last_action().as_deref() != Some("create") || never_converges())
+    let is_converged = member.last_action().as_deref() != Some("create");
+    member.lives() && (is_converged || is_service(job, member) || never_converges())
 }
 
 /// A service that does not come back fails the test, but not in the way that `expect_failure` expects.

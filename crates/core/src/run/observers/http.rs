@@ -68,7 +68,7 @@ pub(crate) fn pattern_of_step(text: &str, step: &Step) -> Result<regex::Regex, F
 }
 
 /// Where an URL leads: the member itself, or another host.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Target {
     /// None: the member that the step names.
     pub host: Option<String>,

@@ -59,6 +59,7 @@ fn awaited_logs(job: &Job<'_>, member: &Member) -> BTreeSet<String> {
             condition: Condition::Log { file, .. },
             ..
         } = &step.action
+            && !file.is_empty()
             && step.suite.as_ref() == Some(&member.instance.suite)
         {
             files.extend(

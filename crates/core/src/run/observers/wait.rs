@@ -22,6 +22,7 @@ use crate::run::engine::work::Work;
 use crate::run::members::connect::{connect, connect_member, relay_to};
 use crate::run::members::member::Member;
 use crate::run::members::ports::published::check_published;
+use crate::run::services::wait::wait_for_service;
 use crate::verdict::rules::Fact;
 
 /// The time for the first look. It doubles after each look that gets no answer: the machine may be
@@ -40,6 +41,9 @@ pub(crate) async fn wait(
     interval: Duration,
     scope: &Scope,
 ) -> Result<(), Failure> {
+    if condition.is_of_service() {
+        return Box::pin(wait_for_service(job, step, condition, interval, scope)).await;
+    }
     let member = job.living(step)?;
     let work = Work::step(step, &member.instance, job.task);
     let wanted = Wanted::new(job, member, step, condition, &work, scope).await?;

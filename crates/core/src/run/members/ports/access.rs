@@ -17,6 +17,7 @@ use crate::matrix::{Action, Condition, Instance, Probe, Step};
 use crate::plan::{MemberPort, texts};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::services::ports::refuse_unpublished_ports;
 
 /// A command waits this long for the probes of its ports. Slower probes go on beside it.
 const REFRESH_LIMIT: Duration = Duration::from_secs(15);
@@ -87,6 +88,9 @@ impl Access {
         command: &LocalCommand<'_>,
         scope: &Scope,
     ) -> Result<Self, Failure> {
+        for text in &command.texts {
+            refuse_unpublished_ports(job, text)?;
+        }
         let root = &job.run.kitchen.project.root;
         let directory = root.join(command.cwd.unwrap_or_default());
         let unreachable =

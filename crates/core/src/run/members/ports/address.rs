@@ -12,6 +12,7 @@ use crate::matrix::{Cluster, Instance};
 use crate::plan::{owners, port_variable, suite_variable};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::services::ports::refuse_unpublished_ports;
 
 /// The size up to which a file that a command names is searched, in bytes.
 const LARGEST_SCRIPT: u64 = 256 << 10;
@@ -44,6 +45,14 @@ pub(super) async fn find_unreachable(
     let mut uses = BTreeMap::new();
     for text in texts {
         let scripts = read_scripts(text, directory);
+        // A script may mention the port without using it, so this is no refusal.
+        if let Some(failure) = scripts
+            .iter()
+            .find_map(|it| refuse_unpublished_ports(job, it).err())
+        {
+            let (problem, advice) = (failure.message, failure.hints.concat());
+            return Some(Unreachable { problem, advice });
+        }
         if let Some(cluster) = job.task.cluster.as_deref() {
             add_expressions(&mut uses, cluster, text, own);
         }

@@ -12,6 +12,7 @@ use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::observers::http::{Target, is_loopback};
+use crate::run::services::ports::refuse_unpublished_ports;
 
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
@@ -26,6 +27,7 @@ pub(in crate::run) async fn check_published(
         return Ok(());
     };
     let port = target.port;
+    refuse_unpublished_ports(job, &format!("localhost:{port}"))?;
     for member in job.members.living() {
         let (state, cx) = driver_context(job, member, scope).await?;
         let published = job.driver_of(member)?.published_ports(&cx, &state).await?;

@@ -46,6 +46,7 @@ use crate::event::{Cause, EventKind, Failure, Sample};
 use crate::matrix::{Heartbeat, Probe, Step};
 use crate::run::members::ports::published::check_published;
 use crate::run::members::runner::Runner;
+use crate::run::services::names::resolve_from_service;
 use crate::verdict::rules::heartbeat::{can_still_pass, demands};
 use crate::verdict::rules::statistics::Statistics;
 use crate::verdict::rules::{Fact, Timing, Viewpoint};
@@ -189,6 +190,8 @@ pub(crate) async fn ask_once(
     timeout: Duration,
     scope: &Scope,
 ) -> Result<Option<Seen>, Failure> {
+    let target = &mut target.clone();
+    resolve_from_service(job, from, target).await?;
     let Some((prefix, program)) = network_of(job, from, scope)
         .await?
         .zip(job.run.kitchen.program.as_ref())
@@ -264,7 +267,7 @@ async fn ask_for_period(
     let instance = from.map(|member| &*member.instance);
     let expressions = job.expressions(instance, step.rolling).with_ports(scope);
     let text = |text: &str| expressions.text(text, step.origin.as_ref());
-    let (target, http) = match &beat.probe {
+    let (mut target, http) = match &beat.probe {
         Probe::Exec(line) => {
             let line = expressions.command(line, step.origin.as_ref())?;
             return ask_by_command(job, beat, from, &line, record, scope).await;
@@ -299,8 +302,9 @@ async fn ask_for_period(
             (target, Some(http))
         }
     };
-    if from.is_none() {
-        check_published(job, &target, scope).await?;
+    match from {
+        None => check_published(job, &target, scope).await?,
+        Some(from) => resolve_from_service(job, from, &mut target).await?,
     }
     let prefix = match from {
         None => Some(local_prefix(job, scope).await?),

@@ -1,0 +1,92 @@
+//! Adapts the members of a fault to services that have ended, or that share a network stack.
+
+use banquet_sdk::Power;
+
+use super::health::{check_services, network_owner};
+use crate::event::{Cause, Failure};
+use crate::matrix::Fault;
+use crate::run::engine::job::Job;
+use crate::run::members::member::Member;
+
+type Groups<'a> = Vec<Vec<&'a Member>>;
+
+/// Whether `member` is a service without a network stack on which faults can be set.
+pub(crate) fn lacks_network(job: &Job<'_>, member: &Member) -> bool {
+    job.services.has_ended(&member.instance.suite) || network_owner(job, member).is_some()
+}
+
+/// The members on which `fault` is set. None if it would have no effect.
+pub(crate) async fn affected_groups<'a>(
+    job: &'a Job<'_>,
+    text: &str,
+    fault: &Fault,
+    groups: &[Vec<&'a Member>],
+) -> Result<Option<Groups<'a>>, Failure> {
+    // A kill would hide an earlier exit.
+    check_services(job).await?;
+    let mut affected = groups.to_vec();
+    if *fault == Fault::Power(Power::Start) {
+        return Ok(Some(affected));
+    }
+    for group in affected.iter_mut().filter(|group| !group.is_empty()) {
+        let first = &group[0].instance.suite;
+        group.retain(|it| !job.services.has_ended(&it.instance.suite));
+        if group.is_empty() {
+            let message = format!("`{text}` has no effect: the service {first} has already ended");
+            if job.run.options.gate {
+                return Err(Failure::new(Cause::Verify, message));
+            }
+            job.warn(&message).await;
+            return Ok(None);
+        }
+    }
+    if matches!(fault, Fault::Power(_) | Fault::Inside(_) | Fault::Own(_)) {
+        return Ok(Some(affected));
+    }
+    with_network_owners(job, text, &affected).map(Some)
+}
+
+/// Replaces each service that shares a network stack by its owner. If the two are in different groups,
+/// the one that `text` names decides, as in `partition sidecar | rest`.
+fn with_network_owners<'a>(
+    job: &'a Job<'_>,
+    text: &str,
+    groups: &[Vec<&'a Member>],
+) -> Result<Groups<'a>, Failure> {
+    let is_named = |member: &Member| {
+        text.split([' ', ',', '|', '>'])
+            .any(|it| it == member.instance.suite)
+    };
+    let mut result = groups.to_vec();
+    for (index, group) in groups.iter().enumerate() {
+        for (sidecar, owner) in group
+            .iter()
+            .filter_map(|it| Some((*it, network_owner(job, it)?)))
+        {
+            let is_owner = |member: &&Member| std::ptr::eq(*member, owner);
+            result[index].retain(|it| !std::ptr::eq(*it, sidecar));
+            let is_elsewhere =
+                result.iter().flatten().any(is_owner) && !result[index].iter().any(is_owner);
+            if !is_elsewhere || (is_named(sidecar) && !is_named(owner)) {
+                for group in &mut result {
+                    group.retain(|it| !is_owner(it));
+                }
+                result[index].push(owner);
+            } else if is_named(sidecar) {
+                let (sidecar, owner) = (&sidecar.instance.suite, &owner.instance.suite);
+                let message = format!("{text}: {sidecar} and {owner} share one network stack");
+                return Err(Failure::new(Cause::Config, message));
+            }
+        }
+    }
+    if result
+        .iter()
+        .zip(groups)
+        .any(|(now, before)| now.is_empty() && !before.is_empty())
+    {
+        let message =
+            format!("{text}: all services of one side share a network stack with the other");
+        return Err(Failure::new(Cause::Config, message));
+    }
+    Ok(result)
+}

@@ -1,0 +1,137 @@
+//! Finds services that have exited without a step that ends them.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use banquet_sdk::{Context, Driver, Health, NETWORK_OWNER};
+use banquet_sdk_tools::Gather;
+use futures::future::join_all;
+
+use crate::event::{Cause, Failure};
+use crate::matrix::Kind;
+use crate::plan;
+use crate::run::engine::job::Job;
+use crate::run::members::member::Member;
+
+/// The driver of `member`, if that runs services.
+pub(crate) fn service_driver(job: &Job<'_>, member: &Member) -> Option<Arc<dyn Driver>> {
+    let driver = job.registry().drivers.get(&member.instance.driver.name)?;
+    driver.as_services().map(|_| driver.clone())
+}
+
+pub(crate) fn is_service(job: &Job<'_>, member: &Member) -> bool {
+    service_driver(job, member).is_some()
+}
+
+/// The member whose network stack `member` uses, if it has none of its own.
+pub(crate) fn network_owner<'a>(job: &'a Job<'_>, member: &Member) -> Option<&'a Member> {
+    service_driver(job, member)?;
+    job.members.of_suite(member.state().str(NETWORK_OWNER)?)
+}
+
+/// A context for the driver that prints nothing.
+pub(super) fn quiet_context(job: &Job<'_>, member: &Member) -> Context {
+    let project = &job.run.kitchen.project;
+    let mut cx = plan::plugin_context(project, &member.instance, Kind::Driver, &job.run.id);
+    cx.cancel = job.run.stop.now.clone();
+    cx
+}
+
+/// Gives the masker the secrets in the variables of the cluster's services.
+pub(crate) async fn learn_secrets(job: &Job<'_>, member: &Member) -> Result<(), Failure> {
+    let driver = service_driver(job, member);
+    let Some(services) = driver.as_ref().and_then(|it| it.as_services()) else {
+        return Ok(());
+    };
+    let learn = || async {
+        let variables = services.variables(&quiet_context(job, member)).await?;
+        let mut gather = Gather::default();
+        gather.tree(&variables);
+        job.run.sink.secrets.learn(gather);
+        Ok::<_, Failure>(())
+    };
+    job.services.secrets.get_or_try_init(learn).await.map(drop)
+}
+
+/// Asks the driver for the health of `member`, and records an unexpected exit.
+pub(super) async fn observe_health(job: &Job<'_>, member: &Member) -> Result<Health, Failure> {
+    let suite = &member.instance.suite;
+    let driver = service_driver(job, member);
+    let services = driver
+        .as_ref()
+        .and_then(|it| it.as_services())
+        .ok_or_else(|| {
+            let driver = &member.instance.driver.name;
+            let message = format!("{suite} is not a service: its driver is {driver}");
+            Failure::new(Cause::Config, message)
+        })?;
+    // A step may begin or end while the driver is asked.
+    let was_excused = may_be_down(job, member);
+    let health = services
+        .health(&quiet_context(job, member), &member.state())
+        .await?;
+    if was_excused || may_be_down(job, member) {
+        return Ok(health);
+    }
+    let has_ended = matches!(health, Health::Finished | Health::Down(_));
+    job.services.set_ended(suite, has_ended);
+    if let Health::Exited(how) = &health {
+        job.services.record_exit(exit_failure(job, suite, how));
+    }
+    Ok(health)
+}
+
+fn exit_failure(job: &Job<'_>, suite: &str, how: &str) -> Failure {
+    let cluster = job.task.cluster.as_ref();
+    let cluster = cluster.map_or(job.task.subject.name(), |it| &it.name);
+    Failure::new(Cause::Verify, format!("the service {suite} {how}")).hint(format!(
+        "No step has stopped it. If it may exit, give its suite `driver: {{allow_exit: true}}`. \
+         `kitchen create {cluster}` starts it again."
+    ))
+}
+
+/// Whether the kitchen itself may have ended the service, or the one whose network it shares.
+fn may_be_down(job: &Job<'_>, member: &Member) -> bool {
+    let is_taken_down = |member: &Member| {
+        !member.lives()
+            || member.is_being_destroyed.load(Ordering::Relaxed)
+            || job.ledger.silenced(&member.instance.name).is_some()
+            || job.services.is_updating(&member.instance.suite)
+    };
+    is_taken_down(member) || network_owner(job, member).is_some_and(is_taken_down)
+}
+
+/// Fails if a service has exited. A driver that does not answer is found by its own check.
+pub(crate) async fn check_services(job: &Job<'_>) -> Result<(), Failure> {
+    if job.services.has_started() && job.services.check_exits().is_ok() {
+        let services = job.members.iter().filter(|it| is_service(job, it));
+        let running = services.filter(|it| !may_be_down(job, it));
+        join_all(running.map(|it| observe_health(job, it))).await;
+    }
+    job.services.check_exits()
+}
+
+/// Explains the failure of a step: by the exit of a service, or with the last output of services.
+pub(crate) async fn explain_failure(
+    job: &Job<'_>,
+    suite: Option<&str>,
+    failure: Failure,
+) -> Failure {
+    if !failure.may_pass() {
+        return failure;
+    }
+    match check_services(job).await {
+        Err(exit) if exit.message == failure.message => exit,
+        Err(exit) => exit.hint(format!("The step failed with: {}", failure.message)),
+        Ok(()) => {
+            let lines = job.services.last_output(suite);
+            if lines.is_empty() {
+                return failure;
+            }
+            let indented = lines.iter().map(|line| format!("  {line}"));
+            let mut failure = failure.hint("Last output of services:");
+            failure.hints.extend(indented);
+            failure
+        }
+    }
+}

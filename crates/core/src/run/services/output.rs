@@ -1,0 +1,116 @@
+//! Copies the output of services to the events of their members while a job runs.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::{Line, Output, OutputPosition, async_trait};
+use banquet_sdk_tools::escapes;
+use banquet_sdk_tools::tool::shorten_line;
+use futures::future::join_all;
+
+use super::health::{is_service, learn_secrets, observe_health, quiet_context, service_driver};
+use super::table::ServiceTable;
+use crate::event::Failure;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::events::sink::Printed;
+use crate::run::members::member::Member;
+
+/// The pause before a service that does not run is looked at again.
+const PAUSE: Duration = Duration::from_millis(250);
+/// The time limit for the output that is still unread when the steps have ended.
+const LAST_READ: Duration = Duration::from_secs(30);
+
+/// Follows the services of the job until `work` has ended.
+pub(crate) async fn with_service_output<T>(job: &Job<'_>, work: impl Future<Output = T>) -> T {
+    let services = job.members.iter().filter(|it| is_service(job, it));
+    let position = OutputPosition::End;
+    let mut readers: Vec<_> = services
+        .map(|member| Reader {
+            job,
+            member,
+            position,
+        })
+        .collect();
+    if readers.is_empty() {
+        return work.await;
+    }
+    let following = async {
+        job.services.started().await;
+        join_all(readers.iter_mut().map(Reader::follow)).await;
+        std::future::pending().await
+    };
+    let result = tokio::select! {
+        biased;
+        result = following => result,
+        result = work => result,
+    };
+    if job.services.has_started() {
+        let rest = join_all(readers.iter_mut().map(|it| it.read(false)));
+        let _ = tokio::time::timeout(LAST_READ, rest).await;
+    }
+    result
+}
+
+struct Reader<'a> {
+    job: &'a Job<'a>,
+    member: &'a Member,
+    position: OutputPosition,
+}
+
+impl Reader<'_> {
+    /// Never returns. Errors are left to the steps, which meet them too.
+    async fn follow(&mut self) {
+        loop {
+            let _ = self.read(true).await;
+            if self.member.lives() {
+                let _ = observe_health(self.job, self.member).await;
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+
+    async fn read(&mut self, follow: bool) -> Result<(), Failure> {
+        let (job, member) = (self.job, self.member);
+        let driver = service_driver(job, member).filter(|_| member.lives());
+        let Some(services) = driver.as_ref().and_then(|it| it.as_services()) else {
+            return Ok(());
+        };
+        learn_secrets(job, member).await?;
+        if job.services.take_new(&member.instance.suite) {
+            self.position = OutputPosition::Beginning;
+        }
+        let scope = Scope::new(&job.run.stop.now);
+        let place = job.place(&member.instance, &scope);
+        let mut cx = quiet_context(job, member);
+        cx.output = Arc::new(Recording {
+            printed: Printed::new(&job.run.sink, place, &scope),
+            table: job.services.clone(),
+            suite: member.instance.suite.clone(),
+        });
+        let state = member.state();
+        Ok(services
+            .read_output(&cx, &state, &mut self.position, follow)
+            .await?)
+    }
+}
+
+/// Sends lines as events, and keeps the last ones for failures.
+struct Recording {
+    printed: Printed,
+    table: Arc<ServiceTable>,
+    suite: String,
+}
+
+#[async_trait]
+impl Output for Recording {
+    async fn line(&self, line: Line) {
+        if !line.text.trim().is_empty() {
+            // Masked before it is shortened: the masker would not know a part of a secret.
+            let masked = self.printed.sink.secrets.mask(&line.text);
+            self.table
+                .add_line(&self.suite, shorten_line(&escapes::shown(&masked)));
+        }
+        self.printed.line(line).await;
+    }
+}

@@ -1,0 +1,134 @@
+//! What a job knows about its services.
+
+use std::collections::{HashMap, HashSet, VecDeque};
+use std::sync::Mutex;
+
+use tokio::sync::OnceCell;
+use tokio_util::sync::CancellationToken;
+
+use crate::event::Failure;
+use crate::run::mutex::locked;
+
+/// A failure shows this many lines of each of this many services.
+const SHOWN_LINES: usize = 5;
+const SHOWN_SERVICES: usize = 4;
+
+/// Services are named by their suites.
+#[derive(Default)]
+pub(crate) struct ServiceTable {
+    /// Cancelled when the cluster has been created. Before that, services need not run.
+    started: CancellationToken,
+    /// Set when the masker knows the secrets in the services' variables.
+    pub secrets: OnceCell<()>,
+    facts: Mutex<Facts>,
+}
+
+#[derive(Default)]
+struct Facts {
+    /// Created by this job, and their output has not been read yet.
+    new: HashSet<String>,
+    ended: HashSet<String>,
+    /// Being updated, or their last update has failed.
+    updating: HashSet<String>,
+    first_exit: Option<Failure>,
+    /// The last lines of each, with the number of the last one among all lines.
+    tails: HashMap<String, (u64, VecDeque<String>)>,
+    lines: u64,
+}
+
+impl ServiceTable {
+    pub fn start(&self) {
+        self.started.cancel();
+    }
+
+    pub fn has_started(&self) -> bool {
+        self.started.is_cancelled()
+    }
+
+    pub async fn started(&self) {
+        self.started.cancelled().await;
+    }
+
+    pub fn mark_new(&self, suite: &str) {
+        let mut facts = locked(&self.facts);
+        facts.new.insert(suite.into());
+        facts.ended.remove(suite);
+    }
+
+    pub fn take_new(&self, suite: &str) -> bool {
+        locked(&self.facts).new.remove(suite)
+    }
+
+    pub fn set_ended(&self, suite: &str, has_ended: bool) {
+        set_member(&mut locked(&self.facts).ended, suite, has_ended);
+    }
+
+    /// Whether the service was last seen ended in a way that is no failure.
+    pub fn has_ended(&self, suite: &str) -> bool {
+        locked(&self.facts).ended.contains(suite)
+    }
+
+    pub fn set_updating(&self, suite: &str, is_updating: bool) {
+        set_member(&mut locked(&self.facts).updating, suite, is_updating);
+    }
+
+    pub fn is_updating(&self, suite: &str) -> bool {
+        locked(&self.facts).updating.contains(suite)
+    }
+
+    pub fn record_exit(&self, failure: Failure) {
+        locked(&self.facts).first_exit.get_or_insert(failure);
+    }
+
+    /// Fails if a service has exited, even if a later step has started it again.
+    pub fn check_exits(&self) -> Result<(), Failure> {
+        locked(&self.facts).first_exit.clone().map_or(Ok(()), Err)
+    }
+
+    pub fn add_line(&self, suite: &str, line: String) {
+        let facts = &mut *locked(&self.facts);
+        facts.lines += 1;
+        let (last, tail) = facts.tails.entry(suite.into()).or_default();
+        *last = facts.lines;
+        if tail.len() == SHOWN_LINES {
+            tail.pop_front();
+        }
+        tail.push_back(line);
+    }
+
+    /// The last lines of the service `first`, and of those that printed most recently.
+    pub fn last_output(&self, first: Option<&str>) -> Vec<String> {
+        let facts = locked(&self.facts);
+        let mut tails: Vec<_> = facts.tails.iter().collect();
+        tails.sort_by_key(|(suite, (last, _))| {
+            (Some(suite.as_str()) != first, std::cmp::Reverse(*last))
+        });
+        let shown = tails.into_iter().take(SHOWN_SERVICES);
+        shown
+            .flat_map(|(suite, (_, tail))| tail.iter().map(move |line| format!("{suite} | {line}")))
+            .collect()
+    }
+}
+
+fn set_member(set: &mut HashSet<String>, suite: &str, is_member: bool) {
+    if is_member {
+        set.insert(suite.into());
+    } else {
+        set.remove(suite);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn last_output_prefers_the_named_service_and_then_the_most_recent() {
+        let table = ServiceTable::default();
+        for suite in ["a", "b", "c", "d", "e", "f", "b"] {
+            table.add_line(suite, "x".into());
+        }
+        let expected = ["a | x", "b | x", "b | x", "f | x", "e | x"];
+        assert_eq!(table.last_output(Some("a")), expected);
+    }
+}

@@ -1,0 +1,51 @@
+//! The converge of a service: its driver creates it again if its definition has changed.
+
+use banquet_sdk::{Changes, ErrorKind, State};
+
+use super::health::service_driver;
+use crate::event::{Cause, Failure};
+use crate::matrix::Kind;
+use crate::run::engine::context::context;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::engine::work::Work;
+use crate::run::fault::rejoin_after_update;
+use crate::run::members::member::Member;
+
+/// None if the converge of `work` is that of an ordinary provisioner.
+pub(crate) async fn update_service(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    state: &mut State,
+    scope: &Scope,
+) -> Result<Option<Changes>, Failure> {
+    let instance = &work.instance;
+    let driver = service_driver(job, member);
+    let driver = driver.filter(|_| instance.provisioner.name == instance.driver.name);
+    let Some(services) = driver.as_ref().and_then(|it| it.as_services()) else {
+        return Ok(None);
+    };
+    let settings = context(job, work, Kind::Provisioner, state, scope)
+        .await?
+        .section;
+    let cx = context(job, work, Kind::Driver, state, scope).await?;
+    let address = member.peer().address;
+    // It stays set after a failure. That failure is the step's, and a later step may roll back.
+    job.services.set_updating(&instance.suite, true);
+    let updated = services.update(&cx, state, &settings).await;
+    member.connection.forget().await;
+    let changes = updated.map_err(|error| {
+        let is_verdict = error.kind == ErrorKind::Action;
+        let failure = Failure::of(Cause::Converge, error);
+        scope.capture(None, &failure.message);
+        failure.with_verdict(is_verdict)
+    })?;
+    job.services.set_updating(&instance.suite, false);
+    job.services.set_ended(&instance.suite, false);
+    if changes != Changes::Unchanged {
+        rejoin_after_update(job, member, address, scope).await?;
+        *state = member.state();
+    }
+    Ok(Some(changes))
+}
