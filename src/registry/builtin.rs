@@ -10,11 +10,13 @@ use serde_json::json;
 
 /// Built-in names that an earlier release did not have. A user's own plugin with such a name wins.
 const LATER_NAMES: &[(Kind, &str)] = &[
+    (Kind::Driver, "compose"),
     (Kind::Driver, "docker_cli"),
     (Kind::Driver, "localhost"),
     (Kind::Transport, "docker_cli"),
     (Kind::Transport, "localhost"),
     (Kind::Provisioner, "ansible"),
+    (Kind::Provisioner, "compose"),
     (Kind::Provisioner, "nodes"),
     (Kind::Provisioner, "policyfile_zero"),
     (Kind::Verifier, "ansible"),
@@ -62,13 +64,15 @@ pub fn builtin() -> Registry {
         registry.add_verifier(verifier);
     }
     #[cfg(feature = "docker")]
-    for driver in [
-        banquet_docker::Docker::default(),
-        banquet_docker::Docker::dokken(),
-        banquet_docker::Docker::cli(),
-    ] {
-        registry.add_transport(driver.transport());
-        registry.add_driver(driver);
+    {
+        use banquet_docker::{Compose, ComposeProvisioner, Docker};
+        let docker = Docker::default();
+        registry.add_driver(Compose::new(docker.clone()));
+        registry.add_provisioner(ComposeProvisioner);
+        for driver in [docker, Docker::dokken(), Docker::cli()] {
+            registry.add_transport(driver.transport());
+            registry.add_driver(driver);
+        }
     }
     #[cfg(feature = "ec2")]
     registry.add_driver(banquet_ec2::Ec2::default());

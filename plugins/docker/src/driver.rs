@@ -40,7 +40,7 @@ use crate::{doctor, helper};
 /// this process has pulled or built; all else is in the instance's state and the engine's labels.
 #[derive(Clone, Debug, Default)]
 pub struct Docker {
-    shared: Arc<Shared>,
+    pub(crate) shared: Arc<Shared>,
     flavor: Flavor,
 }
 
@@ -251,7 +251,7 @@ impl Driver for Docker {
     }
 
     async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
-        let engine = self.engine(cx, &*self.settings(cx)?, state).await?;
+        let engine = self.connect(cx, state).await?;
         let member = self.look_up(&engine, cx, state).await?;
         if !member.is_on() {
             return Ok(None);
@@ -265,7 +265,7 @@ impl Driver for Docker {
         state: &State,
         place: RelayPlace,
     ) -> Result<Option<Arc<dyn Relay>>> {
-        let engine = self.engine(cx, &*self.settings(cx)?, state).await?;
+        let engine = self.connect(cx, state).await?;
         let member = self.look_up(&engine, cx, state).await?;
         Ok(match place {
             _ if !member.is_on() => None,
@@ -283,7 +283,7 @@ impl Driver for Docker {
         list: &str,
         hosts: Option<&str>,
     ) -> Result<bool> {
-        let engine = self.engine(cx, &*self.settings(cx)?, state).await?;
+        let engine = self.connect(cx, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;
         let writing = peer_files::write(&engine, &self.shared.reach, cx, id, list, hosts);
         cx.bounded("writing the peers", writing).await?;
@@ -470,6 +470,11 @@ impl Docker {
     ) -> Result<Destination<'a>> {
         let id = state.str(ID).ok_or_else(not_created)?;
         self.shared.reach.look_up(engine, &cx.identity, id).await
+    }
+
+    /// The engine of the instance.
+    pub(crate) async fn connect(&self, cx: &Context, state: &State) -> Result<Engine> {
+        self.engine(cx, &*self.settings(cx)?, state).await
     }
 
     fn settings(&self, cx: &Context) -> Result<Spec> {

@@ -6,6 +6,7 @@
 //! `spec` turns a section of any `flavor` into settings, and `prepare` adds the user and sshd.
 
 mod access;
+mod compose;
 mod config;
 mod containers;
 mod doctor;
@@ -16,5 +17,6 @@ mod images;
 mod networks;
 
 pub use access::transport::{DockerTransport, TransportSettings};
+pub use compose::{Compose, ComposeProvisioner};
 pub use config::settings::Settings;
 pub use driver::Docker;

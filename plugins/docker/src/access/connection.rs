@@ -9,7 +9,7 @@ use banquet_sdk::{
 
 use crate::access::exec;
 use crate::access::exec::Place;
-use crate::access::files;
+use crate::access::{files, no_shell};
 use crate::engine::client::Engine;
 use crate::networks::reach::Reach;
 
@@ -25,11 +25,16 @@ pub struct ToContainer {
     pub place: Place,
     /// Hears of links that a download leaves out.
     pub output: Arc<dyn Output>,
+    /// Whether simple commands run directly if the image has no shell.
+    pub is_service: bool,
 }
 
 #[async_trait]
 impl Connection for ToContainer {
     async fn exec(&self, exec: &Exec, output: &dyn Output) -> Result<ExitStatus> {
+        if self.is_service {
+            return no_shell::run(&self.engine, &self.container, &self.place, exec, output).await;
+        }
         exec::run(
             &self.engine,
             &self.container,

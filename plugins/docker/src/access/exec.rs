@@ -206,19 +206,45 @@ pub fn lost(error: bollard::errors::Error) -> Error {
         .hint("The engine closed the connection: look at its log.")
 }
 
+fn input_bytes(exec: &Exec) -> &[u8] {
+    match &exec.stdin {
+        Stdin::Empty => &[],
+        Stdin::Bytes(bytes) => bytes,
+    }
+}
+
 /// Runs a command by the container's shell. Dropping the future ends the command too.
 pub async fn run(
     engine: &Engine,
     container: &str,
-    mut place: Place,
+    place: Place,
     exec: &Exec,
     to: &dyn Output,
 ) -> Result<ExitStatus> {
+    let words = [
+        "sh",
+        "-c",
+        &[WATCH, WRAPPER].concat(),
+        "sh",
+        &input_bytes(exec).len().to_string(),
+        &exec.command,
+        place.login_shell.as_deref().unwrap_or("sh"),
+    ];
+    let command = words.map(String::from).to_vec();
+    run_program(engine, container, place, exec, command, to).await
+}
+
+/// Runs `command` with the user, the variables and the input of `exec`.
+pub async fn run_program(
+    engine: &Engine,
+    container: &str,
+    mut place: Place,
+    exec: &Exec,
+    command: Vec<String>,
+    to: &dyn Output,
+) -> Result<ExitStatus> {
     let exec = &*banquet_sdk_tools::no_proxy::for_machine(exec, &place.proxies);
-    let bytes: &[u8] = match &exec.stdin {
-        Stdin::Empty => &[],
-        Stdin::Bytes(bytes) => bytes,
-    };
+    let bytes = input_bytes(exec);
     let variables = exec.environment.iter().map(|(k, v)| format!("{k}={v}"));
     place.environment.extend(variables);
     if exec.user.is_some() {
@@ -228,16 +254,6 @@ pub async fn run(
         let names = ["USER", "LOGNAME"].map(|name| format!("{name}={user}"));
         place.environment.splice(..0, names);
     }
-    let words = [
-        "sh",
-        "-c",
-        &[WATCH, WRAPPER].concat(),
-        "sh",
-        &bytes.len().to_string(),
-        &exec.command,
-        place.login_shell.as_deref().unwrap_or("sh"),
-    ];
-    let command = words.map(String::from).to_vec();
     let Running {
         process,
         mut output,

@@ -148,6 +148,7 @@ impl Transport for DockerTransport {
         let container = noted(state)?;
         let engine = self.engine(cx, &settings, state).await?;
         let limit = Duration::from_secs(settings.connection_timeout.unwrap_or(CONNECTION_TIMEOUT));
+        let is_service = cx.plugins.driver == banquet_sdk_tools::compose::NAME;
         let of_container = cx.poll(
             "waiting for the container to run",
             ASK_AGAIN,
@@ -163,6 +164,9 @@ impl Transport for DockerTransport {
                         let exit = boot::describe_exit(&engine, &container, &found).await;
                         let error =
                             Error::machine(format!("run commands in the container: it {exit}"));
+                        if is_service {
+                            return Err(error);
+                        }
                         let name = &cx.identity.instance;
                         Err(error.hint(format!(
                             "`kitchen create {name}` starts it again. If it ends at once, see what \
@@ -190,6 +194,7 @@ impl Transport for DockerTransport {
                 proxies,
             },
             output: cx.output.clone(),
+            is_service,
         }))
     }
 

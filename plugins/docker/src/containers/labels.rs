@@ -295,6 +295,14 @@ pub fn repository(project: &str) -> String {
     format!("banquet-{clean}")
 }
 
+/// Begins the tag of an image that was built for a Compose service.
+pub const SERVICE_TAG_PREFIX: &str = "compose-";
+
+pub fn is_service_image(name: &str) -> bool {
+    name.rsplit_once(':')
+        .is_some_and(|(_, tag)| tag.starts_with(SERVICE_TAG_PREFIX))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

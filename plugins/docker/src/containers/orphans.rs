@@ -110,7 +110,8 @@ async fn images(
     let fallback = settings.fallback();
     let mut kept = HashSet::new();
     for image in &images {
-        let mut is_kept = in_use.contains(image.id());
+        let is_of_service = image.tags.iter().any(|tag| labels::is_service_image(tag));
+        let mut is_kept = is_of_service || in_use.contains(image.id());
         for wanted in [settings].into_iter().chain(&fallback) {
             is_kept = is_kept || is_current(cx, wanted, plans, image).await;
         }
@@ -162,7 +163,7 @@ fn as_orphan(image: &Built) -> Orphan {
 }
 
 /// Something with `names`, of which the first is shown.
-fn orphan(what: &str, identity: Identity, names: Vec<String>) -> Orphan {
+pub fn orphan(what: &str, identity: Identity, names: Vec<String>) -> Orphan {
     let shown = names.first().map_or("without a name", String::as_str);
     Orphan {
         resource: format!("{what} {shown}"),
@@ -172,7 +173,7 @@ fn orphan(what: &str, identity: Identity, names: Vec<String>) -> Orphan {
 }
 
 /// Seconds since `created`, which counts from 1970.
-fn age(created: i64) -> Option<u64> {
+pub fn age(created: i64) -> Option<u64> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?.as_secs();
     Some(now.saturating_sub(u64::try_from(created).ok()?))
 }

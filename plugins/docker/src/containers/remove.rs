@@ -66,7 +66,7 @@ pub(crate) async fn remove_one(engine: &Engine, cx: &Context, id: &str) -> Resul
     remove_listed(engine, cx, || find::listed(engine, id)).await
 }
 
-async fn remove_listed<L>(engine: &Engine, cx: &Context, list: impl FnMut() -> L) -> Result<()>
+pub async fn remove_listed<L>(engine: &Engine, cx: &Context, list: impl FnMut() -> L) -> Result<()>
 where
     L: Future<Output = Result<Vec<String>>>,
 {

@@ -113,7 +113,7 @@ impl Starter<'_> {
     }
 }
 
-fn note_addresses(
+pub fn note_addresses(
     engine: &Engine,
     found: ContainerInspectResponse,
     is_direct: bool,

@@ -1,0 +1,140 @@
+//! Removes what Compose has created for a cluster. It needs neither Compose nor the user's files.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use banquet_sdk::{Context, Orphan, Result};
+use banquet_sdk_tools::files::remove_if_exists;
+use banquet_sdk_tools::removal;
+use bollard::models::Volume;
+use bollard::query_parameters::{ListVolumesOptionsBuilder, RemoveVolumeOptions};
+
+use super::explain::PROJECT_LABEL;
+use super::isolation::{project_name, resource_name};
+use super::stack::file_path;
+use crate::containers::{find, labels, orphans, remove};
+use crate::engine::client::Engine;
+use crate::engine::errors::{Cause, cause};
+use crate::helper;
+use crate::networks::network;
+
+pub const VOLUME: &str = "volume";
+const REMOVAL: Duration = Duration::from_secs(30);
+/// How long the engine may take to finish the requests of a Compose that was killed.
+const LATE: Duration = Duration::from_secs(2);
+/// The wait is repeated this often while more containers appear.
+const LATE_ROUNDS: usize = 10;
+
+/// With `may_be_busy`, the engine may still work on requests of a Compose that has ended.
+pub async fn remove_cluster(engine: &Engine, cx: &Context, may_be_busy: bool) -> Result<()> {
+    // Not by the members' labels: during an update, Compose has a container under another name.
+    let label = format!("{PROJECT_LABEL}={}", project_name(&cx.identity));
+    let filter = HashMap::from([("label".to_owned(), vec![label])]);
+    let containers = || async {
+        let found = find::list(engine, filter.clone()).await?.into_iter();
+        let own = found.filter(|it| has_our_name(cx, it.names.as_deref().unwrap_or_default()));
+        Ok(own.filter_map(|it| it.id).collect())
+    };
+    if may_be_busy {
+        wait_until_stable(&containers).await?;
+    }
+    helper::remove_for_owner(engine, cx).await?;
+    remove::remove_listed(engine, cx, &containers).await?;
+    if let Some(cluster) = &cx.identity.cluster {
+        network::remove(engine, cx, cluster).await?;
+    }
+    // By name: the engine makes a missing volume of a container anew, without labels.
+    let prefix = resource_name(&cx.identity, "");
+    let filter = HashMap::from([("name".to_owned(), vec![prefix.clone()])]);
+    remove_volumes(engine, cx, &filter, |name| name.starts_with(&prefix)).await?;
+    Ok(remove_if_exists(&file_path(cx))?)
+}
+
+async fn wait_until_stable<L>(list: impl Fn() -> L) -> Result<()>
+where
+    L: Future<Output = Result<Vec<String>>>,
+{
+    let mut before = list().await?;
+    for _ in 0..LATE_ROUNDS {
+        tokio::time::sleep(LATE).await;
+        let now = list().await?;
+        if now.iter().all(|id| before.contains(id)) {
+            break;
+        }
+        before = now;
+    }
+    Ok(())
+}
+
+/// Compose puts the project's label on built images, so the user's containers may inherit it.
+fn has_our_name(cx: &Context, names: &[String]) -> bool {
+    let project = project_name(&cx.identity);
+    names.is_empty() || names.iter().any(|name| name.contains(&project))
+}
+
+pub async fn remove_volumes_by_name(
+    engine: &Engine,
+    cx: &Context,
+    names: Vec<String>,
+) -> Result<()> {
+    if names.is_empty() {
+        return Ok(());
+    }
+    let filter = HashMap::from([("name".to_owned(), names.clone())]);
+    remove_volumes(engine, cx, &filter, |name| names.contains(name)).await
+}
+
+async fn remove_volumes(
+    engine: &Engine,
+    cx: &Context,
+    filter: &HashMap<String, Vec<String>>,
+    is_wanted: impl Fn(&String) -> bool,
+) -> Result<()> {
+    let list = || async {
+        let names = list_volumes(engine, filter)
+            .await?
+            .into_iter()
+            .map(|it| it.name);
+        Ok(names.filter(&is_wanted).collect())
+    };
+    let remove = |name: String| async move {
+        match engine
+            .docker
+            .remove_volume(&name, None::<RemoveVolumeOptions>)
+            .await
+        {
+            // A container that was just removed may still hold it.
+            Err(error) if matches!(cause(&error), Cause::Absent | Cause::Conflict) => Ok(()),
+            result => result.map_err(engine.doing(&format!("remove the volume {name}"))),
+        }
+    };
+    let note = |name: String| cx.note(format!("removing the volume {name}"));
+    removal::remove_listed(cx, "volumes", REMOVAL, list, remove, note).await
+}
+
+async fn list_volumes(
+    engine: &Engine,
+    filter: &HashMap<String, Vec<String>>,
+) -> Result<Vec<Volume>> {
+    let options = ListVolumesOptionsBuilder::default().filters(filter).build();
+    let listed = engine.asked.list_volumes(Some(options)).await;
+    Ok(listed
+        .map_err(engine.doing("list volumes"))?
+        .volumes
+        .unwrap_or_default())
+}
+
+/// The volumes with this program's labels, of any project.
+pub async fn orphaned_volumes(engine: &Engine) -> Result<Vec<Orphan>> {
+    let volumes = list_volumes(engine, &labels::any_filter())
+        .await?
+        .into_iter();
+    let as_orphan = |volume: Volume| {
+        let created = volume.created_at.and_then(|text| text.parse().ok());
+        Some(Orphan {
+            age: created.and_then(|at: jiff::Timestamp| orphans::age(at.as_second())),
+            ..orphans::orphan(VOLUME, labels::identity(&volume.labels)?, vec![volume.name])
+        })
+    };
+    Ok(volumes.filter_map(as_orphan).collect())
+}

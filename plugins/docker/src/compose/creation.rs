@@ -1,0 +1,129 @@
+//! Creates members. The kitchen asks for each one, but only one call of Compose can keep the order
+//! of `depends_on`. So the first request creates all members that were announced, and the others
+//! collect their results.
+
+use std::time::Duration;
+
+use banquet_sdk::{Error, ErrorKind, Result};
+use banquet_sdk_tools::compose::Lifetime;
+use futures::future::join_all;
+use serde_json::Value;
+use tokio::time::Instant;
+
+use super::health::{Subject, find_culprit, settle};
+use super::isolation::container_name;
+use super::shared::{Outcome, Queue};
+use super::stack::Stack;
+use super::{cleanup, explain, output};
+
+/// Creates the member of `stack.cx`, unless an earlier request has done it.
+pub async fn create(stack: &Stack<'_>, allow_exit: bool, limit: Duration) -> Result<()> {
+    let suite = &stack.cx.identity.suite;
+    let mut queue = stack.cluster.queue.lock().await;
+    if !queue.results.contains_key(suite) {
+        if !queue.pending.iter().any(|(pending, _)| pending == suite) {
+            queue.pending.push((suite.clone(), allow_exit));
+        }
+        let instance = stack.cx.identity.instance.clone();
+        queue.instances.insert(suite.clone(), instance);
+        create_pending(stack, &mut queue, limit).await?;
+    }
+    let outcome = queue.results.remove(suite);
+    drop(queue);
+    let Some(Outcome { result, output }) = outcome else {
+        return Ok(());
+    };
+    for line in output {
+        stack.cx.output.line(line).await;
+    }
+    result
+}
+
+async fn create_pending(stack: &Stack<'_>, queue: &mut Queue, limit: Duration) -> Result<()> {
+    let (cx, engine) = (stack.cx, stack.engine);
+    let resolved = stack.cluster.resolved(cx, stack.project).await?;
+    for warning in &resolved.warnings {
+        cx.note(format!("warning of Compose: {warning}")).await;
+    }
+    let subject = |(suite, allow_exit): &(String, bool)| Subject {
+        suite: suite.clone(),
+        container: container_name(&cx.identity, suite),
+        lifetime: resolved
+            .outline
+            .service_of(suite)
+            .map_or(Lifetime::Unknown, |it| it.lifetime),
+        allow_exit: *allow_exit,
+    };
+    let subjects: Vec<Subject> = queue.pending.iter().map(subject).collect();
+    let members: Vec<&str> = subjects.iter().map(|it| it.suite.as_str()).collect();
+    let model = stack.define(&resolved, queue.instances.clone(), &members, |_| {})?;
+    explain::warn_of_shared_directories(engine, cx, &model, &members).await;
+    let result = start(stack, &model, &subjects, &["--no-recreate"], limit).await;
+
+    // A cluster that never came up has nothing to look at but its output.
+    let is_rolled_back = result.is_err() && cx.peers.0.is_empty();
+    let mut outputs = vec![Vec::new(); subjects.len()];
+    if is_rolled_back {
+        outputs = join_all(
+            subjects
+                .iter()
+                .map(|it| output::last_lines(engine, &it.container)),
+        )
+        .await;
+        // At its first error, Compose abandons the requests for the other containers.
+        let may_be_busy = result
+            .as_ref()
+            .is_err_and(|it| it.kind != ErrorKind::Action);
+        if let Err(error) = cleanup::remove_cluster(engine, cx, may_be_busy).await {
+            cx.note(format!("warning: {error}. Run `kitchen destroy`."))
+                .await;
+        }
+    } else {
+        queue.pending.clear();
+    }
+    let blamed = result.as_ref().err().and_then(|error| {
+        let words: Vec<&str> = error.message.split([' ', ':', ',']).collect();
+        let named = words.windows(2).find(|it| it[0] == "service")?[1];
+        members.iter().position(|member| *member == named)
+    });
+    for (index, (subject, output)) in subjects.into_iter().zip(outputs).enumerate() {
+        let is_blamed = index == blamed.unwrap_or_default();
+        let result = result
+            .clone()
+            .map_err(|error| if is_blamed { error } else { shorten(&error) });
+        queue
+            .results
+            .insert(subject.suite, Outcome { result, output });
+    }
+    Ok(())
+}
+
+fn shorten(error: &Error) -> Error {
+    let first_line = error.message.lines().next().unwrap_or_default();
+    let reason = first_line.split("; ").next().unwrap_or_default();
+    Error::new(error.kind, format!("the cluster did not start: {reason}"))
+}
+
+/// Builds and starts `subjects`, and waits until they are ready. `options` are those of `compose up`.
+pub async fn start(
+    stack: &Stack<'_>,
+    model: &Value,
+    subjects: &[Subject],
+    options: &[&str],
+    limit: Duration,
+) -> Result<()> {
+    let members: Vec<&str> = subjects.iter().map(|it| it.suite.as_str()).collect();
+    stack.build(model, &members).await?;
+    let deadline = Instant::now() + limit;
+    if let Err(error) = stack.up(model, &members, options, limit).await {
+        // An error with advice has a cause outside of the services.
+        if !error.hints.is_empty() {
+            return Err(error);
+        }
+        let has_timed_out = error.kind == ErrorKind::Timeout;
+        return Err(find_culprit(stack.engine, subjects, has_timed_out)
+            .await
+            .unwrap_or(error));
+    }
+    settle(stack.engine, subjects, deadline).await
+}

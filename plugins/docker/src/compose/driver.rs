@@ -1,0 +1,297 @@
+//! The driver. Whatever does not concern Compose is left to the driver `docker`.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use banquet_sdk::{
+    Capabilities, Context, Driver, Error, Finding, InsideFault, LinkFault, Links, Orphan, Peers,
+    PluginInfo, Power, Relay, RelayPlace, Result, Services, State, Status, async_trait,
+};
+use banquet_sdk_tools::compose::{NAME, Program};
+
+use super::isolation::container_name;
+use super::services::ComposeServices;
+use super::settings::{Settings, docker_context, no_service};
+use super::stack::read_file;
+use super::{cleanup, creation, member, names};
+use crate::containers::power::switch;
+use crate::containers::{container, find};
+use crate::driver::Docker;
+use crate::engine::client::Engine;
+
+/// Runs the services of Compose files as the members of a cluster.
+#[derive(Debug)]
+pub struct Compose {
+    docker: Docker,
+    services: ComposeServices,
+}
+
+impl Compose {
+    /// A driver that shares the connections of `docker`, whose transport reaches the services.
+    pub fn new(docker: Docker) -> Self {
+        let services = ComposeServices::new(docker.clone());
+        Self { docker, services }
+    }
+
+    /// A container that shares the network stack of another keeps the old one if that restarts.
+    async fn restart_sidecars(&self, engine: &Engine, cx: &Context) -> Result<()> {
+        let model = read_file(cx)?.unwrap_or_default();
+        for sidecar in names::sidecars(&model, &cx.identity.suite) {
+            let name = container_name(&cx.identity, sidecar);
+            let found = find::inspect(engine, &name).await?;
+            if found.is_some_and(|it| container::status(&it) == Status::Running) {
+                cx.note(format!("restarting {sidecar}, which shares its network"))
+                    .await;
+                switch(engine, &name, Power::Kill).await?;
+                switch(engine, &name, Power::Start).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl Driver for Compose {
+    fn info(&self) -> PluginInfo {
+        PluginInfo::of::<Settings>(
+            NAME,
+            "the services of the key `compose`, created by Docker Compose",
+        )
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            power: Power::ALL.into(),
+            names_resolve: true,
+            diff: true,
+            transport: self.docker.capabilities().transport,
+            ..Capabilities::default()
+        }
+    }
+
+    fn as_services(&self) -> Option<&dyn Services> {
+        Some(&self.services)
+    }
+
+    fn check(&self, cx: &Context) -> Result<()> {
+        cx.config::<Settings>()?.project(cx).map(drop)
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        let Ok(service) = cx.config::<Settings>().and_then(|it| it.service(cx)) else {
+            return Vec::new();
+        };
+        let on_host = (service.network_mode.as_deref() == Some("host")).then_some("of the host");
+        let external = service.external_networks.iter().map(String::as_str);
+        let warning = |network| {
+            let name = &service.name;
+            let message = format!(
+                "the service {name} uses the network {network}, where copies of the cluster can interfere"
+            );
+            Error::config("/name", message)
+        };
+        on_host.into_iter().chain(external).map(warning).collect()
+    }
+
+    async fn gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
+        let (settings, cluster): (Settings, _) = (cx.config()?, self.services.clusters.get(cx));
+        // Compose and its files are checked before anything is recorded.
+        let resolved = cluster.resolved(cx, settings.project(cx)?).await?;
+        member::announce(
+            &self.services.engine(cx, state).await?,
+            cx,
+            &resolved.model,
+            state,
+        )?;
+        let (mut queue, suite) = (cluster.queue.lock().await, &cx.identity.suite);
+        let services = peers.0.iter().filter(|peer| peer.driver == NAME);
+        queue.instances = services
+            .map(|it| (it.suite.clone(), it.instance.clone()))
+            .collect();
+        queue.results.remove(suite);
+        queue.pending.retain(|(pending, _)| pending != suite);
+        queue.pending.push((suite.clone(), settings.allow_exit));
+        Ok(())
+    }
+
+    async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
+        let (settings, suite): (Settings, _) = (cx.config()?, &cx.identity.suite);
+        let (engine, cluster) = (
+            self.services.engine(cx, state).await?,
+            self.services.clusters.get(cx),
+        );
+        let project = settings.project(cx)?;
+        let resolved = cluster.resolved(cx, project).await?;
+        member::announce(&engine, cx, &resolved.model, state)?;
+        let stack = self.services.stack(cx, &engine, &cluster, project);
+        let creating = creation::create(&stack, settings.allow_exit, settings.start_timeout());
+        let created = cx.bounded("creating the services", creating).await;
+        if created.is_err() && read_file(cx)?.is_none() {
+            // All was removed, so `destroy` need not wait for this container to appear.
+            state.remove(find::NAME);
+        }
+        created?;
+        member::record_container(cx, state);
+        let service = resolved.outline.service_of(suite);
+        let service = service.ok_or_else(|| no_service(project, suite))?;
+        member::record_service(service, &read_file(cx)?.unwrap_or_default(), suite, state);
+        member::record_addresses(&engine, self.services.reach(), cx, state).await
+    }
+
+    async fn late_gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
+        if state.get(banquet_sdk::NETWORK_OWNER).is_some() {
+            let engine = self.services.engine(cx, state).await?;
+            // Its owner may be destroyed, and then it keeps the last address.
+            let _ = member::record_addresses(&engine, self.services.reach(), cx, state).await;
+            return Ok(());
+        }
+        self.docker
+            .late_gossip(&docker_context(cx), peers, state)
+            .await
+    }
+
+    async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
+        let engine = self.services.engine(cx, state).await?;
+        self.docker.destroy(&docker_context(cx), state).await?;
+        cleanup::remove_volumes_by_name(&engine, cx, member::inherited_volumes(state)).await?;
+        member::forget(state)
+    }
+
+    async fn dissolve(&self, cx: &Context) -> Result<()> {
+        let engine = self.services.engine(cx, &State::in_memory()).await?;
+        let removal = || cleanup::remove_cluster(&engine, cx, cx.after_crash);
+        engine.monitor.despite_interruption(cx, removal).await
+    }
+
+    async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
+        self.docker.status(&docker_context(cx), state).await
+    }
+
+    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+        if !matches!(power, Power::Start | Power::Reboot) {
+            return self.docker.power(&docker_context(cx), state, power).await;
+        }
+        let (engine, before) = (
+            self.services.engine(cx, state).await?,
+            state.get("address").cloned(),
+        );
+        let starting = async {
+            switch(
+                &engine,
+                &container_name(&cx.identity, &cx.identity.suite),
+                power,
+            )
+            .await?;
+            self.restart_sidecars(&engine, cx).await
+        };
+        cx.bounded("the start of the container", starting).await?;
+        member::record_addresses(&engine, self.services.reach(), cx, state).await?;
+        if let Some(now) = state
+            .str("address")
+            .filter(|now| before.is_some_and(|it| it != *now))
+        {
+            cx.note(format!("the engine has given it another address: {now}"))
+                .await;
+        }
+        Ok(())
+    }
+
+    fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
+        let service = cx.config::<Settings>().and_then(|it| it.service(cx)).ok()?;
+        match service.network_mode.as_deref() {
+            Some("host") => Some(
+                Error::unsupported(
+                    "the service uses the network of the host, which a network fault would hit too",
+                )
+                .hint("Remove `network_mode: host`, or leave the service out of the fault."),
+            ),
+            _ => self.docker.lacks_link(&docker_context(cx), fault),
+        }
+    }
+
+    fn lacks_inside(&self, cx: &Context, fault: &InsideFault) -> Option<Error> {
+        let service = cx.config::<Settings>().and_then(|it| it.service(cx)).ok()?;
+        (*fault == InsideFault::Signal && service.shares_host_processes).then(|| {
+            Error::unsupported("the service shares the processes of its host")
+                .hint("Remove `pid: host`.")
+        })
+    }
+
+    async fn links(&self, cx: &Context, state: &mut State, wanted: &Links) -> Result<bool> {
+        self.docker.links(&docker_context(cx), state, wanted).await
+    }
+
+    async fn network_prefix(&self, cx: &Context, state: &State) -> Result<Option<Vec<String>>> {
+        self.docker.network_prefix(&docker_context(cx), state).await
+    }
+
+    async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
+        self.docker.has_route(&docker_context(cx), state).await
+    }
+
+    async fn relay(
+        &self,
+        cx: &Context,
+        state: &State,
+        place: RelayPlace,
+    ) -> Result<Option<Arc<dyn Relay>>> {
+        let mut state = state.clone();
+        // Requests to the network start beside the container that has the address.
+        if let (RelayPlace::Network, Some(owner)) = (place, state.str(banquet_sdk::NETWORK_OWNER)) {
+            state.set(find::ID, container_name(&cx.identity, owner));
+        }
+        self.docker.relay(&docker_context(cx), &state, place).await
+    }
+
+    async fn addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
+        self.docker.addresses(&docker_context(cx), state).await
+    }
+
+    /// The files of a service are left alone. Compose resolves the names of its peers.
+    async fn write_peers(&self, _: &Context, _: &State, _: &str, _: Option<&str>) -> Result<bool> {
+        Ok(true)
+    }
+
+    async fn check_infrastructure(&self, cx: &Context, state: &State) -> Result<()> {
+        self.docker.check_infrastructure(cx, state).await
+    }
+
+    async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
+        self.docker.diff(&docker_context(cx), state).await
+    }
+
+    async fn image_version(&self, _cx: &Context) -> Result<String> {
+        Err(Error::unsupported(
+            "the inputs of a Compose project are not known",
+        ))
+    }
+
+    async fn package(&self, cx: &Context, state: &mut State) -> Result<String> {
+        self.docker.package(&docker_context(cx), state).await
+    }
+
+    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
+        let mut findings = self.docker.doctor(&docker_context(cx)).await?;
+        findings.extend(Program::find().await.err().map(Finding::from));
+        Ok(findings)
+    }
+
+    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
+        let mut orphans = self.docker.orphans(&docker_context(cx)).await?;
+        let engine = self.services.engine(cx, &State::in_memory()).await?;
+        orphans.extend(cleanup::orphaned_volumes(&engine).await?);
+        Ok(orphans)
+    }
+
+    async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
+        if orphan.resource.split(' ').next() != Some(cleanup::VOLUME) {
+            return self.docker.reclaim(&docker_context(cx), orphan).await;
+        }
+        let engine = self.services.engine(cx, &State::in_memory()).await?;
+        let listed = cleanup::orphaned_volumes(&engine).await?.into_iter();
+        let same = listed.filter(|it| it.identity == orphan.identity && it.names == orphan.names);
+        cleanup::remove_volumes_by_name(&engine, cx, same.flat_map(|it| it.names).collect())
+            .await?;
+        Ok(true)
+    }
+}

@@ -1,0 +1,147 @@
+//! Relates the errors of Compose and of the engine to the user's files and services.
+
+use std::collections::HashMap;
+use std::path::Path;
+
+use banquet_sdk::{Context, Error, ErrorKind};
+use banquet_sdk_tools::compose::Project;
+use serde_json::Value;
+
+use super::isolation::{items, project_name, unescape};
+use crate::containers::find;
+use crate::engine::client::Engine;
+
+pub const PROJECT_LABEL: &str = "com.docker.compose.project";
+
+/// Words in a message, the cause that they show, and the advice.
+const KNOWN_ERRORS: [(&str, ErrorKind, &str); 5] = [
+    (
+        "overlaps with other one",
+        ErrorKind::Machine,
+        "Another network has the fixed subnet of this project, and a subnet cannot be shared. \
+         Wait until the other copy is destroyed, or remove `ipam` from the network.",
+    ),
+    (
+        "non-overlapping",
+        ErrorKind::Machine,
+        "The engine has no free subnet. Run `kitchen gc`, or enlarge `default-address-pools`.",
+    ),
+    (
+        "fully subnetted",
+        ErrorKind::Machine,
+        "The engine has no free subnet. Run `kitchen gc`, or enlarge `default-address-pools`.",
+    ),
+    (
+        "bind source path does not exist",
+        ErrorKind::Config,
+        "Create the path, or correct it.",
+    ),
+    (
+        "external",
+        ErrorKind::Config,
+        "The kitchen never creates or removes an external network or volume.",
+    ),
+];
+
+/// Adds the files, the service that the message is about, and advice.
+pub fn failed_start(mut error: Error, model: &Value, members: &[&str], project: &Project) -> Error {
+    let is_meant = |member: &&&str| {
+        let service = &model["services"][**member];
+        let sources = items(&service["volumes"]).filter(|it| it["type"] == "bind");
+        let texts = sources
+            .map(|it| &it["source"])
+            .chain([&service["image"], &service["container_name"]]);
+        let mut texts = texts.filter_map(Value::as_str);
+        texts.any(|text| has_word(&error.message, &unescape(text)))
+    };
+    let meant: Vec<&str> = members.iter().filter(is_meant).copied().collect();
+    let subject = match meant[..] {
+        [] => "the services".to_owned(),
+        _ => format!("the service {}", meant.join(", ")),
+    };
+    if let Some((_, kind, advice)) = KNOWN_ERRORS.iter().find(|it| error.message.contains(it.0)) {
+        error.kind = *kind;
+        error = error.hint(*advice);
+    }
+    error.while_doing(format!("start {subject} of {}", project.name()))
+}
+
+fn has_word(text: &str, word: &str) -> bool {
+    let is_in_word = |it: char| it.is_alphanumeric() || "-_/".contains(it);
+    text.match_indices(word).any(|(at, _)| {
+        !text[..at].ends_with(is_in_word) && !text[at + word.len()..].starts_with(is_in_word)
+    })
+}
+
+/// Warns if `members` can write to a directory that a container of another project has mounted too.
+pub async fn warn_of_shared_directories(
+    engine: &Engine,
+    cx: &Context,
+    model: &Value,
+    members: &[&str],
+) {
+    let writable = members.iter().flat_map(|member| {
+        let mounts = items(&model["services"][member]["volumes"]);
+        let binds = mounts.filter(|it| it["type"] == "bind" && it["read_only"] != true);
+        binds.filter_map(move |it| Some((unescape(it["source"].as_str()?), *member)))
+    });
+    let mut writable: HashMap<_, _> = writable
+        .filter(|(path, _)| Path::new(path).is_dir())
+        .collect();
+    if writable.is_empty() {
+        return;
+    }
+    let running = HashMap::from([("status".into(), vec!["running".into()])]);
+    let own = project_name(&cx.identity);
+    for container in find::list(engine, running).await.unwrap_or_default() {
+        if container
+            .labels
+            .as_ref()
+            .and_then(|it| it.get(PROJECT_LABEL))
+            == Some(&own)
+        {
+            continue;
+        }
+        let name = container.names.unwrap_or_default().concat();
+        for source in container
+            .mounts
+            .into_iter()
+            .flatten()
+            .filter_map(|it| it.source)
+        {
+            if let Some(member) = writable.remove(&source) {
+                let name = name.trim_start_matches('/');
+                cx.note(format!(
+                    "warning: {member} can write to {source}, which the container {name} uses too. \
+                     Mount it with `:ro`, or use a named volume."
+                ))
+                .await;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn error_of_the_engine_gets_the_name_of_its_service() {
+        let bind =
+            |path: &str| json!({"image": "app", "volumes": [{"type": "bind", "source": path}]});
+        let model = json!({"services": {"a": bind("/srv"), "b": bind("/srv/missing")}});
+        let project = Project {
+            files: vec!["c.yml".into()],
+            ..Project::default()
+        };
+        let error = Error::machine("bind source path does not exist: /srv/missing");
+        let error = failed_start(error, &model, &["a", "b"], &project);
+        assert!(
+            error.message.starts_with("start the service b of c.yml: "),
+            "{error}"
+        );
+        assert_eq!(error.kind, ErrorKind::Config);
+    }
+}

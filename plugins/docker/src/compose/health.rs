@@ -1,0 +1,225 @@
+//! The health of a service's container, and the wait for it.
+
+use std::time::Duration;
+
+use banquet_sdk::{Error, Health, Result, Status};
+use banquet_sdk_tools::compose::Lifetime;
+use banquet_sdk_tools::tool::shorten_line;
+use bollard::models::{
+    ContainerInspectResponse, ContainerUpdateBody, HealthStatusEnum, RestartPolicy,
+    RestartPolicyNameEnum,
+};
+use futures::future::{join_all, try_join_all};
+use tokio::time::Instant;
+
+use crate::containers::{boot, container, find};
+use crate::engine::client::Engine;
+
+const POLL: Duration = Duration::from_millis(100);
+
+/// A container, and what is expected of it.
+#[derive(Clone, Debug)]
+pub struct Subject {
+    pub suite: String,
+    pub container: String,
+    pub lifetime: Lifetime,
+    pub allow_exit: bool,
+}
+
+struct Finding {
+    health: Health,
+    /// Whether the health check has given up.
+    is_unhealthy: bool,
+    has_restart_policy: bool,
+}
+
+impl Subject {
+    pub async fn health(&self, engine: &Engine) -> Result<Health> {
+        Ok(self.inspect(engine).await?.health)
+    }
+
+    async fn inspect(&self, engine: &Engine) -> Result<Finding> {
+        let found = find::inspect(engine, &self.container).await?;
+        let Some(found) = found.filter(|it| container::status(it) != Status::Absent) else {
+            return Ok(Finding {
+                health: Health::Exited("has no container any more".into()),
+                is_unhealthy: false,
+                has_restart_policy: false,
+            });
+        };
+        let policy = found
+            .host_config
+            .as_ref()
+            .and_then(|it| it.restart_policy.as_ref()?.name);
+        let has_ended = container::has_ended(&found);
+        Ok(Finding {
+            health: if has_ended {
+                self.health_after_exit(engine, &found).await
+            } else {
+                self.health_before_exit(&found)
+            },
+            is_unhealthy: !has_ended && check_status(&found) == Some(HealthStatusEnum::UNHEALTHY),
+            has_restart_policy: policy.is_some_and(|it| {
+                ![RestartPolicyNameEnum::NO, RestartPolicyNameEnum::EMPTY].contains(&it)
+            }),
+        })
+    }
+
+    async fn health_after_exit(&self, engine: &Engine, found: &ContainerInspectResponse) -> Health {
+        let state = found.state.clone().unwrap_or_default();
+        let is_server = self.lifetime == Lifetime::Server;
+        if state.exit_code == Some(0) && (!is_server || self.allow_exit) {
+            return Health::Finished;
+        }
+        let mut how = boot::describe_exit(engine, &self.container, found).await;
+        if state.oom_killed == Some(true) {
+            how = format!("ran out of memory and {how}");
+        }
+        if self.allow_exit {
+            Health::Down(how)
+        } else {
+            Health::Exited(how)
+        }
+    }
+
+    fn health_before_exit(&self, found: &ContainerInspectResponse) -> Health {
+        let state = found.state.clone().unwrap_or_default();
+        let reason = match check_status(found) {
+            _ if state.restarting == Some(true) => {
+                format!(
+                    "is restarting after exit code {}",
+                    state.exit_code.unwrap_or_default()
+                )
+            }
+            _ if state.running != Some(true) => "was never started".into(),
+            _ if state.paused == Some(true) => "is paused".into(),
+            _ if self.lifetime == Lifetime::OneShot => "has not completed".into(),
+            Some(HealthStatusEnum::STARTING) => format!("is not healthy yet{}", last_probe(found)),
+            Some(HealthStatusEnum::UNHEALTHY) => format!("is unhealthy{}", last_probe(found)),
+            _ => return Health::Ready,
+        };
+        Health::NotReady(reason)
+    }
+
+    /// Returns when the service is ready, and fails when it cannot become ready any more.
+    async fn wait(&self, engine: &Engine, deadline: Instant) -> Result<Finding> {
+        loop {
+            let finding = self.inspect(engine).await?;
+            if let Some(error) = self.failure(&finding) {
+                return Err(error);
+            }
+            match &finding.health {
+                Health::NotReady(how) if Instant::now() >= deadline => {
+                    return Err(self.too_slow(how));
+                }
+                Health::NotReady(_) => tokio::time::sleep(POLL).await,
+                _ => return Ok(finding),
+            }
+        }
+    }
+
+    fn failure(&self, finding: &Finding) -> Option<Error> {
+        let suite = &self.suite;
+        match &finding.health {
+            Health::Exited(how) => Some(
+                Error::action(format!("the service {suite} {how}"))
+                    .hint("If it may exit, give its suite `driver: {allow_exit: true}`."),
+            ),
+            Health::NotReady(how) if finding.is_unhealthy => {
+                Some(Error::action(format!("the service {suite} {how}")))
+            }
+            _ => None,
+        }
+    }
+
+    fn too_slow(&self, how: &str) -> Error {
+        Error::action(format!("the service {} {how}", self.suite))
+            .hint("If it needs more time, raise `start_timeout` of the driver.")
+    }
+
+    /// Compose files use restart policies to get through the start. Afterwards, a policy would hide
+    /// a crash and undo a fault.
+    async fn disable_restarts(&self, engine: &Engine) -> Result<()> {
+        let update = ContainerUpdateBody {
+            restart_policy: Some(RestartPolicy {
+                name: Some(RestartPolicyNameEnum::NO),
+                maximum_retry_count: Some(0),
+            }),
+            ..ContainerUpdateBody::default()
+        };
+        let updated = engine.asked.update_container(&self.container, update).await;
+        updated.map_err(engine.doing(&format!("turn off the restart policy of {}", self.suite)))
+    }
+}
+
+fn check_status(found: &ContainerInspectResponse) -> Option<HealthStatusEnum> {
+    found.state.as_ref()?.health.as_ref()?.status
+}
+
+fn last_probe(found: &ContainerInspectResponse) -> String {
+    let state = found.state.as_ref();
+    let Some(probe) = state.and_then(|it| it.health.as_ref()?.log.as_ref()?.last()) else {
+        return String::new();
+    };
+    let code = probe.exit_code.unwrap_or_default();
+    match probe
+        .output
+        .as_deref()
+        .and_then(|it| it.trim().lines().last())
+    {
+        Some(line) => format!(
+            ": its health check exits with {code}: {}",
+            shorten_line(line)
+        ),
+        None => format!(": its health check exits with {code}"),
+    }
+}
+
+/// Waits until all `subjects` are ready, and then turns off their restart policies.
+pub async fn settle(engine: &Engine, subjects: &[Subject], deadline: Instant) -> Result<()> {
+    let findings = try_join_all(subjects.iter().map(|it| it.wait(engine, deadline))).await?;
+    let restarting = subjects.iter().zip(findings);
+    let restarting =
+        restarting.filter(|(it, finding)| finding.has_restart_policy && !it.allow_exit);
+    try_join_all(restarting.map(|(it, _)| it.disable_restarts(engine)))
+        .await
+        .map(drop)
+}
+
+/// The service that has made `compose up` fail or time out, if it was one that had been started.
+pub async fn find_culprit(
+    engine: &Engine,
+    subjects: &[Subject],
+    has_timed_out: bool,
+) -> Option<Error> {
+    let inspect = |subject| async move {
+        let container = find::inspect(engine, &Subject::clone(subject).container)
+            .await
+            .ok()??;
+        let was_started =
+            container::has_ended(&container) || container::status(&container) == Status::Running;
+        Some((
+            subject,
+            Subject::inspect(subject, engine)
+                .await
+                .ok()
+                .filter(|_| was_started)?,
+        ))
+    };
+    let findings: Vec<_> = join_all(subjects.iter().map(inspect))
+        .await
+        .into_iter()
+        .flatten()
+        .collect();
+    let failed = findings
+        .iter()
+        .find_map(|(subject, finding)| subject.failure(finding));
+    failed.or_else(|| {
+        findings
+            .iter()
+            .find_map(|(subject, finding)| match &finding.health {
+                Health::NotReady(how) if has_timed_out => Some(subject.too_slow(how)),
+                _ => None,
+            })
+    })
+}

@@ -1,0 +1,21 @@
+//! The driver `compose`. Compose creates the containers from an [isolated](isolation) copy of the
+//! user's project. Commands, faults and removal then go through the engine, as for the driver `docker`.
+
+mod cleanup;
+mod creation;
+mod driver;
+mod explain;
+mod health;
+mod isolation;
+mod member;
+mod names;
+mod output;
+mod progress;
+mod provisioner;
+mod services;
+mod settings;
+mod shared;
+mod stack;
+
+pub use driver::Compose;
+pub use provisioner::ComposeProvisioner;

@@ -1,0 +1,219 @@
+//! What the driver can do beyond that of machines: health, output, updates and names.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use banquet_sdk::{
+    Changes, Context, Error, Health, OutputPosition, Result, Section, Services, State, async_trait,
+};
+use banquet_sdk_tools::compose::Project;
+use serde_json::{Value, json};
+
+use super::health::Subject;
+use super::isolation::{container_name, entries, escape, unescape};
+use super::settings::{Settings, Update, docker_context, no_service};
+use super::shared::{Cluster, Clusters};
+use super::stack::{Stack, read_file};
+use super::{creation, member, names, output};
+use crate::containers::find;
+use crate::driver::Docker;
+use crate::engine::client::Engine;
+use crate::networks::reach::Reach;
+
+#[derive(Debug)]
+pub struct ComposeServices {
+    docker: Docker,
+    pub clusters: Clusters,
+}
+
+impl ComposeServices {
+    pub fn new(docker: Docker) -> Self {
+        let clusters = Clusters::default();
+        Self { docker, clusters }
+    }
+
+    pub async fn engine(&self, cx: &Context, state: &State) -> Result<Engine> {
+        self.docker.connect(&docker_context(cx), state).await
+    }
+
+    pub fn reach(&self) -> &Reach {
+        &self.docker.shared.reach
+    }
+
+    pub fn stack<'a>(
+        &'a self,
+        cx: &'a Context,
+        engine: &'a Engine,
+        cluster: &'a Cluster,
+        project: &'a Project,
+    ) -> Stack<'a> {
+        let engines = &self.docker.shared.engines;
+        Stack {
+            cx,
+            engine,
+            engines,
+            cluster,
+            project,
+        }
+    }
+}
+
+#[async_trait]
+impl Services for ComposeServices {
+    async fn health(&self, cx: &Context, state: &State) -> Result<Health> {
+        let engine = self.engine(cx, state).await?;
+        member::subject(cx, state)?.health(&engine).await
+    }
+
+    async fn read_output(
+        &self,
+        cx: &Context,
+        state: &State,
+        position: &mut OutputPosition,
+        follow: bool,
+    ) -> Result<()> {
+        let engine = self.engine(cx, state).await?;
+        let container = container_name(&cx.identity, &cx.identity.suite);
+        output::read(&engine, &container, position, follow, &*cx.output).await
+    }
+
+    async fn update(&self, cx: &Context, state: &mut State, section: &Section) -> Result<Changes> {
+        let (settings, update): (Settings, Update) = (cx.config()?, section.written().parse()?);
+        let mut project = settings.project(cx)?.clone();
+        let variables = update
+            .environment
+            .iter()
+            .filter(|(name, _)| !configures_compose(name));
+        project
+            .environment
+            .extend(variables.map(|(name, value)| (name.clone(), value.0.clone())));
+        let (engine, cluster) = (self.engine(cx, state).await?, self.clusters.get(cx));
+        let stack = self.stack(cx, &engine, &cluster, &project);
+        let updating = update_member(&stack, &settings, &update, state);
+        let changes = cx.bounded("updating the service", updating).await?;
+        member::record_addresses(&engine, self.reach(), cx, state).await?;
+        Ok(changes)
+    }
+
+    async fn resolve(&self, cx: &Context, state: &State, host: &str) -> Result<Option<IpAddr>> {
+        let Some(model) = read_file(cx)? else {
+            return Ok(None);
+        };
+        names::resolve(
+            &self.engine(cx, state).await?,
+            &model,
+            &cx.identity.suite,
+            host,
+        )
+        .await
+    }
+
+    async fn variables(&self, cx: &Context) -> Result<Value> {
+        let settings: Settings = cx.config()?;
+        let model = match read_file(cx)? {
+            Some(model) => model,
+            None => self
+                .clusters
+                .get(cx)
+                .resolved(cx, settings.project(cx)?)
+                .await?
+                .model
+                .clone(),
+        };
+        let of_service = |service: &Value| -> Vec<Value> {
+            let all = entries(&service["environment"]).chain(entries(&service["build"]["args"]));
+            let texts = all.filter_map(|(name, value)| Some((name, unescape(value.as_str()?))));
+            let (declared, others): (Vec<_>, Vec<_>) =
+                texts.partition(|it| settings.masked.contains(it.0));
+            let declared = declared
+                .into_iter()
+                .map(|(_, value)| json!({"secret": value}));
+            declared.chain([others.into_iter().collect()]).collect()
+        };
+        Ok(entries(&model["services"])
+            .flat_map(|(_, it)| of_service(it))
+            .collect())
+    }
+}
+
+/// Such a variable of the container would change how Compose itself runs.
+fn configures_compose(name: &str) -> bool {
+    ["PATH", "HOME"].contains(&name)
+        || ["DOCKER_", "COMPOSE_", "LD_"]
+            .iter()
+            .any(|it| name.starts_with(it))
+}
+
+async fn update_member(
+    stack: &Stack<'_>,
+    settings: &Settings,
+    update: &Update,
+    state: &mut State,
+) -> Result<Changes> {
+    let (cx, engine) = (stack.cx, stack.engine);
+    let suite = cx.identity.suite.as_str();
+    let stored = read_file(cx)?.ok_or_else(|| {
+        Error::machine("update the service: the Compose file of its cluster is missing")
+            .hint("Run `kitchen destroy`, and create the cluster again.")
+    })?;
+    let old = member::subject(cx, state)?;
+    let old_id =
+        member::record_anonymous_volumes(engine, &old, &stored["services"][suite], state).await?;
+    let had_ended = !matches!(
+        old.health(engine).await?,
+        Health::Ready | Health::NotReady(_)
+    );
+    let resolved = stack.cluster.resolve(cx, stack.project).await?;
+    member::record_resources(cx, &resolved.model, state);
+    state.checkpoint()?;
+    let model = stack.define(&resolved, BTreeMap::new(), &[suite], |it| apply(update, it))?;
+    let service = resolved.outline.service_of(suite);
+    member::record_service(
+        service.ok_or_else(|| no_service(stack.project, suite))?,
+        &model,
+        suite,
+        state,
+    );
+    let (subjects, limit) = ([member::subject(cx, state)?], settings.start_timeout());
+    creation::start(stack, &model, &subjects, &[], limit).await?;
+    let new_id = find::inspect(engine, &old.container)
+        .await?
+        .and_then(|it| it.id);
+    if new_id == old_id && had_ended {
+        return Ok(Changes::Changed(vec![format!("started {suite} again")]));
+    } else if new_id == old_id {
+        return Ok(Changes::Unchanged);
+    }
+    // They are still in the network stack of the old container.
+    let mut sidecars = Vec::new();
+    for name in names::sidecars(&model, suite) {
+        let container = container_name(&cx.identity, name);
+        let sidecar = Subject {
+            suite: name.into(),
+            container,
+            ..subjects[0].clone()
+        };
+        if matches!(
+            sidecar.health(engine).await?,
+            Health::Ready | Health::NotReady(_)
+        ) {
+            sidecars.push(sidecar);
+        }
+    }
+    if !sidecars.is_empty() {
+        creation::start(stack, &model, &sidecars, &["--force-recreate"], limit).await?;
+    }
+    Ok(Changes::Changed(vec![format!("recreated {suite}")]))
+}
+
+fn apply(update: &Update, service: &mut Value) {
+    for (name, value) in &update.environment {
+        service["environment"][name] = escape(&value.0).into();
+    }
+    if let (Some(image), Some(keys)) = (&update.image, service.as_object_mut()) {
+        if keys.remove("build").is_some() {
+            keys.remove("pull_policy");
+        }
+        keys.insert("image".into(), escape(image).into());
+    }
+}

@@ -1,0 +1,78 @@
+//! The settings of the driver and of the provisioner.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::lenient::{Seconds, Text};
+use banquet_sdk::{Context, Error, Result, Section};
+use banquet_sdk_tools::compose::{Project, Service, read_outline};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+const START_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// Settings of the driver `compose`.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Settings {
+    /// The service may exit without failing the test, and keeps its `restart` policy.
+    pub allow_exit: bool,
+    /// Time limit in seconds to pull images, start the services and wait until they are healthy;
+    /// default: 600.
+    start_timeout: Option<Seconds>,
+    /// Address of the engine; default: as for the driver `docker`.
+    socket: Option<String>,
+    /// Set by the kitchen: the key `compose`, by platform.
+    #[schemars(with = "BTreeMap<String, serde_json::Value>")]
+    projects: BTreeMap<String, Project>,
+    /// Set by the kitchen: the names in the key `secrets`.
+    pub masked: Vec<String>,
+}
+
+/// Settings of the provisioner `compose`.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Update {
+    /// The image of the service, in place of its `image` or `build`.
+    pub image: Option<String>,
+    /// Variables of the container. They are also variables of the Compose files for this service.
+    pub environment: BTreeMap<String, Text>,
+}
+
+impl Settings {
+    pub fn start_timeout(&self) -> Duration {
+        self.start_timeout.as_ref().map_or(START_TIMEOUT, |it| it.0)
+    }
+
+    pub fn project(&self, cx: &Context) -> Result<&Project> {
+        self.projects.get(&cx.identity.platform).ok_or_else(|| {
+            Error::config("/name", "the driver `compose` is not named directly").hint(
+                "Write `compose: compose.yaml` at the top of the file. Its services become suites.",
+            )
+        })
+    }
+
+    /// The service of the instance, without a call of the engine.
+    pub fn service(&self, cx: &Context) -> Result<Service> {
+        let (project, suite) = (self.project(cx)?, &cx.identity.suite);
+        let outline = read_outline(project, &cx.root)?;
+        let service = outline.service_of(suite).cloned();
+        service.ok_or_else(|| no_service(project, suite))
+    }
+}
+
+pub fn no_service(project: &Project, suite: &str) -> Error {
+    let message = format!("{} has no active service {suite}", project.name());
+    Error::new(banquet_sdk::ErrorKind::Config, message)
+}
+
+/// `cx` with only the settings that the driver `docker` shares.
+pub fn docker_context(cx: &Context) -> Context {
+    let mut section = Section::clone(&cx.section);
+    section.values.retain(|key, _| key == "socket");
+    Context {
+        section: Arc::new(section),
+        ..cx.clone()
+    }
+}

@@ -1,0 +1,164 @@
+//! The isolated Compose file of a cluster, and the calls of Compose on it.
+
+use std::collections::{BTreeMap, HashSet};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use banquet_sdk::{Context, Error, Identity, Result, Stdin};
+use banquet_sdk_tools::compose::Project;
+use banquet_sdk_tools::files::if_exists;
+use banquet_sdk_tools::{private, process};
+use serde_json::{Value, json};
+
+use super::explain;
+use super::isolation::{Isolation, entries, escape, project_name, unescape};
+use super::progress::Progress;
+use super::settings::no_service;
+use super::shared::{Cluster, Resolved};
+use crate::engine::client::{Engine, Engines, lock};
+
+/// The extension field with what later runs need to label members as the first one did. With other
+/// labels, Compose would create networks and volumes again.
+const EXTENSION: &str = "x-kitchen";
+const BUILD_LIMIT: Duration = Duration::from_secs(3600);
+
+/// The file is private, because it has the values of all variables.
+pub fn file_path(cx: &Context) -> PathBuf {
+    cx.cluster_dir()
+        .unwrap_or_else(|| cx.work_dir())
+        .join("compose.json")
+}
+
+/// The model of the living cluster.
+pub fn read_file(cx: &Context) -> Result<Option<Value>> {
+    let bytes = if_exists(std::fs::read(file_path(cx)))?;
+    Ok(bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+}
+
+pub struct Stack<'a> {
+    pub cx: &'a Context,
+    pub engine: &'a Engine,
+    pub engines: &'a Engines,
+    pub cluster: &'a Cluster,
+    pub project: &'a Project,
+}
+
+impl Stack<'_> {
+    /// Stores the definitions of `members` after `change`, and returns the whole model. Other members
+    /// keep the definitions with which they were created.
+    pub fn define(
+        &self,
+        resolved: &Resolved,
+        mut instances: BTreeMap<String, String>,
+        members: &[&str],
+        change: impl Fn(&mut Value),
+    ) -> Result<Value> {
+        let _turn = lock(&self.cluster.file);
+        let stored = read_file(self.cx)?.unwrap_or_default();
+        for (suite, instance) in entries(&stored[EXTENSION]["instances"]) {
+            let instance = unescape(instance.as_str().unwrap_or_default());
+            instances.entry(suite.clone()).or_insert(instance);
+        }
+        let run = stored[EXTENSION]["run"].as_str();
+        let identity = Identity {
+            run: run.unwrap_or(&self.cx.identity.run).to_owned(),
+            ..self.cx.identity.clone()
+        };
+        let isolation = Isolation {
+            model: &resolved.model,
+            outline: &resolved.outline,
+            identity: &identity,
+            instances: &instances,
+        };
+        let mut model = isolation.apply();
+        for member in members {
+            let service = model["services"].get_mut(member);
+            let service = service.ok_or_else(|| no_service(self.project, member))?;
+            if service.get("provider").is_some() {
+                let message = format!("the service {member} has a `provider`, and no container");
+                return Err(Error::unsupported(message).hint("Put it into a profile."));
+            }
+            change(service);
+        }
+        for kind in ["services", "networks", "volumes"] {
+            for (name, old) in entries(&stored[kind]) {
+                if kind != "services" || !members.contains(&name.as_str()) {
+                    model[kind][name] = old.clone();
+                }
+            }
+        }
+        let instances: Value = instances
+            .iter()
+            .map(|(suite, it)| (suite, escape(it)))
+            .collect();
+        model[EXTENSION] = json!({"run": identity.run, "instances": instances});
+        private::replace(&file_path(self.cx), format!("{model:#}\n").as_bytes())?;
+        Ok(model)
+    }
+
+    /// Builds the images of `members`, each once.
+    pub async fn build(&self, model: &Value, members: &[&str]) -> Result<()> {
+        let mut images = HashSet::new();
+        for member in members {
+            let service = &model["services"][member];
+            if service["build"].is_object() && images.insert(service["image"].as_str()) {
+                self.cx
+                    .note(format!("building the image of {member}"))
+                    .await;
+                let built = self
+                    .run(&["build", "--force-rm", "--"], &[member], BUILD_LIMIT)
+                    .await;
+                built.map_err(|error| error.while_doing(format!("build the service {member}")))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Starts `members` in the order of their dependencies. `options` are those of `up`.
+    pub async fn up(
+        &self,
+        model: &Value,
+        members: &[&str],
+        options: &[&str],
+        limit: Duration,
+    ) -> Result<()> {
+        let mut arguments = vec!["up", "--detach", "--no-build", "--quiet-pull"];
+        arguments.extend(options);
+        if entries(&model["services"]).count() > members.len() {
+            arguments.push("--no-deps");
+        }
+        arguments.push("--");
+        let started = self.run(&arguments, members, limit).await;
+        started.map_err(|error| explain::failed_start(error, model, members, self.project))
+    }
+
+    async fn run(&self, arguments: &[&str], services: &[&str], limit: Duration) -> Result<()> {
+        let (cx, endpoint) = (self.cx, &self.engine.endpoint);
+        let mut command = self
+            .cluster
+            .program()
+            .await?
+            .command_for(self.project, &cx.root);
+        command.args(["--project-name", &project_name(&cx.identity), "--file"]);
+        command.arg(file_path(cx)).args(arguments).args(services);
+        command.env_remove("DOCKER_CONTEXT");
+        command.env("DOCKER_HOST", self.engines.host_for_tools(cx, endpoint));
+        if let Some(directory) = &endpoint.certificates {
+            command
+                .env("DOCKER_CERT_PATH", directory)
+                .env("DOCKER_TLS_VERIFY", "1");
+        }
+        let progress = Progress::new(&*cx.output, &project_name(&cx.identity));
+        let running = tokio::time::timeout(limit, process::run(command, &Stdin::Empty, &progress));
+        let what = format!("`compose {}`", arguments[0]);
+        let status = running.await.map_err(|_| Error::timeout(&what, limit))??;
+        if status.success() {
+            return Ok(());
+        }
+        let last_lines = progress.last_lines();
+        Err(Error::machine(format!(
+            "{what}: exit code {}{last_lines}",
+            status.0
+        )))
+    }
+}
