@@ -2,6 +2,8 @@
 //! (lib/kitchen/generator/init.rb). Files that are there are never overwritten, and a second call
 //! changes nothing.
 
+mod compose;
+
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -22,6 +24,9 @@ pub struct Init {
     /// Write a cluster of two machines whose test passes at once
     #[arg(long)]
     pub cluster: bool,
+    /// Write a test of the services in these Compose files [default: those that Compose finds]
+    #[arg(long, value_name = "FILE", num_args = 0.., conflicts_with_all = ["driver", "cluster", "provisioner"])]
+    pub compose: Option<Vec<String>>,
     /// Provisioner of the new configuration
     #[arg(short = 'P', long, value_name = "NAME", default_value = "shell")]
     pub provisioner: String,
@@ -97,8 +102,10 @@ pub fn init(init: &Init) -> Result<Exit, CliError> {
         writeln!(streams::stdout(), "{label}  {path}")?;
     }
     let is_new = |(status, path): &(_, String)| *status == "create" && path == "kitchen.yml";
-    if init.cluster && generator.report.iter().any(is_new) {
-        writeln!(streams::stdout(), "{NEXT}")?;
+    let next = init.compose.as_ref().map(|_| compose::NEXT);
+    let next = next.or(init.cluster.then_some(NEXT));
+    if let Some(next) = next.filter(|_| generator.report.iter().any(is_new)) {
+        writeln!(streams::stdout(), "{next}")?;
     }
     if done? {
         writeln!(
@@ -130,6 +137,7 @@ pub fn init_where_missing() -> Result<(), CliError> {
     init(&Init {
         driver: Vec::new(),
         cluster: false,
+        compose: None,
         provisioner: "shell".into(),
         create_gemfile: false,
     })?;
@@ -153,13 +161,15 @@ impl Generator {
             Some(path) => self.report("skip", path),
             None => self.create("kitchen.yml", &self.kitchen_yml(init)?)?,
         }
-        self.create("chefignore", ".kitchen\nkitchen*.yml\n")?;
+        if init.compose.is_none() {
+            self.create("chefignore", ".kitchen\nkitchen*.yml\n")?;
+        }
         for (path, text) in [("Rakefile", RAKE), ("Thorfile", THOR)] {
             if self.has(path) && !TASKS.iter().any(|word| self.contains(path, word)) {
                 self.append(path, text)?;
             }
         }
-        if !init.cluster {
+        if !init.cluster && init.compose.is_none() {
             self.test_directory()?;
         }
         if self.root.join(".git").is_dir() {
@@ -174,6 +184,9 @@ impl Generator {
             }
         }
         self.schema()?;
+        if init.compose.is_some() && !init.create_gemfile {
+            return Ok(false);
+        }
         self.gemfile(init.create_gemfile)
     }
 
@@ -187,6 +200,12 @@ impl Generator {
     }
 
     fn kitchen_yml(&self, init: &Init) -> Result<String, CliError> {
+        if let Some(files) = &init.compose {
+            return Ok(format!(
+                "{SCHEMA}{}",
+                compose::kitchen_yml(files, &self.root)?
+            ));
+        }
         let usual = if init.cluster { "sandbox" } else { "vagrant" };
         let driver = init.driver.first().map_or(usual, String::as_str);
         let driver = driver.strip_prefix("kitchen-").unwrap_or(driver);
@@ -378,6 +397,7 @@ mod tests {
         let init = Init {
             driver: vec!["kitchen-docker".into(), "kitchen-ec2".into()],
             cluster: false,
+            compose: None,
             provisioner: "shell".into(),
             create_gemfile,
         };
@@ -428,6 +448,7 @@ mod tests {
         let init = |driver: &str| Init {
             driver: vec![driver.into()],
             cluster: false,
+            compose: None,
             provisioner: "shell".into(),
             create_gemfile: false,
         };
