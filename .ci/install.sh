@@ -54,6 +54,13 @@ install_testinfra() {
     ln -sf "$tools/testinfra/bin/pytest" "$tools/bin/"
 }
 
+# Debian's docker-compose is version 1, so the name on the PATH does not say that it is installed.
+install_compose() {
+    local program=$tools/docker-compose/bin/docker-compose
+    [ -x "$program" ] || micromamba create -qy -p "$tools/docker-compose" -c conda-forge docker-compose >/dev/null
+    ln -sf "$program" "$tools/bin/"
+}
+
 # Each of the following functions installs the needs of one suite, and adds to the array `images`.
 
 install_for_first_level() {
@@ -64,6 +71,7 @@ install_for_first_level() {
     install_python_packages linters 'ruff==0.14.*' 'mypy==1.18.*'
     ln -sf "$tools"/linters/bin/{ruff,mypy} "$tools/bin/"
     install_conda_package cargo-deny cargo-deny
+    install_compose
     images+=(busybox debian-{redis,haproxy,etcd,stores,ssh,links,packages,tests,systemd,ansible,puppet,salt})
 }
 
@@ -116,5 +124,6 @@ install_for_benches() {
     install_for_openstack
     install_for_kubernetes
     install_for_windows
-    images+=(debian-redis)
+    install_compose
+    images+=(debian-{redis,haproxy})
 }

@@ -4,6 +4,7 @@
 //! measurement once, and the large ones much smaller. `cargo bench -- docker list` runs only these groups.
 //! Docker's are left out, and named, where no engine runs.
 
+mod compose;
 mod docker;
 mod dummy;
 mod faults;
@@ -88,6 +89,9 @@ fn main() {
     if has_docker && wanted("docker") {
         docker::measure(&mut table, runs.min(7));
         faults::measure(&mut table, &driver, "Docker", &faults::DOCKER, runs.min(7));
+    }
+    if has_docker && wanted("compose") {
+        compose::measure(&mut table, runs.min(7));
     }
     if cfg!(target_os = "linux") && has_docker && wanted("no-route") {
         no_route::measure(&mut table, runs.min(7));

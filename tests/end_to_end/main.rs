@@ -2,6 +2,7 @@
 //! than running them.
 
 mod commands;
+mod compose;
 mod configuration;
 mod docker;
 mod faults;

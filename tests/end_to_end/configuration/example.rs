@@ -35,16 +35,18 @@ fn every_key_of_every_plugin_is_in_the_example_or_in_the_plugins_readme() {
         // `ansible_playbook` is one of `plugins/ansible`; others are named in the README's title.
         let technology = info.name.split('_').next().unwrap_or_default();
         let title = format!("`{}`", info.name);
-        let readme = [&*info.name, technology]
-            .map(|name| root.join("plugins").join(name).join("README.md"))
+        let pages = match &*info.name {
+            "ansible" => vec!["plugins/ansible/cluster.md".to_owned()],
+            "compose" => vec!["docs/compose.md".to_owned()],
+            name => [name, technology]
+                .map(|name| format!("plugins/{name}/README.md"))
+                .to_vec(),
+        };
+        let readme = pages
             .iter()
-            .find_map(|path| std::fs::read_to_string(path).ok())
+            .find_map(|path| std::fs::read_to_string(root.join(path)).ok())
             .or_else(|| titled(root, &title))
             .expect("every plugin has a README");
-        let readme = match &*info.name {
-            "ansible" => std::fs::read_to_string(root.join("plugins/ansible/cluster.md")).unwrap(),
-            _ => readme,
-        };
         let readme = if readme.contains("docs/common-keys.md") {
             readme + &std::fs::read_to_string(root.join("docs/common-keys.md")).unwrap()
         } else {

@@ -4,27 +4,14 @@
 use std::os::unix::fs::MetadataExt;
 use std::process::Command;
 
-use crate::support::{Podman, Project, RemoteEngine, ask_docker, labelled, needs, project_id};
+use crate::support::{
+    Podman, Project, RemoteEngine, ask_docker, labelled, needs, project_id, without_route,
+};
 
 const FIXTURE: &str = "fixtures/any-engine";
 const DIRECT: &str = "are reached directly";
 const THROUGH_HELPER: &str = "are reached through a helper container";
 const SOCKET: &str = "/var/run/docker.sock";
-
-/// `project` in an empty network namespace and without root, as with Docker Desktop. `setup` is a
-/// script that runs there first.
-fn without_route(project: Project, setup: &str) -> Project {
-    let script = format!("ip link set lo up\n{setup}\nexec \"$@\"");
-    project.behind([
-        "unshare",
-        "--map-root-user",
-        "--net",
-        "sh",
-        "-ec",
-        &script,
-        "sh",
-    ])
-}
 
 fn has_docker() -> bool {
     needs("root") && needs("docker") && needs("nftables")

@@ -36,3 +36,18 @@ pub fn is_junit(text: &str) {
     let said = String::from_utf8_lossy(&checked.stderr);
     assert!(checked.status.success(), "{said}\n{text}");
 }
+
+/// `project` in an empty network namespace and without root, as with Docker Desktop. `setup` is a
+/// script that runs there first.
+pub fn without_route(project: Project, setup: &str) -> Project {
+    let script = format!("ip link set lo up\n{setup}\nexec \"$@\"");
+    project.behind([
+        "unshare",
+        "--map-root-user",
+        "--net",
+        "sh",
+        "-ec",
+        &script,
+        "sh",
+    ])
+}

@@ -10,12 +10,16 @@ pub fn processes(project: &Project) -> usize {
     find_processes(&label).len()
 }
 
-/// Ids of the containers and networks of a project.
+/// Ids of the containers, networks and volumes of a project.
 pub fn labelled(project: &Project) -> Vec<String> {
     let id = crate::support::project_id(project.path());
     let filter = format!("label=org.banquet.project={id}");
-    let all = [&["ps", "-aq"][..], &["network", "ls", "-q"]]
-        .map(|what| ask_docker(&[what, &["--filter", &filter]].concat()));
+    let all = [
+        &["ps", "-aq"][..],
+        &["network", "ls", "-q"],
+        &["volume", "ls", "-q"],
+    ]
+    .map(|what| ask_docker(&[what, &["--filter", &filter]].concat()));
     let lines = all.iter().flat_map(|text| text.lines());
     lines.map(str::to_owned).collect()
 }

@@ -41,6 +41,8 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "podman" => check_command("podman", &["--version"]),
         "registry" => check_command("docker-registry", &["--version"]),
         "docker" => check_images(&["busybox", "debian-redis"]),
+        "compose" => check_images(&["busybox", "debian-redis", "debian-haproxy"])
+            .and_then(|()| compose_command().map(drop)),
         "remote-engine" => remote_engine::check_programs(),
         "ansible" => check_command("ansible-playbook", &["--version"]),
         "vagrant" => check_command("vagrant", &["--version"])
@@ -60,4 +62,12 @@ pub fn check_images(names: &[&str]) -> Result<(), String> {
         let image = format!("banquet/{name}:1");
         check_command("docker", &["image", "inspect", &image])
     })
+}
+
+/// The words that call Compose of version 2 or later. Version 1 has no command `ls`.
+pub fn compose_command() -> Result<&'static [&'static str], String> {
+    let candidates: [&[&str]; 2] = [&["docker", "compose"], &["docker-compose"]];
+    let works = |words: &&[&str]| check_command(words[0], &[&words[1..], &["ls"]].concat()).is_ok();
+    let found = candidates.into_iter().find(works);
+    found.ok_or_else(|| "Docker Compose 2 is not installed".into())
 }

@@ -1,0 +1,56 @@
+//! Compose: the same project created and destroyed by the kitchen and by Compose alone.
+
+use std::process::Command;
+
+use banquet_test_kit::measure::{Table, pair, time};
+use banquet_test_kit::{Project, check_images, compose_command, repository};
+
+use crate::project;
+
+/// Nothing waits here, so the kitchen's own time shows most. The services end at once on SIGTERM.
+const SMALL: &str = r#"
+name: bench-small
+services:
+  app:
+    image: banquet/busybox:1
+    command: [sh, -c, "trap exit TERM; sleep 3600 & wait"]
+    deploy: {replicas: 3}
+"#;
+
+pub fn measure(table: &mut Table, runs: usize) {
+    let images = check_images(&["debian-redis", "debian-haproxy"]);
+    let compose = match images.and_then(|()| compose_command()) {
+        Ok(compose) => compose,
+        Err(reason) => return println!("Compose is not measured: {reason}"),
+    };
+    let small = project::with_config("compose: compose.yaml").file("compose.yaml", SMALL);
+    compare(table, runs, "3 Compose services", &small, compose);
+    let shop = project::with_config("");
+    shop.copy_from(&repository().join("fixtures/compose"));
+    shop.write("kitchen.yml", "compose: compose.yaml");
+    compare(table, runs, "fixtures/compose", &shop, compose);
+}
+
+fn compare(table: &mut Table, runs: usize, what: &str, project: &Project, compose: &[&str]) {
+    let name = format!("bench-{}", std::process::id());
+    let call = |arguments: &[&str]| {
+        let mut command = Command::new(compose[0]);
+        command
+            .args(&compose[1..])
+            .args(["-p", &name])
+            .args(arguments);
+        time(command.current_dir(project.path()))
+    };
+    let ours = || time(&mut project.command("create")) + time(&mut project.command("destroy"));
+    // The kitchen always builds, so that a test never runs an old image.
+    let theirs = || call(&["up", "--build", "--wait"]) + call(&["down", "--volumes"]);
+    let times = pair(runs, ours, theirs);
+    table.compared(
+        &format!("{what} created and destroyed"),
+        &times,
+        "`up --build --wait`, `down -v`",
+    );
+    table.promise(1.15, "", times.ratio);
+    call(&["down", "--rmi", "local"]);
+    time(&mut project.command("gc --yes --all"));
+}

@@ -1,0 +1,90 @@
+//! Public Compose files, if `BANQUET_COMPOSE_CORPUS` names a folder of them. Nothing is started.
+
+use serde_json::Value;
+
+use super::compose;
+use crate::support::{Project, needs};
+
+/// Copies the generated file when the kitchen asks for a build or a start, and fails in their place.
+const INTERCEPT: &str = r#"#!/bin/sh
+for word; do
+    [ "$before" != --file ] || file=$word
+    case $word in up | build) cp "$file" isolated.json; exit 1 ;; esac
+    before=$word
+done
+PATH=${PATH#*:} exec $COMPOSE_WORDS "$@"
+"#;
+
+/// False if Compose itself refuses the file.
+fn check(text: &str) -> bool {
+    let project = Project::new().file("compose.yaml", text);
+    let Ok(original) = compose(&project, &["--profile", "*", "config", "--format", "json"]) else {
+        project.write("kitchen.yml", "compose: compose.yaml");
+        project.kitchen("validate").exits(3);
+        return false;
+    };
+    project.kitchen("init --compose").succeeds();
+    project.kitchen("validate").succeeds();
+    project.kitchen("plan").succeeds();
+
+    let path = format!(
+        "{}/bin:{}",
+        project.path().display(),
+        std::env::var("PATH").unwrap()
+    );
+    let words = banquet_test_kit::compose_command().unwrap().join(" ");
+    let project = project
+        .script("bin/docker", "#!/bin/sh\nexit 1\n")
+        .script("bin/docker-compose", INTERCEPT);
+    let project = project.env("PATH", &path).env("COMPOSE_WORDS", &words);
+    project.kitchen("create").exits(20);
+    let copy = compose(
+        &project,
+        &["-f", "isolated.json", "config", "--format", "json"],
+    )
+    .unwrap();
+    let [original, copy] = [original, copy].map(|it| serde_json::from_str::<Value>(&it).unwrap());
+    for (name, service) in copy["services"].as_object().unwrap() {
+        assert!(
+            service["container_name"]
+                .as_str()
+                .unwrap()
+                .starts_with("banquet-"),
+            "{name}"
+        );
+        assert_eq!(service["ports"], Value::Null, "{name}");
+        if let Some(before) = original["services"].get(name) {
+            for key in [
+                "command",
+                "entrypoint",
+                "environment",
+                "healthcheck",
+                "volumes",
+                "ulimits",
+            ] {
+                assert_eq!(service[key], before[key], "{key} of {name}");
+            }
+        }
+    }
+    true
+}
+
+#[test]
+fn every_file_that_compose_accepts_is_accepted() {
+    if !needs("compose") {
+        return;
+    }
+    let own = banquet_test_kit::repository().join("fixtures/compose/compose.yaml");
+    assert!(check(&std::fs::read_to_string(own).unwrap()));
+    let folder = std::env::var_os("BANQUET_COMPOSE_CORPUS");
+    for entry in folder.iter().flat_map(|it| std::fs::read_dir(it).unwrap()) {
+        let file = entry.unwrap().path();
+        if file.extension().is_some_and(|it| it == "yml") {
+            println!("{}", file.display());
+            println!(
+                "accepted: {}",
+                check(&std::fs::read_to_string(&file).unwrap())
+            );
+        }
+    }
+}

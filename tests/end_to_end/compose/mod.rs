@@ -1,0 +1,68 @@
+//! Compose files as clusters, with the real Compose and engine.
+#![cfg(target_os = "linux")]
+
+mod bad_input;
+mod configuration;
+mod corpus;
+mod fixture;
+mod isolation;
+mod kills;
+mod services;
+mod updates;
+
+use std::process::Command;
+
+use banquet_test_kit::compose_command;
+
+use crate::support::{Project, labelled};
+
+/// `*idle` is a service that sleeps. No name is looked up outside of the cluster.
+const ANCHORS: &str = "
+x-image: &image {image: 'banquet/busybox:1', pull_policy: never, stop_grace_period: 1s}
+x-base: &base {<<: *image, dns: 127.0.0.1}
+x-idle: &idle {<<: *base, command: sleep 3600}
+";
+
+/// A project whose compose.yaml is `compose`, and whose kitchen.yml has `config` beside `compose`.
+fn project(compose: &str, config: &str) -> Project {
+    Project::new()
+        .file("compose.yaml", &format!("{ANCHORS}{compose}"))
+        .file("kitchen.yml", &format!("compose: compose.yaml\n{config}"))
+}
+
+/// The same with one multisuite, `main`. `steps` has one step in each line.
+fn with_steps(compose: &str, steps: &str) -> Project {
+    project(compose, &multisuite(steps))
+}
+
+fn multisuite(steps: &str) -> String {
+    let steps = steps
+        .trim()
+        .lines()
+        .map(|it| format!("  - {}\n", it.trim()));
+    format!(
+        "multisuites:\n- name: main\n  steps:\n{}",
+        steps.collect::<String>()
+    )
+}
+
+/// Calls Compose itself in the directory of `project`. Returns its output if it succeeds.
+fn compose(project: &Project, arguments: &[&str]) -> Result<String, String> {
+    let words = compose_command().unwrap();
+    let mut command = Command::new(words[0]);
+    command.args(&words[1..]).args(arguments);
+    let output = command
+        .current_dir(project.path())
+        .env("PWD", project.path())
+        .output()
+        .unwrap();
+    if output.status.success() {
+        Ok(String::from_utf8(output.stdout).unwrap())
+    } else {
+        Err(String::from_utf8(output.stderr).unwrap())
+    }
+}
+
+fn assert_nothing_is_left(project: &Project) {
+    assert_eq!(labelled(project), Vec::<String>::new());
+}

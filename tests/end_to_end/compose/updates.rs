@@ -1,0 +1,80 @@
+//! `converge` of a service.
+
+use super::{assert_nothing_is_left, with_steps};
+use crate::support::{ask_docker, needs};
+
+#[test]
+fn one_replica_is_recreated_and_keeps_its_volumes() {
+    if !needs("compose") {
+        return;
+    }
+    let services = "
+services:
+  db: {<<: *idle, scale: 2, hostname: 'v${VERSION:-1}', volumes: ['data:/named', /anonymous]}
+volumes: {data: }";
+    let steps = r#"
+        {step: exec db-1, command: touch /named/a /anonymous/b /own}
+        {step: converge db-1, idempotent: true}
+        {step: converge db-1, environment: {VERSION: 2, PRICE: 5 $US}}
+        {step: exec db-1, command: 'ls /named/a /anonymous/b && test ! -e /own && echo "$(hostname) $PRICE"', expect: {contains: v2 5 $US}}
+        {step: exec db-2, command: hostname, expect: {contains: v1}}
+        {step: converge db-1, image: 'banquet/debian-redis:1'}
+        {step: exec db-1, command: ls /anonymous/b /usr/bin/redis-cli}"#;
+    let project = with_steps(services, steps);
+    project.kitchen("test --gate --destroy=never").succeeds();
+    let state = project.read(".kitchen/main-db-1-compose.yml");
+    let mut words = state.split(|it: char| !it.is_ascii_hexdigit());
+    let volume = format!("name={}", words.find(|it| it.len() == 64).unwrap());
+    assert_ne!(ask_docker(&["volume", "ls", "-q", "-f", &volume]), "");
+    project.kitchen("destroy").succeeds();
+    assert_eq!(ask_docker(&["volume", "ls", "-q", "-f", &volume]), "");
+    assert_nothing_is_left(&project);
+}
+
+#[test]
+fn failed_upgrade_is_rolled_back() {
+    if !needs("compose") {
+        return;
+    }
+    let services = "
+services:
+  web:
+    <<: *base
+    scale: 2
+    command: sh -c '[ -z \"$$BROKEN\" ] && exec sleep 3600; echo bad release; exit 4'
+    healthcheck: {test: 'true', interval: 500ms}";
+    let rolling = r#"{rolling: {over: web, steps: [{step: "converge {{member.suite}}", environment: {BROKEN: 1}}], on_failure: back, back: ["converge {{member.suite}}"]}}"#;
+    let project = with_steps(services, rolling);
+    project
+        .kitchen("test")
+        .exits(11)
+        .prints("exit code 4")
+        .prints("bad release");
+    project
+        .kitchen("list --live")
+        .succeeds()
+        .prints("2 of 2 live");
+}
+
+#[test]
+fn converge_applies_a_change_of_the_source() {
+    if !needs("compose") {
+        return;
+    }
+    let dockerfile = |text: &str| {
+        format!("FROM banquet/busybox:1\nENV BUILD={text}\nCMD [\"sleep\", \"3600\"]\n")
+    };
+    let project = with_steps(
+        "services: {app: {build: ., stop_grace_period: 1s}}",
+        "converge app",
+    )
+    .file("Dockerfile", &dockerfile("first"));
+    project.kitchen("converge").succeeds();
+    project.write("Dockerfile", &dockerfile("second"));
+    project.kitchen("converge").succeeds();
+    project
+        .kitchen("exec main-app -c env")
+        .succeeds()
+        .prints("BUILD=second");
+    project.kitchen("gc --yes --all").succeeds();
+}
