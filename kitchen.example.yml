@@ -11,6 +11,9 @@ kitchen:
   step_timeout: 1h          # of a step without `timeout`; default: no limit
   destroy_timeout: 15m      # of a driver that destroys a machine; default: 15m
 
+# compose: compose.yaml     # its services are suites: docs/compose.md. Or, also on a platform:
+# compose: {files: [compose.yaml], profiles: [debug], env_file: test.env, environment: {TAG: "2"}}
+
 driver:
   name: sandbox             # sandbox, docker, vagrant, openstack, kubernetes, proxy, exec, dummy
 

@@ -12,12 +12,13 @@ use serde::{Deserialize, Serialize};
 /// The path of the generated copy in the repository.
 pub const PATH: &str = "src/cli/reference/excerpts.json";
 
-/// The directories below `plugins/` that hold built-in plugins.
-pub const TECHNOLOGIES: [&str; 24] = [
+/// The technologies of the built-in plugins. Each has a [page](readme_path).
+pub const TECHNOLOGIES: [&str; 25] = [
     "ansible",
     "bats",
     "busser",
     "chef",
+    "compose",
     "docker",
     "dummy",
     "ec2",
@@ -70,5 +71,8 @@ impl Excerpts {
 }
 
 pub fn readme_path(technology: &str) -> String {
-    format!("plugins/{technology}/README.md")
+    match technology {
+        "compose" => "docs/compose.md".to_owned(),
+        _ => format!("plugins/{technology}/README.md"),
+    }
 }
