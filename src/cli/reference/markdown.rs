@@ -72,7 +72,10 @@ fn with_keys(registry: &Registry, groups: &[Group], path: &str, page: &str) -> S
             && let Some((_, after)) = rest.split_once(END)
         {
             let plugins = plugins_on_page(registry, kind, path);
-            let keys = key_list::render(&plugins, groups, &mut described);
+            let mut keys = key_list::render(&plugins, groups, &mut described);
+            if path.starts_with("docs/") {
+                keys = keys.replace("](../../docs/", "](");
+            }
             text = format!("{before}{mark}\n{keys}\n{END}{after}");
         }
     }
