@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use banquet_core::run::{Cause, Event, EventKind, Failure, Outcome, Place};
 use banquet_core::verdict::progress::{Progress, Subject};
-use banquet_sdk::{CaseStatus, Stream, wording};
+use banquet_sdk::{CaseStatus, SERVICE_OUTPUT_NOTE, Stream, wording};
 
 use super::check_lines::{heartbeat, test};
 use super::line::{Kind, Level, Line, banner, info, word};
@@ -26,6 +26,8 @@ pub struct Renderer {
     failed: HashMap<String, String>,
     /// The places outside of steps at which an action runs.
     acting: HashSet<Place>,
+    /// The places at which services print.
+    services: HashSet<Place>,
     /// After an event about a failure whose reason is printed at the end of the run: the line for the
     /// screen. Log files get the lines with the reason.
     pub headline: Option<Line>,
@@ -148,10 +150,21 @@ impl Renderer {
         }
     }
 
-    /// Whether a member has printed this outside of all steps and actions, as a service does.
-    pub fn is_background_output(&self, event: &Event) -> bool {
-        matches!(&event.kind, EventKind::Printed { place, stream: Stream::Out | Stream::Err, .. }
-            if place.instance.is_some() && place.step.is_empty() && !self.acting.contains(place))
+    /// Whether `event` is output of a service, and not of a step or an action on it.
+    pub fn is_service_output(&mut self, event: &Event) -> bool {
+        let EventKind::Printed {
+            place,
+            stream,
+            text,
+        } = &event.kind
+        else {
+            return false;
+        };
+        if *stream == Stream::Note && text == SERVICE_OUTPUT_NOTE && place.step.is_empty() {
+            self.services.insert(place.clone());
+            return true;
+        }
+        *stream != Stream::Note && self.services.contains(place) && !self.acting.contains(place)
     }
 
     fn action_started(&mut self, progress: &Progress, place: &Place, action: &str) -> Vec<Line> {

@@ -51,7 +51,10 @@ pub use provisioner::{BatchProvisioner, Changes, Converged, Provisioner};
 pub use relay::{Exchange, ExchangeFailure, Relay, RelayPlace};
 pub use retry::Retry;
 pub use section::{Alternative, Origin, PluginInfo, Section, WeakSetting};
-pub use services::{Health, NETWORK_OWNER, OutputPosition, Services, UNPUBLISHED_PORTS};
+pub use services::{
+    Health, NETWORK_OWNER, OutputPosition, SERVICE_ADDRESSES, SERVICE_OUTPUT_NOTE, Services,
+    UNPUBLISHED_PORTS,
+};
 pub use snapshot::{Disk, DiskAction, Reads, Snapshots};
 pub use state::{MemoryStore, State, StateStore};
 pub use target::{ContainerTarget, SshTarget, Target, WinrmTarget};

@@ -14,6 +14,12 @@ pub const NETWORK_OWNER: &str = "network_owner";
 /// with the service's own port.
 pub const UNPUBLISHED_PORTS: &str = "unpublished_ports";
 
+/// Key of the state: the addresses of the service on all its networks.
+pub const SERVICE_ADDRESSES: &str = "service_addresses";
+
+/// The note that precedes the output of a service in a run. Reports keep what follows off the terminal.
+pub const SERVICE_OUTPUT_NOTE: &str = "output of the service:";
+
 /// The condition of a service. Each text continues the sentence "the service …".
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -49,6 +55,10 @@ pub trait Services: Send + Sync {
     /// The condition of the service now.
     async fn health(&self, cx: &Context, state: &State) -> Result<Health>;
 
+    /// For a service that is [ready](Health::Ready) by its last health check, which may be old:
+    /// whether it is ready now. This may take some seconds.
+    async fn confirm_health(&self, cx: &Context, state: &State) -> Result<Health>;
+
     /// Sends the output after `position` to [`Context::output`], and advances `position` with each
     /// line. With `follow`, it returns only when the service has ended.
     async fn read_output(
@@ -63,8 +73,14 @@ pub trait Services: Send + Sync {
     /// is the converge of the provisioner that has the driver's name, and `settings` is its section.
     async fn update(&self, cx: &Context, state: &mut State, settings: &Section) -> Result<Changes>;
 
-    /// The address at which this service reaches `host`. None if no running service has that name.
-    async fn resolve(&self, cx: &Context, state: &State, host: &str) -> Result<Option<IpAddr>>;
+    /// The suite of the service with the name `host`, and the address at which this service reaches it
+    /// unless it is off. None if no service has that name.
+    async fn resolve(
+        &self,
+        cx: &Context,
+        state: &State,
+        host: &str,
+    ) -> Result<Option<(String, Option<IpAddr>)>>;
 
     /// The variables of all services of the cluster, in which the kitchen looks for secrets.
     async fn variables(&self, cx: &Context) -> Result<Value>;

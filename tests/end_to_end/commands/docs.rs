@@ -131,6 +131,21 @@ fn whole(block: &Block) -> Result<String, String> {
     Ok(text)
 }
 
+/// The problems of `config`, with the Compose files that the examples name.
+fn compose_problems(config: &str) -> Vec<String> {
+    if !needs("compose") {
+        return Vec::new();
+    }
+    Project::copy_of("fixtures/compose")
+        .file("kitchen.yml", config)
+        .file(
+            "compose.test.yaml",
+            "services: {db: {environment: [POSTGRES, REGION]}}",
+        )
+        .file("test.env", "")
+        .problems_but_for_files()
+}
+
 #[test]
 fn every_block_of_yaml_is_valid() {
     let mut checked = 0;
@@ -141,6 +156,10 @@ fn every_block_of_yaml_is_valid() {
             let comment = block.text.lines().all(|line| line.starts_with('#'));
             match block.info.as_str() {
                 "yaml" if comment => {}
+                "yaml" if block.text.starts_with("compose:") => {
+                    let problems = compose_problems(&block.text);
+                    wrong.extend(problems.iter().map(|problem| format!("{place}: {problem}")));
+                }
                 "yaml" => match whole(&block) {
                     Err(why) => wrong.push(format!("{place}: {why}")),
                     Ok(text) => {

@@ -9,6 +9,7 @@ mod isolation;
 mod kills;
 mod services;
 mod updates;
+mod verdicts;
 
 use std::process::Command;
 

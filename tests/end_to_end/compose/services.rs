@@ -149,8 +149,13 @@ fn image_without_a_shell_runs_simple_commands() {
         {step: exec bare, command: /busybox false, expect_failure: {exit_code: 1}}
         {step: exec bare, command: /busybox echo | /busybox cat, expect_failure: true}";
     let project = with_steps(services, steps).file("Dockerfile", dockerfile);
-    let ran = project.kitchen("test --destroy=always").exits(3);
+    let ran = project.kitchen("test").exits(3);
     ran.prints_in_order(&["Step 2 failed as expected", "the image has no shell"]);
+    let ran = project
+        .kitchen("step main '{step: kill bare, process: sleep}'")
+        .exits(3);
+    ran.complains("has no shell");
+    project.kitchen("step main 'wait bare'").succeeds();
     project
         .kitchen("gc --yes --all")
         .succeeds()

@@ -75,14 +75,55 @@ fn ask_compose(project: &Project, root: &Path) -> Result<Outline> {
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-/// A hash of all files and variables that Compose may read for `project`. It does not parse the
-/// files: each word that names a YAML or env file counts as an input, and so does each word that
-/// names a variable. None if that is not enough to know the inputs.
+/// The names in the `environment` of `project` that occur in none of its files.
+pub fn unused_variables<'a>(project: &'a Project, root: &Path) -> Vec<&'a str> {
+    let Some((contents, _)) = find_inputs(project, root, &|name| std::env::var(name).ok()) else {
+        return Vec::new();
+    };
+    let is_used = |name: &str| {
+        let mut words = contents
+            .values()
+            .flat_map(|it| it.split(|it: char| !it.is_alphanumeric() && it != '_'));
+        ["COMPOSE_", "DOCKER_", "BUILDKIT_"]
+            .iter()
+            .any(|it| name.starts_with(it))
+            || words.any(|it| it == name)
+    };
+    project
+        .environment
+        .keys()
+        .map(String::as_str)
+        .filter(|name| !is_used(name))
+        .collect()
+}
+
 fn hash_inputs(
     project: &Project,
     root: &Path,
     variable: &dyn Fn(&str) -> Option<String>,
 ) -> Option<String> {
+    let (contents, names) = find_inputs(project, root, variable)?;
+    let variables: Vec<_> = names.iter().map(|name| (name, variable(name))).collect();
+    let contents: Vec<_> = contents
+        .iter()
+        .map(|(file, text)| (file.to_string_lossy(), text))
+        .collect();
+    Some(hash(&(
+        env!("CARGO_PKG_VERSION"),
+        project,
+        contents,
+        variables,
+    )))
+}
+
+/// The contents of all files, and the names of all variables, that Compose may read for `project`. It
+/// does not parse the files: each word that names a YAML or env file counts, and so does each word that
+/// names a variable. None if that is not enough to know the inputs.
+fn find_inputs(
+    project: &Project,
+    root: &Path,
+    variable: &dyn Fn(&str) -> Option<String>,
+) -> Option<(BTreeMap<PathBuf, String>, BTreeSet<String>)> {
     let directory = project.directory(root);
     let named = project.files.iter().chain(&project.env_file);
     let mut pending: Vec<PathBuf> = named.map(|file| locate(file, root)).collect();
@@ -114,17 +155,7 @@ fn hash_inputs(
         values.clear();
         contents.insert(file, content);
     }
-    let variables: Vec<_> = names.iter().map(|name| (name, variable(name))).collect();
-    let contents: Vec<_> = contents
-        .iter()
-        .map(|(file, text)| (file.to_string_lossy(), text))
-        .collect();
-    Some(hash(&(
-        env!("CARGO_PKG_VERSION"),
-        project,
-        contents,
-        variables,
-    )))
+    Some((contents, names))
 }
 
 /// Whether a file that is included or extended has a variable in its path, or is remote.

@@ -6,7 +6,7 @@ mod outline;
 mod program;
 mod project;
 
-pub use cache::read_outline;
+pub use cache::{read_outline, unused_variables};
 pub use outline::{Lifetime, Outline, Service};
 pub use program::Program;
 pub use project::Project;

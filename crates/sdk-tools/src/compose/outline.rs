@@ -45,6 +45,8 @@ pub struct Service {
     pub members: Vec<String>,
     /// How long it is meant to run.
     pub lifetime: Lifetime,
+    /// Whether the file gives it a health check.
+    pub has_health_check: bool,
     /// Whether it has a restart policy.
     pub restarts: bool,
     /// Seconds after which its health check has succeeded or given up.
@@ -132,6 +134,7 @@ impl Service {
             } else {
                 Lifetime::Unknown
             },
+            has_health_check: has_check,
             restarts: !["no", "none"].contains(&restart),
             ready_seconds: ready_limit(has_check.then_some(check)).as_secs(),
             network_mode: service["network_mode"].as_str().map(String::from),

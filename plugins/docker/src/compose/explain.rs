@@ -14,7 +14,12 @@ use crate::engine::client::Engine;
 pub const PROJECT_LABEL: &str = "com.docker.compose.project";
 
 /// Words in a message, the cause that they show, and the advice.
-const KNOWN_ERRORS: [(&str, ErrorKind, &str); 5] = [
+const KNOWN_ERRORS: [(&str, ErrorKind, &str); 6] = [
+    (
+        "No such image",
+        ErrorKind::Config,
+        "Correct its name, or build or pull it.",
+    ),
     (
         "overlaps with other one",
         ErrorKind::Machine,

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use banquet_sdk::{Context, NETWORK_OWNER, Result, State, UNPUBLISHED_PORTS};
+use banquet_sdk::{Context, NETWORK_OWNER, Result, SERVICE_ADDRESSES, State, UNPUBLISHED_PORTS};
 use banquet_sdk_tools::compose::{Lifetime, Service};
 use serde_json::{Value, json};
 
 use super::health::Subject;
 use super::isolation::{container_name, entries, items, resource_name};
-use super::names::network_owner;
+use super::names;
 use super::settings::Settings;
 use crate::containers::find::{ID, NAME};
 use crate::containers::start::note_addresses;
@@ -57,7 +57,7 @@ pub fn record_service(service: &Service, model: &Value, suite: &str, state: &mut
     if !service.published_ports.is_empty() {
         state.set(UNPUBLISHED_PORTS, json!(service.published_ports));
     }
-    match network_owner(&model["services"], suite) {
+    match names::network_owner(&model["services"], suite) {
         Some(owner) => state.set(NETWORK_OWNER, owner),
         None => drop(state.remove(NETWORK_OWNER)),
     }
@@ -79,6 +79,9 @@ pub async fn record_addresses(
         state.set("host_name", cx.identity.suite.clone());
         return state.checkpoint();
     }
+    let networks = names::networks(&member.container).into_iter().flatten();
+    let addresses: BTreeSet<_> = networks.flat_map(|(_, it)| &it.ip_address).collect();
+    state.set(SERVICE_ADDRESSES, json!(addresses));
     let has_address = container::address(&member.container, None).is_some();
     let is_direct = has_address && member.is_direct().await.unwrap_or(false);
     note_addresses(engine, member.container, is_direct, state)
@@ -130,6 +133,7 @@ pub fn subject(cx: &Context, state: &State) -> Result<Subject> {
 pub fn forget(state: &mut State) -> Result<()> {
     for key in [
         RESOURCES,
+        SERVICE_ADDRESSES,
         LIFETIME,
         INHERITED_VOLUMES,
         NETWORK_OWNER,

@@ -10,6 +10,7 @@ mod isolation;
 mod member;
 mod names;
 mod output;
+mod probe;
 mod progress;
 mod provisioner;
 mod services;

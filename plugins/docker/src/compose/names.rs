@@ -12,13 +12,13 @@ use super::isolation::{entries, items};
 use crate::containers::find;
 use crate::engine::client::Engine;
 
-/// The address of the service `host` on a network that it shares with `from`. Both are in `model`.
+/// The member with the name `host`, and its address on a network that it shares with `from`. Both are in `model`.
 pub async fn resolve(
     engine: &Engine,
     model: &Value,
     from: &str,
     host: &str,
-) -> Result<Option<IpAddr>> {
+) -> Result<Option<(String, Option<IpAddr>)>> {
     let services = &model["services"];
     let has_name = |(member, service): &(&String, &Value)| {
         let mut aliases = entries(&service["networks"]).flat_map(|(_, it)| items(&it["aliases"]));
@@ -45,7 +45,7 @@ pub async fn resolve(
     let found = try_join_all([from, target].map(inspect)).await?;
     let [Some(own), Some(other)] = [0, 1].map(|index| found[index].as_ref().and_then(networks))
     else {
-        return Ok(None);
+        return Ok(Some((target.to_owned(), None)));
     };
     let shared = other.iter().filter(|(name, _)| own.contains_key(*name));
     let Some((_, endpoint)) = shared.min_by_key(|(name, _)| *name) else {
@@ -53,10 +53,11 @@ pub async fn resolve(
         return Err(Error::new(ErrorKind::Config, message));
     };
     let addresses = [&endpoint.ip_address, &endpoint.global_ipv6_address];
-    Ok(addresses
+    let address = addresses
         .into_iter()
         .flatten()
-        .find_map(|it| it.parse().ok()))
+        .find_map(|it| it.parse().ok());
+    Ok(Some((target.to_owned(), address)))
 }
 
 /// The member whose network stack `member` uses, if it has none of its own.
@@ -77,7 +78,7 @@ fn network_container<'a>(services: &'a Value, member: &'a str) -> &'a str {
     services[owner]["container_name"].as_str().unwrap_or(owner)
 }
 
-fn networks(found: &ContainerInspectResponse) -> Option<&HashMap<String, EndpointSettings>> {
+pub fn networks(found: &ContainerInspectResponse) -> Option<&HashMap<String, EndpointSettings>> {
     let networks = found.network_settings.as_ref()?.networks.as_ref();
     networks.filter(|it| !it.is_empty() && !it.contains_key("host"))
 }

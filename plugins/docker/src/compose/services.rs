@@ -14,7 +14,7 @@ use super::isolation::{container_name, entries, escape, unescape};
 use super::settings::{Settings, Update, docker_context, no_service};
 use super::shared::{Cluster, Clusters};
 use super::stack::{Stack, read_file};
-use super::{creation, member, names, output};
+use super::{creation, member, names, output, probe};
 use crate::containers::find;
 use crate::driver::Docker;
 use crate::engine::client::Engine;
@@ -65,6 +65,11 @@ impl Services for ComposeServices {
         member::subject(cx, state)?.health(&engine).await
     }
 
+    async fn confirm_health(&self, cx: &Context, state: &State) -> Result<Health> {
+        let engine = self.engine(cx, state).await?;
+        probe::confirm(&engine, &member::subject(cx, state)?).await
+    }
+
     async fn read_output(
         &self,
         cx: &Context,
@@ -95,7 +100,12 @@ impl Services for ComposeServices {
         Ok(changes)
     }
 
-    async fn resolve(&self, cx: &Context, state: &State, host: &str) -> Result<Option<IpAddr>> {
+    async fn resolve(
+        &self,
+        cx: &Context,
+        state: &State,
+        host: &str,
+    ) -> Result<Option<(String, Option<IpAddr>)>> {
         let Some(model) = read_file(cx)? else {
             return Ok(None);
         };

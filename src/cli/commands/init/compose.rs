@@ -12,6 +12,7 @@ use crate::cli::error::CliError;
 
 pub const NEXT: &str = "\
 Run `kitchen test` to start the services, kill each one, and see that it recovers.
+Only a `healthcheck` shows that a service works. Remove the kills of services that run only once.
 `kitchen plan` prints the steps, and `kitchen help steps` lists all that you can write.";
 
 /// Without `files`, it takes those that Compose would.
@@ -89,8 +90,16 @@ fn render(project: &Project, outline: &Outline) -> String {
         text,
         "\nmultisuites:\n- name: {name}\n  steps:\n  - wait all\n"
     );
-    for (_, member) in long_running() {
-        let _ = write!(text, "  - {{step: kill {member}, for: 1s}}\n  - wait all\n");
+    for (service, member) in long_running() {
+        let remark = match (service.has_health_check, service.lifetime) {
+            (true, _) => "",
+            (false, Lifetime::Server) => "  # without a healthcheck, it only has to stay up",
+            (false, _) => "  # without a healthcheck, it only has to stay up or exit with 0",
+        };
+        let _ = write!(
+            text,
+            "  - {{step: kill {member}, for: 1s}}{remark}\n  - wait all\n"
+        );
     }
     text
 }

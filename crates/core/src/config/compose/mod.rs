@@ -1,27 +1,25 @@
 //! The key `compose`. Its services become ordinary suites of the tree, so the rest of the
 //! configuration works with them as with any others.
 
+mod generated;
 mod key;
 mod suites;
 #[cfg(test)]
 mod tests;
+mod variant;
 
+use std::collections::HashSet;
 use std::path::Path;
 
-use banquet_sdk_tools::compose::{NAME, Outline, Project, read_outline};
-use serde_json::{Value as Json, json};
+use banquet_sdk_tools::compose::{NAME, Outline, Project, read_outline, unused_variables};
+use serde_json::json;
 
+use self::generated::insert;
+use self::variant::Variant;
 use super::check::items;
-use super::node::{Entry, Map, Node, Value};
+use super::node::{Map, Node};
 use super::problem::{Problem, Problems};
 use super::source::{Sources, Span};
-
-/// The project of one platform, and its services.
-struct Variant {
-    platform: String,
-    project: Project,
-    outline: Outline,
-}
 
 /// Adds the suites of the Compose project in `root`, if the tree has one. `secrets` are the names
 /// of variables whose values must be masked.
@@ -55,6 +53,7 @@ fn expand_with(
         insert(tree, "platforms", &json!([{"name": NAME}]), span);
     }
     let added = read_variants(tree, root, read, sources, span)
+        .inspect(|variants| warn_of_unused_variables(variants, root, sources, problems))
         .and_then(|variants| suites::add(tree, &variants, secrets, sources, span));
     if let Err(problem) = added {
         problems.push(problem);
@@ -101,6 +100,7 @@ fn read_variants(
             platform,
             project,
             outline,
+            span,
         });
     }
     if !variants.is_empty()
@@ -118,23 +118,28 @@ fn read_variants(
     Ok(variants)
 }
 
-/// Sets `key` to a value that no file has. Messages about it point to `span`.
-fn insert(map: &mut Map, key: &str, value: &Json, span: Span) {
-    let node = generated(value, span);
-    map.insert(key.to_owned(), Entry { key: span, node });
-}
-
-fn generated(value: &Json, span: Span) -> Node {
-    let value = match value {
-        Json::Array(list) => Value::List(list.iter().map(|it| generated(it, span)).collect()),
-        Json::Object(entries) => {
-            let mut map = Map::new();
-            for (key, value) in entries {
-                insert(&mut map, key, value, span);
-            }
-            Value::Map(map)
+/// With a misspelt name, all platforms of a matrix would test the same.
+fn warn_of_unused_variables(
+    variants: &[Variant],
+    root: &Path,
+    sources: &Sources,
+    problems: &mut Problems,
+) {
+    let mut reported = HashSet::new();
+    for variant in variants
+        .iter()
+        .filter(|it| !it.project.environment.is_empty())
+    {
+        let unused = unused_variables(&variant.project, root).into_iter();
+        for name in unused.filter(|name| reported.insert(*name)) {
+            let message = format!(
+                "{} does not use the variable `{name}`",
+                variant.project.name()
+            );
+            let problem = Problem::warning(message).at(sources, variant.span, "set here");
+            problems.push(problem.help(format!(
+                "Correct the name, or write `${{{name}}}` in the file."
+            )));
         }
-        scalar => Value::Scalar(scalar.clone()),
-    };
-    Node { value, span }
+    }
 }

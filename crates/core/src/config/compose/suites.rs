@@ -5,7 +5,8 @@ use std::collections::HashSet;
 use banquet_sdk_tools::compose::{NAME, Service};
 use serde_json::json;
 
-use super::{Variant, generated, insert};
+use super::generated::{generated, insert};
+use super::variant::Variant;
 use crate::config::check::items;
 use crate::config::merge::merged;
 use crate::config::node::{Entry, Map, Node, Value, named_map};

@@ -1,3 +1,5 @@
+use serde_json::Value as Json;
+
 use super::*;
 use crate::config::{Source, yaml};
 
@@ -15,6 +17,10 @@ fn expanded(text: &str) -> Result<Json, Problem> {
         Outline::from_model(&json!({"services": {"db": {}, "web": {"scale": scale}}}))
     };
     expand_with(&mut tree, root, &[], &read, &sources, &mut problems);
+    // The files do not exist, so they use no variable.
+    problems
+        .list
+        .retain(|it| !it.message.contains("does not use the variable"));
     match problems.list.pop() {
         Some(problem) => Err(problem),
         None => Ok(Node::map(tree, Span::default()).to_json()),

@@ -113,6 +113,7 @@ impl Creation<'_> {
         } else {
             Cause::Infrastructure
         };
+        job.services.addresses.contest(&work.instance.suite);
         let created = driver.create(&cx, state).await;
         created.map_err(|error| Failure::plugin(cause, error, &cx, Kind::Driver))?;
         for (key, value) in state.values() {

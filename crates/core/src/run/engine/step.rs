@@ -26,7 +26,7 @@ use crate::run::observers::observe::{blame_timeout, can_lose_data};
 use crate::run::observers::wait::wait;
 use crate::run::observers::workload::workload;
 use crate::run::requests::serve::with_requests;
-use crate::run::services::health::explain_failure;
+use crate::run::services::health::{explain_failure, is_service};
 
 /// One step, within its limits. An action of an instance limits itself, so that its hooks and
 /// its state have the last word.
@@ -182,6 +182,9 @@ async fn create(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure
     };
     made.await.map_err(|it| it.of_driver(step))?;
     let _settled = wait_for(job.membership.write(), step, scope).await?;
+    job.services
+        .addresses
+        .hold(&member.instance.suite, is_service(job, member));
     relink_all(job, scope).await?;
     late_gossip(job, scope).await
 }
@@ -189,6 +192,9 @@ async fn create(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure
 async fn destroy(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(), Failure> {
     let member = job.of_step(step)?;
     job.ledger.begins(&step.text);
+    if is_service(job, member) {
+        job.services.addresses.release(&member.instance.suite);
+    }
     let changing = wait_for(job.membership.read(), step, scope).await?;
     let removed = act(job, member, step, scope).await;
     drop(changing);

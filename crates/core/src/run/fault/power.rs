@@ -1,6 +1,6 @@
 //! Machines off and on, frozen and thawed.
 
-use banquet_sdk::{Power, Status};
+use banquet_sdk::{Power, SERVICE_ADDRESSES, State, Status};
 use tokio::time::Instant;
 
 use super::command;
@@ -171,29 +171,30 @@ async fn struck(
 
 /// On again, reachable, and with the links that it should have. Its address may have changed.
 async fn on(job: &Job<'_>, member: &Member, power: Power, scope: &Scope) -> Result<(), Failure> {
-    let before = member.peer().address;
+    let before = member.state();
     // What runs on it may change its state until it has ended.
     let _busy = job.exclude_actions(member).await;
+    job.services.addresses.contest(&member.instance.suite);
     powered(job, member, power, scope).await?;
     if is_service(job, member) {
         job.services.set_ended(&member.instance.suite, false);
     } else {
         connect_member(job, member, scope).await?;
     }
-    rejoin(job, member, before, scope).await
+    rejoin(job, member, &before, scope).await
 }
 
 /// A service was created again. It gets its network faults back, and is ready.
 pub(in crate::run) async fn rejoin_after_update(
     job: &Job<'_>,
     member: &Member,
-    address_before: Option<String>,
+    before: &State,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let has_moved = member.peer().address != address_before;
+    let has_moved = member.state().address() != before.address();
     // A one-shot service has ended again by now, and takes no faults.
     check_services(job).await?;
-    rejoin(job, member, address_before, scope).await?;
+    rejoin(job, member, before, scope).await?;
     ended_with_power(job, member, scope).await?;
     if has_moved {
         late_gossip(job, scope).await?;
@@ -202,14 +203,23 @@ pub(in crate::run) async fn rejoin_after_update(
     service::ready(job, member, scope).await
 }
 
-/// Restores the links of a member that has a new network stack. `before` is its former address.
+/// Restores the links of a member that has a new network stack. `before` is its former state.
 async fn rejoin(
     job: &Job<'_>,
     member: &Member,
-    before: Option<String>,
+    before: &State,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    if member.peer().address == before {
+    let now = member.state();
+    if is_service(job, member) {
+        // Heartbeats look the address up at once.
+        job.look_around();
+        let has_moved = now.get(SERVICE_ADDRESSES) != before.get(SERVICE_ADDRESSES);
+        job.services
+            .addresses
+            .hold(&member.instance.suite, has_moved);
+    }
+    if now.address() == before.address() {
         remind(job, member, scope).await?;
         relink(job, member, scope).await?;
     } else {
@@ -230,6 +240,9 @@ pub(in crate::run) async fn powered(
     let driver = job.driver_of(member)?;
     let (mut state, cx) = driver_context(job, member, scope).await?;
     let word = Fault::Power(power).kind().word();
+    if matches!(power, Power::Stop | Power::Kill | Power::Reboot) && is_service(job, member) {
+        job.services.addresses.release(&member.instance.suite);
+    }
     let switched = driver.power(&cx, &mut state, power).await;
     // A way to a machine that was off leads nowhere. One that is being made finds that out.
     if power != Power::Pause && power != Power::Resume {

@@ -66,7 +66,7 @@ pub(super) async fn set(
     groups: &[Vec<&Member>],
     scope: &Scope,
 ) -> Result<Vec<u64>, Failure> {
-    let Some(groups) = &Box::pin(affected_groups(job, text, fault, groups)).await? else {
+    let Some(groups) = &Box::pin(affected_groups(job, text, fault, groups, scope)).await? else {
         return Ok(Vec::new());
     };
     let damage = match *fault {

@@ -1,11 +1,13 @@
 //! Adapts the members of a fault to services that have ended, or that share a network stack.
 
-use banquet_sdk::Power;
+use banquet_sdk::{Discard, ErrorKind, Exec, Power};
 
-use super::health::{check_services, network_owner};
+use super::health::{check_services, is_service, network_owner};
 use crate::event::{Cause, Failure};
 use crate::matrix::Fault;
 use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 
 type Groups<'a> = Vec<Vec<&'a Member>>;
@@ -21,6 +23,7 @@ pub(crate) async fn affected_groups<'a>(
     text: &str,
     fault: &Fault,
     groups: &[Vec<&'a Member>],
+    scope: &Scope,
 ) -> Result<Option<Groups<'a>>, Failure> {
     // A kill would hide an earlier exit.
     check_services(job).await?;
@@ -33,17 +36,44 @@ pub(crate) async fn affected_groups<'a>(
         group.retain(|it| !job.services.has_ended(&it.instance.suite));
         if group.is_empty() {
             let message = format!("`{text}` has no effect: the service {first} has already ended");
-            if job.run.options.gate {
-                return Err(Failure::new(Cause::Verify, message));
-            }
-            job.warn(&message).await;
+            report_no_effect(job, message).await?;
             return Ok(None);
+        }
+    }
+    if matches!(fault, Fault::Inside(_)) || matches!(fault, Fault::Own(own) if !own.local) {
+        for member in affected.iter().flatten().filter(|it| is_service(job, it)) {
+            require_shell(job, member, scope)
+                .await
+                .map_err(|it| it.prefixed(text))?;
         }
     }
     if matches!(fault, Fault::Power(_) | Fault::Inside(_) | Fault::Own(_)) {
         return Ok(Some(affected));
     }
     with_network_owners(job, text, &affected).map(Some)
+}
+
+/// A step that does nothing is a warning, and fails a gate.
+pub(super) async fn report_no_effect(job: &Job<'_>, message: String) -> Result<(), Failure> {
+    if job.run.options.gate {
+        return Err(Failure::new(Cause::Verify, message));
+    }
+    job.warn(&message).await;
+    Ok(())
+}
+
+/// Checked before the fault is recorded, because without a shell it could never be undone.
+async fn require_shell(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
+    let connection = connect_member(job, member, scope).await?;
+    match connection.exec(&Exec::new("true && true"), &Discard).await {
+        Err(error) if error.kind == ErrorKind::Unsupported => {
+            let suite = &member.instance.suite;
+            let message = format!("the image of {suite} has no shell, and this fault needs one");
+            Err(Failure::new(Cause::Config, message)
+                .hint("`kill`, `pause` and network faults need none."))
+        }
+        result => Ok(result.map(drop)?),
+    }
 }
 
 /// Replaces each service that shares a network stack by its owner. If the two are in different groups,

@@ -1,6 +1,7 @@
 //! Members whose driver runs [services](banquet_sdk::Services). The job records their output, and
 //! fails if one of them exits.
 
+pub(crate) mod addresses;
 pub(crate) mod faults;
 pub(crate) mod health;
 pub(crate) mod names;

@@ -1,16 +1,17 @@
 //! Copies the output of services to the events of their members while a job runs.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use banquet_sdk::{Line, Output, OutputPosition, async_trait};
+use banquet_sdk::{Line, Output, OutputPosition, SERVICE_OUTPUT_NOTE, Stream, async_trait};
 use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::tool::shorten_line;
 use futures::future::join_all;
 
 use super::health::{is_service, learn_secrets, observe_health, quiet_context, service_driver};
 use super::table::ServiceTable;
-use crate::event::Failure;
+use crate::event::{EventKind, Failure};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::events::sink::Printed;
@@ -35,8 +36,10 @@ pub(crate) async fn with_service_output<T>(job: &Job<'_>, work: impl Future<Outp
     if readers.is_empty() {
         return work.await;
     }
+    let has_begun = AtomicBool::new(false);
     let following = async {
         job.services.started().await;
+        has_begun.store(true, Ordering::Relaxed);
         join_all(readers.iter_mut().map(Reader::follow)).await;
         std::future::pending().await
     };
@@ -46,6 +49,10 @@ pub(crate) async fn with_service_output<T>(job: &Job<'_>, work: impl Future<Outp
         result = work => result,
     };
     if job.services.has_started() {
+        // `work` may have ended before the readers began.
+        if !has_begun.into_inner() {
+            join_all(readers.iter().map(Reader::announce)).await;
+        }
         let rest = join_all(readers.iter_mut().map(|it| it.read(false)));
         let _ = tokio::time::timeout(LAST_READ, rest).await;
     }
@@ -61,6 +68,7 @@ struct Reader<'a> {
 impl Reader<'_> {
     /// Never returns. Errors are left to the steps, which meet them too.
     async fn follow(&mut self) {
+        self.announce().await;
         loop {
             let _ = self.read(true).await;
             if self.member.lives() {
@@ -68,6 +76,22 @@ impl Reader<'_> {
             }
             tokio::time::sleep(PAUSE).await;
         }
+    }
+
+    async fn announce(&self) {
+        let place = self
+            .job
+            .place(&self.member.instance, &Scope::new(&self.job.run.stop.now));
+        let (stream, text) = (Stream::Note, SERVICE_OUTPUT_NOTE.into());
+        self.job
+            .run
+            .sink
+            .send(EventKind::Printed {
+                place,
+                stream,
+                text,
+            })
+            .await;
     }
 
     async fn read(&mut self, follow: bool) -> Result<(), Failure> {

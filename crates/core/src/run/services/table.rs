@@ -6,6 +6,7 @@ use std::sync::Mutex;
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
+use super::addresses::AddressClaims;
 use crate::event::Failure;
 use crate::run::mutex::locked;
 
@@ -20,6 +21,7 @@ pub(crate) struct ServiceTable {
     started: CancellationToken,
     /// Set when the masker knows the secrets in the services' variables.
     pub secrets: OnceCell<()>,
+    pub addresses: AddressClaims,
     facts: Mutex<Facts>,
 }
 

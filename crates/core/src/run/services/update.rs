@@ -2,6 +2,7 @@
 
 use banquet_sdk::{Changes, ErrorKind, State};
 
+use super::faults::report_no_effect;
 use super::health::service_driver;
 use crate::event::{Cause, Failure};
 use crate::matrix::Kind;
@@ -30,7 +31,8 @@ pub(crate) async fn update_service(
         .await?
         .section;
     let cx = context(job, work, Kind::Driver, state, scope).await?;
-    let address = member.peer().address;
+    let before = member.state();
+    job.services.addresses.contest(&instance.suite);
     // It stays set after a failure. That failure is the step's, and a later step may roll back.
     job.services.set_updating(&instance.suite, true);
     let updated = services.update(&cx, state, &settings).await;
@@ -44,8 +46,13 @@ pub(crate) async fn update_service(
     job.services.set_updating(&instance.suite, false);
     job.services.set_ended(&instance.suite, false);
     if changes != Changes::Unchanged {
-        rejoin_after_update(job, member, address, scope).await?;
+        rejoin_after_update(job, member, &before, scope).await?;
         *state = member.state();
+    } else if !work.idempotent && !work.overrides.values.is_empty() {
+        let suite = &instance.suite;
+        let message =
+            format!("`converge {suite}` has no effect: the service already has these settings");
+        report_no_effect(job, message).await?;
     }
     Ok(Some(changes))
 }

@@ -43,6 +43,9 @@ pub(crate) async fn wait_for_service(
             job.services.check_exits()?;
             let lack = match &mut search {
                 Some(search) => search.look(job, member).await?,
+                None if health == Health::Ready => {
+                    describe_lack(confirm_health(job, member).await?)
+                }
                 None => describe_lack(health),
             };
             let Some(lack) = lack else { return Ok(()) };
@@ -62,6 +65,16 @@ pub(crate) async fn wait_for_service(
         }
         failure
     })
+}
+
+async fn confirm_health(job: &Job<'_>, member: &Member) -> Result<Health, Failure> {
+    let driver = service_driver(job, member);
+    match driver.as_ref().and_then(|it| it.as_services()) {
+        Some(services) => Ok(services
+            .confirm_health(&quiet_context(job, member), &member.state())
+            .await?),
+        None => Ok(Health::Ready),
+    }
 }
 
 fn describe_lack(health: Health) -> Option<String> {

@@ -96,6 +96,7 @@ fn value(key: &str) -> &'static str {
         "environment" => "{A: b}",
         "provisioner_config" | "verifier_config" => "{A: b}",
         "log" => "{file: /f, matches: a}",
+        "healthy" => "true",
         "signal" => "TERM",
         "path" => "/data",
         "http" => ":80/",

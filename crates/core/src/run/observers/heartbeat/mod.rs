@@ -13,7 +13,7 @@ use std::ffi::OsString;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::process::Stdio;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use banquet_sdk::{Exec, Peers, Relay, RelayPlace, wording};
@@ -46,7 +46,7 @@ use crate::event::{Cause, EventKind, Failure, Sample};
 use crate::matrix::{Heartbeat, Probe, Step};
 use crate::run::members::ports::published::check_published;
 use crate::run::members::runner::Runner;
-use crate::run::services::names::resolve_from_service;
+use crate::run::services::names::aim_at_service;
 use crate::verdict::rules::heartbeat::{can_still_pass, demands};
 use crate::verdict::rules::statistics::Statistics;
 use crate::verdict::rules::{Fact, Timing, Viewpoint};
@@ -191,7 +191,7 @@ pub(crate) async fn ask_once(
     scope: &Scope,
 ) -> Result<Option<Seen>, Failure> {
     let target = &mut target.clone();
-    resolve_from_service(job, from, target).await?;
+    aim_at_service(job, Some(from), target, &OnceLock::new()).await?;
     let Some((prefix, program)) = network_of(job, from, scope)
         .await?
         .zip(job.run.kitchen.program.as_ref())
@@ -244,22 +244,25 @@ async fn asked(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let mut next = Some(Period::new(beat.clone(), record, scope));
+    let service = OnceLock::new();
     while let Some(period) = next {
+        let moved = job.services.addresses.changed(|| service.get());
         tokio::select! {
             biased;
-            () = period.watch(from) => {}
-            asked = ask_for_period(job, step, &period.beat, from, record, &period.scope) => asked?,
+            () = period.watch(from, moved) => {}
+            asked = ask_for_period(job, step, &period.beat, (from, &service), record, &period.scope) => asked?,
         }
         next = period.next(record, scope);
     }
     Ok(())
 }
 
+/// `service` gets the suite of the target, if that is a service.
 async fn ask_for_period(
     job: &Job<'_>,
     step: &Step,
     beat: &Heartbeat,
-    from: Option<&Member>,
+    (from, service): (Option<&Member>, &OnceLock<String>),
     record: &mut Record<'_>,
     scope: &Scope,
 ) -> Result<(), Failure> {
@@ -302,10 +305,10 @@ async fn ask_for_period(
             (target, Some(http))
         }
     };
-    match from {
-        None => check_published(job, &target, scope).await?,
-        Some(from) => resolve_from_service(job, from, &mut target).await?,
+    if from.is_none() {
+        check_published(job, &target, scope).await?;
     }
+    aim_at_service(job, from, &mut target, service).await?;
     let prefix = match from {
         None => Some(local_prefix(job, scope).await?),
         Some(member) => network_of(job, member, scope).await?,

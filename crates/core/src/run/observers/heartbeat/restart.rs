@@ -1,4 +1,5 @@
 //! A member has a new network stack after a restart, so requests `from` it must start again there.
+//! They also start again if their target is a service whose address has changed.
 
 use super::record::Record;
 use crate::matrix::Heartbeat;
@@ -34,12 +35,19 @@ impl Period {
         }
     }
 
-    /// Stops new requests when `member` has restarted. Never returns.
-    pub async fn watch(&self, member: Option<&Member>) {
-        if let Some(member) = member {
-            member.restarted.notified().await;
-            self.inner.failed.cancel();
+    /// Stops new requests when `member` has restarted or the target has `moved`. Never returns.
+    pub async fn watch(&self, member: Option<&Member>, moved: impl Future<Output = ()>) {
+        let restarted = async {
+            match member {
+                Some(member) => member.restarted.notified().await,
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            () = restarted => {}
+            () = moved => {}
         }
+        self.inner.failed.cancel();
         std::future::pending::<()>().await;
     }
 

@@ -1,0 +1,103 @@
+//! Finds out whether a service is ready now. The engine calls it healthy until several checks in a row
+//! have failed, which can take minutes.
+
+use std::time::Duration;
+
+use banquet_sdk::{Exec, Health, Result};
+use banquet_sdk_tools::process::Collect;
+use banquet_sdk_tools::tool::shorten_line;
+use bollard::models::{ContainerConfig, ContainerInspectResponse};
+
+use super::health::Subject;
+use crate::access::exec;
+use crate::access::exec::Place;
+use crate::containers::find;
+use crate::engine::client::Engine;
+use crate::engine::errors::gone;
+
+/// A service without a health check must run this long after a restart.
+const STABLE: Duration = Duration::from_secs(3);
+/// The engine's default for the `timeout` of a health check.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub async fn confirm(engine: &Engine, subject: &Subject) -> Result<Health> {
+    let found = find::inspect(engine, &subject.container)
+        .await?
+        .ok_or_else(gone)?;
+    let config = found.config.clone().unwrap_or_default();
+    let Some(command) = check_command(&config) else {
+        return confirm_by_uptime(engine, subject, &found).await;
+    };
+    let nanos = config
+        .healthcheck
+        .and_then(|it| it.timeout)
+        .filter(|it| *it > 0);
+    let limit = nanos.map_or(CHECK_TIMEOUT, |it| Duration::from_nanos(it.unsigned_abs()));
+    let (output, plain) = (Collect::default(), Exec::new(""));
+    let running = exec::run_program(
+        engine,
+        &subject.container,
+        Place::default(),
+        &plain,
+        command,
+        &output,
+    );
+    let reason = match tokio::time::timeout(limit, running).await {
+        Ok(Ok(status)) if status.success() => return Ok(Health::Ready),
+        Ok(Ok(status)) => {
+            let (out, err) = output.into_parts();
+            let last = err.lines().last().or(out.lines().last());
+            let last = last.map(|line| format!(": {}", shorten_line(line)));
+            format!("exits with {}{}", status.0, last.unwrap_or_default())
+        }
+        // The container may have stopped meanwhile.
+        Ok(Err(error)) => format!("could not run: {error}"),
+        Err(_) => "does not end in time".to_owned(),
+    };
+    Ok(Health::NotReady(format!(
+        "is not healthy: its health check {reason}"
+    )))
+}
+
+/// The health check of the file or of the image, as the engine runs it.
+fn check_command(config: &ContainerConfig) -> Option<Vec<String>> {
+    let (kind, words) = config.healthcheck.as_ref()?.test.as_ref()?.split_first()?;
+    let shell = config.shell.clone().filter(|it| !it.is_empty());
+    let shell = shell.unwrap_or_else(|| vec!["/bin/sh".into(), "-c".into()]);
+    match kind.as_str() {
+        "CMD" => Some(words.to_vec()),
+        "CMD-SHELL" => Some([&shell[..], words].concat()),
+        _ => None,
+    }
+}
+
+async fn confirm_by_uptime(
+    engine: &Engine,
+    subject: &Subject,
+    found: &ContainerInspectResponse,
+) -> Result<Health> {
+    let time = |text: Option<&String>| text?.parse::<jiff::Timestamp>().ok();
+    let started =
+        |found: &ContainerInspectResponse| time(found.state.as_ref()?.started_at.as_ref());
+    let finished = time(found.state.as_ref().and_then(|it| it.finished_at.as_ref()));
+    if finished.is_none_or(|it| it.as_second() <= 0) {
+        return Ok(Health::Ready);
+    }
+    let info = engine
+        .asked
+        .info()
+        .await
+        .map_err(engine.doing("ask for the engine's time"))?;
+    let uptime = time(info.system_time.as_ref()).zip(started(found));
+    let uptime = uptime.and_then(|(now, start)| now.duration_since(start).try_into().ok());
+    tokio::time::sleep(STABLE.saturating_sub(uptime.unwrap_or_default())).await;
+    let now = find::inspect(engine, &subject.container)
+        .await?
+        .ok_or_else(gone)?;
+    match subject.health(engine).await? {
+        Health::Ready if started(&now) != started(found) => {
+            Ok(Health::NotReady("keeps restarting".into()))
+        }
+        health => Ok(health),
+    }
+}
