@@ -85,7 +85,7 @@ impl Clouds {
         });
         Ok(Api {
             cx,
-            settings: Settings::of(cx)?,
+            settings: Settings::for_requests(cx)?,
             cloud: cloud.clone(),
         })
     }

@@ -132,6 +132,15 @@ impl Settings {
         written(cx).parse()
     }
 
+    /// Ignores a wrong `port`, which `create` has refused by then, and which must not prevent `destroy`.
+    pub fn for_requests(cx: &Context) -> Result<Self> {
+        Self::of(cx).or_else(|_| {
+            let mut section = written(cx);
+            section.values.remove("port");
+            section.parse()
+        })
+    }
+
     /// Fails for settings from which no server can be made.
     pub fn check(&self, cx: &Context) -> Result<()> {
         let values = written(cx).values;
