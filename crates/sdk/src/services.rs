@@ -84,4 +84,7 @@ pub trait Services: Send + Sync {
 
     /// The variables of all services of the cluster, in which the kitchen looks for secrets.
     async fn variables(&self, cx: &Context) -> Result<Value>;
+
+    /// As [`Services::variables`], but those that [`Services::update`] would now give to the services.
+    async fn variables_after_update(&self, cx: &Context) -> Result<Value>;
 }

@@ -120,30 +120,36 @@ impl Services for ComposeServices {
 
     async fn variables(&self, cx: &Context) -> Result<Value> {
         let settings: Settings = cx.config()?;
-        let model = match read_file(cx)? {
-            Some(model) => model,
-            None => self
-                .clusters
-                .get(cx)
-                .resolved(cx, settings.project(cx)?)
-                .await?
-                .model
-                .clone(),
-        };
-        let of_service = |service: &Value| -> Vec<Value> {
-            let all = entries(&service["environment"]).chain(entries(&service["build"]["args"]));
-            let texts = all.filter_map(|(name, value)| Some((name, unescape(value.as_str()?))));
-            let (declared, others): (Vec<_>, Vec<_>) =
-                texts.partition(|it| settings.masked.contains(it.0));
-            let declared = declared
-                .into_iter()
-                .map(|(_, value)| json!({"secret": value}));
-            declared.chain([others.into_iter().collect()]).collect()
-        };
-        Ok(entries(&model["services"])
-            .flat_map(|(_, it)| of_service(it))
-            .collect())
+        if let Some(model) = read_file(cx)? {
+            return Ok(variables_of(&model, &settings));
+        }
+        let cluster = self.clusters.get(cx);
+        let resolved = cluster.resolved(cx, settings.project(cx)?).await?;
+        Ok(variables_of(&resolved.model, &settings))
     }
+
+    async fn variables_after_update(&self, cx: &Context) -> Result<Value> {
+        let (settings, cluster): (Settings, _) = (cx.config()?, self.clusters.get(cx));
+        let resolved = cluster.resolve(cx, settings.project(cx)?).await?;
+        Ok(variables_of(&resolved.model, &settings))
+    }
+}
+
+/// The variables of all services. Those that the key `secrets` names get the name `secret`.
+fn variables_of(model: &Value, settings: &Settings) -> Value {
+    let of_service = |service: &Value| -> Vec<Value> {
+        let all = entries(&service["environment"]).chain(entries(&service["build"]["args"]));
+        let texts = all.filter_map(|(name, value)| Some((name, unescape(value.as_str()?))));
+        let (declared, others): (Vec<_>, Vec<_>) =
+            texts.partition(|it| settings.masked.contains(it.0));
+        let declared = declared
+            .into_iter()
+            .map(|(_, value)| json!({"secret": value}));
+        declared.chain([others.into_iter().collect()]).collect()
+    };
+    entries(&model["services"])
+        .flat_map(|(_, it)| of_service(it))
+        .collect()
 }
 
 /// Such a variable of the container would change how Compose itself runs.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use banquet_sdk::{Context, Error, Identity, Result, Stdin};
+use banquet_sdk::{Context, Error, ErrorKind, Identity, Result, Stdin};
 use banquet_sdk_tools::compose::Project;
 use banquet_sdk_tools::files::if_exists;
 use banquet_sdk_tools::{private, process};
@@ -20,6 +20,8 @@ use crate::engine::client::{Engine, Engines, lock};
 /// The extension field with what later runs need to label members as the first one did. With other
 /// labels, Compose would create networks and volumes again.
 const EXTENSION: &str = "x-kitchen";
+/// The version of that field. A file without one has version 1.
+const FORMAT: u64 = 1;
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 
 /// The file is private, because it has the values of all variables.
@@ -31,8 +33,19 @@ pub fn file_path(cx: &Context) -> PathBuf {
 
 /// The model of the living cluster.
 pub fn read_file(cx: &Context) -> Result<Option<Value>> {
-    let bytes = if_exists(std::fs::read(file_path(cx)))?;
-    Ok(bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+    let path = file_path(cx);
+    let Some(bytes) = if_exists(std::fs::read(&path))? else {
+        return Ok(None);
+    };
+    let model: Value = serde_json::from_slice(&bytes).map_err(|error| {
+        Error::machine(format!("{} is damaged: {error}", path.display()))
+            .hint("Run `kitchen destroy`, and create the cluster again.")
+    })?;
+    if model[EXTENSION]["format"].as_u64() > Some(FORMAT) {
+        let message = format!("{} is from a newer kitchen", path.display());
+        return Err(Error::new(ErrorKind::Config, message).hint("Use that version."));
+    }
+    Ok(Some(model))
 }
 
 pub struct Stack<'a> {
@@ -91,7 +104,7 @@ impl Stack<'_> {
             .iter()
             .map(|(suite, it)| (suite, escape(it)))
             .collect();
-        model[EXTENSION] = json!({"run": identity.run, "instances": instances});
+        model[EXTENSION] = json!({"format": FORMAT, "run": identity.run, "instances": instances});
         private::replace(&file_path(self.cx), format!("{model:#}\n").as_bytes())?;
         Ok(model)
     }

@@ -110,6 +110,14 @@ pub(crate) async fn driver_context(
     Ok((state, cx))
 }
 
+/// A context for the driver that prints nothing.
+pub(crate) fn quiet_context(job: &Job<'_>, member: &Member) -> Context {
+    let project = &job.run.kitchen.project;
+    let mut cx = plan::plugin_context(project, &member.instance, Kind::Driver, &job.run.id);
+    cx.cancel = job.run.stop.now.clone();
+    cx
+}
+
 /// Keeps files of the plugin apart from those of other users of the workstation.
 fn keep_apart(
     job: &Job<'_>,

@@ -1,22 +1,20 @@
 //! Finds services that have exited without a step that ends them.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use banquet_sdk::{Context, Driver, Health, NETWORK_OWNER};
+use banquet_sdk::{Health, NETWORK_OWNER, Services};
 use banquet_sdk_tools::Gather;
 use futures::future::join_all;
 
 use crate::event::{Cause, Failure};
-use crate::matrix::Kind;
-use crate::plan;
+use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
 
 /// The driver of `member`, if that runs services.
-pub(crate) fn service_driver(job: &Job<'_>, member: &Member) -> Option<Arc<dyn Driver>> {
+pub(crate) fn service_driver<'a>(job: &'a Job<'_>, member: &Member) -> Option<&'a dyn Services> {
     let driver = job.registry().drivers.get(&member.instance.driver.name)?;
-    driver.as_services().map(|_| driver.clone())
+    driver.as_services()
 }
 
 pub(crate) fn is_service(job: &Job<'_>, member: &Member) -> bool {
@@ -29,42 +27,33 @@ pub(crate) fn network_owner<'a>(job: &'a Job<'_>, member: &Member) -> Option<&'a
     job.members.of_suite(member.state().str(NETWORK_OWNER)?)
 }
 
-/// A context for the driver that prints nothing.
-pub(super) fn quiet_context(job: &Job<'_>, member: &Member) -> Context {
-    let project = &job.run.kitchen.project;
-    let mut cx = plan::plugin_context(project, &member.instance, Kind::Driver, &job.run.id);
-    cx.cancel = job.run.stop.now.clone();
-    cx
-}
-
 /// Gives the masker the secrets in the variables of the cluster's services.
 pub(crate) async fn learn_secrets(job: &Job<'_>, member: &Member) -> Result<(), Failure> {
-    let driver = service_driver(job, member);
-    let Some(services) = driver.as_ref().and_then(|it| it.as_services()) else {
+    let Some(services) = service_driver(job, member) else {
         return Ok(());
     };
     let learn = || async {
         let variables = services.variables(&quiet_context(job, member)).await?;
-        let mut gather = Gather::default();
-        gather.tree(&variables);
-        job.run.sink.secrets.learn(gather);
+        mask_variables(job, &variables);
         Ok::<_, Failure>(())
     };
     job.services.secrets.get_or_try_init(learn).await.map(drop)
 }
 
+pub(super) fn mask_variables(job: &Job<'_>, variables: &serde_json::Value) {
+    let mut gather = Gather::default();
+    gather.tree(variables);
+    job.run.sink.secrets.learn(gather);
+}
+
 /// Asks the driver for the health of `member`, and records an unexpected exit.
 pub(super) async fn observe_health(job: &Job<'_>, member: &Member) -> Result<Health, Failure> {
     let suite = &member.instance.suite;
-    let driver = service_driver(job, member);
-    let services = driver
-        .as_ref()
-        .and_then(|it| it.as_services())
-        .ok_or_else(|| {
-            let driver = &member.instance.driver.name;
-            let message = format!("{suite} is not a service: its driver is {driver}");
-            Failure::new(Cause::Config, message)
-        })?;
+    let services = service_driver(job, member).ok_or_else(|| {
+        let driver = &member.instance.driver.name;
+        let message = format!("{suite} is not a service: its driver is {driver}");
+        Failure::new(Cause::Config, message)
+    })?;
     // A step may begin or end while the driver is asked.
     let was_excused = may_be_down(job, member);
     let health = services

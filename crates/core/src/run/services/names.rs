@@ -7,8 +7,9 @@ use std::sync::OnceLock;
 use banquet_sdk::Health;
 
 use super::faults::lacks_network;
-use super::health::{is_service, observe_health, quiet_context, service_driver};
+use super::health::{is_service, observe_health, service_driver};
 use crate::event::{Cause, Failure};
+use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
 use crate::run::observers::http::Target;
@@ -47,8 +48,7 @@ async fn resolve_from(
     host: &mut String,
     meant: &OnceLock<String>,
 ) -> Result<(), Failure> {
-    let driver = service_driver(job, from);
-    let Some(services) = driver.as_ref().and_then(|it| it.as_services()) else {
+    let Some(services) = service_driver(job, from) else {
         return Ok(());
     };
     if observe_health(job, from).await? == Health::Finished {

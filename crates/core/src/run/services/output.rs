@@ -9,9 +9,10 @@ use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::tool::shorten_line;
 use futures::future::join_all;
 
-use super::health::{is_service, learn_secrets, observe_health, quiet_context, service_driver};
+use super::health::{is_service, learn_secrets, observe_health, service_driver};
 use super::table::ServiceTable;
 use crate::event::{EventKind, Failure};
+use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::events::sink::Printed;
@@ -96,8 +97,7 @@ impl Reader<'_> {
 
     async fn read(&mut self, follow: bool) -> Result<(), Failure> {
         let (job, member) = (self.job, self.member);
-        let driver = service_driver(job, member).filter(|_| member.lives());
-        let Some(services) = driver.as_ref().and_then(|it| it.as_services()) else {
+        let Some(services) = service_driver(job, member).filter(|_| member.lives()) else {
             return Ok(());
         };
         learn_secrets(job, member).await?;

@@ -3,7 +3,7 @@
 use banquet_sdk::{Changes, ErrorKind, State};
 
 use super::faults::report_no_effect;
-use super::health::service_driver;
+use super::health::{mask_variables, service_driver};
 use crate::event::{Cause, Failure};
 use crate::matrix::Kind;
 use crate::run::engine::context::context;
@@ -24,14 +24,22 @@ pub(crate) async fn update_service(
     let instance = &work.instance;
     let driver = service_driver(job, member);
     let driver = driver.filter(|_| instance.provisioner.name == instance.driver.name);
-    let Some(services) = driver.as_ref().and_then(|it| it.as_services()) else {
+    let Some(services) = driver else {
         return Ok(None);
     };
     let settings = context(job, work, Kind::Provisioner, state, scope)
         .await?
         .section;
     let cx = context(job, work, Kind::Driver, state, scope).await?;
+    // The files may have new secrets. If they cannot be read, the update says so.
+    if let Ok(variables) = services.variables_after_update(&cx).await {
+        mask_variables(job, &variables);
+    }
     let before = member.state();
+    // With new settings the service is created again, and another one may take its address.
+    if !work.overrides.values.is_empty() {
+        job.services.addresses.release(&instance.suite);
+    }
     job.services.addresses.contest(&instance.suite);
     // It stays set after a failure. That failure is the step's, and a later step may roll back.
     job.services.set_updating(&instance.suite, true);
@@ -48,7 +56,10 @@ pub(crate) async fn update_service(
     if changes != Changes::Unchanged {
         rejoin_after_update(job, member, &before, scope).await?;
         *state = member.state();
-    } else if !work.idempotent && !work.overrides.values.is_empty() {
+        return Ok(Some(changes));
+    }
+    job.services.addresses.hold(&instance.suite, false);
+    if !work.idempotent && !work.overrides.values.is_empty() {
         let suite = &instance.suite;
         let message =
             format!("`converge {suite}` has no effect: the service already has these settings");

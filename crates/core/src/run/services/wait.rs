@@ -7,9 +7,10 @@ use banquet_sdk::{Health, Line, Output, OutputPosition, async_trait};
 use banquet_sdk_tools::tool::plain;
 use regex::Regex;
 
-use super::health::{observe_health, quiet_context, service_driver};
+use super::health::{observe_health, service_driver};
 use crate::event::{Cause, Failure};
 use crate::matrix::{Condition, Step};
+use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
@@ -68,8 +69,7 @@ pub(crate) async fn wait_for_service(
 }
 
 async fn confirm_health(job: &Job<'_>, member: &Member) -> Result<Health, Failure> {
-    let driver = service_driver(job, member);
-    match driver.as_ref().and_then(|it| it.as_services()) {
+    match service_driver(job, member) {
         Some(services) => Ok(services
             .confirm_health(&quiet_context(job, member), &member.state())
             .await?),
@@ -116,8 +116,7 @@ impl Search {
             self.position = OutputPosition::LastStart;
             return Ok(Some("it is down".into()));
         }
-        let driver = service_driver(job, member);
-        if let Some(services) = driver.as_ref().and_then(|it| it.as_services()) {
+        if let Some(services) = service_driver(job, member) {
             let (mut cx, state) = (quiet_context(job, member), member.state());
             cx.output = self.matcher.clone();
             services
