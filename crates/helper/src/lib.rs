@@ -7,6 +7,7 @@
 #![warn(missing_docs)]
 
 pub mod frame;
+pub mod response;
 
 /// The program for the processor of this build. Empty if the build could not make it.
 pub static PROGRAM: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/banquet-helper"));

@@ -4,6 +4,8 @@
 mod frame;
 #[cfg(target_os = "linux")]
 mod program;
+#[cfg(target_os = "linux")]
+mod response;
 
 fn main() -> std::io::Result<()> {
     #[cfg(target_os = "linux")]

@@ -15,7 +15,6 @@ mod elsewhere;
 mod helper;
 #[cfg(target_os = "linux")]
 mod host;
-mod internet;
 #[cfg(target_os = "linux")]
 mod labels;
 #[cfg(target_os = "linux")]
@@ -24,6 +23,7 @@ mod store;
 #[cfg(target_os = "linux")]
 mod wire;
 
+pub use banquet_sdk_tools::internet::{Destination, Internet};
 pub use config::{Config, TransportConfig};
 #[cfg(not(target_os = "linux"))]
 pub use elsewhere::{SandboxDriver, SandboxTransport, helper_main};
@@ -31,7 +31,6 @@ pub use elsewhere::{SandboxDriver, SandboxTransport, helper_main};
 pub use helper::helper_main;
 #[cfg(target_os = "linux")]
 pub use host::{SandboxDriver, SandboxTransport};
-pub use internet::{Destination, Internet};
 
 /// First argument of a process that is a helper and not a kitchen.
 pub const HELPER: &str = "__sandbox";

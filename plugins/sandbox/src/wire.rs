@@ -8,12 +8,16 @@ use std::net::Ipv4Addr;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::path::PathBuf;
 
+use banquet_sdk_tools::internet::Destination;
 use rustix::net::{
     RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SendAncillaryBuffer,
     SendAncillaryMessage, SendFlags, recvmsg, sendmsg,
 };
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+
+/// Who may leave a group's network, by address, and what each reaches beyond what all do.
+pub type Permits = BTreeMap<Ipv4Addr, Vec<Destination>>;
 
 /// Longest frame, in bytes: no environment is longer.
 const MAX_FRAME: usize = 16 << 20;

@@ -48,6 +48,11 @@ impl KeyPair {
         };
         let name = name_for(cx, name);
         let file = file(cx, &name)?;
+        Self::in_file(name, file, kind).await
+    }
+
+    /// Reads the private key in `file`, or generates it there.
+    pub async fn in_file(name: String, file: PathBuf, kind: KeyType) -> Result<Self> {
         let made = tokio::task::spawn_blocking(move || {
             let fresh = !file.exists() && generate(&file, kind)?;
             let key = PrivateKey::read_openssh_file(&file).map_err(broken)?;

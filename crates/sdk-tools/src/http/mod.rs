@@ -7,6 +7,7 @@ use std::time::Duration;
 use banquet_sdk::{Error, PortStream, Result};
 use http_body_util::{BodyExt, Full, Limited};
 pub use hyper::body::Bytes;
+use hyper::body::Incoming;
 use hyper::client::conn::http1::{self, SendRequest};
 pub use hyper::{Method, Request, Response, Uri};
 use hyper_util::client::proxy::matcher::Matcher;
@@ -133,6 +134,53 @@ impl Link {
         ended.map_err(|error| {
             Error::lost(format!("no complete answer from {}: {error}", self.server))
         })
+    }
+
+    /// Requests `url` with `headers`, for a body of any length. `limit` applies to the head of the
+    /// response, and to each pause in its body.
+    pub async fn get(
+        mut self,
+        url: &Uri,
+        headers: &[(&str, &str)],
+        limit: Duration,
+    ) -> Result<Response<StreamedBody>> {
+        let path = url.path_and_query().map_or("/", |it| it.as_str());
+        // Signed redirects cover this header, so it must not gain a default port.
+        let host = url.authority().map_or("", |it| it.as_str());
+        let mut head = Request::get(path).header("Host", host);
+        for (name, value) in headers {
+            head = head.header(*name, *value);
+        }
+        let request = head.body(Full::default()).map_err(broken)?;
+        let response = timeout(limit, self.sender.send_request(request))
+            .await
+            .map_err(|_| Error::timeout(format!("the answer of {}", self.server), limit))?
+            .map_err(|error| Error::lost(format!("no answer from {}: {error}", self.server)))?;
+        Ok(response.map(|body| StreamedBody {
+            body,
+            limit,
+            link: self,
+        }))
+    }
+}
+
+/// The body of a response, which keeps its connection open.
+pub struct StreamedBody {
+    body: Incoming,
+    limit: Duration,
+    link: Link,
+}
+
+impl StreamedBody {
+    /// The next part, or none at the end. A body that is shorter than announced is an error.
+    pub async fn next_chunk(&mut self) -> Result<Option<Bytes>> {
+        let server = &self.link.server;
+        let frame = timeout(self.limit, self.body.frame())
+            .await
+            .map_err(|_| Error::timeout(format!("waiting for data from {server}"), self.limit))?
+            .transpose()
+            .map_err(|error| Error::lost(format!("the connection to {server} broke: {error}")))?;
+        Ok(frame.map(|frame| frame.into_data().unwrap_or_default()))
     }
 }
 

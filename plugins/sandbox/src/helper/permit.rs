@@ -7,10 +7,11 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddrV4, TcpStream};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use banquet_sdk_tools::internet::{is_local, within};
 use rustix::fs::{CWD, Mode, OFlags, openat};
 
 use super::netlink::Netlink;
-use crate::internet::{Permits, within};
+use crate::wire::Permits;
 
 /// How long the world may take to answer.
 pub const PATIENCE: Duration = Duration::from_secs(30);
@@ -83,29 +84,6 @@ fn read(path: &Path) -> io::Result<Permits> {
     Ok(serde_json::from_str(&text)?)
 }
 
-/// Addresses that mean the workstation or its link, whatever its routes are: loopback, "this
-/// network", link-local (clouds serve credentials there), multicast, broadcast; IPv4 in IPv6 as IPv4.
-pub fn is_local(address: IpAddr) -> bool {
-    match address.to_canonical() {
-        IpAddr::V4(address) => {
-            address.is_loopback()
-                || address.octets()[0] == 0
-                || address.is_link_local()
-                || address.is_multicast()
-                || address.is_broadcast()
-        }
-        IpAddr::V6(address) => {
-            address.is_loopback()
-                || address.is_unspecified()
-                || address.is_unicast_link_local()
-                || address.is_multicast()
-                || address
-                    .to_ipv4()
-                    .is_some_and(|inner| is_local(inner.into()))
-        }
-    }
-}
-
 /// Whether the workstation's routes lead away from it: an address of any of its own links does not,
 /// nor a broadcast. An address without a route is nowhere.
 fn is_elsewhere(address: Ipv4Addr) -> bool {
@@ -118,40 +96,6 @@ mod tests {
     use std::net::SocketAddr;
 
     use super::*;
-
-    #[test]
-    fn the_workstation_and_its_link_are_local_in_every_form() {
-        for address in [
-            "127.0.0.1",
-            "127.9.9.9",
-            "0.0.0.0",
-            "0.1.2.3",
-            "169.254.169.254",
-            "224.0.0.1",
-            "239.255.255.250",
-            "255.255.255.255",
-            "::",
-            "::1",
-            "fe80::1",
-            "febf::1",
-            "ff02::1",
-            "::ffff:127.0.0.1",
-            "::ffff:169.254.169.254",
-            "::ffff:0.0.0.0",
-            "::127.0.0.1",
-        ] {
-            assert!(is_local(address.parse().unwrap()), "{address}");
-        }
-        for address in [
-            "1.1.1.1",
-            "10.0.0.1",
-            "192.168.1.1",
-            "2001:db8::1",
-            "::ffff:8.8.8.8",
-        ] {
-            assert!(!is_local(address.parse().unwrap()), "{address}");
-        }
-    }
 
     #[test]
     fn own_addresses_are_not_elsewhere() {

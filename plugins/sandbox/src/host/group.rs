@@ -15,8 +15,8 @@ use super::client::Helper;
 use super::subids::Users;
 use super::{names, processes};
 use crate::Internet;
-use crate::internet::Permits;
 use crate::labels::{Labels, new_id};
+use crate::wire::Permits;
 use crate::wire::{Answer, Request, Target};
 
 /// Length of the prefix of every group's network.

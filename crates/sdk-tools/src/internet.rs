@@ -1,7 +1,6 @@
 //! What an instance may reach beyond its cluster: the setting `internet`, and destinations in words.
 
-use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
 use std::str::FromStr;
 
 use banquet_sdk::values::{parse_boolean, parse_port};
@@ -160,8 +159,28 @@ impl From<Destination> for String {
     }
 }
 
-/// Who may leave a group's network, by address, and what each reaches beyond what all do.
-pub type Permits = BTreeMap<Ipv4Addr, Vec<Destination>>;
+/// Addresses that mean the workstation or its link, whatever its routes are: loopback, "this
+/// network", link-local (clouds serve credentials there), multicast, broadcast; IPv4 in IPv6 as IPv4.
+pub fn is_local(address: IpAddr) -> bool {
+    match address.to_canonical() {
+        IpAddr::V4(address) => {
+            address.is_loopback()
+                || address.octets()[0] == 0
+                || address.is_link_local()
+                || address.is_multicast()
+                || address.is_broadcast()
+        }
+        IpAddr::V6(address) => {
+            address.is_loopback()
+                || address.is_unspecified()
+                || address.is_unicast_link_local()
+                || address.is_multicast()
+                || address
+                    .to_ipv4()
+                    .is_some_and(|inner| is_local(inner.into()))
+        }
+    }
+}
 
 #[cfg(test)]
 mod tests {
@@ -190,6 +209,40 @@ mod tests {
             "1.2.3.4:70000",
         ] {
             assert!(wrong.parse::<Destination>().is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn the_workstation_and_its_link_are_local_in_every_form() {
+        for address in [
+            "127.0.0.1",
+            "127.9.9.9",
+            "0.0.0.0",
+            "0.1.2.3",
+            "169.254.169.254",
+            "224.0.0.1",
+            "239.255.255.250",
+            "255.255.255.255",
+            "::",
+            "::1",
+            "fe80::1",
+            "febf::1",
+            "ff02::1",
+            "::ffff:127.0.0.1",
+            "::ffff:169.254.169.254",
+            "::ffff:0.0.0.0",
+            "::127.0.0.1",
+        ] {
+            assert!(is_local(address.parse().unwrap()), "{address}");
+        }
+        for address in [
+            "1.1.1.1",
+            "10.0.0.1",
+            "192.168.1.1",
+            "2001:db8::1",
+            "::ffff:8.8.8.8",
+        ] {
+            assert!(!is_local(address.parse().unwrap()), "{address}");
         }
     }
 
