@@ -202,7 +202,7 @@ impl Report {
         for line in &lines {
             self.log(|logs| logs.write(event.at, line));
         }
-        if self.printer.level > Level::Debug && self.renderer.is_service_output(event) {
+        if self.printer.level > Level::Debug && self.renderer.is_background_output(event) {
             return;
         }
         let headline = self

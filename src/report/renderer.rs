@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use banquet_core::run::{Cause, Event, EventKind, Failure, Outcome, Place};
 use banquet_core::verdict::progress::{Progress, Subject};
-use banquet_sdk::{CaseStatus, SERVICE_OUTPUT_NOTE, Stream, wording};
+use banquet_sdk::{CONSOLE_PREFIX, CaseStatus, SERVICE_OUTPUT_NOTE, Stream, wording};
 
 use super::check_lines::{heartbeat, test};
 use super::line::{Kind, Level, Line, banner, info, word};
@@ -150,8 +150,8 @@ impl Renderer {
         }
     }
 
-    /// Whether `event` is output of a service, and not of a step or an action on it.
-    pub fn is_service_output(&mut self, event: &Event) -> bool {
+    /// Whether `event` is output of a service or a console, and not of a step or an action.
+    pub fn is_background_output(&mut self, event: &Event) -> bool {
         let EventKind::Printed {
             place,
             stream,
@@ -164,7 +164,10 @@ impl Renderer {
             self.services.insert(place.clone());
             return true;
         }
-        *stream != Stream::Note && self.services.contains(place) && !self.acting.contains(place)
+        if *stream == Stream::Note {
+            return text.starts_with(CONSOLE_PREFIX);
+        }
+        self.services.contains(place) && !self.acting.contains(place)
     }
 
     fn action_started(&mut self, progress: &Progress, place: &Place, action: &str) -> Vec<Line> {

@@ -10,8 +10,8 @@ use serde_json::{Map, Value};
 
 use crate::error::Finding;
 use crate::{
-    Context, Disk, DiskAction, Error, Identity, LinkFault, Links, Peers, PluginInfo, Relay,
-    RelayPlace, Result, Services, Snapshots, State, async_trait,
+    Context, Disk, DiskAction, Error, Hypervisor, Identity, LinkFault, Links, Peers, PluginInfo,
+    Relay, RelayPlace, Result, Services, Snapshots, State, async_trait,
 };
 
 /// What a driver can do; the plan refuses what it cannot before anything runs.
@@ -348,6 +348,12 @@ pub trait Driver: Send + Sync {
     /// If this returns a value, the members are services and not machines. Plugins in other
     /// processes cannot offer this.
     fn as_services(&self) -> Option<&dyn Services> {
+        None
+    }
+
+    /// If this returns a value, the driver controls virtual machines from the outside. Plugins in
+    /// other processes cannot offer this.
+    fn as_hypervisor(&self) -> Option<&dyn Hypervisor> {
         None
     }
 

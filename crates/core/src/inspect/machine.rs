@@ -51,6 +51,11 @@ impl Machine<'_> {
         let mut context = plan::plugin_context(self.session.project(), self.instance, kind, "");
         context.secrets = Arc::new(self.session.secrets().clone());
         context.deadline = self.limit.map(|limit| Instant::now() + limit);
+        if kind == Kind::Driver {
+            let configured = &self.instance.transport;
+            let transport = self.session.registry().transport(&configured.name).ok();
+            context.transport = transport.map(|it| (it.clone(), configured.section.shared()));
+        }
         context
     }
 
@@ -61,6 +66,17 @@ impl Machine<'_> {
             .transport(&self.instance.transport.name);
         let transport =
             transport.map_err(|it| Error::config("", it.to_string()).hint(it.hint()))?;
+        // The transport would wait for minutes for a machine whose hypervisor has ended.
+        let driver = self
+            .session
+            .registry()
+            .drivers
+            .get(&self.instance.driver.name);
+        if let Some(driver) = driver.filter(|it| it.as_hypervisor().is_some()) {
+            let context = self.context(Kind::Driver);
+            let checked = driver.check_infrastructure(&context, &self.state).await;
+            checked.map_err(|error| self.name_in(error))?;
+        }
         let context = self.context(Kind::Transport);
         let connecting = transport.connect(&context, &self.state);
         let connected = self.within_limit(Kind::Transport, connecting).await;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::Power;
+use banquet_sdk::{DiskFault, Power};
 use serde::{Deserialize, Serialize};
 
 /// Something that is done to members' machines or links.
@@ -31,6 +31,8 @@ pub enum Fault {
     Inside(Inside),
     /// An entry of `faults` at the top of the file.
     Own(Arc<OwnFault>),
+    /// The disk of a virtual machine is slow or fails.
+    Disk(DiskFault),
 }
 
 /// What happens to packets. Fractional numbers are percentages.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use banquet_sdk::wording::time;
-use banquet_sdk::{Driver, Error, InsideFault, LinkFault, Power, Shell};
+use banquet_sdk::{DiskErrors, Driver, Error, InsideFault, LinkFault, Power, Shell};
 
 use super::context::plugin_context;
 use super::planner::Planner;
@@ -53,6 +53,7 @@ impl Planner<'_> {
                         .or_else(|| self.ruled_out(&*driver, member, inside))
                         .map(obstacle),
                     Fault::Own(_) => None,
+                    Fault::Disk(_) => lacks_disk_faults(&*driver, member),
                 };
                 if let Some(mut obstacle) = obstacle {
                     obstacle.message = format!("`{}`: {}", step.text, obstacle.message);
@@ -131,6 +132,14 @@ impl Planner<'_> {
     }
 }
 
+fn lacks_disk_faults(driver: &dyn Driver, member: &Instance) -> Option<Obstacle> {
+    driver.as_hypervisor().is_none().then(|| {
+        let (driver, name) = (&member.driver.name, &member.name);
+        let message = format!("driver {driver} does not control the disk of {name}");
+        obstacle(Error::unsupported(message).hint("Use the driver qemu, or the fault `fill`."))
+    })
+}
+
 /// The client of a workload needs a POSIX shell.
 fn on_windows(task: &Task, step: &Step) -> Option<Obstacle> {
     let member = task.member_of(step)?;
@@ -200,6 +209,15 @@ pub(super) fn keys(fault: &Fault) -> String {
                 "KILL" | "STOP" => format!(", process: {process}"),
                 _ => format!(", process: {process}, signal: {signal}"),
             }
+        }
+        Fault::Disk(disk) => {
+            let errors = disk.errors.map(|errors| match errors {
+                DiskErrors::Writes => ", errors: writes".to_owned(),
+                _ => ", errors: all".to_owned(),
+            });
+            let iops = disk.iops.map(|iops| format!(", iops: {iops}"));
+            let rate = disk.rate.map(|rate| format!(", rate: {rate}"));
+            [iops, rate, errors].into_iter().flatten().collect()
         }
         Fault::Inside(Inside::Fill { path, free }) => format!(", path: {path:?}, free: {free}"),
         Fault::Inside(Inside::Stress { cpu, memory }) => format!(", cpu: {cpu}, memory: {memory}"),

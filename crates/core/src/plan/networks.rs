@@ -23,7 +23,22 @@ impl Planner<'_> {
         let members: Vec<&Instance> = members.map(AsRef::as_ref).collect();
         let mut warnings = separate_networks(&members);
         warnings.extend(self.workstation_among_machines(&members));
+        warnings.extend(self.hypervisor_among_other_drivers(&members));
         warnings
+    }
+
+    fn hypervisor_among_other_drivers(&self, members: &[&Instance]) -> Option<Obstacle> {
+        let machine = members.iter().find(|it| {
+            let driver = self.registry.drivers.get(&it.driver.name);
+            driver.is_some_and(|driver| driver.as_hypervisor().is_some())
+        })?;
+        let (suite, driver) = (&machine.suite, &machine.driver.name);
+        let is_apart = |it: &&&Instance| it.driver.name != *driver && it.driver.name != "dummy";
+        let peer = &members.iter().find(is_apart)?.suite;
+        let message =
+            format!("{peer} cannot reach {suite}, which is on a network of driver {driver}");
+        let warning = Error::config("/name", message).hint("Give both the same driver.");
+        Some(Obstacle::of(Kind::Driver, &machine.driver, warning))
     }
 
     fn workstation_among_machines(&self, members: &[&Instance]) -> Option<Obstacle> {

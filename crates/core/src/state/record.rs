@@ -75,6 +75,9 @@ pub enum Damage {
         seconds: f64,
         site: Site,
     },
+    Disk {
+        fault: banquet_sdk::DiskFault,
+    },
 }
 
 /// Where a fault is that a command has set.
@@ -103,10 +106,12 @@ impl Damage {
         !self.is_of_power() && self.site().is_none()
     }
 
-    /// None unless a command has set it.
+    /// None for faults of power and of links.
     pub fn site(&self) -> Option<Site> {
         match self {
             Self::Command { site, .. } => Some(*site),
+            // Like a load, it ends when the machine is switched off.
+            Self::Disk { .. } => Some(Site::Load),
             _ => None,
         }
     }

@@ -53,6 +53,7 @@ macro_rules! with_actions {
             Heartbeat = heartbeat::HEARTBEAT;
             Workload = workload::WORKLOAD;
             Chaos = fault_forms::CHAOS;
+            Disk = fault_forms::DISK, Line::Fault(fault::disk);
             // The example in CONTRIBUTING.md, which only tests compile.
             Touch in touch if test;
         }

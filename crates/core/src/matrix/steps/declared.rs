@@ -43,7 +43,8 @@ impl Reader<'_> {
     pub fn own_faults(config: &Config, problems: &mut Problems) -> BTreeMap<String, Arc<OwnFault>> {
         let written = config.tree.get("faults").and_then(|it| it.node.as_map());
         for (name, entry) in written.into_iter().flatten() {
-            if Form::named(name).is_some() || name.contains(char::is_whitespace) {
+            let is_taken = Form::named(name).is_some_and(|it| !it.yields_to_own_fault());
+            if is_taken || name.contains(char::is_whitespace) {
                 problems.push(
                     Problem::error(format!("a fault cannot have the name `{name}`"))
                         .at(&config.sources, entry.key, "here")

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use banquet_sdk::Power;
 use banquet_sdk::values::{parse_duration, parse_percentage, parse_rate, parse_signal};
+use banquet_sdk::{DiskErrors, DiskFault, Power};
 
 use super::super::fault::{Chaos, Fault, Inside, Packets};
 use super::super::fields::{Fields, Incomplete, incomplete};
@@ -113,6 +113,25 @@ pub(super) fn stress(fields: &mut Fields<'_, '_>) -> Result<Fault, Incomplete> {
         ));
     }
     Ok(Fault::Inside(Inside::Stress { cpu, memory }))
+}
+
+pub(super) fn disk(fields: &mut Fields<'_, '_>) -> Result<Fault, Incomplete> {
+    let mut fault = DiskFault::default();
+    fault.iops = fields.number::<u32>("iops").map(u64::from);
+    fault.rate = fields.parse_spelling("rate", parse_rate);
+    fault.errors = fields
+        .one_of("errors", &["writes", "all"])
+        .map(|word| match word {
+            "writes" => DiskErrors::Writes,
+            _ => DiskErrors::All,
+        });
+    if fault == DiskFault::default() || fault.iops == Some(0) || fault.rate == Some(0) {
+        return Err(incomplete(
+            "`disk` needs `iops` or `rate` above 0, or `errors`",
+            "write `iops: 10`, `rate: 1MB` or `errors: writes` below it",
+        ));
+    }
+    Ok(Fault::Disk(fault))
 }
 
 /// A fault of a percentage of the packets.

@@ -188,6 +188,22 @@ pub(super) const STRESS: Form = Form {
     ..Form::fault("stress MEMBERS")
 };
 
+pub(super) const DISK: Form = Form {
+    meaning: "Makes the disk of members slow, or lets it fail. Needs the driver `qemu`.",
+    declared_keys: keys! {
+        /// Requests a second.
+        iops: Count;
+        /// Bytes a second, such as `1MB`.
+        rate: TEXT_OR_NUMBER;
+        /// The requests that fail with an I/O error: `writes` or `all`.
+        errors: Titled("text", &Either(&[Word("writes"), Word("all")]));
+        FOR;
+    },
+    example: "- {step: disk db, iops: 10, for: 5s}",
+    needs: Some("iops: 10"),
+    ..Form::fault("disk MEMBERS")
+};
+
 pub(super) const FAULT: Form = Form {
     usage: "",
     declared_keys: keys! { FOR; },

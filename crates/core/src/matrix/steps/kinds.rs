@@ -30,6 +30,11 @@ impl Form {
         ACTIONS.iter().find(|form| form.word == word)
     }
 
+    /// Whether a release lacked this action, so that a user's fault may have its name and wins.
+    pub(super) fn yields_to_own_fault(&self) -> bool {
+        self.word == ActionKind::Disk.word()
+    }
+
     /// Whether it is written as a line, `ACTION SUITE`.
     pub fn is_line(&self) -> bool {
         self.line().is_some()
@@ -69,6 +74,7 @@ impl Fault {
             Self::Inside(Inside::Stress { .. }) => ActionKind::Stress,
             Self::Inside(Inside::Clock { .. }) => ActionKind::Clock,
             Self::Own(_) => ActionKind::Fault,
+            Self::Disk(_) => ActionKind::Disk,
         }
     }
 

@@ -57,7 +57,8 @@ impl Reader<'_> {
         let text = format!("{word} {rest}");
         let text = text.trim_end();
         let own = self.faults.get(word);
-        let form = Form::named(word).filter(|it| it.is_line());
+        let form = Form::named(word)
+            .filter(|it| it.is_line() && !(own.is_some() && it.yields_to_own_fault()));
         let Some(form) = form.or_else(|| own.map(|_| ActionKind::Fault.form())) else {
             return self.no_action(word, text, span);
         };
@@ -148,6 +149,7 @@ impl Reader<'_> {
         let read = self.keyed(ActionKind::Chaos, map, node, |inner, _| {
             let members = inner.words("members").unwrap_or_default();
             let fault = |word: &str, keys: &mut Fields<'_, '_>| match Form::named(word)
+                .filter(|it| !(own.contains_key(word) && it.yields_to_own_fault()))
                 .and_then(|it| Some((it.line()?, it.declared_keys)))
             {
                 Some((Line::Fault(read), declared)) => {

@@ -12,7 +12,7 @@ use super::hooks;
 use super::verify::{rebase_state, run_tests};
 use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::Action;
-use crate::run::engine::infrastructure::blame_infrastructure;
+use crate::run::engine::infrastructure::{blame_infrastructure, until_hypervisor_fails};
 use crate::run::engine::job::{BESIDE, Job};
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
@@ -90,7 +90,11 @@ async fn hooked(
             member
                 .is_being_destroyed
                 .store(is_destroy, Ordering::Relaxed);
-            perform(job, member, work, &mut state, scope).await
+            let performing = perform(job, member, work, &mut state, scope).boxed();
+            match work.action.kind().user_code() {
+                Some(_) => until_hypervisor_fails(job, member, performing).await,
+                None => performing.await,
+            }
         })
         .await;
     if let Some(initial) = initial {

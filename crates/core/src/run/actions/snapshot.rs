@@ -15,11 +15,12 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
 use crate::run::fault::{abandon, none_outlives, powered, status};
+use crate::run::members::hypervisor::has_hypervisor;
 use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::observers::log_marking::mark_for_snapshot;
 use crate::snapshots::{Knowledge, SavedMember, Snapshot};
-use crate::state::{Damage, Ended};
+use crate::state::{Damage, Ended, Site};
 
 /// A snapshot of the same name stays until this one is complete.
 pub(crate) async fn save(job: &Job<'_>, name: &str, scope: &Scope) -> Result<Snapshot, Failure> {
@@ -31,6 +32,7 @@ pub(crate) async fn save(job: &Job<'_>, name: &str, scope: &Scope) -> Result<Sna
                 .hint("Run `kitchen converge` before."),
         );
     }
+    refuse_faults_in_memory(job, &living)?;
     job.note(scope, format!("saving snapshot {name}")).await;
     mark_for_snapshot(job, name, scope).await;
     let mut snapshot = store.begin(subject, name);
@@ -74,6 +76,20 @@ pub(crate) async fn save(job: &Job<'_>, name: &str, scope: &Scope) -> Result<Sna
         store.remove(&old).await?;
     }
     Ok(snapshot)
+}
+
+/// A restore would bring such a fault back with the memory, and nothing would undo it.
+fn refuse_faults_in_memory(job: &Job<'_>, living: &[&Member]) -> Result<(), Failure> {
+    let mut faults = job.ledger.broken();
+    faults.retain(|it| it.what.site().is_some_and(|site| site != Site::Workstation));
+    for member in living.iter().filter(|it| has_hypervisor(job, it)) {
+        let name = &member.instance.name;
+        if let Some(fault) = faults.iter().find(|it| it.concerns(name)) {
+            let message = format!("a snapshot of {name} would include `{}`", fault.step);
+            return Err(Failure::new(Cause::Config, message).hint("Write `heal` before it."));
+        }
+    }
+    Ok(())
 }
 
 async fn while_paused(
@@ -142,17 +158,18 @@ pub(crate) async fn restore_step(job: &Job<'_>, name: &str, scope: &Scope) -> Re
     } else {
         job.ledger.steps()
     };
-    restore(job, &snapshot, steps, scope).await?;
-    start_all(job, scope).await
+    let resumed = restore(job, &snapshot, steps, scope).await?;
+    start_all(job, &resumed, scope).await
 }
 
-/// Replaces the machines, and gives each its peers. No hook runs.
+/// Replaces the machines, and gives each its peers. No hook runs. Returns the names of the members
+/// that were restored with their memory.
 pub(crate) async fn restore(
     job: &Job<'_>,
     snapshot: &Snapshot,
     steps: Vec<Ended>,
     scope: &Scope,
-) -> Result<(), Failure> {
+) -> Result<Vec<String>, Failure> {
     job.note(
         scope,
         format!(
@@ -200,6 +217,7 @@ pub(crate) async fn restore(
         disk(job, member, snapshot, DiskAction::Restore, scope)
     })
     .await?;
+    let resumed = resume_together(job, &members, scope).await?;
     for (member, saved) in members.iter().zip(saved) {
         let mut state = member.state();
         state.set("last_action", &*saved.last_action);
@@ -208,7 +226,7 @@ pub(crate) async fn restore(
     }
     job.look_around();
     if job.task.cluster.is_none() {
-        return Ok(());
+        return Ok(resumed);
     }
     for (path, text) in &snapshot.knowledge.shared {
         let file = shared_directory(job).join(path);
@@ -216,15 +234,43 @@ pub(crate) async fn restore(
         private::replace(&file, text.as_bytes())?;
     }
     job.ledger.go_back(steps)?;
-    late_gossip(job, scope).await
+    late_gossip(job, scope).await?;
+    Ok(resumed)
 }
 
-/// All start at once, as after a power cut: one may need the others to become `ready`.
-pub(crate) async fn start_all(job: &Job<'_>, scope: &Scope) -> Result<(), Failure> {
+/// Resumes the members that a hypervisor has restored with their memory, and returns their names. If
+/// one ran before the others exist, it would see them fail.
+async fn resume_together(
+    job: &Job<'_>,
+    members: &[&Member],
+    scope: &Scope,
+) -> Result<Vec<String>, Failure> {
+    let mut paused = Vec::new();
+    for member in members.iter().filter(|it| has_hypervisor(job, it)) {
+        if status(job, member, scope).await? == Status::Paused {
+            paused.push(*member);
+        }
+    }
+    let resuming = paused
+        .iter()
+        .map(|member| powered(job, member, Power::Resume, scope));
+    let results = join_all(resuming).await;
+    results.into_iter().collect::<Result<(), _>>()?;
+    Ok(paused.iter().map(|it| it.instance.name.clone()).collect())
+}
+
+/// All start at once, as after a power cut: one may need the others to become `ready`. The services of
+/// the members in `resumed` still run.
+pub(crate) async fn start_all(
+    job: &Job<'_>,
+    resumed: &[String],
+    scope: &Scope,
+) -> Result<(), Failure> {
     let living: Vec<_> = job.members.living().collect();
     join_all(
         living
             .iter()
+            .filter(|member| !resumed.contains(&member.instance.name))
             .map(|member| service::start(job, member, scope)),
     )
     .await

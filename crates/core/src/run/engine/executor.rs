@@ -20,6 +20,7 @@ use crate::run::actions::gossip::{gossip, late_gossip};
 use crate::run::actions::{collect, snapshot};
 use crate::run::events::summary::StepSummary;
 use crate::run::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier, warn_of_held};
+use crate::run::members::hypervisor::with_consoles;
 use crate::run::reuse::freshness;
 use crate::run::reuse::stages::{Reuse, replay};
 use crate::run::services::health::check_services;
@@ -64,7 +65,8 @@ impl<'a> Executor<'a> {
             Ok(_) if self.needs_test() && !task.checks() => Err(self.no_test()),
             Ok(undone) => {
                 let (job, scope) = (self.job.clone(), Scope::new(&run.stop.soon));
-                with_service_output(&job, self.items(&scope, undone).boxed()).await
+                let items = with_consoles(&job, self.items(&scope, undone).boxed());
+                with_service_output(&job, items.boxed()).await
             }
             Err(failure) => Err(failure),
         };

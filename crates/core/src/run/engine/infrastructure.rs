@@ -4,11 +4,12 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use banquet_sdk::ErrorKind;
+use futures::future::BoxFuture;
 
+use super::context::quiet_context;
 use super::job::Job;
 use crate::event::{Cause, Failure};
-use crate::matrix::Kind;
-use crate::plan;
+use crate::run::members::hypervisor::has_hypervisor;
 use crate::run::members::member::Member;
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
@@ -37,8 +38,7 @@ async fn check_member(job: &Job<'_>, member: &Member) -> Result<(), Failure> {
     let Ok(driver) = job.driver_of(member) else {
         return Ok(());
     };
-    let (project, instance) = (&job.run.kitchen.project, &member.instance);
-    let mut cx = plan::plugin_context(project, instance, Kind::Driver, &job.run.id);
+    let mut cx = quiet_context(job, member);
     cx.cancel = job.run.stop.soon.clone();
     match driver.check_infrastructure(&cx, &member.state()).await {
         Err(error) if error.kind != ErrorKind::Cancelled => Err(error.into()),
@@ -74,11 +74,11 @@ pub(crate) async fn blame_infrastructure(
 
 /// Ends `work` early if the infrastructure is interrupted or a service exits. For steps that would
 /// otherwise go on until their time limit.
-pub(crate) async fn until_interruption(
+pub(crate) async fn until_interruption<T>(
     job: &Job<'_>,
     member: Option<&Member>,
-    work: impl Future<Output = Result<(), Failure>>,
-) -> Result<(), Failure> {
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
     let watching = async {
         loop {
             tokio::time::sleep(WATCH_INTERVAL).await;
@@ -95,4 +95,18 @@ pub(crate) async fn until_interruption(
     };
     banquet_sdk_tools::cleanup::settled().await;
     Err(interruption)
+}
+
+/// Ends `work` on a virtual machine early if its hypervisor has failed. The transport would wait for
+/// minutes, and a guest on a full disk can hang for ever.
+pub(crate) async fn until_hypervisor_fails<T>(
+    job: &Job<'_>,
+    member: &Member,
+    work: BoxFuture<'_, Result<T, Failure>>,
+) -> Result<T, Failure> {
+    if has_hypervisor(job, member) {
+        Box::pin(until_interruption(job, Some(member), work)).await
+    } else {
+        work.await
+    }
 }

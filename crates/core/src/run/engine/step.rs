@@ -2,7 +2,7 @@
 
 use futures::FutureExt;
 
-use super::infrastructure::until_interruption;
+use super::infrastructure::{until_hypervisor_fails, until_interruption};
 use super::job::Job;
 use super::scope::Scope;
 use super::work::Work;
@@ -110,7 +110,7 @@ async fn perform_action(job: &Job<'_>, step: &Step, scope: &Scope) -> Result<(),
         } => {
             let member = job.living(step)?;
             let work = exec(job, member, step, (command, environment), expect, scope);
-            limited(work.boxed()).await
+            limited(until_hypervisor_fails(job, member, work.boxed()).boxed()).await
         }
         Action::Wait {
             condition,

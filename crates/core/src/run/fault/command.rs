@@ -6,6 +6,7 @@ use std::time::Duration;
 use banquet_sdk::Exec;
 use tokio::time::Instant;
 
+use super::disk;
 use super::report::{report_healed, report_set};
 use crate::event::{Cause, Failure};
 use crate::matrix::{Inside, Instance, OwnFault, TimeLimit};
@@ -18,6 +19,9 @@ use crate::run::members::ports::table::placeholder_ports;
 use crate::run::members::runner::Runner;
 use crate::run::members::service;
 use crate::state::{Broken, Damage, Site};
+
+/// The time limit of each call of `inside.sh`.
+const INSIDE_LIMIT: Duration = Duration::from_secs(60);
 
 /// The commands of one fault on one member.
 pub(super) struct Commands {
@@ -87,7 +91,7 @@ impl Commands {
             undo: format!("undo_{set}"),
             set,
             check: None,
-            timeout: Duration::from_secs(60),
+            timeout: INSIDE_LIMIT,
         })
     }
 
@@ -230,6 +234,9 @@ pub(super) async fn undo(
 ) -> Result<(), Failure> {
     let started = Instant::now();
     let member = broken.instances().find_map(|name| job.members.named(name));
+    if let (Damage::Disk { .. }, Some(member)) = (&broken.what, member) {
+        disk::undo(job, broken, member, scope).await?;
+    }
     if let (
         Damage::Command {
             undo,
@@ -268,6 +275,31 @@ pub(super) async fn undo(
     }
     job.ledger.strike_off(&[broken.id])?;
     report_healed(job, broken, started, scope).await;
+    Ok(())
+}
+
+/// Sets the `clock` faults in force again, on a machine whose hypervisor has reset its clock.
+pub(super) async fn repeat_clock_faults(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let in_force = job.ledger.in_force();
+    for broken in in_force
+        .iter()
+        .filter(|it| it.concerns(&member.instance.name))
+    {
+        if let Damage::Command {
+            undo,
+            site: Site::System,
+            ..
+        } = &broken.what
+            && let Some(arguments) = undo.strip_prefix("undo_clock ")
+        {
+            let set = format!("clock {arguments}");
+            run(job, member, (Site::System, &set), INSIDE_LIMIT, scope).await?;
+        }
+    }
     Ok(())
 }
 

@@ -110,6 +110,11 @@ has_faketime() {
     return 1
 }
 
+# Prints a command that moves the clock by $1 seconds. BusyBox knows neither relative dates nor fractions.
+jump_command() {
+    echo "{ date -s '$1 seconds' 2>/dev/null || date -s @\$((\$(date +%s) + $1)); }"
+}
+
 clock() {
     if shares_kernel; then
         has_faketime ||
@@ -117,14 +122,25 @@ clock() {
         put='>/etc/faketimerc.new && mv /etc/faketimerc.new /etc/faketimerc'
         forth="echo $2 $put" back="echo +0 $put"
     else
-        forth="date -s '$2 seconds'" back="date -s '$2 seconds ago'"
+        forth=$(jump_command "$2") back=$(jump_command "$((0 - $2))")
     fi
-    { cat /etc/faketimerc 2>/dev/null || echo +0; } >"/etc/$1" && eval "$forth" || exit
+    { cat /etc/faketimerc 2>/dev/null || echo +0; } >"/etc/$1" || exit
+    # A time service would correct the clock within seconds.
+    if ! shares_kernel && [ "$(timedatectl show -p NTP --value 2>/dev/null)" = yes ]; then
+        : >"/etc/$1.ntp" && timedatectl set-ntp false || exit
+    fi
+    eval "$forth" || exit
     [ "$3" = 0 ] || [ "$(detach "$1" "while sleep $3 && $back && sleep $3; do $forth; done")" = up ]
 }
 
 undo_clock() {
     [ -e "/etc/$1" ] || return 0
     undo_stress "$1"
-    if shares_kernel; then cat "/etc/$1" >/etc/faketimerc; else date -s "@$now"; fi && rm -f "/etc/$1" /etc/faketimerc.new
+    if shares_kernel; then
+        cat "/etc/$1" >/etc/faketimerc
+    else
+        date -s "@$now" 2>/dev/null || date -s "@$((${now%.*} + 1))"
+    fi || exit
+    [ ! -e "/etc/$1.ntp" ] || timedatectl set-ntp true || exit
+    rm -f "/etc/$1" "/etc/$1.ntp" /etc/faketimerc.new
 }

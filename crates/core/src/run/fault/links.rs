@@ -196,7 +196,9 @@ pub(super) async fn set_links(
         let error = error.while_doing(&member.instance.name);
         Failure::driver(error, &cx)
     };
-    if let Some(silenced) = job.ledger.silenced(&member.instance.name) {
+    if driver.as_hypervisor().is_none()
+        && let Some(silenced) = job.ledger.silenced(&member.instance.name)
+    {
         let reached = silenced.what == Damage::Frozen
             && (driver.network_prefix(&cx, &state).await.map_err(error)?.is_some()
                 // Podman starts no helper beside a paused container.

@@ -7,6 +7,7 @@ mod chaos;
 mod choice;
 mod command;
 mod destroyed;
+mod disk;
 pub(crate) mod ledger;
 mod links;
 mod power;

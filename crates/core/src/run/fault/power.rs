@@ -13,6 +13,7 @@ use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::connect::connect_member;
+use crate::run::members::hypervisor::has_hypervisor;
 use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::observers::log_marking::mark_before_restart;
@@ -163,6 +164,9 @@ async fn struck(
     }
     for member in off.into_iter().filter_map(|name| job.members.named(name)) {
         if job.ledger.silenced(&member.instance.name).is_none() {
+            if has_hypervisor(job, member) {
+                command::repeat_clock_faults(job, member, scope).await?;
+            }
             service::start(job, member, scope).await?;
         }
     }

@@ -190,7 +190,7 @@ impl<'a> Network<'a> {
 /// Whether `fault` needs the addresses of `instance`.
 pub(super) fn involves(fault: &Broken, instance: &str) -> bool {
     match fault.what {
-        Damage::Off | Damage::Frozen | Damage::Command { .. } => false,
+        Damage::Off | Damage::Frozen | Damage::Command { .. } | Damage::Disk { .. } => false,
         Damage::Cut
         | Damage::Packets {
             fault: Packets::Dns | Packets::OneWay(_) | Packets::Between(_),
@@ -268,7 +268,11 @@ fn wanted(instance: &str, broken: &[Broken]) -> Wanted {
     let mut wanted = Wanted::default();
     for broken in broken.iter().filter(|it| it.concerns(instance)) {
         match broken.what {
-            Damage::Off | Damage::Frozen | Damage::Command { .. } | Damage::Packets { .. } => {}
+            Damage::Off
+            | Damage::Frozen
+            | Damage::Command { .. }
+            | Damage::Packets { .. }
+            | Damage::Disk { .. } => {}
             Damage::Cut => {
                 let others = broken.groups.iter();
                 let others = others.filter(|group| !group.iter().any(|it| it == instance));

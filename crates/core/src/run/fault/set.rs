@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
-use super::choice;
 use super::command::Commands;
 use super::links::break_links;
 use super::power::switch;
 use super::undo::undo;
+use super::{choice, disk};
 use crate::event::Failure;
 use crate::matrix::{Fault, Inside, Step};
 use crate::run::engine::job::Job;
@@ -93,6 +93,11 @@ pub(super) async fn set(
         Fault::Own(ref own) => {
             let commands = |member: &Member| Commands::own(job, member, own);
             return by_commands(job, text, groups, &commands, scope).await;
+        }
+        Fault::Disk(fault) => {
+            let members = groups.iter().flatten();
+            let work = members.map(|member| disk::set(job, text, member, fault, scope));
+            return join_all(work).await.into_iter().collect();
         }
         Fault::Packets(fault) => Damage::Packets { fault },
         Fault::Power(power) => {

@@ -13,6 +13,7 @@ use super::rewriting::Rewriting;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Kind};
 use crate::run::engine::context::{context, driver_context};
+use crate::run::engine::infrastructure::until_hypervisor_fails;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
@@ -29,7 +30,10 @@ pub(crate) async fn connect(
     scope: &Scope,
 ) -> Result<Arc<dyn Connection>, Failure> {
     let (asked, usual) = (&work.instance.transport, &member.instance.transport);
-    let opening = open(job, work, state, scope);
+    // Not started if the shared connection is open.
+    let opening = async {
+        until_hypervisor_fails(job, member, Box::pin(open(job, work, state, scope))).await
+    };
     let connection = if Arc::ptr_eq(&asked.section, &usual.section) {
         member.connection.get(opening).await?
     } else {

@@ -247,7 +247,7 @@ async fn reach(
 ) -> Result<(), Failure> {
     if let Some(saved) = snapshot {
         Marks::remove(&job.marks().current)?;
-        snapshot::restore(job, saved, Vec::new(), scope).await?;
+        let resumed = snapshot::restore(job, saved, Vec::new(), scope).await?;
         let has_moved = saved.members.iter().any(|it| {
             job.members
                 .named(&it.peer.instance)
@@ -258,7 +258,7 @@ async fn reach(
                 "the members have other addresses, and a step may have stored the old ones",
             ));
         }
-        snapshot::start_all(job, scope).await?;
+        snapshot::start_all(job, &resumed, scope).await?;
     }
     let checks: Vec<_> = point
         .members

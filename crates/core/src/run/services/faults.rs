@@ -47,7 +47,10 @@ pub(crate) async fn affected_groups<'a>(
                 .map_err(|it| it.prefixed(text))?;
         }
     }
-    if matches!(fault, Fault::Power(_) | Fault::Inside(_) | Fault::Own(_)) {
+    if matches!(
+        fault,
+        Fault::Power(_) | Fault::Inside(_) | Fault::Own(_) | Fault::Disk(_)
+    ) {
         return Ok(Some(affected));
     }
     with_network_owners(job, text, &affected).map(Some)

@@ -86,6 +86,11 @@ pub(crate) async fn workload(
     let result = blame_infrastructure(job, from, result).await;
     if let Err(failure) = &result {
         scope.capture(None, &failure.message);
+        // An expected failure is not reported, but the user wants to see what the check has found.
+        if step.options.expect_failure {
+            let finding = failure.message.lines().next().unwrap_or_default();
+            job.note(scope, finding.into()).await;
+        }
     }
     let viewpoint = Viewpoint {
         observer: instance.map(|it| it.name.clone()),
