@@ -8,6 +8,11 @@ fn main() -> ExitCode {
     if let Some(code) = banquet_sandbox::helper_main(std::env::args_os().skip(1)) {
         return code;
     }
+    // The driver qemu runs its network switch, and starts QEMU, through this program.
+    #[cfg(all(unix, feature = "qemu"))]
+    if let Some(code) = banquet_qemu::helper_main(std::env::args_os().skip(1)) {
+        return code;
+    }
     // A heartbeat asks from a process of its own.
     if let Some(asked) = banquet_core::run::asker_main(std::env::args_os().skip(1)) {
         return match asked {

@@ -13,6 +13,7 @@ const LATER_NAMES: &[(Kind, &str)] = &[
     (Kind::Driver, "compose"),
     (Kind::Driver, "docker_cli"),
     (Kind::Driver, "localhost"),
+    (Kind::Driver, "qemu"),
     (Kind::Transport, "docker_cli"),
     (Kind::Transport, "localhost"),
     (Kind::Provisioner, "ansible"),
@@ -122,6 +123,10 @@ pub fn builtin() -> Registry {
         registry.add_driver(banquet_sandbox::SandboxDriver::new(program.clone()));
         registry.add_transport(banquet_sandbox::SandboxTransport::new(program));
     }
+    #[cfg(all(unix, feature = "qemu"))]
+    registry.add_driver(banquet_qemu::Qemu::new(
+        std::env::current_exe().unwrap_or_default(),
+    ));
     let busser = busser(&registry);
     registry.add_verifier(busser);
     registry

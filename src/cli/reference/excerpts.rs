@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub const PATH: &str = "src/cli/reference/excerpts.json";
 
 /// The technologies of the built-in plugins. Each has a [page](readme_path).
-pub const TECHNOLOGIES: [&str; 25] = [
+pub const TECHNOLOGIES: [&str; 26] = [
     "ansible",
     "bats",
     "busser",
@@ -31,6 +31,7 @@ pub const TECHNOLOGIES: [&str; 25] = [
     "pester",
     "proxy",
     "puppet",
+    "qemu",
     "salt",
     "sandbox",
     "serverspec",

@@ -20,4 +20,4 @@ pub use command::{Project, Ran, Running, kitchen_path};
 pub use directory::{Directory, repository};
 pub use plugin::{Container, Fixture, Lines, Machine, answer, identity, merged, run};
 pub use process::{ask_docker, check_command, find_processes, send_signal};
-pub use requirements::{check_images, compose_command, needs};
+pub use requirements::{check_images, compose_command, needs, small_guest};

@@ -1,5 +1,8 @@
 //! The requirements that tests can name, and how each one is checked.
 
+use std::path::PathBuf;
+
+use crate::directory::repository;
 use crate::process::{check_command, is_root};
 use crate::stand_ins::remote_engine;
 
@@ -47,6 +50,9 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "ansible" => check_command("ansible-playbook", &["--version"]),
         "vagrant" => check_command("vagrant", &["--version"])
             .and_then(|()| check_images(&["debian-vagrant"])),
+        "qemu" => check_command("qemu-system-x86_64", &["--version"])
+            .and_then(|()| check_command("qemu-img", &["--version"]))
+            .and_then(|()| small_guest().map(drop)),
         "openstack" => check_images(&["debian-openstack"]),
         // An image on top of Debian, with what the need is named after: `docker-ssh`.
         image if image.starts_with("docker-") => {
@@ -62,6 +68,16 @@ pub fn check_images(names: &[&str]) -> Result<(), String> {
         let image = format!("banquet/{name}:1");
         check_command("docker", &["image", "inspect", &image])
     })
+}
+
+/// The directory with the images that `fixtures/qemu-cluster/guest/build` has built.
+pub fn small_guest() -> Result<PathBuf, String> {
+    let directory = repository().join("fixtures/qemu-cluster/images");
+    if directory.join("version").exists() {
+        Ok(directory)
+    } else {
+        Err("run fixtures/qemu-cluster/guest/build".into())
+    }
 }
 
 /// The words that call Compose of version 2 or later. Version 1 has no command `ls`.

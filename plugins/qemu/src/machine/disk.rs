@@ -1,0 +1,104 @@
+//! The disk of a machine: its creation, its faults, and its export as an image.
+
+use std::path::PathBuf;
+
+use banquet_sdk::{DiskErrors, DiskFault, Error, Result, Status};
+use banquet_sdk_tools::files::remove_if_exists;
+use banquet_sdk_tools::process;
+use serde_json::json;
+
+use super::hardware::{DISK_DEVICE, IMAGE_NODE, top_node};
+use super::qmp::Monitor;
+use super::record::Machine;
+use crate::store::files::link;
+use crate::store::members::DISK;
+
+const FAULT_NODE: &str = "fault";
+const PACKAGE: &str = "package.qcow2";
+const EIO: u8 = 5;
+
+impl Machine<'_> {
+    pub async fn create_overlay(&self, bytes: u64) -> Result<()> {
+        let mut command = self.programs()?.qemu_img();
+        command.args(["create", "-q", "-f", "qcow2"]);
+        if let Some(format) = self.record.hardware.base {
+            command.args(["-u", "-b", "base", "-F", format.name()]);
+        }
+        command
+            .args([DISK, &bytes.to_string()])
+            .current_dir(&self.member.directory);
+        process::capture(command).await.map(drop)
+    }
+
+    pub async fn set_disk_fault(&self, fault: DiskFault) -> Result<()> {
+        match self.status() {
+            Status::Running => {}
+            // The fault has ended with the power.
+            Status::Stopped if fault == DiskFault::default() => return Ok(()),
+            _ => return Err(Error::machine("the machine does not run")),
+        }
+        let mut monitor = Monitor::connect(self.cx, &self.member).await?;
+        let limits = json!({
+            "id": DISK_DEVICE,
+            "iops": fault.iops.unwrap_or(0), "iops_rd": 0, "iops_wr": 0,
+            "bps": fault.rate.unwrap_or(0), "bps_rd": 0, "bps_wr": 0,
+        });
+        monitor.call("block_set_io_throttle", limits).await?;
+        let put_below_top = |node| json!({"options": [top_node(node)]});
+        monitor
+            .call("blockdev-reopen", put_below_top(IMAGE_NODE))
+            .await?;
+        // It exists only if errors were in force.
+        let _ = monitor
+            .call("blockdev-del", json!({"node-name": FAULT_NODE}))
+            .await;
+        let Some(errors) = fault.errors else {
+            return Ok(());
+        };
+        let mut rules = vec![json!({"event": "write_aio", "iotype": "write", "errno": EIO})];
+        if errors != DiskErrors::Writes {
+            rules.push(json!({"event": "read_aio", "iotype": "read", "errno": EIO}));
+        }
+        let node = json!({"driver": "blkdebug", "node-name": FAULT_NODE, "image": IMAGE_NODE, "inject-error": rules});
+        monitor.call("blockdev-add", node).await?;
+        monitor
+            .call("blockdev-reopen", put_below_top(FAULT_NODE))
+            .await
+            .map(drop)
+    }
+
+    /// Writes the disk to an image without a backing file, in the directory of the project.
+    pub async fn package(&mut self) -> Result<PathBuf> {
+        let target = self
+            .cx
+            .root
+            .join(format!("{}.qcow2", self.cx.identity.instance));
+        if target.symlink_metadata().is_ok() {
+            return Err(
+                Error::machine(format!("{} exists", target.display())).hint("Remove or rename it.")
+            );
+        }
+        let status = self.status();
+        if status == Status::Running {
+            self.run_script("write the guest's cache", "sync").await?;
+        }
+        if status != Status::Stopped {
+            self.stop_processors().await?;
+        }
+        self.cx.note(format!("writing {}", target.display())).await;
+        let mut command = self.programs()?.qemu_img();
+        let source = format!("json:{}", self.record.hardware.disk_node());
+        command.args(["convert", "-U", "-O", "qcow2", &source, PACKAGE]);
+        command.current_dir(&self.member.directory);
+        let converted = process::capture(command).await;
+        if status == Status::Running {
+            self.resume().await?;
+        }
+        let linked = match converted {
+            Ok(_) => link(&self.member.file(PACKAGE), &target).await,
+            Err(error) => Err(error),
+        };
+        remove_if_exists(&self.member.file(PACKAGE))?;
+        linked.map(|()| target)
+    }
+}

@@ -1,0 +1,36 @@
+//! The addresses of a network. All clusters have the same ones, because each has its own switch.
+
+use std::net::Ipv4Addr;
+
+pub type Mac = [u8; 6];
+
+pub const NETWORK: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 0);
+pub const PREFIX: u8 = 24;
+/// The router and DHCP server, which also stands for the workstation's loopback.
+pub const GATEWAY: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 1);
+/// The name server. The switch opens its own connections from this address.
+pub const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 2);
+
+const FIRST_MEMBER: u8 = 10;
+/// The addresses from 200 on stay free for virtual addresses of the user's services.
+pub const MOST_MEMBERS: usize = 190;
+
+pub fn member_address(number: usize) -> Option<Ipv4Addr> {
+    let offset = u8::try_from(number)
+        .ok()
+        .filter(|_| number < MOST_MEMBERS)?;
+    Some(Ipv4Addr::from_bits(
+        NETWORK.to_bits() + u32::from(FIRST_MEMBER + offset),
+    ))
+}
+
+pub fn member_mac(address: Ipv4Addr) -> Mac {
+    let [_, b, c, d] = address.octets();
+    [0x52, 0x54, 0x00, b, c, d]
+}
+
+/// The hardware address with which QEMU's user network answers for one of its own addresses.
+pub fn uplink_mac(address: Ipv4Addr) -> Mac {
+    let [a, b, c, d] = address.octets();
+    [0x52, 0x55, a, b, c, d]
+}

@@ -1,0 +1,57 @@
+//! The files and messages between the kitchen and the switch.
+//!
+//! The settings of each port are in a file, so a switch that is started again has them all. A
+//! connection to the control socket carries one [`Request`] as a line of JSON, and its answer.
+
+use std::net::{Ipv4Addr, SocketAddrV4};
+
+use banquet_sdk::Links;
+use banquet_sdk_tools::internet::Internet;
+use banquet_sdk_tools::links::SharedLimit;
+use serde::{Deserialize, Serialize};
+
+/// In the directory of the network.
+pub const CONTROL_SOCKET: &str = "switch.sock";
+/// In the directory of a member: its [`Wiring`].
+pub const WIRING_FILE: &str = "wiring.json";
+/// In the directory of a member: its [`Faults`].
+pub const FAULTS_FILE: &str = "faults.json";
+/// QEMU listens here with the frames of the guest's network card.
+pub const GUEST_SOCKET: &str = "guest.sock";
+/// QEMU listens here with the frames of its user network, which does DHCP and NAT for this guest.
+pub const UPLINK_SOCKET: &str = "uplink.sock";
+
+/// The first byte of the answer to [`Request::Connect`].
+pub const CONNECTED: u8 = b'+';
+pub const REFUSED: u8 = b'-';
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Wiring {
+    /// A new number for each QEMU process of the member.
+    pub generation: u64,
+    pub address: Ipv4Addr,
+    pub internet: Internet,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Faults {
+    pub links: Links,
+    pub limits: Vec<SharedLimit>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Request {
+    /// Reads the files of a member again, and connects to its QEMU. The answer is a [`PortStatus`].
+    Refresh { member: String },
+    /// Opens a TCP connection and sends `data`. The answer is [`CONNECTED`] and then all that the
+    /// target sends, or [`REFUSED`]. The switch tries until the client closes.
+    Connect { target: SocketAddrV4, data: Vec<u8> },
+}
+
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct PortStatus {
+    pub is_attached: bool,
+    /// Whether this QEMU process has sent a frame.
+    pub has_sent: bool,
+}

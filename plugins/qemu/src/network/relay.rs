@@ -1,0 +1,49 @@
+//! Requests from the workstation to members, which the switch sends.
+
+use std::net::{SocketAddr, SocketAddrV4};
+use std::time::{Duration, Instant};
+
+use banquet_helper::response::{MAX_RESPONSE, is_complete};
+use banquet_sdk::{Error, Exchange, ExchangeFailure, Relay, Result, async_trait};
+use tokio::io::AsyncReadExt;
+
+use super::client::SwitchClient;
+
+pub struct SwitchRelay(pub SwitchClient);
+
+impl SwitchRelay {
+    /// None if the target refuses the connection.
+    async fn response(&self, target: SocketAddrV4, request: &[u8]) -> Result<Option<Vec<u8>>> {
+        let Some(mut stream) = self.0.connect(target, request).await? else {
+            return Ok(None);
+        };
+        let (mut response, is_head) = (Vec::new(), request.starts_with(b"HEAD "));
+        while !request.is_empty()
+            && response.len() < MAX_RESPONSE
+            && !is_complete(&response, is_head)
+            && stream.read_buf(&mut response).await? > 0
+        {}
+        Ok(Some(response))
+    }
+}
+
+#[async_trait]
+impl Relay for SwitchRelay {
+    async fn exchange(
+        &self,
+        target: SocketAddr,
+        request: &[u8],
+        timeout: Duration,
+    ) -> Result<Exchange> {
+        let SocketAddr::V4(target) = target else {
+            return Err(Error::unsupported("the switch sends no requests over IPv6"));
+        };
+        let started = Instant::now();
+        let response = match tokio::time::timeout(timeout, self.response(target, request)).await {
+            Ok(response) => response?.ok_or(ExchangeFailure::Connect("Connection refused".into())),
+            Err(_) => Err(ExchangeFailure::Timeout),
+        };
+        let took = started.elapsed();
+        Ok(Exchange { took, response })
+    }
+}

@@ -1,0 +1,19 @@
+//! The process that connects the machines of one cluster. It runs in the directory of its network.
+//!
+//! Each machine has two streams of Ethernet frames: its network card, and an uplink on which its own
+//! QEMU does DHCP and NAT. `fabric` decides where a frame goes, without any I/O. It asks `faults` about
+//! frames between members, and `guard` about those that leave the cluster. `stack` opens connections for
+//! the kitchen. `server` is the event loop, with the sockets in `streams` and `control`.
+
+mod control;
+mod fabric;
+#[cfg(test)]
+mod fabric_tests;
+mod faults;
+mod guard;
+mod packet;
+mod server;
+mod stack;
+mod streams;
+
+pub use server::serve;
