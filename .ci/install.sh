@@ -96,6 +96,39 @@ install_for_vagrant() {
     images+=(busybox debian-vagrant)
 }
 
+# Debian's QEMU is unpacked and not installed, because it conflicts with a newer qemu-utils. It is outside
+# of $tools, because an ordinary user runs it too.
+install_qemu() {
+    local prefix=/opt/banquet-qemu packages=(qemu-system-x86 qemu-system-arm ovmf qemu-efi-aarch64) name file
+    export PATH=$PATH:$prefix/bin
+    command -v qemu-img >/dev/null || install_debian_packages qemu-utils
+    ! command -v qemu-system-x86_64 qemu-system-aarch64 >/dev/null || return 0
+    apt-get update -qq
+    mkdir -p "$prefix"/{bin,packages}
+    mapfile -t packages < <(apt-get -s install --no-install-recommends "${packages[@]}" | awk '/^Inst/ { print $2 }')
+    (cd "$prefix/packages" && apt-get -qq -o APT::Sandbox::User=root download "${packages[@]}")
+    for file in "$prefix"/packages/*.deb; do
+        dpkg-deb -x "$file" "$prefix" && rm "$file"
+    done
+    ln -sfn usr/share "$prefix/share"
+    for name in qemu-system-aarch64 qemu-system-x86_64; do
+        cat >"$prefix/bin/$name" <<END
+#!/bin/sh
+export LD_LIBRARY_PATH=$prefix/usr/lib/x86_64-linux-gnu:$prefix/lib/x86_64-linux-gnu
+export QEMU_MODULE_DIR=$prefix/usr/lib/x86_64-linux-gnu/qemu
+exec $prefix/usr/bin/$name -L $prefix/share/qemu -L $prefix/share/seabios "\$@"
+END
+        chmod 755 "$prefix/bin/$name"
+    done
+}
+
+install_for_qemu() {
+    install_debian_packages binutils cpio lz4 e2fsprogs
+    install_qemu
+    fixtures/qemu-cluster/guest/build
+    fixtures/qemu-cluster/guest/build fixtures/qemu-cluster/images/arm64 arm64
+}
+
 install_for_windows() {
     install_debian_packages openssh-server
     install_testinfra
@@ -124,6 +157,7 @@ install_for_benches() {
     install_for_openstack
     install_for_kubernetes
     install_for_windows
+    install_for_qemu
     install_compose
     images+=(debian-{redis,haproxy})
 }

@@ -14,6 +14,8 @@ mod no_route;
 #[cfg(unix)]
 mod openstack;
 mod project;
+#[cfg(unix)]
+mod qemu;
 mod report;
 mod reuse;
 mod sandbox;
@@ -68,6 +70,10 @@ fn main() {
     #[cfg(feature = "winrm")]
     if wanted("winrm") {
         winrm::measure(&mut table, runs);
+    }
+    #[cfg(unix)]
+    if wanted("qemu") {
+        qemu::measure(&mut table, runs.min(3));
     }
     let has_docker = docker::available()
         .inspect_err(|reason| println!("Docker is not measured: {reason}"))

@@ -8,6 +8,8 @@ mod docker;
 mod faults;
 mod machines;
 mod plugins;
+#[cfg(target_os = "linux")]
+mod qemu;
 mod recovery;
 mod releases;
 mod resilience;
