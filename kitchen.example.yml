@@ -15,7 +15,7 @@ kitchen:
 # compose: {files: [compose.yaml], profiles: [debug], env_file: test.env, environment: {TAG: "2"}}
 
 driver:
-  name: sandbox             # sandbox, docker, vagrant, openstack, kubernetes, proxy, exec, dummy
+  name: sandbox             # sandbox, docker, qemu, vagrant, openstack, kubernetes, proxy, exec, dummy
 
 transport:
   name: sandbox             # not needed: each driver here brings its own
@@ -142,6 +142,9 @@ platforms:
     # socket: unix:///var/run/docker.sock
   transport:
     name: docker
+
+# - name: debian-13         # virtual machines; kitchen help qemu
+#   driver: {name: qemu, memory: 2G, cpus: 2, internet: true}
 
 # - name: ubuntu-22.04      # machines of Vagrant; kitchen help vagrant
 #   driver:
