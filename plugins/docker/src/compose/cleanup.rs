@@ -27,7 +27,6 @@ const LATE_ROUNDS: usize = 10;
 
 /// With `may_be_busy`, the engine may still work on requests of a Compose that has ended.
 pub async fn remove_cluster(engine: &Engine, cx: &Context, may_be_busy: bool) -> Result<()> {
-    // Not by the members' labels: during an update, Compose has a container under another name.
     let label = format!("{PROJECT_LABEL}={}", project_name(&cx.identity));
     let filter = HashMap::from([("label".to_owned(), vec![label])]);
     let containers = || async {

@@ -56,8 +56,15 @@ pub fn are_own(labels: Option<&HashMap<String, String>>, names: Option<&[String]
     let own_names = labels.map(own_names).unwrap_or_default();
     let names = names.unwrap_or_default();
     // One that is being removed may have lost its name.
-    let is_own = |own: &String| names.iter().any(|name| name.trim_start_matches('/') == own);
+    let is_own = |own: &String| names.iter().any(|name| is_name_of(name, own));
     names.is_empty() || own_names.iter().any(is_own)
+}
+
+/// While Compose replaces a container, the new one has the short id of the old one before its name.
+fn is_name_of(listed: &str, own: &str) -> bool {
+    let is_short_id = |it: &str| it.len() == 12 && it.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let prefix = listed.trim_start_matches('/').strip_suffix(own);
+    prefix.is_some_and(|it| it.is_empty() || it.strip_suffix('_').is_some_and(is_short_id))
 }
 
 /// The names that this program may have given to a container with these labels. Release 20f5c1f did
@@ -315,6 +322,19 @@ mod tests {
             suite: "web1".into(),
             platform: "centos-7".into(),
             run: "r1".into(),
+        }
+    }
+
+    #[test]
+    fn the_temporary_name_of_a_replacement_is_ours_and_similar_names_are_not() {
+        for (listed, expected) in [
+            ("/shop-db", true),
+            ("/6429b48d7927_shop-db", true),
+            ("/my_shop-db", false),
+            ("/6429b48d7927shop-db", false),
+            ("/shop-db-2", false),
+        ] {
+            assert_eq!(is_name_of(listed, "shop-db"), expected, "{listed}");
         }
     }
 
