@@ -25,7 +25,7 @@ pub async fn examine(cx: &Context) -> Vec<Finding> {
             Some(obstacle) => Err(Error::machine(format!(
                 "machines are emulated, which is slow: {obstacle}"
             ))
-            .hint("On Linux, join the group kvm. `accelerator: tcg` accepts emulation.")),
+            .hint("`accelerator: tcg` accepts emulation. KVM needs access to /dev/kvm, and in a virtual machine nested virtualisation.")),
             None => Ok(()),
         }
     };

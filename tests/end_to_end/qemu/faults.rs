@@ -118,6 +118,27 @@ snapshot refused"#;
 }
 
 #[test]
+fn fill_also_stops_root_and_a_guest_that_switches_itself_off_is_not_waited_for() {
+    if !needs("qemu") {
+        return;
+    }
+    let steps = "
+{during: {step: fill a, path: /srv}, steps: [{step: exec a, command: 'dd if=/dev/zero of=/srv/x bs=1M count=1 conv=fsync', expect_failure: {contains: No space left}}]}
+{step: exec a, command: 'dd if=/dev/zero of=/srv/x bs=1M count=1 conv=fsync'}
+{step: exec a, command: 'poweroff -f', allow_failure: true}
+{step: exec a, command: 'true'}";
+    let project = pair(&json!({"boot_cache": false}), steps);
+    project
+        .kitchen("test")
+        .exits(10)
+        .complains("a-vm has switched itself off");
+    project
+        .kitchen("exec a-vm -c true")
+        .exits(20)
+        .complains("the machine is off");
+}
+
+#[test]
 fn the_workstation_reaches_ports_of_a_member_and_sees_its_outage() {
     if !needs("qemu") || !needs("curl") {
         return;
@@ -126,6 +147,8 @@ fn the_workstation_reaches_ports_of_a_member_and_sees_its_outage() {
 {step: exec a, command: 'echo hello >/srv/index.html; httpd -p 8080 -h /srv'}
 {step: run, command: 'curl -sf -m 60 http://{{peers.a.ports.8080}}/ | grep hello'}
 {heartbeat: {http: 'http://a:8080/', count: 3, timeout: 30s}}
+{heartbeat: {tcp: 'a:8080', from: b, count: 2, timeout: 30s}}
+{heartbeat: {tcp: 'a:8081', from: b, count: 2, timeout: 30s}, expect_failure: true}
 {heartbeat: {tcp: 'a:8081', count: 2, timeout: 30s}, expect_failure: true}
 {during: pause a, steps: [{heartbeat: {tcp: 'a:8080', count: 2}, expect_failure: true}]}"#;
     let project = pair(&json!({"boot_cache": false}), steps);

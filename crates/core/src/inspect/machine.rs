@@ -76,6 +76,11 @@ impl Machine<'_> {
             let context = self.context(Kind::Driver);
             let checked = driver.check_infrastructure(&context, &self.state).await;
             checked.map_err(|error| self.name_in(error))?;
+            if driver.status(&context, &self.state).await? == banquet_sdk::Status::Stopped {
+                let hint =
+                    "The step `start` switches it on, and outside of a cluster `kitchen create`.";
+                return Err(self.name_in(Error::machine("the machine is off").hint(hint)));
+            }
         }
         let context = self.context(Kind::Transport);
         let connecting = transport.connect(&context, &self.state);

@@ -98,8 +98,11 @@ impl Sources {
         for (key, path) in self.local_files() {
             if !path.is_file() {
                 let message = format!("{}: no such file", path.display());
-                return Err(Error::missing(format!("/{key}"), message)
-                    .hint("Relative paths count from the directory of the configuration."));
+                let hint = match key {
+                    "firmware" => "Write `bios`, `uefi`, or the path of a UEFI firmware.",
+                    _ => "Relative paths count from the directory of the configuration.",
+                };
+                return Err(Error::missing(format!("/{key}"), message).hint(hint));
             }
             if key == "image" {
                 self.check_header(path, &path.to_string_lossy())?;
@@ -175,7 +178,8 @@ impl Sources {
             let checking = async {
                 copy(path, part).await?;
                 if let Some(checksum) = checksum {
-                    checksum.verify(part, &origin).await?;
+                    let verified = checksum.verify(part, &origin).await;
+                    verified.map_err(|error| Error::config("/sha256", error.message))?;
                 }
                 let header = self.check_header(part, &origin)?;
                 check_clusters(programs, part, header, &origin).await

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use banquet_sdk::{DiskErrors, DiskFault, Error, Result, Status};
+use banquet_sdk::{DiskErrors, DiskFault, Error, ErrorKind, Result, Status};
 use banquet_sdk_tools::files::remove_if_exists;
 use banquet_sdk_tools::process;
 use serde_json::json;
@@ -75,7 +75,8 @@ impl Machine<'_> {
             .join(format!("{}.qcow2", self.cx.identity.instance));
         if target.symlink_metadata().is_ok() {
             return Err(
-                Error::machine(format!("{} exists", target.display())).hint("Remove or rename it.")
+                Error::new(ErrorKind::Config, format!("{} exists", target.display()))
+                    .hint("Remove or rename it."),
             );
         }
         let status = self.status();

@@ -95,6 +95,12 @@ fill() {
     esac
     bytes=$(($7 * 1024 - $2))
     [ "$bytes" -le 0 ] || fallocate -l "$bytes" ".$1" 2>/dev/null || head -c "$bytes" /dev/zero >".$1"
+    # ext4 keeps blocks for root, who would not notice the fault.
+    reserve=$((($5 - $6 - $7) * 1024))
+    if [ "$2" = 0 ] && [ "$reserve" -gt 0 ]; then
+        fallocate -l $((bytes + reserve)) ".$1" 2>/dev/null
+        head -c "$reserve" /dev/zero >>".$1" 2>/dev/null
+    fi
     [ "$(df -Pk . | awk 'END { print $4 }')" -le $(($2 / 1024 + 64)) ] || fail "cannot fill $PWD"
 }
 

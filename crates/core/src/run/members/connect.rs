@@ -7,6 +7,7 @@ use std::sync::Arc;
 use banquet_sdk::{Connection, Exec, Relay, RelayPlace, State};
 use banquet_sdk_tools::no_proxy;
 
+use super::hypervisor::guest_is_off;
 use super::logged::Logged;
 use super::member::Member;
 use super::rewriting::Rewriting;
@@ -30,9 +31,13 @@ pub(crate) async fn connect(
     scope: &Scope,
 ) -> Result<Arc<dyn Connection>, Failure> {
     let (asked, usual) = (&work.instance.transport, &member.instance.transport);
-    // Not started if the shared connection is open.
     let opening = async {
-        until_hypervisor_fails(job, member, Box::pin(open(job, work, state, scope))).await
+        let opening = Box::pin(open(job, work, state, scope));
+        tokio::select! {
+            biased;
+            opened = until_hypervisor_fails(job, member, opening) => opened,
+            failure = Box::pin(guest_is_off(job, member)) => Err(failure),
+        }
     };
     let connection = if Arc::ptr_eq(&asked.section, &usual.section) {
         member.connection.get(opening).await?

@@ -3,19 +3,48 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use banquet_sdk::Status;
 use tokio_util::sync::CancellationToken;
 
 use super::member::Member;
+use crate::event::{Cause, Failure};
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::events::sink::Printed;
 
 const CONSOLE_INTERVAL: Duration = Duration::from_secs(1);
+const POWER_INTERVAL: Duration = Duration::from_secs(2);
 
 pub(crate) fn has_hypervisor(job: &Job<'_>, member: &Member) -> bool {
     let driver = job.registry().drivers.get(&member.instance.driver.name);
     driver.is_some_and(|it| it.as_hypervisor().is_some())
+}
+
+/// Returns when the guest of `member` has switched itself off. Never, without a hypervisor.
+pub(crate) async fn guest_is_off(job: &Job<'_>, member: &Member) -> Failure {
+    let driver = job.registry().drivers.get(&member.instance.driver.name);
+    let Some(driver) = driver.filter(|it| it.as_hypervisor().is_some()) else {
+        return std::future::pending().await;
+    };
+    let (name, cx) = (&member.instance.name, quiet_context(job, member));
+    loop {
+        tokio::time::sleep(POWER_INTERVAL).await;
+        let state = member.state();
+        let is_unexplained = || member.lives() && job.ledger.silenced(name).is_none();
+        if is_unexplained()
+            && matches!(driver.status(&cx, &state).await, Ok(Status::Stopped))
+            && is_unexplained()
+        {
+            if let Err(error) = driver.check_infrastructure(&cx, &state).await {
+                return error.into();
+            }
+            let message = format!("{name} has switched itself off");
+            return Failure::new(Cause::Verify, message).hint(
+                "The step `start` switches it on, and outside of a cluster `kitchen create`.",
+            );
+        }
+    }
 }
 
 /// Follows the consoles of the job's members until `work` has ended.

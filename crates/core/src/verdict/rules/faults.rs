@@ -272,7 +272,7 @@ fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {
         Contact::PassedAfterwards => (
             WarningCode::PassedAfterFault,
             format!("the check passed only after `{fault}` had ended"),
-            "Remove `for`, so that the fault lasts as long as its `during` block. Put checks of the recovery after the block.",
+            "Let the fault last as long as its `during` block: remove `for`, or the step that ends it. Put checks of the recovery after the block.",
         ),
         Contact::OutOfReach => (
             WarningCode::FaultOutOfReach,

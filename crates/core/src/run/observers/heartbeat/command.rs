@@ -82,8 +82,11 @@ fn asking(target: &Target, http: Option<&Http>, timeout: Duration) -> String {
     let (port, seconds) = (target.port, timeout.as_secs_f64());
     let Some(http) = http else {
         let whole = timeout.as_secs().max(1);
+        // The small `nc` of BusyBox has no `-z`, and its complaint would count as a lost request.
         return format!(
-            "if command -v nc >/dev/null; then nc -z -w {whole} {0} {port}; \
+            "if command -v nc >/dev/null; then said=$(nc -z -w {whole} {0} {port} 2>&1) || case $said in \
+             *'invalid option'* | *'unrecognized option'*) nc -w {whole} {0} {port} -e true ;; \
+             *) echo \"$said\" >&2; false ;; esac; \
              else timeout {seconds} bash -c {1}; fi",
             shell_words::quote(host),
             shell_words::quote(&format!("exec 3<>/dev/tcp/{host}/{port}"))
