@@ -60,14 +60,17 @@ pub fn measure(table: &mut Table, runs: usize) {
         || create_and_destroy(&cold),
     );
     table.compared("the same from cached boots", &times, "`boot_cache: false`");
-    table.promise(0.33, "", times.ratio);
+    table.promise(0.333, "", times.ratio);
 
-    let added = through_switch.saturating_sub(bare.round_trip_over_cable());
-    table.plain(
-        "time that the switch adds to a round trip",
-        &format!("{} µs of {}", added.as_micros(), millis(through_switch)),
+    let direct = bare.round_trip_over_cable();
+    let figure = format!(
+        "{}, and {} without it",
+        millis(through_switch),
+        millis(direct)
     );
-    table.promise(1.0, "ms", added.as_secs_f64() * 1000.0);
+    table.plain("a round trip through the switch", &figure);
+    let added = through_switch.saturating_sub(direct);
+    table.promise(1.0, "ms more", added.as_secs_f64() * 1000.0);
 }
 
 fn cluster(images: &Path, boot_cache: bool) -> Project {
@@ -79,7 +82,8 @@ platforms: [{{name: vm}}]
 suites: [{{name: a}}, {{name: b}}, {{name: c}}]
 multisuites: [{{name: m, steps: [{{concurrent: [converge a, converge b, converge c]}}]}}]"
     ));
-    project.env("XDG_CACHE_HOME", "")
+    let cache = project.path().join("home/.cache");
+    project.env("XDG_CACHE_HOME", &cache.to_string_lossy())
 }
 
 /// The time of the creation.
