@@ -66,6 +66,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("winrm-1", "a host with Windows"),
     ("process-1", "etcd on the workstation"),
     ("proxy-3", "hosts that ipmitool can switch"),
+    ("qemu-1", "the image of Debian, from the internet"),
     ("sandbox-2", "a workstation with the address 192.168.7.5"),
     ("vagrant-1", "VirtualBox, and a box from the internet"),
 ];

@@ -7,7 +7,9 @@ use crate::support::{needs, send_signal};
 
 #[test]
 fn wrong_settings_and_unsafe_images_are_refused_before_the_run() {
-    let none = json!({"image": null, "kernel": null, "initrd": null, "append": null});
+    let none = json!({"image": null, "kernel": null, "initrd": null, "append": null, "binary": "bin/qemu"});
+    // The programs are looked up before the image, and must not be started for a refused one.
+    let stand_in = "#!/bin/sh\n[ $1 = --version ] && echo QEMU emulator version 7.2.0\n";
     let mut backed = [b"QFI\xfb\0\0\0\x03".as_slice(), &[0; 504]].concat();
     backed[14] = 1;
     for (keys, message) in [
@@ -31,7 +33,10 @@ fn wrong_settings_and_unsafe_images_are_refused_before_the_run() {
         all.as_object_mut()
             .unwrap()
             .extend(keys.as_object().unwrap().clone());
-        let project = single(&all).file("page.html", &"<html>".repeat(200));
+        let project = single(&all)
+            .file("page.html", &"<html>".repeat(200))
+            .script("bin/qemu", stand_in)
+            .script("bin/qemu-img", stand_in);
         std::fs::write(project.path().join("backed.qcow2"), &backed).unwrap();
         project.kitchen("create").exits(3).complains(message);
         assert_nothing_is_left(&project);

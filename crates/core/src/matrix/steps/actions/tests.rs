@@ -89,7 +89,7 @@ fn every_step_that_a_hint_suggests_is_read() {
 fn value(key: &str) -> &'static str {
     match key {
         "port" | "retries" | "repeat" | "percent" | "expect" | "rate" | "free" | "cpu"
-        | "memory" => "1",
+        | "memory" | "iops" => "1",
         "idempotent" | "allow_empty" | "allow_failure" | "expect_failure" | "checkpoint"
         | "reuse" => "true",
         "for" | "strobe" | "by" | "jitter" | "timeout" | "retry_wait" | "interval" => "1s",
@@ -101,6 +101,7 @@ fn value(key: &str) -> &'static str {
         "path" => "/data",
         "http" => ":80/",
         "until" => "failure",
+        "errors" => "writes",
         "accept_warnings" => "[flaky]",
         "mutate" => "false",
         "includes" => "p",
