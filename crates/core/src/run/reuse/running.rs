@@ -73,13 +73,16 @@ fn ports<'a>(lines: impl Iterator<Item = &'a str>) -> BTreeSet<u16> {
 }
 
 /// From lines of /proc/PID/stat. The workers that a program forks come and go, and do not count.
+/// Neither do the threads of the kernel, which a virtual machine shows.
 fn programs<'a>(lines: impl Iterator<Item = &'a str>) -> BTreeMap<String, usize> {
+    const PF_KTHREAD: u32 = 0x0020_0000;
     let process = |line: &'a str| {
         let (id, rest) = line.split_once(" (")?;
         let (name, rest) = rest.rsplit_once(") ")?;
         let mut fields = rest.split(' ');
         let (state, parent) = (fields.next()?, fields.next()?);
-        (state != "Z").then_some((id, (name, parent)))
+        let flags: u32 = fields.nth(4).and_then(|it| it.parse().ok()).unwrap_or(0);
+        (state != "Z" && flags & PF_KTHREAD == 0).then_some((id, (name, parent)))
     };
     let all: HashMap<_, _> = lines.filter_map(process).collect();
     let mut programs = BTreeMap::new();
@@ -99,7 +102,8 @@ mod tests {
     #[test]
     fn daemons_count_and_their_workers_do_not() {
         let stats = "1 (sh) S 0 1\n5 (sh) S 1 5\n7 (db) S 1 7\n8 (db) R 7 7\n9 (db) S 1 9\n\
-                     10 (a) b) S 7 7\n11 (ended) Z 1 11\nrubbish";
+                     10 (a) b) S 7 7\n11 (ended) Z 1 11\nrubbish\n\
+                     12 (kworker/0:2-events) I 2 0 0 0 -1 69238880 0";
         let expected = [("a) b", 1), ("db", 2), ("sh", 2)].map(|it| (it.0.to_owned(), it.1));
         assert_eq!(programs(stats.lines()), expected.into());
     }
