@@ -24,7 +24,6 @@ fn main() -> ExitCode {
         };
     }
     // The shell of a login makes a session of its own.
-    #[cfg(unix)]
     if let Some(code) = kitchen::cli::session_main(std::env::args_os().skip(1)) {
         return code;
     }

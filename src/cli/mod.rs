@@ -36,13 +36,13 @@ use crate::report::ci::Server;
 
 /// Runs the command that the arguments (the program's name first) ask for.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+    terminal::streams::prepare();
     completion::answer(Arguments::command);
     trace::start();
     call(arguments).into()
 }
 
-#[cfg(unix)]
-pub use terminal::pty::session_main;
+pub use banquet_sdk_tools::os::terminal::session_main;
 
 /// As [`main`]; also for commands that run others.
 fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {

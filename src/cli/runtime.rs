@@ -4,11 +4,11 @@ use std::ops::Deref;
 
 use banquet_core::run::Stop;
 use banquet_sdk_tools::cleanup;
+use banquet_sdk_tools::os::terminal::Signals;
 use banquet_sdk_tools::outside::file::INSTANT;
 
 use super::error::CliError;
 use super::exit::Exit;
-use super::terminal::signals::Signals;
 
 /// A runtime whose end waits at most [`INSTANT`] for calls that block: a file system that a hostile
 /// machine serves may never answer them.

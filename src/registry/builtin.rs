@@ -127,6 +127,9 @@ pub fn builtin() -> Registry {
     registry.add_driver(banquet_qemu::Qemu::new(
         std::env::current_exe().unwrap_or_default(),
     ));
+    if banquet_sdk_tools::os::IS_WINDOWS {
+        registry.add_driver(super::unavailable::Qemu);
+    }
     let busser = busser(&registry);
     registry.add_verifier(busser);
     registry

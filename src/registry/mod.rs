@@ -4,6 +4,7 @@ mod builtin;
 mod deprecated;
 #[cfg(test)]
 mod tests;
+mod unavailable;
 
 pub use banquet_core::registry::Unknown;
 pub use builtin::{builtin, of_project};

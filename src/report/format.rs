@@ -51,12 +51,8 @@ fn beside(path: &Path) -> io::Result<NamedTempFile> {
     if path.is_dir() {
         return Err(io::Error::from(io::ErrorKind::IsADirectory));
     }
-    #[allow(unused_mut, reason = "only Unix has modes")]
-    let mut builder = tempfile::Builder::new();
     // Temporary files are private; a report that somebody asks for is as the umask says.
-    #[cfg(unix)]
-    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
-    builder.tempfile_in(directory)
+    banquet_sdk_tools::os::ordinary_tempfile(directory)
 }
 
 impl Replay {
@@ -66,7 +62,9 @@ impl Replay {
         let project = std::env::current_dir().unwrap_or_default();
         self.link_base = match file.and_then(Path::parent) {
             _ if format == Format::Junit => super::links::workspace_root(&project),
-            Some(directory) => project.join(directory).canonicalize().unwrap_or(project),
+            Some(directory) => {
+                banquet_sdk_tools::os::real_path(&project.join(directory)).unwrap_or(project)
+            }
             None => project,
         };
     }

@@ -193,17 +193,10 @@ impl LogFiles {
 }
 
 /// A quarter of the files that the system lets this process open, within reason.
-#[cfg(unix)]
 fn most_open() -> usize {
-    let allowed = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
+    let allowed = banquet_sdk_tools::os::open_files_limit();
     let ours = allowed.map_or(OPEN, |allowed| {
         usize::try_from(allowed / OURS).unwrap_or(OPEN)
     });
     ours.clamp(16, OPEN)
-}
-
-/// Where the system does not say.
-#[cfg(not(unix))]
-fn most_open() -> usize {
-    128
 }

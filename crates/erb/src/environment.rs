@@ -51,6 +51,14 @@ impl Environment {
     }
 
     pub fn variable(&self, name: &str) -> Option<&str> {
+        // Windows ignores the case of names, and calls one of them `Path`.
+        if banquet_sdk_tools::os::IS_WINDOWS {
+            let found = self
+                .variables
+                .iter()
+                .find(|it| it.0.eq_ignore_ascii_case(name));
+            return found.map(|(_, value)| value.as_str());
+        }
         let index = self
             .variables
             .binary_search_by(|(known, _)| known.as_str().cmp(name))

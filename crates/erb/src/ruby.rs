@@ -87,7 +87,7 @@ pub fn find(environment: &Environment) -> Option<PathBuf> {
 
 /// Lets the program at `ruby` render `template`, the text of `file`.
 pub fn render(ruby: &Path, template: &str, file: &Path, environment: &Environment) -> Answer {
-    let mut command = tokio::process::Command::new(ruby);
+    let mut command = banquet_sdk_tools::os::command(ruby);
     command.args(["-rerb", "-e", PROGRAM]).arg(file);
     command.arg(std::process::id().to_string());
     command

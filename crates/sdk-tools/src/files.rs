@@ -2,7 +2,7 @@
 //! [`private`](crate::private).
 
 use std::io::{self, ErrorKind, Write};
-use std::path::{Component, Path, PathBuf};
+use std::path::{Component, Path, PathBuf, is_separator};
 
 use tempfile::NamedTempFile;
 use walkdir::{DirEntry, WalkDir};
@@ -10,8 +10,8 @@ use walkdir::{DirEntry, WalkDir};
 /// `path` with `home` in place of a leading `~`. The form `~user` is not expanded.
 pub fn expand_home(path: &str, home: Option<&Path>) -> PathBuf {
     match (path.strip_prefix('~'), home) {
-        (Some(rest), Some(home)) if rest.is_empty() || rest.starts_with('/') => {
-            home.join(rest.trim_start_matches('/'))
+        (Some(rest), Some(home)) if rest.is_empty() || rest.starts_with(is_separator) => {
+            home.join(rest.trim_start_matches(is_separator))
         }
         _ => path.into(),
     }

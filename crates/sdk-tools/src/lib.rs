@@ -26,6 +26,9 @@ pub mod lookup;
 pub mod netlink;
 pub mod no_proxy;
 pub mod on_machine;
+// Shared by the built-in crates, and not meant for other plugins.
+#[doc(hidden)]
+pub mod os;
 pub mod outside;
 mod owner;
 pub mod peer_files;

@@ -65,10 +65,7 @@ impl Lookup {
 
 /// A path as people read it: from `root` on, where it is below.
 pub fn shown(path: &Path, root: &Path) -> String {
-    path.strip_prefix(root)
-        .unwrap_or(path)
-        .display()
-        .to_string()
+    crate::os::slashed(path.strip_prefix(root).unwrap_or(path))
 }
 
 /// Asks `verifier` in which of the directories that `cx` names it finds tests, and makes the first
@@ -149,7 +146,7 @@ pub fn files_in(directory: &Path, is: impl Fn(&str) -> bool) -> Result<Vec<PathB
     let visible = seen.filter(|(_, hidden)| !hidden).map(|(path, _)| path);
     let wanted = |path: &PathBuf| {
         let inner = path.strip_prefix(directory);
-        inner.is_ok_and(|inner| is(&inner.to_string_lossy()))
+        inner.is_ok_and(|inner| is(&crate::os::slashed(inner)))
     };
     let mut found: Vec<PathBuf> = visible.filter(wanted).collect();
     found.sort();

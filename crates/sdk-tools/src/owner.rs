@@ -108,7 +108,7 @@ impl Owner {
     }
 }
 
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod tests {
     use tokio::process::Command;
 

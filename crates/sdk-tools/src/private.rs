@@ -1,30 +1,23 @@
-//! Files and directories that no other user of the workstation may read: all of `.kitchen`. Where a
-//! system has no modes, they are as any other file.
+//! Files and directories that no other user of the workstation may read: all of `.kitchen`. On
+//! Windows they have an access list in place of a mode.
 
-use std::fs::{DirBuilder, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+
+use crate::os;
 
 /// Makes the directory and those above it that are missing, for the user alone. One that is there
 /// and is the user's loses what others may do with it; one of another user stays as it is.
 pub fn directory(path: &Path) -> io::Result<()> {
-    let mut builder = DirBuilder::new();
-    builder.recursive(true);
-    #[cfg(unix)]
-    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.create(path)?;
-    #[cfg(unix)]
+    os::create_private_directory(path, true)?;
     tighten(path, &std::fs::metadata(path)?);
     Ok(())
 }
 
 /// Options for a file that is private if it is made; for one that was there see [`close`].
 pub fn options() -> OpenOptions {
-    #[allow(unused_mut, reason = "only Unix has modes")]
-    let mut options = OpenOptions::new();
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options
+    os::options_with_mode(0o600)
 }
 
 /// Makes an empty private file, in place of what is in one that was there.
@@ -96,26 +89,16 @@ pub fn remove_left(directory: &Path) {
 }
 
 /// Takes from others what they may do with a file of the user's that was there before.
-#[cfg(unix)]
 pub fn close(path: &Path, file: &File) {
     if let Ok(about) = file.metadata() {
         tighten(path, &about);
     }
 }
 
-/// Takes from others what they may do with a file of the user's that was there before.
-#[cfg(not(unix))]
-pub fn close(_path: &Path, _file: &File) {}
-
 /// A file system without modes, or a file of another user, is no reason to stop.
-#[cfg(unix)]
 fn tighten(path: &Path, about: &std::fs::Metadata) {
-    use std::os::unix::fs::{MetadataExt, PermissionsExt};
-    let own = about.uid() == rustix::process::geteuid().as_raw();
-    let mode = about.mode() & 0o7777;
-    if own && mode & 0o077 != 0 {
-        let closed = std::fs::Permissions::from_mode(mode & 0o700);
-        let _ = std::fs::set_permissions(path, closed);
+    if os::is_open_to_others(path, about) && os::is_own(path, about) {
+        let _ = os::make_private(path, about);
     }
 }
 

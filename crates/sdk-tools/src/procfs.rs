@@ -1,6 +1,5 @@
 //! Reads Linux's `/proc`. On other systems, every function finds nothing.
 
-use std::collections::HashMap;
 use std::fs;
 
 /// Some fields of `/proc/PID/stat`.
@@ -38,22 +37,6 @@ pub fn parse_stat(line: &str) -> Option<Stat> {
         session: fields.get(3)?.parse().ok()?,
         start: fields.get(19)?.parse().ok()?,
     })
-}
-
-/// All living processes below `id`, in any group or session.
-#[cfg_attr(not(unix), allow(dead_code, reason = "only Unix has signals"))]
-pub(crate) fn descendants(id: u32) -> Vec<u32> {
-    let mut children = HashMap::<u32, Vec<u32>>::new();
-    for (id, stat) in process_ids().filter_map(|id| Some((id, stat_of(id)?))) {
-        children.entry(stat.parent).or_default().push(id);
-    }
-    let mut family = vec![id];
-    let mut next = 0;
-    while let Some(parent) = family.get(next) {
-        family.extend(children.remove(parent).unwrap_or_default());
-        next += 1;
-    }
-    family.split_off(1)
 }
 
 /// Whether this process has all capabilities in the bit mask `wanted`.

@@ -116,15 +116,8 @@ pub fn escaped(key: &str) -> String {
     key.replace('~', "~0").replace('/', "~1")
 }
 
-#[cfg(unix)]
 fn is_open(file: &Path) -> bool {
-    use std::os::unix::fs::MetadataExt;
-    std::fs::metadata(file).is_ok_and(|about| about.is_file() && about.mode() & 0o077 != 0)
-}
-
-#[cfg(not(unix))]
-fn is_open(_file: &Path) -> bool {
-    false
+    std::fs::metadata(file).is_ok_and(|it| it.is_file() && crate::os::is_open_to_others(file, &it))
 }
 
 #[cfg(test)]

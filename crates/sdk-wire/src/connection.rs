@@ -10,6 +10,7 @@ use banquet_sdk::{
     Connection, Discard, Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stdin,
     async_trait,
 };
+use banquet_sdk_tools::os;
 use banquet_sdk_tools::process::Collect;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -153,19 +154,13 @@ impl Drop for Remote {
 
 async fn reach(place: &DialResult) -> Result<Box<dyn PortStream>> {
     match place {
-        #[cfg(unix)]
-        DialResult::Unix(path) => match tokio::net::UnixStream::connect(path).await {
+        DialResult::Unix(path) => match os::socket::connect(path).await {
             Ok(stream) => Ok(Box::new(stream)),
             Err(error) => Err(Error::machine(format!(
                 "reach the stream at {}: {error}",
                 path.display()
             ))),
         },
-        #[cfg(not(unix))]
-        DialResult::Unix(path) => Err(Error::unsupported(format!(
-            "reach the Unix socket {}",
-            path.display()
-        ))),
         DialResult::Tcp(address) => match tokio::net::TcpStream::connect(address).await {
             Ok(stream) => Ok(Box::new(stream)),
             Err(error) => Err(Error::machine(format!(
@@ -239,23 +234,21 @@ pub(crate) async fn dial(
     streams: &mut JoinSet<()>,
 ) -> Result<DialResult> {
     let mut dialed = connection.dial(port).await?;
-    #[cfg(unix)]
-    {
+    // The protocol has no address for a named pipe.
+    if !os::IS_WINDOWS {
         let directory = tempfile::tempdir()?;
         let path = directory.path().join("stream");
-        let listener = tokio::net::UnixListener::bind(&path)?;
+        let mut listener = os::socket::Listener::bind(&path)?;
         streams.spawn(async move {
             let taken = listener.accept().await;
             drop((listener, directory));
-            if let Ok((mut stream, _)) = taken {
+            if let Ok(mut stream) = taken {
                 // Either end may go away; the other one then sees it.
                 let _ = tokio::io::copy_bidirectional(&mut stream, &mut dialed).await;
             }
         });
         Ok(DialResult::Unix(path))
-    }
-    #[cfg(not(unix))]
-    {
+    } else {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?.to_string();
         streams.spawn(async move {

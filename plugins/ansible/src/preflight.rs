@@ -37,10 +37,19 @@ const IGNORED: [(&str, &str); 7] = [
     ("step", "a converge cannot ask questions"),
 ];
 
+/// Fails on a workstation that Ansible itself does not support.
+pub fn check_system() -> Result<()> {
+    let alternative =
+        "Run Ansible on the machines with `ansible_playbook`, or run the kitchen in WSL.";
+    banquet_sdk_tools::os::needs_unix("Ansible", alternative)
+}
+
 /// Fails for settings that a converge would refuse. The kitchen checks the declared paths itself.
 pub fn check(cx: &Context, config: &Config, place: Place) -> Result<()> {
     if place == Place::Instance {
         cx.needs_posix("Ansible without `run_from: workstation`")?;
+    } else {
+        check_system()?;
     }
     play::options(config, false)?;
     play::playbook(cx, config)?;

@@ -64,7 +64,7 @@ impl Config {
             let found = files_in(root, is_test)?;
             names.extend(found.iter().filter_map(|path| {
                 let inner = path.strip_prefix(root).ok()?;
-                Some(format!("{name}/{}", inner.display()))
+                Some(format!("{name}/{}", banquet_sdk_tools::os::slashed(inner)))
             }));
         }
         Ok((roots, names))

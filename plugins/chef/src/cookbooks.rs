@@ -8,7 +8,6 @@ use std::time::Duration;
 use banquet_sdk::{Context, Error, Result, Stdin};
 use banquet_sdk_tools::tool::{Stage, list_directory, local_path, required};
 use banquet_sdk_tools::{private, process};
-use tokio::process::Command;
 
 use crate::flavour::{Flavour, Kind};
 use crate::patterns::Patterns;
@@ -211,7 +210,7 @@ impl Resolver<'_> {
         let shown = words.first().unwrap_or(&OsStr::new("")).to_string_lossy();
         let shown = format!("{} {shown}", program.display());
         self.cx.note(format!("resolving cookbooks: {shown}")).await;
-        let mut command = Command::new(program);
+        let mut command = banquet_sdk_tools::os::command(program);
         command.args(words).current_dir(&self.cx.root);
         let status = process::run(command, &Stdin::Empty, &*self.cx.output).await?;
         status.into_result(&shown)

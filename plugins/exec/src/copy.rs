@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use banquet_sdk::{Error, Result};
+use banquet_sdk_tools::os;
 use banquet_sdk_tools::outside::file;
 
 /// Copies each source, under its own name, into directory `target`, which is made. Dropping the
@@ -73,21 +74,13 @@ fn copy_directory(source: &Path, target: &Path, stop: &AtomicBool) -> Result<()>
         copy(&entry.path(), &target.join(entry.file_name()), stop)?;
     }
     // Last: the mode may forbid writing.
-    fs::metadata(source)
-        .and_then(|metadata| fs::set_permissions(target, permissions(&metadata)))
-        .map_err(|error| at(target, &error))
+    copy_mode(source, target).map_err(|error| at(target, &error))
 }
 
 /// Those of a file, but for what makes others more than they are (set-user, set-group, sticky) and
 /// what lets them write: who runs the kitchen may be root.
-fn permissions(metadata: &fs::Metadata) -> fs::Permissions {
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::PermissionsExt;
-        fs::Permissions::from_mode(metadata.permissions().mode() & 0o755)
-    }
-    #[cfg(not(unix))]
-    metadata.permissions()
+fn copy_mode(source: &Path, target: &Path) -> io::Result<()> {
+    os::set_mode(target, os::mode(source, &fs::metadata(source)?) & 0o755)
 }
 
 /// Beside the target, then renamed: a running program or a file without write permission is
@@ -100,23 +93,14 @@ fn copy_file(source: &Path, target: &Path) -> io::Result<()> {
     let directory = target.parent().unwrap_or(Path::new("."));
     let whole = tempfile::Builder::new().tempfile_in(directory)?;
     io::copy(&mut file::open(source)?, &mut whole.as_file())?;
-    whole
-        .as_file()
-        .set_permissions(permissions(&fs::metadata(source)?))?;
+    copy_mode(source, whole.path())?;
     whole.persist(target).map_err(|error| error.error)?;
     Ok(())
 }
 
-#[cfg(unix)]
 fn copy_link(source: &Path, target: &Path) -> io::Result<()> {
     banquet_sdk_tools::files::remove_if_exists(target)?;
-    std::os::unix::fs::symlink(fs::read_link(source)?, target)
-}
-
-/// Links need a privilege on Windows: what they point to is copied.
-#[cfg(not(unix))]
-fn copy_link(source: &Path, target: &Path) -> io::Result<()> {
-    copy_file(source, target)
+    os::copy_link(source, target)
 }
 
 fn at(path: &Path, error: &io::Error) -> Error {

@@ -77,7 +77,7 @@ impl Transport for LocalhostTransport {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        cx.needs_posix("transport localhost")
+        transport::check_shell(cx, "transport localhost")
     }
 
     async fn connect(&self, cx: &Context, state: &State) -> Result<Box<dyn Connection>> {

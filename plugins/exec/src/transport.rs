@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use banquet_sdk::Shell;
 use banquet_sdk::{
     Connection, Context, Error, Exec as Request, ExitStatus, LoginCommand, Output, PluginInfo,
     PortStream, Result, State, Target, Transport, async_trait,
 };
 use banquet_sdk_tools::process;
+use banquet_sdk_tools::{os, powershell};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -29,17 +31,21 @@ impl Transport for Exec {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        cx.needs_posix("transport exec")
+        check_shell(cx, "transport exec")
     }
 
     async fn connect(&self, cx: &Context, _state: &State) -> Result<Box<dyn Connection>> {
         Ok(Box::new(Local {
             root: cx.root.clone(),
+            shell: cx.shell(),
         }))
     }
 
     async fn login(&self, cx: &Context, _state: &State) -> Result<LoginCommand> {
-        let shell = std::env::var_os("SHELL").unwrap_or_else(|| "sh".into());
+        let shell = match std::env::var_os("SHELL") {
+            _ if os::IS_WINDOWS => "powershell".into(),
+            configured => configured.unwrap_or_else(|| "sh".into()),
+        };
         let mut command = Command::new(shell);
         command.current_dir(&cx.root).envs(&cx.environment);
         Ok(LoginCommand(command))
@@ -50,13 +56,28 @@ impl Transport for Exec {
     }
 }
 
+/// A platform with PowerShell can be the workstation only on Windows.
+pub(crate) fn check_shell(cx: &Context, what: &str) -> Result<()> {
+    if os::IS_WINDOWS {
+        return Ok(());
+    }
+    cx.needs_posix(what)
+}
+
 struct Local {
     root: PathBuf,
+    shell: Shell,
 }
 
 #[async_trait]
 impl Connection for Local {
     async fn exec(&self, exec: &Request, output: &dyn Output) -> Result<ExitStatus> {
+        if self.shell == Shell::PowerShell {
+            return powershell::exec(&powershell::Local(self.root.clone()), exec, output).await;
+        }
+        let alternative =
+            "Give the platform `os_type: windows`, so that its commands run in PowerShell.";
+        os::needs_unix("a POSIX shell for the transport exec", alternative)?;
         let mut command = process::shell(&become_user(exec), &exec.command);
         command.current_dir(&self.root).envs(&exec.environment);
         process::run(command, &exec.stdin, output).await

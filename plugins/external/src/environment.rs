@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::config::Config;
 
 /// What every program needs to run at all.
-const ALWAYS: [&str; 12] = [
+const ALWAYS: [&str; 15] = [
     "PATH",
     "HOME",
     "USER",
@@ -20,6 +20,9 @@ const ALWAYS: [&str; 12] = [
     "TZ",
     "TMPDIR",
     "TEMP",
+    "TMP",
+    "COMSPEC",
+    "PATHEXT",
     "SYSTEMROOT",
     "USERPROFILE",
 ];

@@ -57,6 +57,6 @@ impl Config {
         let inner = found
             .iter()
             .filter_map(|path| path.strip_prefix(directory).ok());
-        Ok(inner.map(|path| path.display().to_string()).collect())
+        Ok(inner.map(banquet_sdk_tools::os::slashed).collect())
     }
 }

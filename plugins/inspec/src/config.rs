@@ -255,7 +255,7 @@ pub struct Profiles {
 
 impl Profiles {
     fn add_local(&mut self, root: &Path, path: &Path) {
-        let canonical = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let canonical = banquet_sdk_tools::os::real_path(path).unwrap_or_else(|_| path.to_owned());
         if !self.local.contains(&canonical) {
             self.local.push(canonical);
             self.words.push(local_profile::argument(root, path));

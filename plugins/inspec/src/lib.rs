@@ -148,7 +148,7 @@ impl Verifier for Inspec {
         let mut words = vec![program.to_owned(), "exec".into()];
         words.extend(arguments(&config, &profiles, &reporters, &stage)?);
         words.extend(options.arguments());
-        let mut command = script::local_command(cx, &shell_words::join(&words))?;
+        let mut command = script::local_command(cx, &banquet_sdk_tools::os::join(&words))?;
         command.envs(state.environment()).envs(variables);
         command.envs(licence::variables(cx, &config)?);
         let stdin = Stdin::bytes(options.into_json().to_string());

@@ -164,7 +164,7 @@ impl<'a> Run<'a> {
             stage.copy(&helpers, "", &visible)?;
         }
         for folder in &self.config.copy_folders.0 {
-            let folder = self.cx.root.join(folder).canonicalize()?;
+            let folder = banquet_sdk_tools::os::real_path(&self.cx.root.join(folder))?;
             stage.copy(
                 &folder,
                 Path::new("modules").join(folder.file_name().unwrap_or_default()),

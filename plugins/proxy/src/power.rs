@@ -4,10 +4,12 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use banquet_sdk::Shell;
 use banquet_sdk::{Context, Error, Power, Result, State, Stdin};
 use banquet_sdk_tools::process::{self, Collect};
 use banquet_sdk_tools::script;
 use banquet_sdk_tools::shell::Commands as _;
+use banquet_sdk_tools::{os, powershell};
 
 use crate::settings::{Commands, Settings};
 
@@ -16,9 +18,6 @@ pub(crate) const POWER: &str = "power";
 
 /// How often a host that reboots is asked whether it has.
 const INTERVAL: Duration = Duration::from_secs(1);
-
-/// The kernel's boot id of this workstation.
-const OWN: &str = "/proc/sys/kernel/random/boot_id";
 
 /// As a step has it.
 fn word(power: Power) -> String {
@@ -111,7 +110,7 @@ async fn run(cx: &Context, state: &State, power: Power, line: &str) -> Result<()
 
 async fn reboot(cx: &Context, state: &State, limit: Duration) -> Result<()> {
     let before = boot(cx, state).await?;
-    if std::fs::read_to_string(OWN).is_ok_and(|own| own.trim() == before) {
+    if own_boot(cx).await? == before {
         return Err(Error::unsupported(
             "it has the boot id of this workstation: it is the workstation itself or a container on it, and is not rebooted",
         )
@@ -139,6 +138,18 @@ async fn reboot(cx: &Context, state: &State, limit: Duration) -> Result<()> {
             ))
         }
     })
+}
+
+/// What [`boot`] would return for this workstation.
+async fn own_boot(cx: &Context) -> Result<String> {
+    if !os::IS_WINDOWS {
+        let command = process::shell(&[], &Shell::Posix.boot_id().command);
+        return Ok(process::capture(command).await?.trim().into());
+    }
+    let (local, output) = (powershell::Local(cx.root.clone()), Collect::default());
+    let status = powershell::exec(&local, &Shell::PowerShell.boot_id(), &output).await?;
+    status.into_result("reading the boot time of the workstation")?;
+    Ok(output.into_parts().0.trim().into())
 }
 
 /// What another boot changes.

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result, Stdin};
+use banquet_sdk_tools::os;
 use banquet_sdk_tools::skeleton::peer_facts;
 use banquet_sdk_tools::tool::{self, Stage, file_name, list_directory};
 use banquet_sdk_tools::{process, ruby, script};
 use serde_json::Value;
-use shell_words::quote;
 
 use crate::settings::Config;
 
@@ -207,20 +207,25 @@ async fn download(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     tool::needs(program, &advice(program))?;
     let modules = stage.path().join("modules");
     let (file, modules) = (puppetfile.to_string_lossy(), modules.to_string_lossy());
-    let directory = puppetfile.parent().unwrap_or(&cx.root).to_string_lossy();
-    let line = match program {
-        LIBRARIAN => format!(
-            "cd {} && exec {program} install --path {}",
-            quote(&directory),
-            quote(&modules)
+    let (arguments, directory): (&[&str], &Path) = match program {
+        LIBRARIAN => (
+            &["install", "--path", &modules],
+            puppetfile.parent().unwrap_or(&cx.root),
         ),
-        _ => format!(
-            "exec {program} puppetfile install --puppetfile {} --moduledir {}",
-            quote(&file),
-            quote(&modules)
+        _ => (
+            &[
+                "puppetfile",
+                "install",
+                "--puppetfile",
+                &file,
+                "--moduledir",
+                &modules,
+            ],
+            &cx.root,
         ),
     };
-    let mut command = process::local_command(cx, &line);
+    let mut command = process::local_command(cx, &format!("{program} {}", os::join(arguments)));
+    command.current_dir(directory);
     let certificates = match program {
         R10K => config.r10k_ssl_file.as_ref(),
         _ => None,

@@ -1,6 +1,7 @@
 //! Applies the states.
 
 use banquet_sdk::{Changes, Context, Discard, Error, ExitStatus, Result, async_trait};
+use banquet_sdk_tools::os;
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::skeleton::{Steps, install_tool};
@@ -140,16 +141,13 @@ async fn key(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     };
     tool::needs("gpg", &advice("gpg"))?;
     stage.write_secret(KEY, "")?;
-    // The shell knows what `~` is.
-    let home = match config.gpg_home.strip_prefix("~/") {
-        Some(rest) => format!("\"$HOME\"/{}", quote(rest)),
-        None => quote(&config.gpg_home).into_owned(),
-    };
+    let home = banquet_sdk_tools::files::locate(&config.gpg_home, &cx.root);
     let file = stage.path().join(KEY);
     let line = format!(
-        "gpg --batch --homedir {home} --armor --export-secret-keys {} > {}",
-        quote(key),
-        quote(&file.to_string_lossy())
+        "gpg --batch --homedir {} --armor --export-secret-keys {} > {}",
+        os::quote(&home.to_string_lossy()),
+        os::quote(key),
+        os::quote(&file.to_string_lossy())
     );
     process::capture(process::local_command(cx, &line))
         .await

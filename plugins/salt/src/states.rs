@@ -4,10 +4,10 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::os::quote;
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::tool::{self, Stage, file_name, list_directory};
 use serde_json::json;
-use shell_words::quote;
 
 use crate::minion::{below, yaml};
 use crate::settings::{Config, Directory, RemoteStates};

@@ -16,8 +16,11 @@ pub fn helper_main(_arguments: impl Iterator<Item = OsString>) -> Option<ExitCod
     None
 }
 
+const ALTERNATIVES: &str = "Use `driver: docker` (Docker Desktop, Colima, OrbStack or Podman) or \
+    `driver: vagrant`, on macOS also `driver: qemu`. On Windows, the kitchen for Linux runs in WSL 2.";
+
 fn unsupported<T>() -> Result<T> {
-    Err(Error::unsupported("the sandbox needs Linux").hint("Use `driver: docker`."))
+    Err(Error::unsupported("the sandbox needs Linux").hint(ALTERNATIVES))
 }
 
 /// Makes instances from Linux namespaces; here it refuses.
@@ -42,6 +45,10 @@ impl Driver for SandboxDriver {
             transport: Some("sandbox".into()),
             ..Capabilities::default()
         }
+    }
+
+    fn check(&self, _cx: &Context) -> Result<()> {
+        unsupported()
     }
 
     async fn create(&self, _cx: &Context, _state: &mut State) -> Result<()> {

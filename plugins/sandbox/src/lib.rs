@@ -19,6 +19,7 @@ mod host;
 mod labels;
 #[cfg(target_os = "linux")]
 mod raw;
+#[cfg_attr(not(target_os = "linux"), expect(dead_code))]
 mod store;
 #[cfg(target_os = "linux")]
 mod wire;

@@ -115,12 +115,19 @@ impl Config {
         text_variables(&self.env_vars).collect()
     }
 
-    /// The words that run the files of `patterns` and write a report.
-    pub fn command(&self, default_path: &str, patterns: &[String], report: &str) -> String {
+    /// The words that run the files of `patterns` and write a report. `quote` is that of the shell.
+    pub fn command(
+        &self,
+        default_path: &str,
+        patterns: &[String],
+        report: &str,
+        quote: fn(&str) -> std::borrow::Cow<'_, str>,
+    ) -> String {
         let mut line = format!(
-            "{} {} --default-path {}",
+            "{} --format {} --format json --out {} --default-path {}",
             quote(&self.rspec()),
-            spec_opts(&self.format, report),
+            quote(&self.format),
+            quote(report),
             quote(default_path)
         );
         if self.color {
@@ -182,7 +189,8 @@ mod tests {
             config.command(
                 "/tmp/kitchen",
                 &["a/*_spec.rb".into(), "b c".into()],
-                "/tmp/r.json"
+                "/tmp/r.json",
+                quote
             ),
             "/opt/bin/rspec --format documentation --format json --out /tmp/r.json --default-path \
              /tmp/kitchen --color -I /tmp/kitchen -I 'a b' --pattern 'a/*_spec.rb,b c'"

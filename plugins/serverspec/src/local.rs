@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use banquet_sdk::{Context, Result, State, Stdin, Target, TestCase};
+use banquet_sdk_tools::os::quote;
 use banquet_sdk_tools::scratch::Scratch;
 use banquet_sdk_tools::{cases, process, script, tool};
-use shell_words::quote;
 
 use crate::config::{Config, INSTALL, own, spec_opts};
 use crate::report::results;
@@ -43,11 +43,11 @@ pub(crate) async fn run(
             if config.own_tests() {
                 let files = own(directory.to_path_buf())?;
                 let files = Vec::from_iter(files.files().iter().map(|it| it.display().to_string()));
-                let line = config.command(&looked_in(directory), &files, &shown);
+                let line = config.command(&looked_in(directory), &files, &shown, quote);
                 // For `require 'spec_helper'`.
                 format!("{line} -I {}", quote(&directory.to_string_lossy()))
             } else {
-                config.command(&looked_in(&cx.root), &config.patterns.0, &shown)
+                config.command(&looked_in(&cx.root), &config.patterns.0, &shown, quote)
             }
         }
     };

@@ -40,9 +40,17 @@ pub(crate) async fn run(
         bench.send(&name, &[directory.to_owned()]).await?;
         let remote = format!("{}/{name}", bench.suites());
         let patterns = [format!("{remote}/**/*_spec.rb")];
-        format!("as_root {}", config.command(&remote, &patterns, &report))
+        format!(
+            "as_root {}",
+            config.command(&remote, &patterns, &report, shell_words::quote)
+        )
     } else {
-        let line = config.command(&config.default_path, &config.patterns.0, &report);
+        let line = config.command(
+            &config.default_path,
+            &config.patterns.0,
+            &report,
+            shell_words::quote,
+        );
         format!("as_root {line}")
     };
     let status = bench.run(&code(config, &work, &report)).await?;

@@ -10,6 +10,7 @@ use banquet_sdk::{
     PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
 };
 use banquet_sdk_tools::script::Host;
+use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use banquet_sdk_tools::tool::{Watch, pause, text_variables};
 use banquet_sdk_tools::{cases, first_line, process};
@@ -222,7 +223,7 @@ async fn local(
     let options = &config.shellout_opts;
     let directory = directory(cx, config);
     let line = Host::workstation(&cx.kitchen_dir, &directory).prepare(&config.command)?;
-    let line = stop_on_error_in_gate(&line, banquet_sdk::Shell::Posix, &cx.environment);
+    let line = stop_locally_on_error_in_gate(&line, &cx.environment);
     let mut command = process::local_command(cx, &line);
     command.envs(variables);
     command.current_dir(directory);

@@ -13,11 +13,8 @@ pub(crate) type Agent = AgentClient<Box<dyn AgentStream + Send + Unpin>>;
 const MAX_CONNECTIONS: usize = 256;
 
 pub(crate) async fn connect(socket: &Path) -> Result<Agent, russh::keys::Error> {
-    #[cfg(unix)]
-    let agent = AgentClient::connect_uds(socket).await?;
-    #[cfg(windows)]
-    let agent = AgentClient::connect_named_pipe(socket).await?;
-    Ok(agent.dynamic())
+    let stream = banquet_sdk_tools::os::socket::connect(socket).await?;
+    Ok(AgentClient::connect(stream).dynamic())
 }
 
 /// Relays a machine's requests to the agent. Dropping it ends all relays.

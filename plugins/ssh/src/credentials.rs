@@ -91,7 +91,10 @@ pub(crate) fn agent_socket(value: &str, home: Option<&Path>) -> Option<PathBuf> 
         (path, None) => return Some(expand_home(path, home)),
     };
     let socket = std::env::var_os(variable).filter(|socket| !socket.is_empty());
-    socket.map(PathBuf::from)
+    // The agent of Windows is a service with a fixed name, and sets no variable.
+    let has_service = banquet_sdk_tools::os::IS_WINDOWS && variable == "SSH_AUTH_SOCK";
+    let service = has_service.then(|| r"\\.\pipe\openssh-ssh-agent".into());
+    socket.or(service).map(PathBuf::from)
 }
 
 impl std::fmt::Debug for Credentials {

@@ -3,11 +3,10 @@
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
-#[cfg(unix)]
-use std::time::Duration;
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, UNIX_EPOCH};
 
 use banquet_sdk::{Error, ErrorKind, Result};
+use banquet_sdk_tools::os;
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -15,7 +14,6 @@ use tar::{Builder, EntryType, Header};
 use tokio::sync::mpsc;
 
 /// File systems count time in steps; two changes within one may look like one.
-#[cfg(unix)]
 const CLOCK: Duration = Duration::from_millis(50);
 
 /// One thing to upload.
@@ -91,8 +89,8 @@ fn add(
         name: name.clone(),
         path: path.into(),
         kind: kind.clone(),
-        mode: mode_of(&metadata),
-        seen: record_of(&metadata),
+        mode: os::mode(path, &metadata),
+        seen: record_of(path, &metadata),
         modified: modified.map_or(0, |since| since.as_secs()),
     });
     if kind != Kind::Directory {
@@ -155,41 +153,22 @@ fn at_once(children: &[(String, PathBuf)], above: &[PathBuf]) -> Result<Vec<Entr
     })
 }
 
-#[cfg(unix)]
-fn mode_of(metadata: &fs::Metadata) -> u32 {
-    use std::os::unix::fs::PermissionsExt;
-    metadata.permissions().mode() & 0o7777
-}
-
-#[cfg(unix)]
-fn record_of(metadata: &fs::Metadata) -> String {
-    use std::os::unix::fs::MetadataExt;
-    let changed = Duration::from_secs(metadata.ctime().try_into().unwrap_or(0))
-        + Duration::from_nanos(metadata.ctime_nsec().try_into().unwrap_or(0));
-    let age = UNIX_EPOCH
-        .elapsed()
-        .unwrap_or_default()
-        .checked_sub(changed);
-    if age.is_none_or(|age| age < CLOCK) {
+fn record_of(path: &Path, metadata: &fs::Metadata) -> String {
+    let is_settled = |change: &os::Change| {
+        UNIX_EPOCH
+            .elapsed()
+            .is_ok_and(|now| now >= change.time + CLOCK)
+    };
+    let Some(os::Change { number, time }) = os::last_change(path, metadata).filter(is_settled)
+    else {
         return String::new();
-    }
+    };
     format!(
-        "{} {} {}.{:09}",
-        metadata.ino(),
-        metadata.size(),
-        metadata.ctime(),
-        metadata.ctime_nsec()
+        "{number} {} {}.{:09}",
+        metadata.len(),
+        time.as_secs(),
+        time.subsec_nanos()
     )
-}
-
-#[cfg(not(unix))]
-fn record_of(_metadata: &fs::Metadata) -> String {
-    String::new()
-}
-
-#[cfg(not(unix))]
-fn mode_of(metadata: &fs::Metadata) -> u32 {
-    if metadata.is_dir() { 0o755 } else { 0o644 }
 }
 
 fn utf8(path: &Path) -> Result<String> {

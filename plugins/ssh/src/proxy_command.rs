@@ -6,7 +6,7 @@ use std::time::Duration;
 use banquet_sdk::{Error, PortStream};
 use banquet_sdk_tools::process::{self, Bond};
 use tokio::io::AsyncReadExt;
-use tokio::process::{Child, Command};
+use tokio::process::Child;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -27,8 +27,7 @@ pub(crate) struct ProxyCommand {
 
 impl ProxyCommand {
     pub fn start(line: &str) -> Result<(Box<dyn PortStream>, Self), Failure> {
-        let mut shell = Command::new("sh");
-        shell.arg("-c").arg(script(line));
+        let mut shell = process::shell(&[], &script(line));
         shell.stdin(Stdio::piped());
         shell.stdout(Stdio::piped()).stderr(Stdio::piped());
         let fail = |reason: String| {
@@ -81,7 +80,11 @@ impl ProxyCommand {
 /// break a list of commands or a leading assignment.
 fn script(line: &str) -> String {
     let program = line.split_whitespace().next().unwrap_or_default();
-    if line.contains([';', '&', '|', '(', '\n']) || program.contains('=') || program == "exec" {
+    if banquet_sdk_tools::os::IS_WINDOWS
+        || line.contains([';', '&', '|', '(', '\n'])
+        || program.contains('=')
+        || program == "exec"
+    {
         line.to_owned()
     } else {
         format!("exec {line}")

@@ -1,10 +1,10 @@
 //! Where the machines are, in Testinfra's words, and how its tools reach them.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use banquet_sdk::{ContainerTarget, Context, Error, Result, SshTarget, Target, WinrmTarget};
 use banquet_sdk_tools::encoding::url_component;
+use banquet_sdk_tools::os;
 use banquet_sdk_tools::tool::Stage;
 
 /// Answers ssh's questions from the environment, so that no secret is an argument.
@@ -159,8 +159,12 @@ impl Hosts {
             .keys()
             .any(|name| name.starts_with("KITCHEN_SSH_"))
         {
+            os::needs_unix(
+                "Testinfra with an ssh password",
+                "Use a key, or `remote_exec: true`.",
+            )?;
             stage.write(ASK, ASKPASS)?;
-            executable(&stage.path().join(ASK))?;
+            os::set_mode(&stage.path().join(ASK), 0o700)?;
             let path = stage.path().join(ASK).display().to_string();
             variables.insert("SSH_ASKPASS".into(), path);
             variables.insert("SSH_ASKPASS_REQUIRE".into(), "force".into());
@@ -187,17 +191,6 @@ fn over_winrm(winrm: &WinrmTarget) -> String {
         !winrm.ssl,
         !winrm.verify
     )
-}
-
-fn executable(path: &Path) -> Result<()> {
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::PermissionsExt;
-        std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o700))?;
-    }
-    #[cfg(not(unix))]
-    let _ = path;
-    Ok(())
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Finding, Result, State, Stdin, Target, TestCase};
+use banquet_sdk_tools::os;
 use banquet_sdk_tools::skeleton::Verification;
 use banquet_sdk_tools::tool::{self, Stage};
 use banquet_sdk_tools::{cases, process, script};
@@ -44,9 +45,9 @@ pub(crate) async fn run(
     let line = format!(
         "{} {} {} {}",
         config.command(),
-        shell_words::join(&words),
+        os::join(&words),
         config.extra_flags.as_deref().unwrap_or_default(),
-        shell_words::join(tests.iter().map(|path| path.display().to_string()))
+        os::join(tests.iter().map(|path| path.display().to_string()))
     );
     let mut command = script::local_command(cx, &line)?;
     command.envs(state.environment()).envs(hosts.write(&stage)?);

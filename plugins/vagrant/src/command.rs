@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Output, Result, Stdin};
 use banquet_sdk_tools::files::expand_home;
-use banquet_sdk_tools::process;
+use banquet_sdk_tools::{os, process};
 use tokio::process::Command;
 
 use crate::errors;
@@ -156,7 +156,7 @@ pub fn new(settings: &Settings) -> Command {
         program.split_whitespace().collect()
     };
     let first = words.first().copied().unwrap_or(program);
-    let mut command = Command::new(expand_home(first, std::env::home_dir().as_deref()));
+    let mut command = os::command(expand_home(first, std::env::home_dir().as_deref()));
     command.args(words.iter().skip(1));
     for name in RUBY_VARIABLES {
         command.env_remove(name);
@@ -174,54 +174,28 @@ pub async fn answer<T>(
 }
 
 /// Ends Vagrants that a killed kitchen left at work in the environment at `root`. The caller holds
-/// it alone. Says whether there were any. Only where the system reports processes (Linux);
-/// elsewhere Vagrant's own locks are waited for.
-#[cfg(target_os = "linux")]
+/// it alone. Says whether there were any.
 pub async fn end_leftovers(cx: &Context, root: &Path) -> Result<bool> {
-    use rustix::process::{Pid, Signal, kill_process};
     const GONE: Duration = Duration::from_secs(10);
-    let left = leftovers(root);
-    if left.is_empty() {
+    let mut mark = std::ffi::OsString::from(format!("{MARK}="));
+    mark.push(root);
+    // Only Vagrant itself has this argument. What it has started may be machines.
+    let is_clear = || Ok::<_, Error>(os::kill_leftovers("--machine-readable", &mark)? == 0);
+    if is_clear()? {
         return Ok(false);
     }
     cx.note("ending the vagrant that an earlier kitchen left behind")
         .await;
-    for pid in left.iter().filter_map(|pid| Pid::from_raw(*pid)) {
-        // Gone already is what is wanted.
-        let _ = kill_process(pid, Signal::KILL);
-    }
     cx.poll(
         "ending an earlier vagrant",
         Duration::from_millis(20),
         GONE,
-        || async { Ok(leftovers(root).is_empty().then_some(true)) },
+        || async { is_clear().map(|it| it.then_some(true)) },
     )
     .await
 }
 
-#[cfg(not(target_os = "linux"))]
-pub async fn end_leftovers(_cx: &Context, _root: &Path) -> Result<bool> {
-    Ok(false)
-}
-
-/// Processes that run vagrant itself, not what it started, which may be machines.
-#[cfg(target_os = "linux")]
-fn leftovers(root: &Path) -> Vec<i32> {
-    use std::os::unix::ffi::OsStrExt;
-    let mark = [MARK.as_bytes(), b"=", root.as_os_str().as_bytes()].concat();
-    let is_ours = |pid: &i32| {
-        let has = |file: &str, wanted: &dyn Fn(&[u8]) -> bool| {
-            let bytes = std::fs::read(format!("/proc/{pid}/{file}")).unwrap_or_default();
-            bytes.split(|byte| *byte == 0).any(wanted)
-        };
-        has("environ", &|entry| entry == mark)
-            && has("cmdline", &|word| word == b"--machine-readable")
-    };
-    let pids = banquet_sdk_tools::procfs::process_ids().map(u32::cast_signed);
-    pids.filter(is_ours).collect()
-}
-
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(all(test, unix))]
 mod tests {
     use banquet_sdk::Section;
 

@@ -199,22 +199,12 @@ pub async fn network(id: &str) -> Result<Option<Vec<String>>> {
     let pid = pid.trim();
     // An engine in a virtual machine has numbers of its own.
     let groups = std::fs::read_to_string(format!("/proc/{pid}/cgroup")).unwrap_or_default();
-    let reached = is_root() && groups.contains(id);
+    let reached = banquet_sdk_tools::os::is_root() && groups.contains(id);
     Ok(reached.then(|| {
         ["nsenter", "--target", pid, "--net", "--"]
             .map(String::from)
             .into()
     }))
-}
-
-#[cfg(unix)]
-pub fn is_root() -> bool {
-    rustix::process::geteuid().is_root()
-}
-
-#[cfg(not(unix))]
-pub fn is_root() -> bool {
-    false
 }
 
 /// Kills, freezes or thaws a container; it is so already is success.

@@ -4,6 +4,7 @@ use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, LocalPath, Orphan,
     Peers, PluginInfo, Power, Result, Snapshots, State, Status, WeakSetting, async_trait,
 };
+use banquet_sdk_tools::os;
 use banquet_sdk_tools::{links, weaker};
 
 use crate::environment::Hold;
@@ -109,7 +110,7 @@ impl Driver for Vagrant {
 
     fn lacks_link(&self, cx: &Context, fault: LinkFault) -> Option<Error> {
         let settings = lenient(cx).ok()?;
-        let from_here = settings.is_docker() && cfg!(target_os = "linux") && docker::is_root();
+        let from_here = settings.is_docker() && os::IS_LINUX && os::is_root();
         from_here.then(|| links::lacks(fault)).flatten()
     }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
 use banquet_sdk_tools::files;
+use banquet_sdk_tools::os;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -89,20 +90,8 @@ impl Environment {
 
     /// Whether the lock is still that of the directory, which its last holder may have removed.
     fn is_current(&self, file: &File) -> bool {
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::MetadataExt;
-            let ours = file.metadata().map(|it| (it.dev(), it.ino())).ok();
-            let there = fs::metadata(self.root.join("lock"))
-                .map(|it| (it.dev(), it.ino()))
-                .ok();
-            ours.is_some() && ours == there
-        }
-        #[cfg(not(unix))]
-        {
-            let _ = file;
-            true
-        }
+        let ours = os::open_file_id(file).ok();
+        ours.is_some() && ours == os::file_id(&self.root.join("lock")).ok()
     }
 
     fn failed(&self, what: &str, error: &io::Error) -> Error {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use banquet_sdk::{Context, Error, Identity, Peer, Peers, Result};
-use banquet_sdk_tools::procfs::parse_routes;
+use banquet_sdk_tools::os;
 use serde::{Deserialize, Serialize};
 
 use crate::labels;
@@ -61,9 +61,8 @@ impl Network {
             ClusterNetwork::None => return None,
             ClusterNetwork::Given(subnet) => subnet,
             ClusterNetwork::Chosen => {
-                let table = std::fs::read_to_string("/proc/net/route").unwrap_or_default();
                 let all = candidates(&settings.provider(), identity);
-                least_used(&all, &routes(&table, has_carrier), leased)?
+                least_used(&all, &routes(os::networks()), leased)?
             }
         };
         Some(Self {
@@ -203,27 +202,25 @@ enum RouteKind {
     BusyBridge,
 }
 
-/// Parses `/proc/net/route`. Vagrant leaves the bridges of destroyed machines behind and
-/// reuses them, so idle ones are left out.
-fn routes(table: &str, is_busy: impl Fn(&str) -> bool) -> Vec<Route> {
-    let routes = parse_routes(table).filter_map(|(name, network, mask)| {
-        let kind = if PROVIDER_BRIDGES.iter().any(|it| name.starts_with(it)) {
-            is_busy(name).then_some(RouteKind::BusyBridge)?
+/// Vagrant leaves the bridges of destroyed machines behind and reuses them, so idle ones are left
+/// out.
+fn routes(networks: Vec<os::Network>) -> Vec<Route> {
+    let routes = networks.into_iter().filter_map(|found| {
+        let kind = if PROVIDER_BRIDGES
+            .iter()
+            .any(|it| found.interface.starts_with(it))
+        {
+            found.has_carrier.then_some(RouteKind::BusyBridge)?
         } else {
             RouteKind::Foreign
         };
         Some(Route {
-            network,
-            mask,
+            network: found.address,
+            mask: found.mask,
             kind,
         })
     });
     routes.collect()
-}
-
-fn has_carrier(interface: &str) -> bool {
-    let carrier = std::fs::read_to_string(format!("/sys/class/net/{interface}/carrier"));
-    carrier.is_ok_and(|it| it.trim() == "1")
 }
 
 #[cfg(test)]
@@ -233,6 +230,17 @@ mod tests {
 
     use super::*;
     use crate::for_tests::{cx, in_cluster};
+
+    fn routes(table: &str, is_busy: impl Fn(&str) -> bool) -> Vec<Route> {
+        let parsed = banquet_sdk_tools::procfs::parse_routes(table);
+        let networks = parsed.map(|(interface, address, mask)| os::Network {
+            interface: interface.into(),
+            address,
+            mask,
+            has_carrier: is_busy(interface),
+        });
+        super::routes(networks.collect())
+    }
 
     const NONE: &BTreeSet<Ipv4Addr> = &BTreeSet::new();
 

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use banquet_core::inspect::Machine;
 use banquet_core::matrix::{Instance, Kind};
 use banquet_sdk::{Error, ExitStatus, Line, Output, Peers, Stream, async_trait};
+use banquet_sdk_tools::os::terminal::Signals;
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::{Seams, first_line, no_proxy};
 use clap::Args;
@@ -18,7 +19,6 @@ use crate::cli::exit::Exit;
 use crate::cli::faults;
 use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
-use crate::cli::terminal::signals::Signals;
 use crate::cli::terminal::{mask, streams};
 use crate::report::safe;
 

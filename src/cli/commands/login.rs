@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use banquet_core::matrix::{Instance, Kind, Selection};
+use banquet_sdk_tools::os::terminal::hand_over;
 
 use crate::cli::args;
 use crate::cli::error::CliError;
@@ -69,12 +70,4 @@ fn only<'a>(selection: &'a Selection, arguments: &[String]) -> Result<&'a Arc<In
             Err(CliError::several(arguments, names))
         }
     }
-}
-
-/// Runs the command on a terminal of its own, and returns its exit code.
-fn hand_over(command: &mut std::process::Command) -> std::io::Result<i32> {
-    #[cfg(unix)]
-    return crate::cli::terminal::pty::run(command);
-    #[cfg(not(unix))]
-    Ok(command.status()?.code().unwrap_or(1))
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use banquet_core::config;
 use banquet_core::run::{Cause, Event};
+use banquet_sdk_tools::os::terminal::{InputMode, are_streams_separate};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::MissedTickBehavior;
@@ -81,7 +82,8 @@ pub fn show(
 ) -> JoinHandle<Option<Cause>> {
     std::thread::spawn(move || {
         let live = options.style == Style::Live;
-        let _quiet = live.then(super::echo::Quiet::new);
+        // An echoed `^C` would move the cursor, and a line of the live view would stay behind.
+        let _quiet = live.then(InputMode::hide_control_keys);
         let mut report = Report::new(&options, out, Box::new(io::stderr()));
         // Build servers merge the two streams.
         report.has_separate_streams =
@@ -112,23 +114,4 @@ pub fn show(
         report.settle();
         report.cause()
     })
-}
-
-/// Whether standard output and standard error end up in different places.
-#[cfg(unix)]
-fn are_streams_separate() -> bool {
-    use rustix::fs::{FileType, fstat};
-
-    let (Ok(out), Ok(err)) = (fstat(io::stdout()), fstat(io::stderr())) else {
-        return false;
-    };
-    // With `| tee`, both reach the terminal.
-    let is_piped_to_terminal =
-        FileType::from_raw_mode(out.st_mode) == FileType::Fifo && io::stderr().is_terminal();
-    (out.st_dev, out.st_ino) != (err.st_dev, err.st_ino) && !is_piped_to_terminal
-}
-
-#[cfg(not(unix))]
-fn are_streams_separate() -> bool {
-    false
 }

@@ -4,7 +4,7 @@
 
 use std::fmt::Display;
 use std::io::{self, IsTerminal, Write};
-use std::sync::OnceLock;
+use std::sync::{LazyLock, OnceLock};
 
 use clap::ValueEnum;
 
@@ -22,6 +22,12 @@ pub enum Ci {
 }
 
 static SERVER: OnceLock<Server> = OnceLock::new();
+static HAS_ESCAPES: LazyLock<bool> = LazyLock::new(banquet_sdk_tools::os::terminal::prepare);
+
+/// Sets up the console. Call it before anything is printed or started.
+pub fn prepare() {
+    LazyLock::force(&HAS_ESCAPES);
+}
 
 /// Says once, before anything is printed, which build server reads along.
 pub fn choose(ci: Ci) {
@@ -77,7 +83,7 @@ pub fn no_colour() -> bool {
 
 /// Whether the terminal can do no more than print.
 pub fn dumb() -> bool {
-    std::env::var_os("TERM").is_some_and(|term| term == "dumb")
+    std::env::var_os("TERM").is_some_and(|term| term == "dumb") || !*HAS_ESCAPES
 }
 
 fn guarded(to: impl Write + 'static, content: Content) -> Box<dyn Write> {

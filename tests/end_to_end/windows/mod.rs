@@ -9,6 +9,7 @@
 mod plugins;
 mod steps;
 mod transport;
+mod workstation;
 
 use banquet_test_kit::stand_ins::windows::StandIn;
 

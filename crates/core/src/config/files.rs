@@ -65,7 +65,7 @@ pub fn unread(files: &Files, options: &LoadOptions) -> Vec<Problem> {
     ];
     let shown = |path: &Path| {
         let relative = path.strip_prefix(&options.root).unwrap_or(path);
-        relative.display().to_string()
+        banquet_sdk_tools::os::slashed(relative)
     };
     let mut warnings = Vec::new();
     for expected in expected.iter().flatten() {

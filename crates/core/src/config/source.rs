@@ -29,7 +29,7 @@ impl Source {
         let shown = path.strip_prefix(root).unwrap_or(path);
         Arc::new(Self {
             path: Arc::new(path.to_path_buf()),
-            shown: shown.display().to_string(),
+            shown: banquet_sdk_tools::os::slashed(shown),
             text,
             lines: Vec::new(),
             printed: String::new(),

@@ -56,7 +56,9 @@ fn rendered(error: &dyn miette::Diagnostic, dir: &Path) -> String {
         .with_links(false)
         .render_report(&mut out, error)
         .unwrap();
-    let out = out.replace(&dir.display().to_string(), "DIR");
+    let out = out
+        .replace(&dir.display().to_string(), "DIR")
+        .replace("DIR\\", "DIR/");
     out.lines()
         .map(|line| format!("{}\n", line.trim_end()))
         .collect()

@@ -3,6 +3,8 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use banquet_sdk_tools::os::file_name_key;
+
 use super::cluster::Matrix;
 use super::instance::{Instance, Service};
 use super::keeping::Keeping;
@@ -207,11 +209,11 @@ fn conflicts(
 
 /// Different suites and platforms that come to one name: `a-b` × `c` and `a` × `b-c`.
 fn collisions(matrix: &Matrix, suites: &[Item<'_>], sources: &Sources) -> Vec<Problem> {
-    let mut known: HashMap<&str, &Instance> = HashMap::new();
+    let mut known = HashMap::new();
     let mut found = Vec::new();
     let by_name: HashMap<&str, &Item<'_>> = suites.iter().map(|it| (it.name, it)).collect();
     for instance in &matrix.instances {
-        let Some(first) = known.insert(&instance.name, instance) else {
+        let Some(first) = known.insert(file_name_key(&instance.name), instance) else {
             continue;
         };
         let of = |instance: &Instance| {
@@ -234,7 +236,11 @@ fn collisions(matrix: &Matrix, suites: &[Item<'_>], sources: &Sources) -> Vec<Pr
             Problem::error(message)
                 .at(sources, span(instance), "the second")
                 .at(sources, span(first), "the first")
-                .help("Rename one: in names `_`, `,` and `/` become `-`, and dots vanish."),
+                .help(if first.name == instance.name {
+                    "Rename one: in names `_`, `,` and `/` become `-`, and dots vanish."
+                } else {
+                    "Rename one: the file names of this workstation ignore case."
+                }),
         );
     }
     found

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use indexmap::IndexSet;
 
+use banquet_sdk_tools::os::file_name_key;
+
 use super::cluster::{Cluster, Matrix};
 use super::copies::{common_members, joins_every_cluster, name_of_copy};
 use super::extends::inherited_steps;
@@ -73,8 +75,8 @@ fn add_copies(
     let spans = multisuites.iter().map(|it| (it.name, name_span(it.node)));
     let spans: HashMap<&str, Span> = spans.collect();
     let originals = matrix.instances.iter();
-    let mut taken: HashMap<&str, Owner<'_>> = originals
-        .map(|it| (it.name.as_str(), Owner::Instance(&it.suite)))
+    let mut taken: HashMap<_, Owner<'_>> = originals
+        .map(|it| (file_name_key(&it.name), Owner::Instance(&it.suite)))
         .collect();
     let mut copies = Vec::new();
     for cluster in &matrix.clusters {
@@ -90,7 +92,7 @@ fn add_copies(
         for (kind, name, owner) in names {
             // Equal names of multisuites, suites or platforms have their own errors.
             let is_reported = [owner, Owner::Instance(multisuite)];
-            let other = taken.insert(name, owner);
+            let other = taken.insert(file_name_key(name), owner);
             if let Some(other) = other.filter(|other| !is_reported.contains(other)) {
                 problems.push(
                     Problem::error(format!("the {kind} `{name}` has the name of the {other}"))

@@ -204,7 +204,8 @@ impl Entry {
 
     /// Whether a process writes it now.
     pub fn is_open(&self) -> bool {
-        let locked = File::open(self.events()).map(|file| file.try_lock_shared());
+        let locked =
+            File::open(self.events()).map(|file| banquet_sdk_tools::os::try_lock_shared(&file));
         matches!(locked, Ok(Err(TryLockError::WouldBlock)))
     }
 

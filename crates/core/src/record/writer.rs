@@ -52,7 +52,7 @@ impl Writer {
     ) -> io::Result<Self> {
         private::directory(dir)?;
         let file = private::create(&dir.join(EVENTS))?;
-        match file.try_lock() {
+        match banquet_sdk_tools::os::try_lock(&file) {
             // Where files cannot be locked, a record can still be written.
             Ok(()) | Err(TryLockError::Error(_)) => {}
             Err(TryLockError::WouldBlock) => {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk::Error;
+use banquet_sdk_tools::os;
 use banquet_sdk_tools::tool::is_executable;
 use banquet_sdk_wire::Plugin;
 use banquet_sdk_wire::message::PluginKind;
@@ -77,13 +78,11 @@ impl Outside {
         if name.is_empty() || name.contains(['/', '\\']) {
             return None;
         }
-        let file = executable(kind, name);
-        let beside = self.root.join(BESIDE).join(&file);
-        if beside.is_file() {
-            return Some(beside);
-        }
-        let mut places = self.path.iter().map(|place| place.join(&file));
-        places.find(|path| is_executable(path))
+        let name = executable(kind, name);
+        let mut beside = os::program_files(&self.root.join(BESIDE), &name).into_iter();
+        let mut on_path = self.path.iter().flat_map(|it| os::program_files(it, &name));
+        let found = beside.find(|path| path.is_file());
+        found.or_else(|| on_path.find(|path| is_executable(path)))
     }
 
     /// All directories that are looked in, in order.
@@ -103,15 +102,14 @@ impl Outside {
 
     fn look(&self, kind: Kind) -> Found {
         let begin = executable(kind, "");
-        let begin = begin.trim_end_matches(std::env::consts::EXE_SUFFIX);
         let mut found = Found::new();
         for (number, place) in self.places().into_iter().enumerate() {
             // A directory of the PATH need not be there.
             let entries = std::fs::read_dir(&place).into_iter().flatten().flatten();
             for entry in entries {
                 let file = entry.file_name();
-                let name = file.to_str().and_then(|name| name.strip_prefix(begin));
-                let name = name.map(|it| it.trim_end_matches(std::env::consts::EXE_SUFFIX));
+                let name = file.to_str().and_then(|name| name.strip_prefix(&begin));
+                let name = name.map(os::program_name);
                 let Some(name) = name.filter(|name| !name.is_empty()) else {
                     continue;
                 };
@@ -137,8 +135,7 @@ impl Drop for Outside {
 
 /// The name of a plugin's executable.
 pub fn executable(kind: Kind, name: &str) -> String {
-    let (kind, suffix) = (kind.key(), std::env::consts::EXE_SUFFIX);
-    format!("kitchen-{kind}-{name}{suffix}")
+    format!("kitchen-{}-{name}", kind.key())
 }
 
 fn wire(kind: Kind) -> PluginKind {

@@ -1,5 +1,6 @@
 //! Hashes of files and directories. Only content decides: a time says no more than when to read again.
 
+use banquet_sdk_tools::os;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ffi::OsStr;
 use std::fs::{self, File, Metadata};
@@ -174,7 +175,7 @@ impl Files {
     }
 
     fn file(&mut self, path: &Path, meta: &Metadata) -> io::Result<Digest> {
-        let stamp = stamp(meta);
+        let stamp = stamp(path, meta);
         let known = self.known.get(path).filter(|it| it.0.stamp == stamp);
         let digest = match known {
             Some((digest, None)) => digest.clone(),
@@ -224,14 +225,11 @@ fn backup_of(name: &str) -> Option<&str> {
         .or_else(|| [".swp", ".swx", ".swo"].into_iter().find_map(swapped))
 }
 
-fn stamp(meta: &Metadata) -> String {
-    #[cfg(unix)]
-    let changed = {
-        use std::os::unix::fs::MetadataExt;
-        (meta.ino(), meta.ctime(), meta.ctime_nsec())
+fn stamp(path: &Path, meta: &Metadata) -> String {
+    let Some(os::Change { number, time }) = os::last_change(path, meta) else {
+        return format!("{} {:?}", meta.len(), meta.modified().ok());
     };
-    #[cfg(not(unix))]
-    let changed = meta.modified().ok();
+    let changed = (number, time.as_secs(), time.subsec_nanos());
     format!("{} {changed:?}", meta.len())
 }
 
@@ -260,12 +258,11 @@ pub(super) fn matching(directory: &Path, pattern: &str) -> Vec<PathBuf> {
         .collect()
 }
 
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod tests {
     use super::*;
 
     /// Runs each command in a new directory, and compares whether the directory's hash has changed.
-    #[cfg(unix)]
     fn changes(mut files: Files, caches: bool, commands: &[(&str, bool)]) {
         let directory = tempfile::tempdir().unwrap();
         let paths = [directory.path().join("left-out")].into();
@@ -290,7 +287,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(unix)]
     fn content_names_and_modes_count_and_times_do_not() {
         let commands = [
             ("echo 1 >a; ln -s . circle; mkfifo pipe", true),
@@ -306,7 +302,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(unix)]
     fn backups_and_caches_count_where_they_may_be_sent() {
         let commands = |backups, caches| {
             [

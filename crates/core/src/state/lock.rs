@@ -6,6 +6,7 @@ use std::io::{ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use banquet_sdk_tools::os::{self, has_ended};
 use banquet_sdk_tools::outside::file::{open, regular};
 use banquet_sdk_tools::private;
 
@@ -83,19 +84,13 @@ impl Lock {
         let is_new = !path.exists();
         let mut options = private::options();
         options.read(true).write(true).create(true).truncate(false);
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::OpenOptionsExt;
-            // A link there is none of this program's, and what it leads to must not be written.
-            let flags = rustix::fs::OFlags::NOFOLLOW | rustix::fs::OFlags::NONBLOCK;
-            options.custom_flags(flags.bits().cast_signed());
-        }
-        let mut file = options
+        // A link there is none of this program's, and what it leads to must not be written.
+        let mut file = os::open_without_following(&mut options)
             .open(&path)
             .and_then(regular)
             .map_err(|error| Error::unwritable(&path, error))?;
         private::close(&path, &file);
-        match file.try_lock() {
+        match os::try_lock(&file) {
             Ok(()) => {
                 let killed = holder(&mut file);
                 let now = Holder {
@@ -158,7 +153,7 @@ impl Lock {
         let Some(holder) = holder(&mut file) else {
             return Ok(Found::Free);
         };
-        match file.try_lock_shared() {
+        match os::try_lock_shared(&file) {
             Ok(()) => Ok(Found::Killed(holder)),
             Err(TryLockError::WouldBlock) => Ok(Found::Held(holder)),
             Err(TryLockError::Error(error)) => Err(unreadable(error)),
@@ -206,18 +201,6 @@ fn holder(file: &mut File) -> Option<Holder> {
     serde_json::from_str(&text).ok()
 }
 
-#[cfg(unix)]
-fn has_ended(pid: u32) -> bool {
-    use rustix::process::{Pid, test_kill_process};
-    let pid = i32::try_from(pid).ok().and_then(Pid::from_raw);
-    pid.is_some_and(|pid| test_kill_process(pid) == Err(rustix::io::Errno::SRCH))
-}
-
-#[cfg(not(unix))]
-fn has_ended(_: u32) -> bool {
-    false
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -245,10 +228,13 @@ mod tests {
         let take = |run| Lock::take(kitchen.path(), "web", "test", run).unwrap();
         let look = || Lock::look(kitchen.path(), "web").unwrap();
         assert_eq!(look(), Found::Free);
-        let held = take(Some("r1"));
+        let mut held = take(Some("r1"));
         assert!(matches!(look(), Found::Held(by) if by.run.as_deref() == Some("r1")));
         // A killed process lets go of the lock and does not empty the file.
-        held.file.unlock().unwrap();
+        held.file = File::options()
+            .write(true)
+            .open(path(kitchen.path(), "web"))
+            .unwrap();
         let Found::Killed(killed) = look() else {
             panic!("not {:?}", look());
         };

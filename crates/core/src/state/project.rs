@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use banquet_erb::Environment;
+use banquet_sdk_tools::os;
 
 use super::{ClusterRecord, Error, Format};
 
@@ -157,7 +158,7 @@ pub fn project_id(root: &Path, environment: &Environment) -> String {
     let root = root.canonicalize().unwrap_or_else(|_| root.into());
     let kept = Kept::read(&root).filter(|it| it.directory == root);
     kept.map(|it| it.id).unwrap_or_else(|| {
-        let [host, id] = workstation(environment);
+        let [host, id] = workstation();
         let root = root.as_os_str().as_encoded_bytes();
         named(&[root, host.as_bytes(), id.as_bytes()])
     })
@@ -170,21 +171,8 @@ fn named(parts: &[&[u8]]) -> String {
 
 /// What distinguishes this workstation from others: in a container its host name alone may, on a
 /// machine made from an image its id alone.
-fn workstation(environment: &Environment) -> [String; 2] {
-    let id = std::fs::read_to_string("/etc/machine-id").unwrap_or_default();
-    [host_name(environment), id.trim().to_owned()]
-}
-
-#[cfg(unix)]
-fn host_name(_: &Environment) -> String {
-    let system = rustix::system::uname();
-    system.nodename().to_string_lossy().into_owned()
-}
-
-#[cfg(not(unix))]
-fn host_name(environment: &Environment) -> String {
-    let name = environment.variable("COMPUTERNAME");
-    name.unwrap_or_default().to_owned()
+fn workstation() -> [String; 2] {
+    [os::host_name(), os::machine_id()]
 }
 
 /// File in `.kitchen` that keeps the project's name, and the directory that it is for.
@@ -213,20 +201,14 @@ impl Kept {
 }
 
 /// What `.kitchen` in `root` keeps when it is moved on its file system, and no copy has.
-#[cfg(unix)]
 fn mark(root: &Path) -> String {
-    use std::os::unix::fs::MetadataExt;
-    let Ok(found) = std::fs::metadata(root.join(".kitchen")) else {
+    let found = root.join(".kitchen").canonicalize();
+    let Ok(found) = found.and_then(|it| os::file_id(&it)) else {
         return String::new();
     };
-    let [host, id] = workstation(&Environment::default());
-    let inode = format!("{}:{}", found.dev(), found.ino());
+    let [host, id] = workstation();
+    let inode = format!("{}:{}", found.device, found.number);
     named(&[inode.as_bytes(), host.as_bytes(), id.as_bytes()])
-}
-
-#[cfg(not(unix))]
-fn mark(_: &Path) -> String {
-    String::new()
 }
 
 /// A name that is unique in the world, in the form of a UUID (version 4), as Test Kitchen's ids.
@@ -292,10 +274,10 @@ mod tests {
     fn a_kept_name_stays_and_goes_with_no_copy() {
         let directory = tempfile::tempdir().unwrap();
         let [first, copy] = ["first", "copy"].map(|name| directory.path().join(name));
-        let usual = id(&first);
         for root in [&first, &copy] {
             std::fs::create_dir_all(root.join(".kitchen")).unwrap();
         }
+        let usual = id(&first);
         Project::new(&first, None, &Environment::default()).keep();
         let file = first.join(".kitchen").join(KEPT);
         let text = std::fs::read_to_string(&file).unwrap();
@@ -319,7 +301,6 @@ mod tests {
         assert_eq!(project(&copy).copied_from(), None);
     }
 
-    #[cfg(unix)]
     #[test]
     fn a_project_that_is_renamed_is_no_copy() {
         let directory = tempfile::tempdir().unwrap();

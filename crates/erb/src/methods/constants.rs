@@ -99,7 +99,7 @@ pub fn call(
         ("Time", "now") => Ok(Some(super::time::value((machine.environment.now)(), false))),
         ("Kernel", _) => super::kernel::call(machine, name, args, block, false).map(Some),
         ("SecureRandom", _) => random(machine, name, args),
-        ("Socket", "gethostname") => hostname().map(Some),
+        ("Socket", "gethostname") => Ok(Some(Value::str(banquet_sdk_tools::os::host_name()))),
         ("Etc", "nprocessors") => Ok(Some(Value::len(
             std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
         ))),
@@ -163,12 +163,4 @@ fn random(machine: &mut Machine, name: &str, args: &[Value]) -> Eval<Option<Valu
         "random_number" | "rand" => return super::chance::random(args).map(Some),
         _ => return Ok(None),
     }))
-}
-
-/// The machine's name where it can be read from a file.
-fn hostname() -> Eval {
-    match std::fs::read_to_string("/proc/sys/kernel/hostname") {
-        Ok(name) => Ok(Value::str(name.trim_end())),
-        Err(_) => beyond("`Socket.gethostname` on this system"),
-    }
 }

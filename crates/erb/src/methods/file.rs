@@ -4,6 +4,8 @@ use std::fs;
 use std::io;
 use std::path::{Component, Path};
 
+use banquet_sdk_tools::os;
+
 use super::super::machine::{Blk, Machine, Message};
 use super::super::stop::{Eval, MAX_TEXT, raise};
 use super::super::value::Value;
@@ -42,8 +44,8 @@ pub fn of_file(machine: &mut Machine, name: &str, args: &[Value]) -> Eval<Option
         }
         "realpath" => {
             let shown = text(one(args)?)?;
-            match path(machine)?.canonicalize() {
-                Ok(path) => Value::str(path.to_string_lossy()),
+            match os::real_path(&path(machine)?) {
+                Ok(path) => Value::str(os::slashed(&path)),
                 Err(error) => return failed(&error, "rb_realpath_internal", &shown),
             }
         }
@@ -69,22 +71,22 @@ fn of_path(machine: &mut Machine, name: &str, args: &[Value]) -> Eval<Option<Val
             };
             Value::str(expand(machine, &text(&args[0])?, &base, home)?)
         }
-        "dirname" => Value::str(dirname(&text(one(args)?)?)),
+        "dirname" => Value::str(dirname(&slashed(&text(one(args)?)?))),
         "basename" => {
             arity(args, 1, 2)?;
-            let path = text(&args[0])?;
+            let path = slashed(&text(&args[0])?);
             let suffix = args.get(1).map(text).transpose()?;
             Value::str(basename(&path, suffix.as_deref()))
         }
         "extname" => Value::str(extname(basename(&text(one(args)?)?, None).as_str())),
         "split" => {
-            let path = text(one(args)?)?;
+            let path = slashed(&text(one(args)?)?);
             machine.array(vec![
                 Value::str(dirname(&path)),
                 Value::str(basename(&path, None)),
             ])
         }
-        "absolute_path?" => Value::Bool(text(one(args)?)?.starts_with('/')),
+        "absolute_path?" => Value::Bool(Path::new(&text(one(args)?)?).is_absolute()),
         _ => return Ok(None),
     }))
 }
@@ -92,7 +94,7 @@ fn of_path(machine: &mut Machine, name: &str, args: &[Value]) -> Eval<Option<Val
 /// Calls a method of `Dir`.
 pub fn of_dir(machine: &mut Machine, message: Message) -> Eval<Option<Value>> {
     let Message { name, args, block } = message;
-    let directory = || machine.environment.directory.to_string_lossy().into_owned();
+    let directory = || os::slashed(&machine.environment.directory);
     Ok(Some(match name {
         "pwd" | "getwd" => Value::str(directory()),
         "home" if args.is_empty() => Value::str(home(machine)?),
@@ -109,7 +111,7 @@ pub fn of_dir(machine: &mut Machine, message: Message) -> Eval<Option<Value>> {
                 .iter()
                 .filter_map(|name| machine.environment.variable(name));
             let found = named.chain(["/tmp"]).find(|path| Path::new(path).is_dir());
-            Value::str(found.unwrap_or("."))
+            Value::str(slashed(found.unwrap_or(".")))
         }
         "glob" | "[]" => {
             let mut found = Vec::new();
@@ -206,10 +208,15 @@ fn join(parts: &[String]) -> String {
     joined
 }
 
+/// Ruby accepts backslashes on Windows, and answers with slashes.
+fn slashed(path: &str) -> String {
+    os::slashed(Path::new(path))
+}
+
 fn home(machine: &Machine) -> Eval<String> {
-    match machine.environment.variable("HOME") {
-        Some(home) => Ok(home.to_owned()),
-        None if cfg!(windows) => super::super::stop::beyond("the home directory"),
+    let variable = |name| machine.environment.variable(name);
+    match variable("HOME").or_else(|| variable("USERPROFILE").filter(|_| os::IS_WINDOWS)) {
+        Some(home) => Ok(slashed(home)),
         None => raise(
             "ArgumentError",
             "couldn't find HOME environment -- expanding `~'",

@@ -158,7 +158,10 @@ pub fn call(machine: &mut Machine, name: &str, args: &[Value], block: Blk, bare:
         }
         "__dir__" => {
             let file = std::path::Path::new(&machine.file);
-            Value::opt_str(file.parent().map(|folder| folder.to_string_lossy()))
+            Value::opt_str(
+                file.parent()
+                    .map(|folder| banquet_sdk_tools::os::slashed(folder)),
+            )
         }
         "block_given?" => Value::Bool(false),
         "loop" => loop {

@@ -53,7 +53,7 @@ impl Program {
     }
 
     fn command(&self) -> Command {
-        let mut command = Command::new(&self.path);
+        let mut command = crate::os::command(&self.path);
         command.args(self.arguments);
         command
     }

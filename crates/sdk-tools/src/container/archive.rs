@@ -41,7 +41,7 @@ pub fn append(
     header.set_metadata_in_mode(&meta, tar::HeaderMode::Complete);
     header.set_uid(0);
     header.set_gid(0);
-    header.set_mode(mode(&meta));
+    header.set_mode(crate::os::mode(path, &meta));
     if keep == Keep::Nothing {
         header.set_mtime(0);
     }
@@ -75,21 +75,6 @@ fn append_all(
         }
     }
     Ok(())
-}
-
-/// Permission bits of a file of the workstation.
-fn mode(meta: &std::fs::Metadata) -> u32 {
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::PermissionsExt;
-        meta.permissions().mode() & 0o7777
-    }
-    #[cfg(not(unix))]
-    {
-        // No bits here: what Docker's own client sends from such a workstation.
-        let _ = meta;
-        0o755
-    }
 }
 
 /// Writes an archive of `locals`, each under its own name, and returns the writer. It blocks. An

@@ -462,6 +462,7 @@ mod tests {
         (std::fs::read_to_string(log).unwrap(), ended)
     }
 
+    #[cfg(unix)]
     fn late() -> Links {
         Links {
             cut: Vec::new(),
@@ -524,6 +525,7 @@ mod tests {
         );
     }
 
+    #[cfg(unix)]
     #[test]
     fn a_kernel_without_netem_is_reported_and_nothing_is_left() {
         let fails =

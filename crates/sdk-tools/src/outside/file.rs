@@ -6,21 +6,15 @@ use std::io::{self, Read};
 use std::path::Path;
 use std::time::Duration;
 
+use crate::os;
+
 /// Longest time for something that takes no time on a machine that does what it should.
 pub const INSTANT: Duration = Duration::from_secs(10);
 
 /// Opens a regular file for reading. Never waits for a writer of a fifo; fails on everything that
 /// is no regular file. Links are followed.
 pub fn open(path: &Path) -> io::Result<File> {
-    let mut options = File::options();
-    options.read(true);
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::OpenOptionsExt;
-        let flags = rustix::fs::OFlags::NONBLOCK | rustix::fs::OFlags::NOCTTY;
-        options.custom_flags(flags.bits().cast_signed());
-    }
-    regular(options.open(path)?)
+    regular(os::open_without_waiting(File::options().read(true)).open(path)?)
 }
 
 /// `file`, if it is a regular one.
@@ -82,10 +76,8 @@ pub async fn within<T: Send + 'static>(
 /// Makes sure that `path` is a directory of this user's own that nobody else can enter; makes it
 /// where it is missing. Fails where it is a link, or another user's: that one could exchange what
 /// is put there.
-#[cfg(unix)]
 pub fn own_directory(path: &Path) -> io::Result<()> {
-    use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
-    match std::fs::DirBuilder::new().mode(0o700).create(path) {
+    match os::create_private_directory(path, false) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
         _ => {}
     }
@@ -97,19 +89,13 @@ pub fn own_directory(path: &Path) -> io::Result<()> {
     if !seen.is_dir() {
         return refused("it is no directory");
     }
-    if seen.uid() != rustix::process::geteuid().as_raw() {
+    if !os::is_own(path, &seen) {
         return refused("it belongs to another user");
     }
-    if seen.mode() & 0o7777 != 0o700 {
-        std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o700))?;
+    if os::is_open_to_others(path, &seen) || os::mode(path, &seen) != 0o700 {
+        os::set_mode(path, 0o700)?;
     }
     Ok(())
-}
-
-/// Makes sure that `path` is a directory; the workstation gives it to its user alone.
-#[cfg(not(unix))]
-pub fn own_directory(path: &Path) -> io::Result<()> {
-    std::fs::create_dir_all(path)
 }
 
 #[cfg(all(test, unix))]

@@ -8,9 +8,11 @@ mod code;
 mod decoder;
 mod download;
 mod launch;
+mod local;
 mod upload;
 
 pub use code::{EXIT_ON_FAILURE, arguments, input, quote, script, wrapper};
 pub use download::download;
 pub use launch::{Input, Launcher, Printed, exec};
+pub use local::Local;
 pub use upload::upload;

@@ -153,12 +153,11 @@ fn flush(content: &mut Vec<u8>, input: &Sender<Vec<u8>>) -> io::Result<bool> {
     Ok(input.blocking_send(frame(&packed.finish()?)).is_ok())
 }
 
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
 
     #[test]
-    #[cfg(target_os = "linux")]
     fn names_that_windows_would_mix_up_are_refused() {
         for (names, why) in [
             (["a", "b:c"], "does not allow"),

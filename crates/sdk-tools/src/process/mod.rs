@@ -1,8 +1,6 @@
 //! The one way to run a process of the workstation.
 
 mod ends;
-#[cfg(unix)]
-mod guard;
 mod output;
 mod start;
 mod utf16;
@@ -20,6 +18,7 @@ pub use start::{Bond, Started, path, spawn, start};
 
 use banquet_sdk::{Context, Error, ExitStatus, Output, Result, Stdin, Stream};
 
+use crate::os;
 use output::{Progress, left_behind, pump};
 
 /// The variables of this process that are valid UTF-8.
@@ -28,17 +27,9 @@ pub fn variables() -> impl Iterator<Item = (String, String)> {
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
 }
 
-/// A command line for the workstation's shell, behind the words of `prefix`.
+/// A command line for the workstation's shell (`sh`, or `cmd.exe` on Windows), behind the words of `prefix`.
 pub fn shell(prefix: &[String], line: &str) -> Command {
-    let shell = if cfg!(windows) {
-        ["cmd", "/C", line]
-    } else {
-        ["sh", "-c", line]
-    };
-    let mut words = prefix.iter().map(String::as_str).chain(shell);
-    let mut command = Command::new(words.next().unwrap_or_default());
-    command.args(words);
-    command
+    os::shell(prefix, line)
 }
 
 /// A command of the user's for the workstation's shell: behind [`Context::local_prefix`], in the
@@ -51,7 +42,7 @@ pub fn local_command(cx: &Context, line: &str) -> Command {
 }
 
 /// Runs `command` in a process group of its own; its output goes to `output` line by line.
-/// Dropping the future, or a `kill -9` of this process, kills the whole group and, on Linux, all that
+/// Dropping the future, or a `kill -9` of this process, kills the whole group and all that
 /// descends from the command. A non-zero exit is an answer, not an error. What processes print that
 /// outlive the command is not waited for.
 pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Result<ExitStatus> {
@@ -143,14 +134,8 @@ pub async fn capture(command: Command) -> Result<String> {
 
 /// The exit code of a process of the workstation, signals as 128 plus their number.
 pub fn exit_status(status: StdExitStatus) -> ExitStatus {
-    #[cfg(unix)]
-    {
-        use std::os::unix::process::ExitStatusExt;
-        if let Some(signal) = status.signal() {
-            return ExitStatus(128 + signal);
-        }
-    }
-    ExitStatus(status.code().unwrap_or(1))
+    let of_signal = os::ending_signal(status).map(|signal| 128 + signal);
+    ExitStatus(of_signal.or(status.code()).unwrap_or(1))
 }
 
 /// Kills the process group of a command whose future was dropped, and what descends from it.
@@ -173,7 +158,7 @@ impl Drop for Group {
     }
 }
 
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod tests {
     use std::time::Duration;
 

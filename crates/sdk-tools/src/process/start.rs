@@ -5,12 +5,11 @@ use std::ffi::OsString;
 use std::io;
 use std::sync::Arc;
 
-use process_wrap::tokio::{ChildWrapper, CommandWrap, KillOnDrop};
+use process_wrap::tokio::ChildWrapper;
 use tokio::process::{Child, Command};
 
 use super::ends::Ends;
-#[cfg(unix)]
-use super::guard::Guarded;
+use crate::os::{self, Guarded};
 use crate::owner::Owner;
 use crate::scratch::Held;
 
@@ -26,47 +25,39 @@ pub struct Started {
 /// [`Ends`] says.
 #[derive(Debug)]
 pub struct Bond {
-    #[cfg(unix)]
     _guarded: Guarded,
     /// Has the directory that `KITCHEN_TMP` names.
     _held: Option<Arc<Held>>,
 }
 
-impl Bond {
-    fn new(command: &mut Command, ends: Ends) -> Self {
-        let held = Owner::current().and_then(|owner| owner.held());
-        if let Some(held) = &held {
-            command.env("KITCHEN_TMP", held.directory());
-        }
-        Self {
-            #[cfg(unix)]
-            _guarded: Guarded::new(command, ends),
-            _held: held,
-        }
+/// Sets `PATH` and `KITCHEN_TMP`, and starts `command` with `start`.
+fn bind<C>(
+    mut command: Command,
+    start: impl FnOnce(Command) -> io::Result<(C, Guarded)>,
+) -> io::Result<(C, Bond)> {
+    led(&mut command);
+    let held = Owner::current().and_then(|owner| owner.held());
+    if let Some(held) = &held {
+        command.env("KITCHEN_TMP", held.directory());
     }
+    let (child, guarded) = start(command)?;
+    let bond = Bond {
+        _guarded: guarded,
+        _held: held,
+    };
+    Ok((child, bond))
 }
 
 /// Starts `command` in a process group of its own. It is killed when the child is dropped.
-pub fn start(mut command: Command, ends: Ends) -> io::Result<Started> {
-    led(&mut command);
-    let bond = Bond::new(&mut command, ends);
-    let mut wrap = CommandWrap::from(command);
-    wrap.wrap(KillOnDrop);
-    #[cfg(unix)]
-    wrap.wrap(process_wrap::tokio::ProcessGroup::leader());
-    let child = wrap.spawn()?;
+pub fn start(command: Command, ends: Ends) -> io::Result<Started> {
+    let (child, bond) = bind(command, |command| os::start(command, ends))?;
     Ok(Started { child, bond })
 }
 
 /// As [`run`](super::run) starts one, for a process that is talked to while it runs: in a process
 /// group of its own, killed with the child when that is dropped. Keep the bond as long as the child.
-pub fn spawn(mut command: Command) -> io::Result<(Child, Bond)> {
-    led(&mut command);
-    let bond = Bond::new(&mut command, Ends::Family);
-    command.kill_on_drop(true);
-    #[cfg(unix)]
-    command.process_group(0);
-    Ok((command.spawn()?, bond))
+pub fn spawn(command: Command) -> io::Result<(Child, Bond)> {
+    bind(command, os::spawn)
 }
 
 /// Gives `command` the [`path`], unless it has a `PATH` of its own.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{NamedTempFile, TempDir};
 
-use crate::private;
+use crate::{os, private};
 
 /// Where all of them are, below `.kitchen`.
 pub(super) const BELOW: &str = "tmp";
@@ -24,7 +24,8 @@ const ATTEMPTS: usize = 100;
 pub(crate) struct Held {
     kitchen_dir: PathBuf,
     directory: PathBuf,
-    lock: NamedTempFile,
+    /// `None` only while this is dropped.
+    lock: Option<NamedTempFile>,
 }
 
 impl Held {
@@ -53,7 +54,7 @@ impl Held {
             return Ok(Self {
                 kitchen_dir: kitchen_dir.into(),
                 directory,
-                lock,
+                lock: Some(lock),
             });
         }
         Err(io::Error::other("others remove it again and again"))
@@ -80,7 +81,7 @@ impl Held {
         let mut failed = io::Error::from(ErrorKind::NotFound);
         for place in places {
             writeln!(note, "{}", place.display())?;
-            match builder().prefix(&prefix).tempdir_in(place) {
+            match os::private_tempdir(place, &prefix) {
                 Ok(made) => return Ok(made),
                 Err(error) => failed = error,
             }
@@ -93,19 +94,11 @@ impl Drop for Held {
     fn drop(&mut self) {
         // What cannot be removed now, the next command removes.
         let _ = std::fs::remove_dir_all(&self.directory);
-        let _ = std::fs::remove_file(self.lock.path());
+        // Removes and closes the file. On Windows, an open one would keep its directory.
+        self.lock = None;
         // It stays where another process uses it.
         let _ = std::fs::remove_dir(self.kitchen_dir.join(BELOW));
     }
-}
-
-/// Makes directories that only this user can enter.
-pub(super) fn builder<'a, 'b>() -> tempfile::Builder<'a, 'b> {
-    #[allow(unused_mut, reason = "only Unix has modes")]
-    let mut builder = tempfile::Builder::new();
-    #[cfg(unix)]
-    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
-    builder
 }
 
 /// What names of directories outside of `.kitchen` begin with that belong to `id`.

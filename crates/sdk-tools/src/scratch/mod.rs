@@ -13,6 +13,7 @@ pub use remove_left::remove_left;
 
 use banquet_sdk::{Context, Error, Result};
 
+use crate::os;
 use crate::owner::Owner;
 
 /// Longest path of a Unix socket, in bytes: what every system allows, its end not counted.
@@ -38,7 +39,7 @@ impl Scratch {
     pub fn below(kitchen_dir: &Path) -> Result<Self> {
         Self::made(kitchen_dir, |held| {
             if is_plain(held.directory()) {
-                held::builder().tempdir_in(held.directory())
+                os::private_tempdir(held.directory(), ".tmp")
             } else {
                 held.elsewhere(&[std::env::temp_dir()])
             }
@@ -58,7 +59,7 @@ impl Scratch {
         Self::made(kitchen_dir, |held| {
             let below = held.directory().as_os_str().len();
             if below + OWN + longest <= LONGEST_SOCKET && is_plain(held.directory()) {
-                held::builder().tempdir_in(held.directory())
+                os::private_tempdir(held.directory(), ".tmp")
             } else {
                 held.elsewhere(&short_places())
             }
@@ -95,21 +96,15 @@ impl Scratch {
 /// Whether no tool takes a part of the path for a separator, a quote or a blank.
 fn is_plain(path: &Path) -> bool {
     let plain = |byte: &u8| byte.is_ascii_alphanumeric() || b"/\\_-.+@".contains(byte);
-    let whole = path.as_os_str().as_encoded_bytes();
-    let drive = if cfg!(windows) { 2 } else { 0 };
-    whole.iter().skip(drive).all(plain)
+    let whole = path.to_string_lossy();
+    os::split_drive(&whole).1.as_bytes().iter().all(plain)
 }
 
 /// Where paths are short, the user's own directory first.
 fn short_places() -> Vec<PathBuf> {
     let running = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from);
     let running = running.filter(|it| it.is_absolute() && it.as_os_str().len() <= 32);
-    let usual = if cfg!(unix) {
-        PathBuf::from("/tmp")
-    } else {
-        std::env::temp_dir()
-    };
-    running.into_iter().chain([usual]).collect()
+    running.into_iter().chain([os::short_temp_dir()]).collect()
 }
 
 #[cfg(test)]
@@ -149,7 +144,7 @@ mod tests {
     #[test]
     fn tools_get_a_path_that_they_understand() {
         let root = tempfile::tempdir().unwrap();
-        let scratch = Scratch::below(&root.path().join("a b:c/.kitchen")).unwrap();
+        let scratch = Scratch::below(&root.path().join("a b;c/.kitchen")).unwrap();
         assert!(is_plain(scratch.path()), "{}", scratch.path().display());
         let path = scratch.path().to_owned();
         assert!(path.is_dir());

@@ -77,16 +77,9 @@ fn remove_elsewhere(directory: &Path, id: &str, failed: &mut Vec<String>) {
 
 /// Others may have put something of that name into a place that all share.
 fn is_own_directory(entry: &std::fs::DirEntry) -> bool {
-    #[cfg(unix)]
-    let is_own = |about: &std::fs::Metadata| {
-        use std::os::unix::fs::MetadataExt;
-        about.uid() == rustix::process::geteuid().as_raw()
-    };
-    #[cfg(not(unix))]
-    let is_own = |_: &std::fs::Metadata| true;
     entry
         .metadata()
-        .is_ok_and(|about| about.is_dir() && is_own(&about))
+        .is_ok_and(|about| about.is_dir() && crate::os::is_own(&entry.path(), &about))
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use banquet_sdk::{Context, Result, Shell};
 use tokio::process::Command;
 
 use super::{local, member};
-use crate::process;
+use crate::{os, process};
 
 /// The machine on which a command line runs.
 #[derive(Clone, Debug)]
@@ -27,7 +27,7 @@ impl Host {
     /// The workstation, for a command that starts in `directory`. Clean copies of scripts go below
     /// `kitchen_dir` (`.kitchen`).
     pub fn workstation(kitchen_dir: &Path, directory: &Path) -> Self {
-        if cfg!(windows) {
+        if os::IS_WINDOWS {
             return Self(Kind::Windows);
         }
         Self(Kind::Workstation {
@@ -86,7 +86,7 @@ pub fn local_program(
     if prepared != line {
         words = ["sh", "-c", &prepared, "sh"].map(OsStr::new).into();
     }
-    let mut command = Command::new(words.first().copied().unwrap_or_default());
-    command.args(words.iter().skip(1)).current_dir(directory);
+    let mut command = os::command_in(directory, words.first().copied().unwrap_or_default());
+    command.args(words.iter().skip(1));
     Ok(command)
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use crate::os;
 use banquet_sdk::{Context, Error, Result, Shell};
 
 use super::clean::{Head, Language, Script};
@@ -137,15 +138,14 @@ fn read_file(root: &Path, path: &Path) -> Option<File> {
 /// Copies `from` with its modes and links, and with `changes` in place of their files.
 fn copy_tree(from: &Path, to: &Path, changes: &BTreeMap<PathBuf, Vec<u8>>) -> io::Result<()> {
     let metadata = fs::metadata(from)?;
-    let mut permissions = metadata.permissions();
+    let mut mode = os::mode(from, &metadata);
     if metadata.is_dir() {
         fs::create_dir(to)?;
         for entry in fs::read_dir(from)? {
             let entry = entry?;
             let (from, to) = (entry.path(), to.join(entry.file_name()));
-            #[cfg(unix)]
-            if from.is_symlink() && !changes.contains_key(&from) {
-                std::os::unix::fs::symlink(fs::read_link(&from)?, to)?;
+            if from.is_symlink() && !changes.contains_key(&from) && !os::IS_WINDOWS {
+                os::copy_link(&from, &to)?;
                 continue;
             }
             if entry.file_name() != ".kitchen" {
@@ -153,11 +153,7 @@ fn copy_tree(from: &Path, to: &Path, changes: &BTreeMap<PathBuf, Vec<u8>>) -> io
             }
         }
         // The copy must be removable.
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::PermissionsExt;
-            permissions.set_mode(permissions.mode() | 0o700);
-        }
+        mode |= 0o700;
     } else if metadata.is_file() {
         let mut copy = fs::File::create(to)?;
         match changes.get(from) {
@@ -168,5 +164,5 @@ fn copy_tree(from: &Path, to: &Path, changes: &BTreeMap<PathBuf, Vec<u8>>) -> io
     } else {
         return Ok(());
     }
-    fs::set_permissions(to, permissions)
+    os::set_mode(to, mode)
 }

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Finding, Result};
 
+use crate::os;
+
 /// Test Kitchen's order (configurable.rb, `calculate_path`): the suite's tests, all tests, the
 /// directory of the configuration. Plugins of a `tool` look into a directory of that name below the
 /// suite's tests first.
@@ -62,22 +64,24 @@ pub fn on_path(program: &str) -> Option<PathBuf> {
 
 /// As [`on_path`], with `path` in place of the variable `PATH`.
 pub fn on_given_path(program: &str, path: Option<impl AsRef<OsStr>>) -> Option<PathBuf> {
-    if program.contains(std::path::MAIN_SEPARATOR) {
-        return Some(PathBuf::from(program)).filter(|file| is_executable(file));
+    if program.contains(std::path::is_separator) {
+        let (directory, name) = program.split_at(program.rfind(std::path::is_separator)? + 1);
+        let mut files = os::program_files(Path::new(directory), name).into_iter();
+        return files.find(|file| is_executable(file));
     }
     which::which_in_global(program, path).ok()?.next()
 }
 
 /// Whether `file` is a file that this user may execute.
 pub fn is_executable(file: &Path) -> bool {
-    which::which(Path::new(".").join(file)).is_ok()
+    os::is_executable(file)
 }
 
 /// Fails unless `program` is on the workstation, saying where it was sought; `install` says how it
 /// is installed.
 pub fn needs(program: &str, install: &str) -> Result<PathBuf> {
     on_path(program).ok_or_else(|| {
-        let place = if program.contains('/') {
+        let place = if program.contains(std::path::is_separator) {
             String::new()
         } else {
             let path = std::env::var("PATH").unwrap_or_default();

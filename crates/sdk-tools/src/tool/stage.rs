@@ -45,16 +45,8 @@ impl Stage {
 
     /// Makes a file one that only its owner may read.
     pub fn hide(&self, name: impl AsRef<Path>) -> Result<()> {
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::PermissionsExt;
-            let path = self.path().join(name);
-            let mode = std::fs::Permissions::from_mode(0o600);
-            std::fs::set_permissions(&path, mode).map_err(|error| failed(&path, &error))?;
-        }
-        #[cfg(not(unix))]
-        let _ = name;
-        Ok(())
+        let path = self.path().join(name);
+        crate::os::set_mode(&path, 0o600).map_err(|error| failed(&path, &error))
     }
 
     /// Makes a directory.

@@ -406,12 +406,8 @@ async fn end(child: &mut Box<dyn ChildWrapper>, ends: Ends) -> std::io::Result<E
 }
 
 fn ended(status: ExitStatus) -> String {
-    #[cfg(unix)]
-    {
-        use std::os::unix::process::ExitStatusExt;
-        if let Some(signal) = status.signal() {
-            return format!("was killed by signal {signal}");
-        }
+    if let Some(signal) = banquet_sdk_tools::os::ending_signal(status) {
+        return format!("was killed by signal {signal}");
     }
     format!("ended with exit code {}", exit_status(status).0)
 }

@@ -53,7 +53,6 @@ impl<'a> Bridge<'a> {
     }
 
     /// Serves clients at `socket` until `work` ends.
-    #[cfg(unix)]
     pub async fn serve_during<T>(
         &self,
         socket: &Path,
@@ -61,30 +60,19 @@ impl<'a> Bridge<'a> {
     ) -> Result<T> {
         use futures::StreamExt;
 
-        let listener = tokio::net::UnixListener::bind(socket)?;
+        let mut listener = banquet_sdk_tools::os::socket::Listener::bind(socket)?;
         let mut clients = futures::stream::FuturesUnordered::new();
         let mut work = std::pin::pin!(work);
         loop {
             tokio::select! {
                 result = &mut work => return result,
                 accepted = listener.accept() => {
-                    let (reader, writer) = accepted?.0.into_split();
+                    let (reader, writer) = tokio::io::split(accepted?);
                     clients.push(self.answer(reader, writer));
                 }
                 Some(()) = clients.next() => {}
             }
         }
-    }
-
-    #[cfg(not(unix))]
-    pub async fn serve_during<T>(
-        &self,
-        _socket: &Path,
-        _work: impl Future<Output = Result<T>>,
-    ) -> Result<T> {
-        Err(Error::unsupported(
-            "Ansible does not run on this operating system",
-        ))
     }
 
     async fn answer(

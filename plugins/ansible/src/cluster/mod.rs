@@ -48,6 +48,7 @@ fn find_playbook(cx: &Context, purpose: Purpose) -> Result<PathBuf> {
 }
 
 fn check_program(cx: &Context) -> Result<()> {
+    crate::preflight::check_system()?;
     let program = cx.config::<Settings>()?.program(cx);
     tool::needs(&program, INSTALL_HINT).map(drop)
 }

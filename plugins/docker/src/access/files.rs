@@ -46,6 +46,10 @@ pub async fn upload(
     let feed = async move {
         // Where tar ends early, its exit code and its words say more than the broken pipe.
         let sent = tokio::io::copy(&mut pipe, &mut input).await;
+        // A named pipe cannot be closed in one direction. The engine takes an empty message for that.
+        if engine.endpoint.host.starts_with("npipe://") {
+            let _ = input.write(&[]).await;
+        }
         let _ = input.shutdown().await;
         sent.is_ok()
     };

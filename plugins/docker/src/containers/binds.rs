@@ -5,6 +5,7 @@
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
 
+use crate::config::expand::paths::split_source;
 use banquet_sdk::{Context, Result};
 use bollard::models::{HostConfig, Mount, MountType};
 use bollard::query_parameters::ContainerArchiveInfoOptionsBuilder;
@@ -65,7 +66,7 @@ fn as_mount(bind: &str) -> Option<Mount> {
 
 /// Source, target and options; none for a volume.
 fn split(bind: &str) -> Option<(&str, &str, &str)> {
-    let (source, rest) = bind.split_once(':').filter(|_| bind.starts_with('/'))?;
+    let (source, rest) = split_source(bind).filter(|it| Path::new(it.0).has_root())?;
     let (target, options) = rest.split_once(':').unwrap_or((rest, ""));
     Some((source, target, options))
 }

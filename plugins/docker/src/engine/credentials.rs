@@ -10,7 +10,6 @@ use base64::engine::general_purpose::STANDARD_NO_PAD;
 use bollard::Docker;
 use bollard::auth::DockerCredentials;
 use serde_json::Value;
-use tokio::process::Command;
 
 use crate::engine::client_config::{ClientConfig, field, text};
 use crate::engine::endpoint::Surroundings;
@@ -210,7 +209,7 @@ fn from_answer(answer: &Value) -> DockerCredentials {
 async fn run_helper(helper: &str, action: &str, registry: &str) -> Result<Option<Value>> {
     let program = format!("docker-credential-{helper}");
     let failure = |reason: &str| Error::machine(format!("{program} {action} {registry}: {reason}"));
-    let mut command = Command::new(&program);
+    let mut command = banquet_sdk_tools::os::command(&program);
     command.arg(action);
     let collected = process::Collect::default();
     let status = process::run(command, &Stdin::bytes(registry), &collected).await;

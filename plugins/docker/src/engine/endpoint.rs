@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Result};
+use banquet_sdk_tools::os;
 use serde::Deserialize;
 
 use crate::engine::client_config;
@@ -58,16 +59,27 @@ impl Surroundings<'_> {
         std::path::absolute(directory.or_else(|| self.docker_config())?).ok()
     }
 
-    /// Sockets on which engines usually listen, Docker's before Podman's.
+    /// Sockets on which engines usually listen. The first that exists is used.
     fn usual_sockets(&self) -> Vec<PathBuf> {
         let runtime = (self.variable)("XDG_RUNTIME_DIR").map(PathBuf::from);
+        let temporary = (self.variable)("TMPDIR").map(PathBuf::from);
         let home = self.home();
+        let in_home = |path: &str| home.as_ref().map(|home| home.join(path));
         [
             Some(PathBuf::from("/var/run/docker.sock")),
             runtime.as_ref().map(|dir| dir.join("docker.sock")),
-            home.as_ref().map(|dir| dir.join(".docker/run/docker.sock")),
+            in_home(".docker/run/docker.sock"),
             runtime.as_ref().map(|dir| dir.join("podman/podman.sock")),
             Some(PathBuf::from("/run/podman/podman.sock")),
+            // Docker Desktop on Linux, OrbStack, Colima and Rancher Desktop.
+            in_home(".docker/desktop/docker.sock"),
+            in_home(".orbstack/run/docker.sock"),
+            in_home(".colima/default/docker.sock"),
+            in_home(".config/colima/default/docker.sock"),
+            in_home(".rd/docker.sock"),
+            // The machine of Podman 5, and that of Podman 4.
+            temporary.map(|dir| dir.join("podman/podman-machine-default-api.sock")),
+            in_home(".local/share/containers/podman/machine/podman.sock"),
         ]
         .into_iter()
         .flatten()
@@ -110,7 +122,10 @@ impl Endpoint {
         let schemes = [
             "unix://", "npipe://", "tcp://", "http://", "https://", "ssh://",
         ];
-        let host = if host.starts_with('/') {
+        let slashed = host.replace('\\', "/");
+        let host = if slashed.starts_with("//./pipe/") {
+            format!("npipe://{slashed}")
+        } else if host.starts_with('/') {
             format!("unix://{host}")
         } else {
             host.to_owned()
@@ -127,6 +142,13 @@ impl Endpoint {
             )
             .hint("Write unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST."));
         }
+        if host.starts_with("unix://") {
+            let feature = format!("the Unix socket of '{host}' ({origin})");
+            os::needs_unix(
+                &feature,
+                "Write npipe:////./pipe/docker_engine or tcp://HOST:PORT.",
+            )?;
+        }
         Ok(Self {
             host,
             certificates,
@@ -135,6 +157,10 @@ impl Endpoint {
     }
 
     fn usual(around: &Surroundings) -> Result<Self> {
+        // Docker Desktop, Rancher Desktop and Podman all listen there.
+        if os::IS_WINDOWS {
+            return Self::checked("npipe:////./pipe/docker_engine", None, "the usual place");
+        }
         let sockets = around.usual_sockets();
         if let Some(path) = sockets.iter().find(|path| (around.exists)(path)) {
             return Self::checked(
@@ -142,9 +168,6 @@ impl Endpoint {
                 None,
                 "the usual place",
             );
-        }
-        if cfg!(windows) {
-            return Self::checked("npipe:////./pipe/docker_engine", None, "the usual place");
         }
         let tried: Vec<String> = sockets
             .iter()
@@ -154,9 +177,11 @@ impl Endpoint {
             "find a container engine: no socket at {}",
             tried.join(", ")
         ))
-        .hint(
-            "Start Docker (dockerd, or systemctl start docker) or Podman (podman system service).",
-        )
+        .hint(if os::IS_MACOS {
+            "Start Docker Desktop, OrbStack, Colima (colima start) or Podman (podman machine start)."
+        } else {
+            "Start Docker (dockerd, or systemctl start docker) or Podman (podman system service)."
+        })
         .hint("Where the engine is elsewhere, set DOCKER_HOST or the driver's key socket."))
     }
 
@@ -306,6 +331,13 @@ mod tests {
     #[test]
     fn docker_comes_before_podman_and_its_absence_is_explained() {
         let variables = [("XDG_RUNTIME_DIR", "/run/user/7"), ("HOME", "/nowhere")];
+        for socket in [".orbstack/run/docker.sock", ".colima/default/docker.sock"] {
+            let socket = format!("/nowhere/{socket}");
+            let found = find(None, &variables, &[&socket]).unwrap();
+            assert_eq!(found.host, format!("unix://{socket}"));
+        }
+        let pipe = find(Some(r"\\.\pipe\podman"), &variables, &[]).unwrap();
+        assert_eq!(pipe.host, "npipe:////./pipe/podman");
         let podman = "/run/user/7/podman/podman.sock";
         let both = find(None, &variables, &[podman, "/var/run/docker.sock"]).unwrap();
         assert_eq!(both.host, "unix:///var/run/docker.sock");

@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Context, Error, Result};
+use banquet_sdk_tools::files::remove_if_exists;
+use banquet_sdk_tools::os;
 use banquet_sdk_tools::private;
 
 use crate::config::settings::Settings;
@@ -55,20 +57,14 @@ pub fn directory(
     Ok(Some(directory))
 }
 
-#[cfg(unix)]
 fn link(file: &Path, at: &Path) -> Result<()> {
-    match std::os::unix::fs::symlink(file, at) {
+    if at.exists() && !os::is_alias(file, at) {
+        remove_if_exists(at)?;
+    }
+    match os::create_alias(file, at) {
         Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => Err(error.into()),
         _ => Ok(()),
     }
-}
-
-/// Links need a privilege on Windows.
-#[cfg(not(unix))]
-fn link(_file: &Path, _at: &Path) -> Result<()> {
-    Err(Error::unsupported("use certificates by their names").hint(
-        "Put them into one directory as ca.pem, cert.pem and key.pem, and set DOCKER_CERT_PATH.",
-    ))
 }
 
 #[cfg(all(test, unix))]

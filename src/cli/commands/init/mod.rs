@@ -18,7 +18,7 @@ use crate::cli::terminal::streams;
 #[derive(Args, Clone, Debug)]
 pub struct Init {
     /// The driver, with or without `kitchen-` in front. Of several, the first is used [default:
-    /// kitchen-vagrant, and sandbox with --cluster]
+    /// kitchen-vagrant; with --cluster, sandbox on Linux and docker elsewhere]
     #[arg(short = 'D', long, value_name = "NAME", num_args = 1..)]
     pub driver: Vec<String>,
     /// Write a cluster of two machines whose test passes at once
@@ -206,7 +206,11 @@ impl Generator {
                 compose::kitchen_yml(files, &self.root)?
             ));
         }
-        let usual = if init.cluster { "sandbox" } else { "vagrant" };
+        let usual = match (init.cluster, banquet_sdk_tools::os::IS_LINUX) {
+            (true, true) => "sandbox",
+            (true, false) => "docker",
+            (false, _) => "vagrant",
+        };
         let driver = init.driver.first().map_or(usual, String::as_str);
         let driver = driver.strip_prefix("kitchen-").unwrap_or(driver);
         let platforms: String = platforms(driver)

@@ -113,10 +113,8 @@ fn write(path: &Path, text: &str) -> Result<(), CliError> {
     if let Some(directory) = path.parent() {
         fs::create_dir_all(directory).map_err(wrong)?;
     }
-    let mut options = fs::File::options();
+    let mut options = banquet_sdk_tools::os::options_with_mode(0o755);
     options.write(true).create_new(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o755);
     let mut file = options.open(path).map_err(wrong)?;
     file.write_all(text.as_bytes()).map_err(wrong)
 }

@@ -1,12 +1,13 @@
 //! Notices that an input of the test has other content. Events of the system only say when to look.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_core::plan::{Command, Facts, Options, Plan};
 use banquet_core::reuse::{Files, Marks, Point, Stage, stages};
+use banquet_sdk_tools::os::is_remote;
 use notify::{Event, RecommendedWatcher, RecursiveMode, Watcher};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -233,23 +234,4 @@ impl<'a> Changes<'a> {
         self.files = Some(files);
         hashes
     }
-}
-
-/// Whether another computer can change it, of which this one gets no event.
-fn is_remote(directory: &Path) -> bool {
-    /// NFS, SMB, SMB 2, CIFS, 9P, FUSE, VirtualBox and Ceph, from statfs(2).
-    const REMOTE: [u32; 8] = [
-        0x6969,
-        0x517b,
-        0xfe53_4d42,
-        0xff53_4d42,
-        0x0102_1997,
-        0x6573_5546,
-        0x786f_4256,
-        0x00c3_6400,
-    ];
-    #[cfg(target_os = "linux")]
-    return rustix::fs::statfs(directory).is_ok_and(|it| REMOTE.contains(&(it.f_type as u32)));
-    #[cfg(not(target_os = "linux"))]
-    false
 }

@@ -2,38 +2,30 @@
 
 use std::io::{IsTerminal, Read, stdin};
 
+use banquet_sdk_tools::os::terminal::InputMode;
 use tokio::sync::oneshot;
 
 pub struct Keys {
     /// A read begins only when a key is wanted, so that none is taken from a shell.
     reading: Option<oneshot::Receiver<u8>>,
     has_ended: bool,
-    #[cfg(unix)]
-    usual: Option<rustix::termios::Termios>,
+    mode: Option<InputMode>,
 }
 
 impl Keys {
     pub fn new() -> Self {
-        let keys = Self {
+        Self {
             reading: None,
             has_ended: false,
-            #[cfg(unix)]
-            usual: rustix::termios::tcgetattr(stdin()).ok(),
-        };
-        keys.take_terminal(true);
-        keys
+            mode: InputMode::single_keys(),
+        }
     }
 
     /// While it is taken, keys arrive without enter, and are not shown.
-    pub fn take_terminal(&self, is_taken: bool) {
-        #[cfg(unix)]
-        if let Some(mut modes) = self.usual.clone() {
-            use rustix::termios::{LocalModes, OptionalActions, tcsetattr};
-            if is_taken {
-                modes.local_modes -= LocalModes::ICANON | LocalModes::ECHO;
-            }
-            // The terminal may be gone.
-            let _ = tcsetattr(stdin(), OptionalActions::Now, &modes);
+    pub fn take_terminal(&mut self, is_taken: bool) {
+        self.mode = None;
+        if is_taken {
+            self.mode = InputMode::single_keys();
         }
     }
 
@@ -54,12 +46,6 @@ impl Keys {
             }
         }
         std::future::pending().await
-    }
-}
-
-impl Drop for Keys {
-    fn drop(&mut self) {
-        self.take_terminal(false);
     }
 }
 

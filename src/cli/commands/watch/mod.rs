@@ -9,6 +9,8 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use banquet_sdk::wording::time;
+use banquet_sdk_tools::os;
+use banquet_sdk_tools::os::terminal::Signals;
 use banquet_sdk_tools::process;
 use clap::Args;
 use tokio::process::{Child, Command};
@@ -19,7 +21,6 @@ use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::mask;
-use crate::cli::terminal::signals::Signals;
 use changes::Changes;
 use keys::Keys;
 
@@ -78,8 +79,7 @@ impl Loop<'_> {
     async fn test(&mut self, option: &str) -> Result<Next, CliError> {
         let mut command = self.kitchen(&["test", "--destroy=never", option])?;
         // Ctrl-C must reach it only once.
-        #[cfg(unix)]
-        command.process_group(0);
+        os::shield_from_interrupts(&mut command);
         let (mut child, started) = (
             command
                 .args(&self.watch.names.names)
@@ -223,17 +223,9 @@ fn meaning(key: u8) -> Option<Next> {
 }
 
 fn interrupt(child: &mut Child) -> std::io::Result<()> {
-    #[cfg(unix)]
-    if let Some(id) = child
-        .id()
-        .and_then(|id| rustix::process::Pid::from_raw(id.cast_signed()))
-    {
-        return Ok(rustix::process::kill_process(
-            id,
-            rustix::process::Signal::TERM,
-        )?);
-    }
-    child.start_kill()
+    // Without a console, Windows has no way to ask.
+    let asked = child.id().map_or(Ok(()), os::interrupt);
+    asked.or_else(|_| child.start_kill())
 }
 
 fn say(text: &str) -> Result<(), CliError> {

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::{Exec, ExitStatus, Line, Output, Shell, Stdin, async_trait};
+use banquet_sdk::{Exec, ExitStatus, Line, Output, Stdin, async_trait};
 use banquet_sdk_tools::first_line;
 use banquet_sdk_tools::process::{self, Collect};
 use banquet_sdk_tools::script::Host;
+use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 
 use crate::event::{Cause, Failure};
@@ -114,7 +115,7 @@ pub(crate) async fn run_step(
     let project = &job.run.kitchen.project;
     let directory = cwd.map_or_else(|| project.root.clone(), |cwd| project.root.join(cwd));
     let line = Host::workstation(&project.kitchen(), &directory).prepare(&command)?;
-    let line = stop_on_error_in_gate(&line, Shell::Posix, &variables);
+    let line = stop_locally_on_error_in_gate(&line, &variables);
     let mut process = process::shell(&local_prefix(job, scope).await?, &line);
     process.current_dir(&directory);
     process.envs(&variables);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use banquet_sdk::lenient::{List, Text};
 use banquet_sdk::{Context, Exec, State, Stdin, wording};
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::{first_line, process};
+use banquet_sdk_tools::{first_line, os, process};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -221,6 +221,9 @@ impl HookCall<'_> {
             None => cx.root.clone(),
         };
         let line = Host::workstation(&cx.kitchen_dir, &directory).prepare(command)?;
+        if hook.user.is_some() {
+            os::needs_unix("`user` of a local hook", "Remove `user`.")?;
+        }
         if hook.user.is_some() && line != command {
             let message = format!(
                 "hook `{command}`: its script was saved for Windows, and `user` cannot read a clean copy"
@@ -321,6 +324,7 @@ mod tests {
         }
     }
 
+    #[cfg(unix)]
     #[test]
     fn a_command_runs_as_its_user() {
         let line = |user: &str| {

@@ -4,11 +4,13 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::os;
+
 use crate::run::kitchen::Kitchen;
 use crate::state::unique_id;
 
 /// The name under which commands look.
-const NAME: &str = if cfg!(windows) {
+const NAME: &str = if os::IS_WINDOWS {
     "kitchen.exe"
 } else {
     "kitchen"
@@ -36,7 +38,7 @@ fn real(file: &Path) -> Option<PathBuf> {
 
 /// The running `program`: also where its file was replaced or removed since it started.
 pub(crate) fn still_there(program: &Path) -> PathBuf {
-    if cfg!(target_os = "linux") && !program.is_file() {
+    if os::IS_LINUX && !program.is_file() {
         format!("/proc/{}/exe", std::process::id()).into()
     } else {
         program.into()
@@ -48,25 +50,14 @@ fn linked(kitchen_dir: &Path, binary: &Path) -> io::Result<PathBuf> {
     let hash = blake3::hash(binary.as_os_str().as_encoded_bytes()).to_hex();
     let directory = kitchen_dir.join("bin").join(&hash[..12]);
     let link = directory.join(NAME);
-    if std::fs::read_link(&link).is_ok_and(|there| there == binary) {
+    if os::is_alias(binary, &link) {
         return Ok(directory);
     }
     banquet_sdk_tools::private::directory(&directory)?;
     let new = directory.join(format!(".{}", unique_id()));
-    make(binary, &new)?;
+    os::create_alias(binary, &new)?;
     std::fs::rename(&new, &link)?;
     Ok(directory)
-}
-
-#[cfg(unix)]
-fn make(binary: &Path, link: &Path) -> io::Result<()> {
-    std::os::unix::fs::symlink(binary, link)
-}
-
-/// Links need rights that users of Windows lack.
-#[cfg(not(unix))]
-fn make(binary: &Path, link: &Path) -> io::Result<()> {
-    std::fs::hard_link(binary, link).or_else(|_| std::fs::copy(binary, link).map(drop))
 }
 
 #[cfg(test)]
@@ -85,6 +76,6 @@ mod tests {
             .map(|entry| entry.expect("an entry").file_name())
             .collect();
         assert_eq!(entries, [NAME]);
-        assert_eq!(real(&first.join(NAME)), real(&binary));
+        assert!(os::is_alias(&binary, &first.join(NAME)));
     }
 }

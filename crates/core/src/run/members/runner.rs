@@ -8,6 +8,7 @@ use banquet_sdk::Shell;
 use banquet_sdk::{Connection, Environment, Error, Exec, ExitStatus, Output, wording};
 use banquet_sdk_tools::process::{self, Collect};
 use banquet_sdk_tools::script::Host;
+use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 
 use super::connect::{connect, local_prefix};
@@ -96,7 +97,10 @@ impl Runner {
 
     /// The command of a check, which ends at its first error in a gate.
     pub fn check_command(&self, line: &str, shell: Shell) -> Exec {
-        Exec::new(stop_on_error_in_gate(line, shell, &self.environment))
+        Exec::new(match self.place {
+            Place::Member(_) => stop_on_error_in_gate(line, shell, &self.environment),
+            Place::Workstation { .. } => stop_locally_on_error_in_gate(line, &self.environment),
+        })
     }
 
     /// The standard output of a command that succeeds within `timeout`.

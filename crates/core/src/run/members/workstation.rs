@@ -85,8 +85,5 @@ fn directories(cx: &Context, environment: &Environment) -> (PathBuf, PathBuf) {
 
 /// One for each user: `kitchen-1000`.
 fn name() -> String {
-    #[cfg(unix)]
-    return format!("kitchen-{}", rustix::process::geteuid().as_raw());
-    #[cfg(not(unix))]
-    "kitchen".into()
+    format!("kitchen-{}", banquet_sdk_tools::os::user_id())
 }

@@ -7,7 +7,11 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use banquet_sdk_tools::os;
 use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::runtime::Builder;
+use tokio::time::timeout;
 
 use crate::event::Failure;
 
@@ -46,10 +50,7 @@ pub struct StepReply {
 /// # Errors
 ///
 /// The request is too large, no kitchen listens there, or it stops answering.
-#[cfg(unix)]
 pub fn request_step(socket: &Path, cluster: &str, step: &str) -> io::Result<StepReply> {
-    use std::io::{BufRead, BufReader, Write};
-
     let mut request = serde_json::to_vec(&StepRequest {
         cluster: cluster.into(),
         step: step.into(),
@@ -59,25 +60,23 @@ pub fn request_step(socket: &Path, cluster: &str, step: &str) -> io::Result<Step
         let message = format!("the step is longer than {} KiB", MAX_REQUEST_BYTES >> 10);
         return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
     }
-    let mut stream = std::os::unix::net::UnixStream::connect(socket)?;
-    stream.set_read_timeout(Some(IO_TIMEOUT))?;
-    stream.set_write_timeout(Some(IO_TIMEOUT))?;
-    stream.write_all(&request)?;
-    for line in BufReader::new(stream).lines() {
-        let line = line?;
+    let ask = || {
+        let runtime = Builder::new_current_thread().enable_all().build()?;
+        runtime.block_on(exchange(socket, &request))
+    };
+    // The caller may be inside a runtime, which must not be blocked by another on its thread.
+    let reply = std::thread::scope(|scope| scope.spawn(ask).join());
+    reply.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
+
+async fn exchange(address: &Path, request: &[u8]) -> io::Result<StepReply> {
+    let mut stream = os::socket::connect(address).await?;
+    timeout(IO_TIMEOUT, stream.write_all(request)).await??;
+    let mut lines = BufReader::new(stream).lines();
+    while let Some(line) = timeout(IO_TIMEOUT, lines.next_line()).await?? {
         if !line.is_empty() {
             return Ok(serde_json::from_str(&line)?);
         }
     }
     Err(io::ErrorKind::UnexpectedEof.into())
-}
-
-/// Requests need Unix sockets.
-///
-/// # Errors
-///
-/// Always.
-#[cfg(not(unix))]
-pub fn request_step(_socket: &Path, _cluster: &str, _step: &str) -> io::Result<StepReply> {
-    Err(io::ErrorKind::Unsupported.into())
 }

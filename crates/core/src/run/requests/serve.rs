@@ -1,16 +1,14 @@
 //! The socket at which one running step accepts requests.
 
 use std::io;
-use std::path::Path;
 use std::pin::pin;
-use std::sync::Arc;
 use std::time::Duration;
 
+use banquet_sdk_tools::os::socket::{Accepted, Listener};
 use banquet_sdk_tools::scratch::Scratch;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
-use tokio::net::{UnixListener, UnixStream};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -38,7 +36,7 @@ pub(crate) async fn with_requests<F: Future<Output = Result<(), Failure>>>(
     let Some((cluster, config)) = job.task.cluster.as_deref().zip(job.run.config) else {
         return work(scope.clone()).await;
     };
-    let (listener, socket, directory) = match listen(job) {
+    let (mut listener, directory) = match listen(job) {
         Ok(endpoint) => endpoint,
         Err(Failure { message, .. }) => {
             let warning = format!("`kitchen step` will not work inside this step: {message}");
@@ -49,7 +47,7 @@ pub(crate) async fn with_requests<F: Future<Output = Result<(), Failure>>>(
     let requester = Requester::new(job, cluster, config, scope);
     let ended = scope.cancel.child_token();
     let mut work = pin!(work(Scope {
-        step_socket: Some(socket),
+        step_socket: Some(listener.address().into()),
         ..scope.clone()
     }));
     let mut clients = FuturesUnordered::new();
@@ -57,7 +55,7 @@ pub(crate) async fn with_requests<F: Future<Output = Result<(), Failure>>>(
         tokio::select! {
             result = &mut work => break result,
             Some(()) = clients.next() => {}
-            stream = accept(&listener), if clients.len() < MAX_CLIENTS => {
+            stream = accept(&mut listener), if clients.len() < MAX_CLIENTS => {
                 clients.push(answer(&requester, stream, ended.child_token()).boxed());
             }
         }
@@ -69,24 +67,26 @@ pub(crate) async fn with_requests<F: Future<Output = Result<(), Failure>>>(
 }
 
 /// Binds a socket in a directory that only this user can enter.
-fn listen(job: &Job<'_>) -> Result<(UnixListener, Arc<Path>, Scratch), Failure> {
+fn listen(job: &Job<'_>) -> Result<(Listener, Scratch), Failure> {
     let directory = Scratch::for_sockets(&job.run.kitchen.project.kitchen(), SOCKET_NAME.len())?;
-    let socket = std::path::absolute(directory.path().join(SOCKET_NAME))?;
-    Ok((UnixListener::bind(&socket)?, socket.into(), directory))
+    Ok((
+        Listener::bind(&directory.path().join(SOCKET_NAME))?,
+        directory,
+    ))
 }
 
-async fn accept(listener: &UnixListener) -> UnixStream {
+async fn accept(listener: &mut Listener) -> Accepted {
     loop {
         match listener.accept().await {
-            Ok((stream, _)) => return stream,
+            Ok(stream) => return stream,
             // The process may have no free file descriptor at the moment.
             Err(_) => sleep(Duration::from_millis(100)).await,
         }
     }
 }
 
-async fn answer(requester: &Requester<'_>, mut stream: UnixStream, cancel: CancellationToken) {
-    let (mut reader, mut writer) = stream.split();
+async fn answer(requester: &Requester<'_>, stream: Accepted, cancel: CancellationToken) {
+    let (mut reader, mut writer) = tokio::io::split(stream);
     let reading = cancel.run_until_cancelled(read_request(&mut reader));
     let Some(request) = reading.await else { return };
     let reply = match request {

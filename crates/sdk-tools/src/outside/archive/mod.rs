@@ -14,6 +14,7 @@ use std::ffi::OsString;
 use std::io::{self, Read};
 use std::path::{Component, Path};
 
+use crate::os::{self, LocalNames};
 use metered::Metered;
 pub use rules::Rules;
 use rules::{LARGEST, Meta};
@@ -50,7 +51,12 @@ impl LeftOut {
             0 => String::new(),
             more => format!(" and {more} more"),
         };
-        (self.count > 0).then(|| format!("left out links that lead elsewhere: {names}{more}"))
+        let reason = if os::IS_WINDOWS {
+            "need a privilege on Windows"
+        } else {
+            "lead elsewhere"
+        };
+        (self.count > 0).then(|| format!("left out links that {reason}: {names}{more}"))
     }
 }
 
@@ -59,6 +65,8 @@ impl LeftOut {
 pub fn unpack<R: Read>(stream: R, into: &Path, rules: Rules) -> io::Result<(R, LeftOut)> {
     std::fs::create_dir_all(into)?;
     let mut tree = Tree::new(into, rules)?;
+    // The rules for a machine apply only on Linux, which keeps every name.
+    let mut names = (!rules.links).then(|| LocalNames::new(into));
     let mut left_out = LeftOut::default();
     let (stream, left) = Metered::new(stream);
     let mut archive = tar::Archive::new(stream);
@@ -80,7 +88,7 @@ pub fn unpack<R: Read>(stream: R, into: &Path, rules: Rules) -> io::Result<(R, L
         if total > LARGEST {
             return Err(at(io::Error::other("the archive claims more than 1 TiB")));
         }
-        if !place(&mut tree, &mut entry, &path, rules).map_err(at)? {
+        if !place(&mut tree, names.as_mut(), &mut entry, &path, rules).map_err(at)? {
             left_out.add(&path);
         }
         io::copy(&mut entry, &mut io::sink()).map_err(at)?;
@@ -103,12 +111,17 @@ pub fn unpack_all<R: Read>(stream: R, into: &Path, rules: Rules) -> io::Result<L
 /// Puts an entry in its place; false where it is a link that leads elsewhere.
 fn place<R: Read>(
     tree: &mut Tree,
+    mut names: Option<&mut LocalNames>,
     entry: &mut tar::Entry<'_, R>,
     path: &Path,
     rules: Rules,
 ) -> io::Result<bool> {
     use tar::EntryType;
-    let parts = parts_of(path)?;
+    let mut local_parts = |path: &Path| -> io::Result<Vec<OsString>> {
+        let parts = parts_of(path)?;
+        Ok(names.as_mut().map(|it| it.resolve(&parts)).unwrap_or(parts))
+    };
+    let parts = local_parts(path)?;
     let kind = entry.header().entry_type();
     let Some((name, above)) = parts.split_last() else {
         // The directory itself.
@@ -122,14 +135,14 @@ fn place<R: Read>(
         }
         EntryType::Symlink => {
             let target = linked(entry)?;
-            if !rules.links && !stays(above.len(), &target) {
+            if os::IS_WINDOWS || (!rules.links && !stays(above.len(), &target)) {
                 return Ok(false);
             }
             tree.symlink(above, name, &target, meta)?;
         }
         EntryType::Link => {
             let target = linked(entry)?;
-            tree.hard_link(above, name, &parts_of(&target)?)?;
+            tree.hard_link(above, name, &local_parts(&target)?)?;
         }
         // Devices and fifos, and what only a later tar knows.
         _ => {}

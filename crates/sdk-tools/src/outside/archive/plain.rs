@@ -39,7 +39,7 @@ impl Tree {
         _target: &Path,
         _meta: Meta,
     ) -> io::Result<()> {
-        Ok(())
+        Err(io::ErrorKind::Unsupported.into())
     }
 
     /// A copy of a file of the tree.

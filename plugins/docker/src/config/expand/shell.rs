@@ -103,7 +103,8 @@ impl<'a> Expander<'a> {
                 }
                 '\'' if !is_quoted => words.push_str(&take_until(&mut input, None, '\'')?),
                 '~' if !is_quoted && words.current.is_none() && ends_tilde(input.peek()) => {
-                    words.push_str(&(self.lookup)("HOME").unwrap_or_else(|| "~".into()));
+                    let home = (self.lookup)("HOME").or_else(|| (self.lookup)("USERPROFILE"));
+                    words.push_str(&home.unwrap_or_else(|| "~".into()));
                 }
                 '$' | '`' => {
                     let value = self.substitute(character, &mut input)?;

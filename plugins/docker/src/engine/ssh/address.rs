@@ -41,6 +41,7 @@ impl Address {
     }
 
     /// The last arguments of `ssh`, before the remote command.
+    #[cfg(any(unix, test))]
     pub fn arguments(&self) -> Vec<String> {
         let user = self.user.iter().map(|user| ["-l".into(), user.clone()]);
         let port = self.port.map(|port| ["-p".into(), port.to_string()]);

@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::files::{if_exists, walk};
+use banquet_sdk_tools::os::slashed;
 use banquet_sdk_tools::text::decode_lossy;
 use regex::Regex;
 
@@ -71,14 +72,6 @@ impl Ignored {
         found.retain(|path| !takes_back || !self.ignores(path));
         found.sort();
         Ok(found)
-    }
-}
-
-fn slashed(path: &Path) -> String {
-    let text = path.to_string_lossy();
-    match std::path::MAIN_SEPARATOR {
-        '/' => text.into_owned(),
-        separator => text.replace(separator, "/"),
     }
 }
 

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use banquet_history::{Check, Operation, Verdict};
 use banquet_sdk::{Exec, Shell};
+use banquet_sdk_tools::os;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
@@ -32,6 +33,18 @@ pub(crate) async fn workload(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let from = step.suite.as_ref().map(|_| job.living(step)).transpose()?;
+    if from.is_none() {
+        os::needs_unix(
+            "a workload on the workstation",
+            "Run it on a member, with `from`.",
+        )?;
+    }
+    if matches!(workload.check, Checker::Command(_)) {
+        os::needs_unix(
+            "a command as the check of a workload",
+            "Use a built-in check.",
+        )?;
+    }
     let instance = from.map(|it| &*it.instance);
     let line = |text, scope: &Scope| {
         job.expressions(instance, step.rolling)

@@ -3,13 +3,18 @@
 # in other groups. The input ends with the process.
 trap '' HUP INT TERM
 
-below() {
+children() {
+  [ -e /proc/"$1"/task/"$1"/children ] || { pgrep -P "$1"; return; }
   for task in /proc/"$1"/task/*; do
-    read -r children <"$task/children"
-    for child in $children; do
-      echo "$child"
-      below "$child"
-    done
+    read -r ids <"$task/children"
+    echo "$ids"
+  done
+}
+
+below() {
+  for child in $(children "$1"); do
+    echo "$child"
+    below "$child"
   done
 }
 
@@ -20,6 +25,7 @@ while read -r number group alone; do
 done
 while [ "$last" -gt 0 ]; do
   eval "group=\$group_$last alone=\$alone_$last"
+  # shellcheck disable=SC2046 # one word for each process
   [ -z "$group" ] || kill -s KILL -- "-$group" $([ -n "$alone" ] || below "$group")
   last=$((last - 1))
 done

@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
-use super::Ends;
+use crate::process::Ends;
 
 /// Longest line that the guard gets, in bytes: two numbers of ten digits, and a word.
 const LINE: usize = 28;
@@ -64,12 +64,12 @@ impl Guard {
 
 /// A command that ends with this process, until this is dropped.
 #[derive(Debug)]
-pub(super) struct Guarded(u32);
+pub struct Guarded(u32);
 
 impl Guarded {
     /// Puts `command`, which leads a group of its own, on the guard's list as soon as it starts.
     #[allow(unsafe_code, reason = "what runs between fork and exec is marked so")]
-    pub fn new(command: &mut tokio::process::Command, ends: Ends) -> Self {
+    pub(super) fn new(command: &mut tokio::process::Command, ends: Ends) -> Self {
         let number = COMMANDS.fetch_add(1, Relaxed) + 1;
         if let Some(guard) = GUARD.get_or_init(|| Guard::start().ok()) {
             // SAFETY: between fork and exec there are only system calls; nothing is allocated.
@@ -90,5 +90,37 @@ impl Drop for Guarded {
         if let Some(Some(guard)) = GUARD.get() {
             guard.send(self.0, None);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead, BufReader, Read};
+
+    use super::*;
+
+    #[test]
+    fn descendants_in_other_groups_are_killed_without_proc() {
+        let mut command = Command::new("perl")
+            .args([
+                "-e",
+                "fork or do { setpgrp; $| = 1; print qq(ready\\n) }; sleep 60; print 'alive'",
+            ])
+            .stdout(Stdio::piped())
+            .process_group(0)
+            .spawn()
+            .unwrap();
+        let mut output = BufReader::new(command.stdout.take().unwrap());
+        output.read_line(&mut String::new()).unwrap();
+        let script = include_str!("guard.sh").replace("/proc/", "/no-proc/");
+        let line = format!("echo 1 {} | sh -c \"$0\"", command.id());
+        Command::new("sh")
+            .args(["-c", &line, &script])
+            .status()
+            .unwrap();
+        let mut rest = String::new();
+        output.read_to_string(&mut rest).unwrap();
+        assert_eq!(rest, "");
+        assert!(!command.wait().unwrap().success());
     }
 }

@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
+use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::process::{Pid, Signal, ioctl_tiocsctty, kill_process, setsid};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{
@@ -54,7 +55,7 @@ pub fn session_main(mut arguments: impl Iterator<Item = OsString>) -> Option<Exi
 
 /// Runs `command` on a terminal of its own in the place of the user's, as far as the standard
 /// streams are that. Gives its exit code, signals as 128 plus their number.
-pub fn run(command: &Command) -> io::Result<i32> {
+pub fn run(command: &mut Command) -> io::Result<i32> {
     let mut child = in_session(command)?;
     let own = Own::make(&mut child)?;
     let mut child = child.spawn()?;
@@ -112,7 +113,9 @@ impl Own {
         let Some(users) = streams.into_iter().find(|stream| isatty(stream)) else {
             return Ok(None);
         };
-        let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC)?;
+        let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY)?;
+        // macOS has no flag for this in `openpt`.
+        fcntl_setfd(&master, FdFlags::CLOEXEC)?;
         grantpt(&master)?;
         unlockpt(&master)?;
         let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;

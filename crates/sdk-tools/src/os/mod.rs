@@ -1,0 +1,82 @@
+//! All that differs between Linux, macOS and Windows as the workstation.
+//!
+//! `unix` and `windows` export the same names. The other modules have no system calls, so the
+//! tests on Linux run the rules of the other systems too. A feature that a system lacks is refused
+//! with [`needs_unix`].
+
+mod access_list;
+mod cmd;
+mod interpreter;
+mod names;
+mod networks;
+#[cfg(unix)]
+mod unix;
+#[cfg(windows)]
+mod windows;
+
+use std::borrow::Cow;
+use std::time::Duration;
+
+use banquet_sdk::{Error, Result};
+
+pub use names::{LocalNames, file_name_key, portable_mode, slashed, split_drive};
+pub use networks::{Network, networks};
+#[cfg(unix)]
+pub use unix::{files::*, identity::*, process::*, socket, terminal};
+#[cfg(windows)]
+pub use windows::{files::*, identity::*, process::*, socket, terminal};
+
+/// Whether the workstation runs Linux.
+pub const IS_LINUX: bool = cfg!(target_os = "linux");
+/// Whether the workstation runs macOS.
+pub const IS_MACOS: bool = cfg!(target_os = "macos");
+/// Whether the workstation runs Windows.
+pub const IS_WINDOWS: bool = cfg!(windows);
+
+/// Identifies a file as long as it exists, also after a rename.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileId {
+    /// The file system.
+    pub device: u64,
+    /// The file within its file system.
+    pub number: u64,
+}
+
+/// The last change of a file's content or attributes. Unlike the time of modification, programs do
+/// not set it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// [`FileId::number`], which differs if the file was replaced.
+    pub number: u64,
+    /// The time since 1970.
+    pub time: Duration,
+}
+
+/// Refuses `feature` on Windows. `alternative` tells the user what to do instead.
+pub fn needs_unix(feature: &str, alternative: &str) -> Result<()> {
+    if IS_WINDOWS {
+        let message = format!("{feature} is not available on a Windows workstation");
+        return Err(Error::unsupported(message).hint(alternative));
+    }
+    Ok(())
+}
+
+/// `text` as one argument for the shell of [`shell`].
+pub fn quote(text: &str) -> Cow<'_, str> {
+    if IS_WINDOWS {
+        cmd::quote(text)
+    } else {
+        shell_words::quote(text)
+    }
+}
+
+/// `words` as a command line for the shell of [`shell`].
+pub fn join(words: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let quoted = words.into_iter().map(|it| quote(it.as_ref()).into_owned());
+    quoted.collect::<Vec<_>>().join(" ")
+}
+
+/// Whether both paths lead to one file.
+pub fn is_same_file(first: &std::path::Path, second: &std::path::Path) -> bool {
+    matches!((file_id(first), file_id(second)), (Ok(first), Ok(second)) if first == second)
+}

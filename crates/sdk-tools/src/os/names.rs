@@ -1,0 +1,196 @@
+//! File names and modes on their way between the workstation and a Linux machine.
+
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::ffi::{OsStr, OsString};
+use std::io::Read;
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
+
+use super::{IS_MACOS, IS_WINDOWS, is_same_file};
+
+/// `path` with `/` between its parts, as machines, patterns and Ruby write it.
+pub fn slashed(path: &Path) -> String {
+    path.to_string_lossy().replace(MAIN_SEPARATOR, "/")
+}
+
+/// A key that is equal for names which are one file on the usual file system of the workstation.
+pub fn file_name_key(name: &str) -> Cow<'_, str> {
+    if IS_MACOS || IS_WINDOWS {
+        name.to_lowercase().into()
+    } else {
+        name.into()
+    }
+}
+
+/// Splits a drive such as `C:` off a path of Windows. The first part is empty without a drive.
+pub fn split_drive(text: &str) -> (&str, &str) {
+    match text.as_bytes() {
+        [letter, b':', b'\\' | b'/', ..] if letter.is_ascii_alphabetic() => text.split_at(2),
+        _ => ("", text),
+    }
+}
+
+/// The mode on Linux of a file from a system without modes. Scripts and programs are executable.
+pub fn portable_mode(path: &Path) -> u32 {
+    let mut head = Vec::new();
+    // A file that cannot be read fails when its content is sent.
+    let _ = std::fs::File::open(path).and_then(|file| file.take(8).read_to_end(&mut head));
+    let is_script = crate::text::decode_lossy(&head).starts_with("#!")
+        || path.extension().is_some_and(|it| it == "sh");
+    if is_script || head.starts_with(b"\x7fELF") || path.is_dir() {
+        0o755
+    } else {
+        0o644
+    }
+}
+
+/// Gives each path of an archive a path of its own below a directory of the workstation.
+///
+/// Where the file system ignores case, the second of `README` and `readme` becomes `readme~2`. On
+/// Windows, what is not allowed in a name is written as `%` and its code.
+pub struct LocalNames {
+    root: PathBuf,
+    /// The spellings so far of each local path in lower case, each with its local name.
+    spellings: HashMap<String, Vec<(OsString, OsString)>>,
+    is_same_file: fn(&Path, &Path) -> bool,
+    is_windows: bool,
+}
+
+impl LocalNames {
+    /// For an archive that is unpacked into `root`.
+    pub fn new(root: &Path) -> Self {
+        Self {
+            root: root.into(),
+            spellings: HashMap::new(),
+            is_same_file,
+            is_windows: IS_WINDOWS,
+        }
+    }
+
+    /// The parts of the local path. The earlier entries must have been written.
+    pub fn resolve(&mut self, parts: &[OsString]) -> Vec<OsString> {
+        let mut directory = self.root.clone();
+        let mut resolved = Vec::new();
+        for part in parts {
+            let name = self.name_in(&directory, part);
+            directory.push(&name);
+            resolved.push(name);
+        }
+        resolved
+    }
+
+    fn name_in(&mut self, directory: &Path, part: &OsStr) -> OsString {
+        let wanted = if self.is_windows {
+            escape_for_windows(&part.to_string_lossy()).into()
+        } else {
+            part.to_owned()
+        };
+        let key = directory.join(wanted.to_string_lossy().to_lowercase());
+        let known = self.spellings.entry(slashed(&key)).or_default();
+        if let Some((_, local)) = known.iter().find(|(spelling, _)| spelling == part) {
+            return local.clone();
+        }
+        let is_taken = known.first().is_some_and(|(_, first)| {
+            (self.is_same_file)(&directory.join(first), &directory.join(&wanted))
+        });
+        let mut local = wanted;
+        if is_taken {
+            local.push(format!("~{}", known.len() + 1));
+        }
+        known.push((part.into(), local.clone()));
+        local
+    }
+}
+
+fn escape_for_windows(name: &str) -> String {
+    let stem = name.split('.').next().unwrap_or_default().to_uppercase();
+    let is_device = matches!(
+        stem.trim_end().as_bytes(),
+        b"CON"
+            | b"PRN"
+            | b"AUX"
+            | b"NUL"
+            | b"CONIN$"
+            | b"CONOUT$"
+            | [b'C', b'O', b'M', b'0'..=b'9']
+            | [b'L', b'P', b'T', b'0'..=b'9']
+    );
+    let escape = |(index, character): (usize, char)| {
+        let is_refused = r#"<>:"\|?*"#.contains(character)
+            || character.is_ascii_control()
+            || (is_device && index == 0)
+            || (index + 1 == name.len() && ". ".contains(character));
+        if is_refused {
+            format!("%{:02X}", u32::from(character))
+        } else {
+            character.into()
+        }
+    };
+    name.char_indices().map(escape).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn resolve(names: &mut LocalNames, path: &str) -> String {
+        let parts: Vec<OsString> = path.split('/').map(Into::into).collect();
+        slashed(&PathBuf::from_iter(names.resolve(&parts)))
+    }
+
+    #[test]
+    fn names_that_differ_in_case_stay_apart_where_case_is_ignored() {
+        let mut names = LocalNames {
+            is_same_file: |first, second| first.as_os_str().eq_ignore_ascii_case(second),
+            ..LocalNames::new(Path::new("root"))
+        };
+        let paths = ["Log/a", "log/a", "LOG", "Log/A", "log/b", "Log/a"];
+        let expected = ["Log/a", "log~2/a", "LOG~3", "Log/A~2", "log~2/b", "Log/a"];
+        assert_eq!(paths.map(|it| resolve(&mut names, it)), expected);
+    }
+
+    #[test]
+    fn names_are_kept_where_case_counts() {
+        let mut names = LocalNames {
+            is_same_file: |_, _| false,
+            ..LocalNames::new(Path::new("root"))
+        };
+        assert_eq!(["A", "a"].map(|it| resolve(&mut names, it)), ["A", "a"]);
+    }
+
+    #[test]
+    fn names_that_windows_refuses_or_misreads_are_escaped() {
+        for (name, expected) in [
+            ("12:00.log", "12%3A00.log"),
+            ("C:evil", "C%3Aevil"),
+            ("nul.txt", "%6Eul.txt"),
+            ("COM1", "%43OM1"),
+            ("end.", "end%2E"),
+            ("console ü.log", "console ü.log"),
+        ] {
+            assert_eq!(escape_for_windows(name), expected);
+        }
+    }
+
+    #[test]
+    fn scripts_programs_and_directories_are_executable() {
+        let root = tempfile::tempdir().unwrap();
+        for (name, content, expected) in [
+            ("run", "#!/bin/sh\r\n", 0o755),
+            ("marked", "\u{feff}#!/bin/sh", 0o755),
+            ("setup.sh", "echo", 0o755),
+            ("program", "\x7fELF", 0o755),
+            ("site.conf", "# comment", 0o644),
+        ] {
+            std::fs::write(root.path().join(name), content).unwrap();
+            assert_eq!(portable_mode(&root.path().join(name)), expected, "{name}");
+        }
+        assert_eq!(portable_mode(root.path()), 0o755);
+    }
+
+    #[test]
+    fn a_drive_is_one_letter_before_a_separator() {
+        assert_eq!(split_drive(r"C:\data:/data"), ("C:", r"\data:/data"));
+        assert_eq!(split_drive("cache:/data"), ("", "cache:/data"));
+    }
+}

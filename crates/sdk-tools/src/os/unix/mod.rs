@@ -1,0 +1,10 @@
+//! Linux and macOS.
+
+pub mod files;
+mod guard;
+pub mod identity;
+pub mod process;
+mod process_table;
+mod pty;
+pub mod socket;
+pub mod terminal;

@@ -1,0 +1,24 @@
+//! PowerShell on the workstation, which the transport `exec` uses on Windows.
+
+use banquet_sdk::Exec;
+use banquet_sdk_tools::powershell::{self, Local};
+use banquet_sdk_tools::process::Collect;
+
+use crate::support::needs;
+
+#[tokio::test]
+async fn a_command_gets_its_directory_and_variables_and_returns_its_exit_code() {
+    if !needs("winrm") {
+        return;
+    }
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::write(directory.path().join("file"), "content").unwrap();
+    let mut exec = Exec::new("Get-Content file\n$env:WORD\nexit 7");
+    exec.environment.insert("WORD", "grün");
+    let (local, output) = (Local(directory.path().into()), Collect::default());
+    let status = powershell::exec(&local, &exec, &output).await.unwrap();
+    assert_eq!(
+        (status.0, output.into_parts().0.as_str()),
+        (7, "content\ngrün\n")
+    );
+}
