@@ -142,13 +142,49 @@ install_for_windows() {
     chmod +x "$tools/bin/pwsh"
 }
 
+# Builds the standard library for a target that conda-forge does not have, and adds it to the compiler in $1.
+# usage: install_standard_library PREFIX TARGET
+install_standard_library() (
+    local libraries=$1/lib/rustlib/$2/lib work name
+    [ ! -d "$libraries" ] || return 0
+    work=$(mktemp -d)
+    trap 'rm -r "$work"' EXIT
+    cd "$work" || return
+    export PATH=$1/bin:$PATH RUSTC=$1/bin/rustc RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR=$work/target
+    export CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER=cc
+    cargo init -q --lib --vcs none --name empty
+    cargo build -q --release --target "$2" -Zbuild-std=std,panic_unwind,test
+    mkdir libraries
+    cp "target/$2"/release/deps/*.r{lib,meta} libraries
+    for name in rsbegin rsend; do
+        rustc --target "$2" --emit=obj -o "libraries/$name.o" "$1/lib/rustlib/src/rust/library/rtstartup/$name.rs"
+    done
+    mkdir -p "${libraries%/*}" && mv libraries "$libraries"
+)
+
+install_for_hosts() {
+    local prefix=$tools/hosts
+    install_debian_packages socat wine wine64 gcc-mingw-w64-x86-64-win32
+    # The standard library for macOS is not packaged for 1.95.
+    [ -x "$prefix/rust/bin/rustc" ] || micromamba create -qy -p "$prefix/rust" -c conda-forge --no-deps \
+        {rust,rust-src,rust-std-x86_64-unknown-linux-gnu,rust-std-aarch64-apple-darwin}=1.96.0 >/dev/null
+    install_standard_library "$prefix/rust" x86_64-pc-windows-gnu
+    install_python_packages ziglang ziglang==0.15.2
+    ln -sfn "$tools"/ziglang/lib/python3*/site-packages/ziglang "$prefix/zig"
+    [ -d "$prefix/wine" ] || .ci/hosts/wine wineboot
+    x86_64-w64-mingw32-gcc -shared .ci/hosts/random.c -ladvapi32 \
+        -o "$prefix/wine/drive_c/windows/system32/bcryptprimitives.dll"
+    images+=(busybox debian-ssh)
+}
+
 install_for_packages() {
-    install_debian_packages binutils chromium python3-pyte gcc-aarch64-linux-gnu libc6-dev-arm64-cross
+    install_debian_packages binutils chromium ruby shellcheck python3-pyte gcc-aarch64-linux-gnu libc6-dev-arm64-cross
     # The packages have the helper for aarch64 too. conda-forge has the standard library of this version.
     export HELPER_RUSTC=$tools/rust-cross/bin/rustc
     [ -x "$HELPER_RUSTC" ] ||
         micromamba create -qy -p "$tools/rust-cross" -c conda-forge rust=1.94 rust-std-aarch64-unknown-linux-gnu >/dev/null
     install_conda_package mdbook mdbook
+    install_conda_package actionlint actionlint
     images+=(debian)
 }
 
