@@ -34,7 +34,7 @@ pub fn machine_id() -> String {
     };
     // SAFETY: `id` has the 16 bytes of a `uuid_t`, and both pointers outlive the call.
     match unsafe { libc::gethostuuid(id.as_mut_ptr(), &limit) } {
-        0 => crate::encoding::uuid(id),
+        0 => format!("{:032x}", u128::from_be_bytes(id)),
         _ => String::new(),
     }
 }
