@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use banquet_sdk::{Changes, Context, Error, ExitStatus, Result, async_trait};
+use banquet_sdk_tools::os::slashed;
 use banquet_sdk_tools::skeleton::{Steps, install_tool, snippets};
 use banquet_sdk_tools::tool::{self, Guest, Stage, Watch, file_name};
 use serde_json::{Map, json};
@@ -101,7 +102,7 @@ async fn stage(cx: &Context, config: &Config) -> Result<Files> {
     let all = |_: &Path| true;
     let playbook = play::playbook(cx, config)?;
     let name = match (&config.playbook, config.keep_playbook_path) {
-        (Some(configured), true) => configured.clone(),
+        (Some(configured), true) => slashed(configured.as_ref()),
         _ => file_name(&playbook),
     };
     stage.copy(&playbook, &name, &all)?;
@@ -301,7 +302,8 @@ fn prepare(guest: &Guest<'_>, config: &Config, files: &Files) -> String {
     let galaxy = quote(&galaxy);
     let options = play::galaxy_options(config);
     for file in play::requirements(config) {
-        let (command, kind, path) = (file.command, file.kind, quote(file.path));
+        let path = slashed(file.path.as_ref());
+        let (command, kind, path) = (file.command, file.kind, quote(&path));
         lines.push(format!(
             "{galaxy} {command} {options} -p {root}/{kind} -r {root}/{path}"
         ));

@@ -125,7 +125,10 @@ fn apply(config: &Config, files: &Files, root: &str) -> String {
     let mut words = vec![
         config.program(),
         "apply".into(),
-        format!("{root}/manifests/{}", config.manifest),
+        format!(
+            "{root}/manifests/{}",
+            banquet_sdk_tools::os::slashed(config.manifest.as_ref())
+        ),
         format!("--modulepath={root}/modules"),
         format!("--fileserverconfig={root}/fileserver.conf"),
         "--detailed-exitcodes".into(),

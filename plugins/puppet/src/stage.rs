@@ -132,8 +132,8 @@ async fn modules(cx: &Context, config: &Config, stage: &Stage) -> Result<()> {
     download(cx, config, stage).await?;
     let mut local: BTreeMap<String, PathBuf> = own_module(cx, config)?.into_iter().collect();
     let paths = match &config.modules_path {
-        Some(configured) => configured
-            .split(':')
+        Some(configured) => os::split_paths(configured)
+            .into_iter()
             .map(|path| cx.root.join(path))
             .collect(),
         None => Vec::from_iter(tool::lookup(cx, Some(TOOL), "modules", Path::is_dir)),

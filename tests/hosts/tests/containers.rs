@@ -42,7 +42,7 @@ fn a_docker_cluster_is_converged_partitioned_and_verified() {
 #[test]
 fn downloaded_files_keep_their_contents_whatever_their_names() {
     let Some(engine) = engine() else { return };
-    let steps = "{step: exec app, command: 'mkdir /out; cd /out; for name in Log log 12:00 nul; do echo $name >$name; done'}\n\
+    let steps = "{step: exec app, command: 'mkdir /out; cd /out; for name in Log log 12:00 nul log\\\\x; do printf \"%s\\n\" $name >$name; done'}\n\
                  {step: fetch app, path: /out}";
     let project = pair(&engine, steps);
     project.kitchen(&["test"], 0);
@@ -52,7 +52,7 @@ fn downloaded_files_keep_their_contents_whatever_their_names() {
         .map(|it| std::fs::read_to_string(it.path()).unwrap())
         .collect();
     contents.sort();
-    assert_eq!(contents, ["12:00\n", "Log\n", "log\n", "nul\n"]);
+    assert_eq!(contents, ["12:00\n", "Log\n", "log\n", "log\\x\n", "nul\n"]);
 }
 
 #[test]

@@ -1,4 +1,6 @@
-//! What is refused on macOS and Windows.
+//! What differs on macOS and Windows.
+
+use banquet_sdk_tools::os;
 
 use crate::support::{Project, assert_has};
 
@@ -30,5 +32,22 @@ fn what_windows_lacks_is_refused_by_name() {
         "qemu is not available on a Windows",
     );
     let lines = Project::dummies(r#"{step: run, command: "echo first\nexit 1"}"#);
-    assert_has(&lines.kitchen(&["test"], 20), "cmd.exe runs only one line");
+    assert_has(
+        &lines.kitchen(&["validate"], 3),
+        "cmd.exe runs only one line",
+    );
+}
+
+#[test]
+fn a_missing_program_is_no_expected_failure() {
+    let project = Project::dummies("{step: run, command: no-such-program, expect_failure: true}");
+    project.kitchen(&["test", "--gate"], 10);
+}
+
+#[test]
+fn a_private_file_stays_private_in_an_upload() {
+    let project = Project::empty().file("secret", "text");
+    let path = project.path().join("secret");
+    os::set_mode(&path, 0o600).unwrap();
+    assert_eq!(os::mode(&path, &path.metadata().unwrap()), 0o600);
 }

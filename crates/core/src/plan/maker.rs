@@ -115,7 +115,11 @@ impl Maker {
 
     /// What the command of a `run` step needs and is not there.
     pub fn run(&self, action: &Action, text: &str) -> Option<Obstacle> {
-        let (key, reason) = Local::of(action)?.missing(&self.root)?;
+        let local = Local::of(action)?;
+        if let Some(problem) = banquet_sdk_tools::os::find_shell_problem(local.command) {
+            return Some(Obstacle::new(format!("`{text}`: {problem}"), Vec::new()).in_files());
+        }
+        let (key, reason) = local.missing(&self.root)?;
         let key = key.trim_start_matches('/');
         Some(missing_path(format!("`{key}` of `{text}`: {reason}"), None))
     }

@@ -30,9 +30,43 @@ pub fn quote(text: &str) -> Cow<'_, str> {
     (quoted + &"\\".repeat(backslashes) + "\"").into()
 }
 
+/// Why `cmd.exe` would run only a part of `line`, and could report success for the whole.
+pub fn find_problem(line: &str) -> Option<&'static str> {
+    let line = line.trim();
+    let program = line
+        .split([' ', '.'])
+        .next()
+        .unwrap_or_default()
+        .to_lowercase();
+    let is_for_other_shell = ["powershell", "pwsh", "wsl"].contains(&program.as_str());
+    let mut unquoted = line.split('"').step_by(2);
+    if line.contains('\n') {
+        Some("cmd.exe runs only one line; join the lines with `&&`, or put them into a script")
+    } else if !is_for_other_shell && unquoted.any(|text| text.contains("; ")) {
+        Some("cmd.exe does not end a command at `;`; write `&&`, or put the text in double quotes")
+    } else {
+        None
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn lists_of_commands_for_a_posix_shell_are_found() {
+        for line in ["echo a\nexit 1", "echo a; exit 1", r#"echo "a"; exit 1"#] {
+            assert!(find_problem(line).is_some(), "{line}");
+        }
+        for line in [
+            "echo a\n",
+            "set PATH=a;b",
+            r#"py -c "a; b""#,
+            "PowerShell.exe a; b",
+        ] {
+            assert_eq!(find_problem(line), None, "{line}");
+        }
+    }
 
     #[test]
     fn arguments_are_quoted_for_cmd_and_the_c_runtime() {

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Error, Result};
 
-pub use names::{LocalNames, file_name_key, portable_mode, slashed, split_drive};
+pub use names::{LocalNames, file_name_key, portable_mode, slashed, split_drive, split_paths};
 pub use networks::{Network, networks};
 #[cfg(unix)]
 pub use unix::{files::*, identity::*, process::*, socket, terminal};
@@ -68,6 +68,11 @@ pub fn quote(text: &str) -> Cow<'_, str> {
     } else {
         shell_words::quote(text)
     }
+}
+
+/// Why the shell of [`shell`] would misread the user's `line`.
+pub fn find_shell_problem(line: &str) -> Option<&'static str> {
+    cmd::find_problem(line).filter(|_| IS_WINDOWS)
 }
 
 /// `words` as a command line for the shell of [`shell`].

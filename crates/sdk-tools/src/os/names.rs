@@ -30,6 +30,28 @@ pub fn split_drive(text: &str) -> (&str, &str) {
     }
 }
 
+/// Splits a list of paths at each colon. On Windows, the colon of a drive separates nothing.
+pub fn split_paths(list: &str) -> Vec<&str> {
+    split_paths_on(IS_WINDOWS, list)
+}
+
+fn split_paths_on(is_windows: bool, list: &str) -> Vec<&str> {
+    let (mut paths, mut rest) = (Vec::new(), list);
+    loop {
+        let drive = if is_windows {
+            split_drive(rest).0.len()
+        } else {
+            0
+        };
+        let Some(end) = rest[drive..].find(':').map(|it| drive + it) else {
+            paths.push(rest);
+            return paths;
+        };
+        paths.push(&rest[..end]);
+        rest = &rest[end + 1..];
+    }
+}
+
 /// The mode on Linux of a file from a system without modes. Scripts and programs are executable.
 pub fn portable_mode(path: &Path) -> u32 {
     let mut head = Vec::new();
@@ -50,8 +72,10 @@ pub fn portable_mode(path: &Path) -> u32 {
 /// Windows, what is not allowed in a name is written as `%` and its code.
 pub struct LocalNames {
     root: PathBuf,
-    /// The spellings so far of each local path in lower case, each with its local name.
-    spellings: HashMap<String, Vec<(OsString, OsString)>>,
+    /// The number and local name of each entry, by the number of its directory and its name there.
+    entries: HashMap<(usize, OsString), (usize, OsString)>,
+    /// The first local name and the count of spellings, by directory and name in lower case.
+    spellings: HashMap<(usize, String), (OsString, usize)>,
     is_same_file: fn(&Path, &Path) -> bool,
     is_windows: bool,
 }
@@ -61,6 +85,7 @@ impl LocalNames {
     pub fn new(root: &Path) -> Self {
         Self {
             root: root.into(),
+            entries: HashMap::new(),
             spellings: HashMap::new(),
             is_same_file,
             is_windows: IS_WINDOWS,
@@ -69,36 +94,38 @@ impl LocalNames {
 
     /// The parts of the local path. The earlier entries must have been written.
     pub fn resolve(&mut self, parts: &[OsString]) -> Vec<OsString> {
-        let mut directory = self.root.clone();
+        let (mut parent, mut directory) = (0, self.root.clone());
         let mut resolved = Vec::new();
         for part in parts {
-            let name = self.name_in(&directory, part);
-            directory.push(&name);
-            resolved.push(name);
+            let key = (parent, part.clone());
+            let entry = self.entries.get(&key).cloned().unwrap_or_else(|| {
+                let entry = (
+                    self.entries.len() + 1,
+                    self.new_name(parent, &directory, part),
+                );
+                self.entries.insert(key, entry.clone());
+                entry
+            });
+            parent = entry.0;
+            directory.push(&entry.1);
+            resolved.push(entry.1);
         }
         resolved
     }
 
-    fn name_in(&mut self, directory: &Path, part: &OsStr) -> OsString {
-        let wanted = if self.is_windows {
+    fn new_name(&mut self, parent: usize, directory: &Path, part: &OsStr) -> OsString {
+        let mut name: OsString = if self.is_windows {
             escape_for_windows(&part.to_string_lossy()).into()
         } else {
             part.to_owned()
         };
-        let key = directory.join(wanted.to_string_lossy().to_lowercase());
-        let known = self.spellings.entry(slashed(&key)).or_default();
-        if let Some((_, local)) = known.iter().find(|(spelling, _)| spelling == part) {
-            return local.clone();
+        let key = (parent, name.to_string_lossy().to_lowercase());
+        let (first, count) = self.spellings.entry(key).or_insert((name.clone(), 0));
+        *count += 1;
+        if *count > 1 && (self.is_same_file)(&directory.join(first), &directory.join(&name)) {
+            name.push(format!("~{count}"));
         }
-        let is_taken = known.first().is_some_and(|(_, first)| {
-            (self.is_same_file)(&directory.join(first), &directory.join(&wanted))
-        });
-        let mut local = wanted;
-        if is_taken {
-            local.push(format!("~{}", known.len() + 1));
-        }
-        known.push((part.into(), local.clone()));
-        local
+        name
     }
 }
 
@@ -189,8 +216,14 @@ mod tests {
     }
 
     #[test]
-    fn a_drive_is_one_letter_before_a_separator() {
-        assert_eq!(split_drive(r"C:\data:/data"), ("C:", r"\data:/data"));
-        assert_eq!(split_drive("cache:/data"), ("", "cache:/data"));
+    fn a_letter_before_a_separator_is_a_drive_only_on_windows() {
+        let split = |list| split_paths_on(true, list);
+        assert_eq!(
+            split(r"C:\my data:/data:ro"),
+            [r"C:\my data", "/data", "ro"]
+        );
+        assert_eq!(split("site:D:/modules"), ["site", "D:/modules"]);
+        assert_eq!(split("cache:/data"), ["cache", "/data"]);
+        assert_eq!(split_paths_on(false, "c:/data"), ["c", "/data"]);
     }
 }

@@ -135,7 +135,11 @@ pub async fn capture(command: Command) -> Result<String> {
 /// The exit code of a process of the workstation, signals as 128 plus their number.
 pub fn exit_status(status: StdExitStatus) -> ExitStatus {
     let of_signal = os::ending_signal(status).map(|signal| 128 + signal);
-    ExitStatus(of_signal.or(status.code()).unwrap_or(1))
+    match of_signal.or(status.code()).unwrap_or(1) {
+        // The code of cmd.exe for a command that it cannot find.
+        9009 => ExitStatus(127),
+        code => ExitStatus(code),
+    }
 }
 
 /// Kills the process group of a command whose future was dropped, and what descends from it.

@@ -35,7 +35,7 @@ pub async fn download(
     (remote, local): (&str, &str),
 ) -> Result<()> {
     let target = cx.root.join(local);
-    if local.ends_with('/') || target.is_dir() {
+    if local.ends_with(std::path::is_separator) || target.is_dir() {
         return connection.download(&[remote], &target).await;
     }
     let parent = target.parent().unwrap_or(&cx.root);

@@ -177,10 +177,10 @@ impl Endpoint {
             "find a container engine: no socket at {}",
             tried.join(", ")
         ))
-        .hint(if os::IS_MACOS {
-            "Start Docker Desktop, OrbStack, Colima (colima start) or Podman (podman machine start)."
-        } else {
+        .hint(if os::IS_LINUX {
             "Start Docker (dockerd, or systemctl start docker) or Podman (podman system service)."
+        } else {
+            "Start Docker Desktop, OrbStack, Colima (colima start) or Podman (podman machine start)."
         })
         .hint("Where the engine is elsewhere, set DOCKER_HOST or the driver's key socket."))
     }

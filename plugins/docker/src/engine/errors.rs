@@ -387,12 +387,18 @@ fn forbidden(endpoint: &Endpoint, doing: &str) -> Error {
         .hint("Or use a rootless engine: podman system service, or dockerd-rootless with DOCKER_HOST set.")
 }
 
+const START_HINT: &str = if banquet_sdk_tools::os::IS_LINUX {
+    "Start it: dockerd, systemctl start docker, or podman system service."
+} else {
+    "Start Docker Desktop, or another engine such as Podman (podman machine start)."
+};
+
 fn unreachable_engine(endpoint: &Endpoint, doing: &str, why: &str) -> Error {
     Error::machine(format!(
         "{doing}: no engine answers at {} (from {}): {why}",
         endpoint.host, endpoint.origin
     ))
-    .hint("Start it: dockerd, systemctl start docker, or podman system service.")
+    .hint(START_HINT)
     .hint("Where the engine is elsewhere, set DOCKER_HOST or the driver's key socket.")
 }
 

@@ -33,6 +33,8 @@ pub(crate) fn is_mistake(line: &str) -> bool {
     let complains = |part: &&str| SHELL.iter().any(|start| part.starts_with(start));
     let not_found = matches!(parts[..], [.., _, "not found" | "command not found"]);
     PYTHON.contains(&speaker) || POWERSHELL.iter().any(|words| line.contains(words))
+        // cmd.exe
+        || line.contains("is not recognized as an internal or external command")
         // The warning of BATS that `run` did not find its command.
         || speaker == "BW01"
         || ANSIBLE.iter().any(|words| line.contains(words))
@@ -51,6 +53,7 @@ mod tests {
             "bash: -c: line 2: syntax error: unexpected end of file",
             "# /tmp/a.bats: line 2: crul: command not found",
             "./check: 4: crul: not found",
+            "'crul' is not recognized as an internal or external command,",
             "ModuleNotFoundError: No module named 'request'",
         ] {
             assert!(is_mistake(line), "{line}");

@@ -129,7 +129,7 @@ pub fn spawn(command: Command) -> io::Result<(Child, Guarded)> {
 }
 
 fn start_in_job(mut command: Command, on_drop: OnDrop) -> io::Result<(Child, Guarded)> {
-    refuse_several_lines(&command)?;
+    refuse_misread_line(&command)?;
     // Suspended, it cannot start a process before it is in the job.
     command.creation_flags(CREATE_NEW_PROCESS_GROUP | CREATE_SUSPENDED);
     let child = command.kill_on_drop(true).spawn()?;
@@ -137,20 +137,15 @@ fn start_in_job(mut command: Command, on_drop: OnDrop) -> io::Result<(Child, Gua
     Ok((child, guarded))
 }
 
-/// `cmd.exe` would run the first line and report its result for all.
-fn refuse_several_lines(command: &Command) -> io::Result<()> {
+/// Checks the line of a command that [`shell`] has made.
+fn refuse_misread_line(command: &Command) -> io::Result<()> {
     let arguments: Vec<&OsStr> = command.as_std().get_args().collect();
-    match arguments.split_last() {
-        Some((line, options))
-            if options.ends_with(&CMD_OPTIONS.map(OsStr::new))
-                && line.as_encoded_bytes().contains(&b'\n') =>
-        {
-            Err(io::Error::other(
-                "cmd.exe runs only one line; join the lines with `&&`, or put them into a script",
-            ))
-        }
-        _ => Ok(()),
-    }
+    let line = arguments.split_last().and_then(|(line, options)| {
+        let line = line.to_str()?.strip_prefix('"')?.strip_suffix('"');
+        line.filter(|_| options.ends_with(&CMD_OPTIONS.map(OsStr::new)))
+    });
+    let problem = line.and_then(crate::os::cmd::find_problem);
+    problem.map_or(Ok(()), |text| Err(io::Error::other(text)))
 }
 
 /// Kills the command `id` of [`start`] or [`spawn`], and all processes of its job.

@@ -77,7 +77,7 @@ pub fn unpack<R: Read>(stream: R, into: &Path, rules: Rules) -> io::Result<(R, L
         let Some(entry) = entries.next() else { break };
         let mut entry = entry.map_err(|it| explained(&it))?;
         left.set(u64::MAX);
-        let path = entry.path()?.into_owned();
+        let path = local_spelling(entry.path()?.into_owned(), &entry.path_bytes());
         let at = |error: io::Error| {
             io::Error::new(
                 error.kind(),
@@ -151,8 +151,18 @@ fn place<R: Read>(
 }
 
 fn linked<R: Read>(entry: &tar::Entry<'_, R>) -> io::Result<std::path::PathBuf> {
-    let target = entry.link_name()?.map(std::borrow::Cow::into_owned);
+    let target = entry.link_name()?.zip(entry.link_name_bytes());
+    let target = target.map(|(path, bytes)| local_spelling(path.into_owned(), &bytes));
     target.ok_or_else(|| io::Error::other("a link to nothing"))
+}
+
+/// Windows would take a backslash in a name for a separator, and `C:` for a drive.
+fn local_spelling(path: std::path::PathBuf, bytes: &[u8]) -> std::path::PathBuf {
+    if !os::IS_WINDOWS {
+        return path;
+    }
+    let text = String::from_utf8_lossy(bytes);
+    text.replace('\\', "%5C").replace(':', "%3A").into()
 }
 
 /// The parts of a path in an archive; where it begins at the root, it is meant from the directory.

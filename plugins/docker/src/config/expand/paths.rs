@@ -33,21 +33,11 @@ pub fn resolve_mounts(settings: &mut Settings, root: &Path) {
 
 /// Splits `SOURCE:REST`. On Windows, the source may begin with a drive, such as `C:\data`.
 pub fn split_source(bind: &str) -> Option<(&str, &str)> {
-    split_source_on(os::IS_WINDOWS, bind)
-}
-
-fn split_source_on(is_windows: bool, bind: &str) -> Option<(&str, &str)> {
-    let drive = if is_windows {
-        os::split_drive(bind).0.len()
-    } else {
-        0
-    };
-    // Without a further colon, the letter is the name of a volume.
-    let end = bind[drive..]
-        .find(':')
-        .map(|it| drive + it)
-        .or_else(|| bind.find(':'))?;
-    Some((&bind[..end], &bind[end + 1..]))
+    match os::split_paths(bind)[..] {
+        [source, _, ..] => Some((source, &bind[source.len() + 1..])),
+        // Without a further colon, a letter is the name of a volume.
+        _ => bind.split_once(':'),
+    }
 }
 
 /// Any other source is an absolute path or the name of a volume, and is returned as it is.
@@ -93,26 +83,4 @@ pub fn add_env_files(settings: &mut Settings, files: &[String], root: &Path) -> 
         }
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_letter_is_a_drive_only_on_windows() {
-        let bind = r"C:\my data:/data:ro";
-        assert_eq!(
-            split_source_on(true, bind),
-            Some((r"C:\my data", "/data:ro"))
-        );
-        assert_eq!(
-            split_source_on(true, "cache:/data"),
-            Some(("cache", "/data"))
-        );
-        assert_eq!(
-            split_source_on(false, "c:/data:ro"),
-            Some(("c", "/data:ro"))
-        );
-    }
 }

@@ -46,7 +46,7 @@ impl Ignored {
             if pattern.is_empty() {
                 return Err(invalid(line, "a name is missing after `!`"));
             }
-            patterns.push((compiled(&clean(pattern))?, ignores));
+            patterns.push((compiled(&clean(&slashed(pattern.as_ref())))?, ignores));
         }
         Ok(Self(patterns))
     }
