@@ -54,6 +54,11 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
       - run: packaging/test
       - run: HELPERS=target/helpers packaging/build packages "$TARGET"
+      - if: ${{ !endsWith(matrix.target, 'musl') }}
+        name: Install the archive as the action does
+        run: |
+          mkdir releases && cp -R packages "releases/v$(packaging/version)"
+          packaging/install installed "file://$(cygpath -m "$PWD" 2>/dev/null || pwd)/releases"
       - uses: actions/upload-artifact@v4
         with: {name: "packages-${{ matrix.target }}", path: "packages/banquet*"}
 
