@@ -150,14 +150,14 @@ install_standard_library() (
     work=$(mktemp -d)
     trap 'rm -r "$work"' EXIT
     cd "$work" || return
-    export PATH=$1/bin:$PATH RUSTC=$1/bin/rustc RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR=$work/target
-    export CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER=cc
     cargo init -q --lib --vcs none --name empty
-    cargo build -q --release --target "$2" -Zbuild-std=std,panic_unwind,test
+    env RUSTC="$1/bin/rustc" RUSTC_BOOTSTRAP=1 CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER=cc \
+        "$1/bin/cargo" build -q --release --target "$2" --target-dir target -Zbuild-std=std,panic_unwind,test
     mkdir libraries
     cp "target/$2"/release/deps/*.r{lib,meta} libraries
     for name in rsbegin rsend; do
-        rustc --target "$2" --emit=obj -o "libraries/$name.o" "$1/lib/rustlib/src/rust/library/rtstartup/$name.rs"
+        RUSTC_BOOTSTRAP=1 "$1/bin/rustc" --target "$2" --emit=obj -o "libraries/$name.o" \
+            "$1/lib/rustlib/src/rust/library/rtstartup/$name.rs"
     done
     mkdir -p "${libraries%/*}" && mv libraries "$libraries"
 )
