@@ -1,16 +1,16 @@
 //! `unsafe` stays where one reader can look at all of it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 #[test]
-fn unsafe_stays_in_one_file_of_a_crate_each_with_its_reason() {
+fn unsafe_stays_in_one_place_of_a_crate_each_with_its_reason() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut crates = vec![root.join("src")];
     for rooms in ["crates", "plugins"] {
         crates.extend(entries(&root.join(rooms)).map(|one| one.join("src")));
     }
-    let mut found: BTreeMap<PathBuf, Vec<PathBuf>> = BTreeMap::new();
+    let mut found: BTreeMap<PathBuf, BTreeSet<PathBuf>> = BTreeMap::new();
     for source in crates.into_iter().filter(|source| source.is_dir()) {
         let mut folders = vec![source.clone()];
         while let Some(folder) = folders.pop() {
@@ -23,7 +23,14 @@ fn unsafe_stays_in_one_file_of_a_crate_each_with_its_reason() {
                     if blocks + text.matches("allow(unsafe_code)").count() > 0 {
                         let reasons = text.matches("// SAFETY: ").count();
                         assert_eq!(blocks, reasons, "reasons in {}", path.display());
-                        found.entry(source.clone()).or_default().push(path);
+                        // The system calls of three systems do not fit into one file.
+                        let system = root.join("crates/sdk-tools/src/os");
+                        let place = if path.starts_with(&system) {
+                            system
+                        } else {
+                            path
+                        };
+                        found.entry(source.clone()).or_default().insert(place);
                     }
                 }
             }

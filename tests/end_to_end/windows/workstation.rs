@@ -1,14 +1,14 @@
 //! PowerShell on the workstation, which the transport `exec` uses on Windows.
 
 use banquet_sdk::Exec;
+use banquet_sdk_testing::requires;
 use banquet_sdk_tools::powershell::{self, Local};
 use banquet_sdk_tools::process::Collect;
-
-use crate::support::needs;
+use banquet_sdk_tools::tool;
 
 #[tokio::test]
 async fn a_command_gets_its_directory_and_variables_and_returns_its_exit_code() {
-    if !needs("winrm") {
+    if !requires("winrm", tool::needs("pwsh", "").map(drop)) {
         return;
     }
     let directory = tempfile::tempdir().unwrap();
