@@ -144,7 +144,9 @@ mod tests {
     #[test]
     fn tools_get_a_path_that_they_understand() {
         let root = tempfile::tempdir().unwrap();
-        let scratch = Scratch::below(&root.path().join("a b;c/.kitchen")).unwrap();
+        // Windows allows no colon in a name.
+        let name = if os::IS_WINDOWS { "a b;c" } else { "a b:c" };
+        let scratch = Scratch::below(&root.path().join(name).join(".kitchen")).unwrap();
         assert!(is_plain(scratch.path()), "{}", scratch.path().display());
         let path = scratch.path().to_owned();
         assert!(path.is_dir());

@@ -77,5 +77,8 @@ mod tests {
             .collect();
         assert_eq!(entries, [NAME]);
         assert!(os::is_alias(&binary, &first.join(NAME)));
+        // Windows has a hard link or a copy, whose real path is its own.
+        #[cfg(unix)]
+        assert_eq!(real(&first.join(NAME)), real(&binary));
     }
 }
