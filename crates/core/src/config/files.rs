@@ -63,10 +63,7 @@ pub fn unread(files: &Files, options: &LoadOptions) -> Vec<Problem> {
         Some(files.project.clone()).filter(|_| options.project.is_none()),
         local.filter(|_| options.local.is_none()),
     ];
-    let shown = |path: &Path| {
-        let relative = path.strip_prefix(&options.root).unwrap_or(path);
-        banquet_sdk_tools::os::slashed(relative)
-    };
+    let shown = |path: &Path| banquet_sdk_tools::lookup::shown(path, &options.root);
     let mut warnings = Vec::new();
     for expected in expected.iter().flatten() {
         let help = if expected.exists() {

@@ -26,10 +26,9 @@ pub struct Source {
 impl Source {
     /// The text of `path`, shown relative to `root`.
     pub fn new(path: &Path, root: &Path, text: String) -> Arc<Self> {
-        let shown = path.strip_prefix(root).unwrap_or(path);
         Arc::new(Self {
             path: Arc::new(path.to_path_buf()),
-            shown: banquet_sdk_tools::os::slashed(shown),
+            shown: banquet_sdk_tools::lookup::shown(path, root),
             text,
             lines: Vec::new(),
             printed: String::new(),

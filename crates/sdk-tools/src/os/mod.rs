@@ -72,7 +72,7 @@ pub fn quote(text: &str) -> Cow<'_, str> {
 
 /// Why the shell of [`shell`] would misread the user's `line`.
 pub fn find_shell_problem(line: &str) -> Option<&'static str> {
-    cmd::find_problem(line).filter(|_| IS_WINDOWS)
+    IS_WINDOWS.then(|| cmd::find_problem(line)).flatten()
 }
 
 /// `words` as a command line for the shell of [`shell`].

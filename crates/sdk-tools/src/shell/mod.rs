@@ -192,8 +192,8 @@ pub fn stop_on_error_in_gate(command: &str, shell: Shell, environment: &Environm
     }
 }
 
-/// As [`stop_on_error_in_gate`], for the workstation's shell. `cmd.exe` has no such mode, and runs
-/// only one line.
+/// Applies [`stop_on_error_in_gate`] to a command for the workstation's shell. `cmd.exe` has no such
+/// mode, and runs only one line.
 pub fn stop_locally_on_error_in_gate(command: &str, environment: &Environment) -> String {
     if crate::os::IS_WINDOWS {
         return command.to_owned();

@@ -27,7 +27,7 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
     Command::new(program)
 }
 
-/// As [`command`], in `directory`, from which a relative path counts.
+/// Creates a [`command`] that runs in `directory`. A relative `program` is resolved from there.
 pub fn command_in(directory: &Path, program: &OsStr) -> Command {
     let mut command = Command::new(program);
     command.current_dir(directory);
@@ -58,7 +58,7 @@ pub fn start(mut command: Command, ends: Ends) -> io::Result<(Box<dyn ChildWrapp
     Ok((wrap.spawn()?, guarded))
 }
 
-/// As [`start`], for a command that leaves nothing behind.
+/// Starts a command that leaves no process behind. It ends if this process is killed.
 pub fn spawn(mut command: Command) -> io::Result<(Child, Guarded)> {
     let guarded = Guarded::new(&mut command, Ends::Family);
     command.kill_on_drop(true).process_group(0);

@@ -103,7 +103,7 @@ pub fn open_without_waiting(options: &mut OpenOptions) -> &mut OpenOptions {
     options.security_qos_flags(SECURITY_IDENTIFICATION)
 }
 
-/// As [`open_without_waiting`], and a link is not followed.
+/// Keeps `open` from following a link, in addition to what [`open_without_waiting`] does.
 pub fn open_without_following(options: &mut OpenOptions) -> &mut OpenOptions {
     open_without_waiting(options).custom_flags(FILE_FLAG_OPEN_REPARSE_POINT)
 }

@@ -29,7 +29,7 @@ unsafe extern "system" {
     fn NtResumeProcess(process: HANDLE) -> i32;
 }
 
-/// What becomes of the remaining processes when a [`Guarded`] is dropped.
+/// The fate of the remaining processes when a [`Guarded`] is dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnDrop {
     Release,

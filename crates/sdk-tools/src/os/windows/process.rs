@@ -50,7 +50,7 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-/// As [`command`], in `directory`, from which a relative path counts.
+/// Creates a [`command`] that runs in `directory`. A relative `program` is resolved from there.
 pub fn command_in(directory: &Path, program: &OsStr) -> Command {
     let mut command = match Path::new(program).components().count() {
         0 | 1 => command(program),
@@ -123,7 +123,7 @@ pub fn start(command: Command, _ends: Ends) -> io::Result<(Box<dyn ChildWrapper>
     Ok((Box::new(child), guarded))
 }
 
-/// As [`start`], for a command that leaves nothing behind.
+/// Starts a command that leaves no process behind. It ends if this process is killed.
 pub fn spawn(command: Command) -> io::Result<(Child, Guarded)> {
     start_in_job(command, OnDrop::Kill)
 }
