@@ -163,7 +163,7 @@ fn a_test_that_hangs_is_ended_on_the_machine_too() {
     project(SSHD, "", suite, &steps)
         .kitchen("test --destroy=always")
         .succeeds()
-        .prints("took longer than");
+        .prints(" 1s (`timeout`");
 }
 
 #[test]

@@ -143,7 +143,7 @@ fn a_time_limit_ends_the_playbook() {
     project
         .kitchen("test --destroy=always")
         .exits(11)
-        .complains("took longer than 3s");
+        .complains(" 3s (`timeout`");
     assert_eq!(processes(&project), 0);
 }
 

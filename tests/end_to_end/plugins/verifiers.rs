@@ -168,7 +168,7 @@ fn a_test_that_hangs_is_ended_on_the_machine_by_the_steps_limit() {
         project
             .kitchen("test --destroy=never")
             .exits(10)
-            .complains("verify took longer than");
+            .complains(" 8s (`timeout`");
         // What hung is no more: `pgrep` finds nothing but for itself.
         project
             .kitchen("exec db-debian-12 -c 'pgrep -f \"[s]leep 4242\"; test $? = 1'")
