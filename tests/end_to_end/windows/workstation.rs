@@ -22,3 +22,19 @@ async fn a_command_gets_its_directory_and_variables_and_returns_its_exit_code() 
         (7, "content\ngrün\n")
     );
 }
+
+#[tokio::test]
+async fn a_background_process_outlives_its_command_and_does_not_block_it() {
+    if !requires("winrm", tool::needs("pwsh", "").map(drop)) {
+        return;
+    }
+    let directory = tempfile::tempdir().unwrap();
+    let exec = Exec::new("[Diagnostics.Process]::Start('sleep', '600').Id");
+    let (local, output) = (Local(directory.path().into()), Collect::default());
+    let running = powershell::exec(&local, &exec, &output);
+    let status = tokio::time::timeout(std::time::Duration::from_secs(120), running).await;
+    assert!(status.unwrap().unwrap().success());
+    let id = output.into_parts().0;
+    let killed = std::process::Command::new("kill").arg(id.trim()).status();
+    assert!(killed.unwrap().success());
+}

@@ -4,10 +4,11 @@ use std::path::PathBuf;
 use std::process::Stdio;
 
 use banquet_sdk::{Error, ExitStatus, Result, Stream, async_trait};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncWriteExt};
 
 use super::{Input, Launcher, Printed, arguments};
-use crate::{os, process};
+use crate::os;
+use crate::process::{self, Ends, Progress};
 
 /// Runs PowerShell in a directory of the workstation.
 #[derive(Clone, Debug)]
@@ -20,22 +21,28 @@ impl Launcher for Local {
         let mut command = os::command_in(&self.0, program.as_ref());
         command.args(arguments("").split(' ')).stdin(Stdio::piped());
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
-        let (mut child, _bond) = process::spawn(command)
+        let mut started = process::start(command, Ends::Family)
             .map_err(|error| Error::machine(format!("start {program}: {error}")))?;
-        let (mut stdin, out, err) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+        let child = &mut started.child;
+        let mut stdin = child.stdin().take();
+        let (out, err) = (child.stdout().take(), child.stderr().take());
         let feeding = async move {
             while let Some((pipe, piece)) = stdin.as_mut().zip(input.recv().await) {
                 // A command need not read all of its input.
                 let _ = pipe.write_all(&piece).await;
             }
         };
-        let (_, out, err, status) = tokio::join!(
-            feeding,
-            forward(out, Stream::Out, &output),
-            forward(err, Stream::Err, &output),
-            child.wait()
-        );
-        Ok(process::exit_status(out.and(err).and(status)?))
+        let progress = [Progress::default(), Progress::default()];
+        let working = async {
+            let (_, out, err) = tokio::join!(
+                feeding,
+                forward(out, Stream::Out, &output, &progress[0]),
+                forward(err, Stream::Err, &output, &progress[1]),
+            );
+            Ok(out.and(err)?)
+        };
+        let status = process::finish(started, working, &progress).await?;
+        Ok(process::exit_status(status))
     }
 }
 
@@ -43,11 +50,13 @@ async fn forward(
     pipe: Option<impl AsyncRead + Unpin>,
     stream: Stream,
     output: &Printed,
+    progress: &Progress,
 ) -> std::io::Result<()> {
     let Some(mut pipe) = pipe else { return Ok(()) };
     loop {
-        let mut piece = Vec::with_capacity(16 << 10);
-        if pipe.read_buf(&mut piece).await? == 0 || output.send((stream, piece)).await.is_err() {
+        let piece = progress.read_piece(&mut pipe).await?;
+        if piece.is_empty() || output.send((stream, piece)).await.is_err() {
+            progress.close();
             return Ok(());
         }
     }

@@ -19,7 +19,8 @@ pub use start::{Bond, Started, path, spawn, start};
 use banquet_sdk::{Context, Error, ExitStatus, Output, Result, Stdin, Stream};
 
 use crate::os;
-use output::{Progress, left_behind, pump};
+pub(crate) use output::Progress;
+use output::{left_behind, pump};
 
 /// The variables of this process that are valid UTF-8.
 pub fn variables() -> impl Iterator<Item = (String, String)> {
@@ -57,7 +58,7 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
         Stdin::Empty => Stdio::null(),
         Stdin::Bytes(_) => Stdio::piped(),
     });
-    let Started { mut child, bond } =
+    let mut started =
         start(command, Ends::Family).map_err(|error| match directory {
             // The system's message would blame the program.
             Some(directory) if !directory.is_dir() => Error::machine(format!(
@@ -66,7 +67,7 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
             )),
             _ => Error::machine(format!("start {name}: {error}")),
         })?;
-    let group = Group(child.id(), bond);
+    let child = &mut started.child;
     let (input, out, err) = (
         child.stdin().take(),
         child.stdout().take(),
@@ -79,7 +80,7 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
         }
     };
     let progress = [Progress::default(), Progress::default()];
-    let mut working = pin!(async {
+    let working = async {
         let (_, pumped) = tokio::join!(feed, async {
             tokio::try_join!(
                 pump(out, Stream::Out, output, &progress[0]),
@@ -87,21 +88,33 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
             )
         });
         pumped.map(|_| ())
-    });
+    };
+    let status = finish(started, working, &progress).await?;
+    tracing::debug!(program = name, %status, "process ended");
+    Ok(exit_status(status))
+}
+
+/// Waits for a command while `working` serves its pipes, but not for processes that outlive it.
+pub(crate) async fn finish(
+    Started { mut child, bond }: Started,
+    working: impl Future<Output = Result<()>>,
+    progress: &[Progress; 2],
+) -> Result<StdExitStatus> {
+    let group = Group(child.id(), bond);
+    let mut working = pin!(working);
     let (status, pumped) = tokio::select! {
         status = child.wait() => (status?, None),
         pumped = working.as_mut() => (child.wait().await?, Some(pumped)),
     };
     group.ended();
-    tracing::debug!(program = name, %status, "process ended");
     match pumped {
         Some(pumped) => pumped?,
         None => tokio::select! {
             pumped = working => pumped?,
-            () = left_behind(&progress) => {}
+            () = left_behind(progress) => {}
         },
     }
-    Ok(exit_status(status))
+    Ok(status)
 }
 
 /// Without quotes, which would keep a secret from being recognised.

@@ -20,10 +20,30 @@ const REST: u64 = 1 << 20;
 
 /// How far a pump is.
 #[derive(Debug, Default)]
-pub(super) struct Progress {
+pub(crate) struct Progress {
     /// It waits for the pipe, not for the output.
     idle: AtomicBool,
     read: AtomicU64,
+}
+
+impl Progress {
+    /// Reads the next bytes of `pipe`. They are empty at its end.
+    pub(crate) async fn read_piece(
+        &self,
+        pipe: &mut (impl AsyncRead + Unpin),
+    ) -> std::io::Result<Vec<u8>> {
+        let mut piece = Vec::with_capacity(16 << 10);
+        self.idle.store(true, Relaxed);
+        let read = tokio::io::AsyncReadExt::read_buf(pipe, &mut piece).await?;
+        self.idle.store(false, Relaxed);
+        self.read.fetch_add(read as u64, Relaxed);
+        Ok(piece)
+    }
+
+    /// Notes that nothing more is read.
+    pub(crate) fn close(&self) {
+        self.idle.store(true, Relaxed);
+    }
 }
 
 /// Returns once the pipes of a command that has ended hold nothing of it any more.
