@@ -281,6 +281,7 @@ multisuites:
   - snapshot installed      # the disks of all members
   - restore installed
   - sleep 2s
+  - approve go on?          # waits for a person: docs/serve.md
   - step: verify web1
     name: smoke             # a label; tests in a directory of this name are preferred: docs/tests.md
     allow_empty: true       # no test is no failure

@@ -116,6 +116,12 @@ impl Renderer {
                 place,
                 format!("Healed: {what} (in {}).", wording::time(*took)),
             )],
+            EventKind::ApprovalRequested { place, .. } => {
+                vec![info(place, "Waiting for an approval.")]
+            }
+            EventKind::ApprovalDecided {
+                place, decision, ..
+            } => vec![info(place, capital(&decision.to_string()))],
             EventKind::Collected { place, path } => {
                 vec![info(place, format!("Stored {path}"))]
             }
@@ -145,6 +151,7 @@ impl Renderer {
             EventKind::SubjectStarted { .. }
             | EventKind::HeartbeatSampled { .. }
             | EventKind::Attempted { .. }
+            | EventKind::Partitioned { .. }
             | EventKind::SubjectFinished { .. }
             | EventKind::RunFinished { .. } => Vec::new(),
         }

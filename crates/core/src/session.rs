@@ -228,8 +228,18 @@ impl Session {
 
     /// A run of `plan`, which begins when its future is awaited or spawned.
     pub fn start(&self, plan: Plan, options: run::Options) -> RunHandle {
+        self.start_controlled(plan, options, run::Control::default())
+    }
+
+    /// Like [`Session::start`], with an id, an approver or a shard from the caller.
+    pub fn start_controlled(
+        &self,
+        plan: Plan,
+        options: run::Options,
+        control: run::Control,
+    ) -> RunHandle {
         let config = Some(self.configuration.clone());
-        run::start_with_config(plan, self.kitchen.clone(), config, options)
+        run::start_with_config(plan, self.kitchen.clone(), config, options, control)
     }
 
     /// The saved disks of the project.

@@ -1,6 +1,7 @@
 //! Everything that happens, in the past tense. The one source of what a person reads: terminal,
 //! log files and reports are made from it.
 
+mod decision;
 pub(crate) mod seconds;
 #[cfg(test)]
 mod tests;
@@ -14,6 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::matrix::{ActionKind, WeakPass};
+pub use decision::Decision;
 
 /// The case that stands for tests that were not there, so that reports count a skipped test and
 /// never a passed one.
@@ -413,6 +415,36 @@ pub enum EventKind {
         /// What it came to.
         verdict: RunVerdict,
     },
+    /// The run is one part of a selection. Follows `run_started`.
+    Partitioned { shard: Shard },
+    /// A step began to wait for a person.
+    ApprovalRequested {
+        #[serde(flatten)]
+        place: Place,
+        /// Counts the questions of the run from 1.
+        approval: u32,
+        /// It may be empty.
+        question: String,
+    },
+    /// A person answered.
+    ApprovalDecided {
+        #[serde(flatten)]
+        place: Place,
+        /// The number of the question.
+        approval: u32,
+        decision: Decision,
+    },
+}
+
+/// One of the parts of `--partition`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Shard {
+    /// Counts from 1.
+    pub number: usize,
+    /// The number of parts.
+    pub of: usize,
+    /// The clusters and instances of all parts together.
+    pub subjects: Vec<String>,
 }
 
 /// What a run came to.

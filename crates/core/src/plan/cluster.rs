@@ -91,8 +91,8 @@ impl Planner<'_> {
         }
     }
 
-    /// All `converge` steps, the `wait` steps before them, and the `create` steps of members that
-    /// do not exist.
+    /// All `converge` steps, the `wait` and `approve` steps before them, and the `create` steps of
+    /// members that do not exist.
     fn converge(&self, cluster: &Cluster, task: &mut Task) {
         self.creation_where_missing(cluster, task);
         let mut there: HashSet<String> =
@@ -105,7 +105,7 @@ impl Planner<'_> {
                 .map(|member| member.suite.clone()),
         );
         let mut steps = numbered(cluster, &mut |step| match (&step.action, &step.suite) {
-            (Action::Converge | Action::Wait { .. }, _) => true,
+            (Action::Converge | Action::Wait { .. } | Action::Approve(_), _) => true,
             (Action::Create, Some(suite)) => there.insert(suite.clone()),
             _ => false,
         });

@@ -209,6 +209,13 @@ impl Task {
         })
     }
 
+    /// Whether a step of it waits for a person.
+    pub fn needs_approval(&self) -> bool {
+        let asks = |step: &Step| matches!(step.action, Action::Approve(_));
+        let mut items = self.items.iter();
+        items.any(|item| matches!(item, Item::Step { node, .. } if node.has(&asks)))
+    }
+
     /// Whether the work begins with the end of all that could be broken.
     pub fn begins_anew(&self) -> bool {
         let all = match &self.cluster {

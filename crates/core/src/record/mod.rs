@@ -2,7 +2,9 @@
 //! header. Written while the run goes on, read again for every kind of report. What a line may
 //! hold is described in docs/record.md.
 
+mod follower;
 pub mod growing;
+mod inbox;
 mod joined;
 mod legacy;
 pub mod parts;
@@ -21,6 +23,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::state::Format;
 
+pub use follower::Follower;
+pub use inbox::{Inbox, StopRequest};
 pub use reader::{Ending, check_format, read};
 pub use store::{Entry, Keep, NoRun, Runs};
 pub use writer::{Writer, line};

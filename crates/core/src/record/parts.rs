@@ -16,7 +16,7 @@ use flate2::write::GzEncoder;
 /// Bytes of a part before it is compressed.
 pub const FULL: u64 = 16 << 20;
 
-const GZ: &str = ".gz";
+pub(super) const GZ: &str = ".gz";
 
 /// A part that is on the disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub fn path_of(path: &Path, number: u32) -> PathBuf {
     with(path, &format!(".{number:04}"))
 }
 
-fn with(path: &Path, end: &str) -> PathBuf {
+pub(super) fn with(path: &Path, end: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(end);
     name.into()
@@ -140,6 +140,10 @@ impl Read for Joined {
 
 /// Opens a file; one that was compressed is unpacked as it is read.
 pub fn open(path: &Path) -> io::Result<Box<dyn Read>> {
+    Ok(open_sendable(path)?)
+}
+
+pub(super) fn open_sendable(path: &Path) -> io::Result<Box<dyn Read + Send>> {
     let packed = path.extension().is_some_and(|end| end == "gz");
     let file = File::open(path)?;
     Ok(if packed {

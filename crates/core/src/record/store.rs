@@ -86,6 +86,11 @@ impl Runs {
         Ok(writer)
     }
 
+    /// The directory that has one directory for each run.
+    pub fn directory(&self) -> &Path {
+        &self.dir
+    }
+
     /// All records, the newest first.
     pub fn list(&self) -> Vec<Entry> {
         let found = std::fs::read_dir(&self.dir).into_iter().flatten().flatten();
@@ -147,7 +152,8 @@ fn size(directory: &Path) -> u64 {
 }
 
 impl Entry {
-    fn of(dir: PathBuf) -> Option<Self> {
+    /// The record in the directory of one run, if there is one.
+    pub fn of(dir: PathBuf) -> Option<Self> {
         let file = parts::open(&first(&dir.join(EVENTS))).ok()?;
         let mut line = String::new();
         // A first line that is no text is no header.

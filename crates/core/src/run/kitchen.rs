@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU32;
 use std::time::Instant;
 
 use banquet_erb::Environment;
@@ -9,6 +10,7 @@ use banquet_sdk::names::RunId;
 use banquet_sdk_tools::Secrets;
 use tokio_util::sync::CancellationToken;
 
+use super::control::Control;
 use super::events::sink::Sink;
 use crate::config::Config;
 use crate::matrix::{Matrix, TimeLimit};
@@ -132,6 +134,9 @@ pub(super) struct Run<'a> {
     /// Without it, tests cannot request steps.
     pub config: Option<&'a Config>,
     pub options: &'a Options,
+    pub control: &'a Control,
+    /// The number of approvals that were asked for.
+    pub approval_count: AtomicU32,
     pub stop: &'a Stop,
     pub sink: Sink,
 }

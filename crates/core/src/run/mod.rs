@@ -4,6 +4,7 @@
 //! works with is a `job`: the `members`, the `ledger` of their faults and the `connection` to each.
 
 mod actions;
+mod control;
 mod engine;
 mod events;
 mod fault;
@@ -20,6 +21,7 @@ pub use crate::event::{
     RunVerdict, Sample,
 };
 pub use actions::hooks::check as check_hook;
+pub use control::{Approver, Control};
 pub(crate) use engine::dispatcher::start_with_config;
 pub use engine::dispatcher::{RunHandle, start};
 pub use events::summary::{StepSummary, SubjectSummary, Summary};

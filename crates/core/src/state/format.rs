@@ -35,6 +35,8 @@ impl Format {
     pub const PLUGINS: Self = Self::new("format", 1);
     /// `project`.
     pub const PROJECT: Self = Self::new("format", 1);
+    /// `serve/requests/RUN.json`.
+    pub const REQUEST: Self = Self::new("format", 1);
 
     const fn new(key: &'static str, version: u32) -> Self {
         Self { key, version }

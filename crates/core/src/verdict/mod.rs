@@ -2,6 +2,7 @@
 //! results become events. [`progress`] folds all events, and a [`Verdict`] is the result as plain data:
 //! it is stored beside the record, and the exit code and all reports are made from it.
 
+mod approval;
 mod blocks;
 mod case;
 mod cases;
@@ -21,6 +22,7 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use approval::Approval;
 pub use case::{Case, Counts, Kind};
 pub use cases::{OTHERS, UNTESTED};
 pub use faults::{Fault, Heartbeat, Outage, moment};
@@ -101,6 +103,9 @@ pub struct Subject {
     /// Checks that passed without showing what they claim.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<WeakPass>,
+    /// The questions of its steps `approve`, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub approvals: Vec<Approval>,
 }
 
 impl Verdict {

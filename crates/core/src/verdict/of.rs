@@ -84,6 +84,7 @@ impl Subject {
         let progress = subject;
         let mut subject = Self {
             warnings: subject.weak_passes.clone(),
+            approvals: subject.approvals.clone(),
             name: subject.name.clone(),
             cluster: subject.cluster,
             suite: subject.suite.clone(),

@@ -50,4 +50,7 @@ pub(crate) trait Runner: Sync {
 
     /// Copies a file or directory to the files of the run, and links it in the reports.
     async fn collect(&self, connection: &dyn Connection, path: &str) -> Result<(), Self::Error>;
+
+    /// Waits for a person's answer to `question`, and fails if it is a refusal.
+    async fn ask_for_approval(&self, question: &str) -> Result<(), Self::Error>;
 }

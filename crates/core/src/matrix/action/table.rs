@@ -54,6 +54,7 @@ macro_rules! with_actions {
             Workload = workload::WORKLOAD;
             Chaos = fault_forms::CHAOS;
             Disk = fault_forms::DISK, Line::Fault(fault::disk);
+            Approve in approve;
             // The example in CONTRIBUTING.md, which only tests compile.
             Touch in touch if test;
         }

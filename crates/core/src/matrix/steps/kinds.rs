@@ -32,7 +32,9 @@ impl Form {
 
     /// Whether a release lacked this action, so that a user's fault may have its name and wins.
     pub(super) fn yields_to_own_fault(&self) -> bool {
-        self.word == ActionKind::Disk.word()
+        [ActionKind::Disk, ActionKind::Approve]
+            .iter()
+            .any(|it| it.word() == self.word)
     }
 
     /// Whether it is written as a line, `ACTION SUITE`.

@@ -382,12 +382,22 @@ impl Reader<'_> {
 /// How long a `wait` without `timeout` waits.
 const WAIT: Duration = Duration::from_secs(60);
 
+/// How long an `approve` without `timeout` waits.
+const APPROVAL: Duration = Duration::from_secs(60 * 60);
+
 /// Gives a step without `timeout` the limit of its action, or the `common` one of all steps.
 fn limited(options: &mut StepOptions, action: &Action, common: Option<&TimeLimit>) {
     if options.timeout.is_some() {
         return;
     }
     options.limit = common.cloned();
+    // `step_timeout` is meant for machines, and a person usually takes longer.
+    if matches!(action, Action::Approve(_)) {
+        options.limit = Some(TimeLimit::new(
+            APPROVAL,
+            "that of an `approve` without `timeout`",
+        ));
+    }
     if matches!(action, Action::Wait { .. }) {
         options.timeout = Some(WAIT);
         if common.is_none_or(|common| common.length > WAIT) {

@@ -1,6 +1,7 @@
 //! One file for each action on members, and the code that these share.
 
 pub(crate) mod action;
+mod approval;
 pub(crate) mod baselines;
 pub(crate) mod batch;
 pub(crate) mod collect;

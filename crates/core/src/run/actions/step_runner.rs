@@ -44,4 +44,8 @@ impl Runner for StepRunner<'_> {
         let member = self.job.of_step(self.step)?;
         collect_path(self.job, member, connection, path, self.scope).await
     }
+
+    async fn ask_for_approval(&self, question: &str) -> Result<(), Failure> {
+        super::approval::ask(self.job, question, self.scope).await
+    }
 }

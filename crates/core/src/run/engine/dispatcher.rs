@@ -18,6 +18,7 @@ use super::job::Job;
 use crate::config::Config;
 use crate::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict};
 use crate::plan::{Plan, Task};
+use crate::run::control::Control;
 use crate::run::events::described;
 use crate::run::events::secrets::secrets;
 use crate::run::events::sink::Sink;
@@ -45,7 +46,7 @@ const WAITING: usize = 1024;
 
 /// A run of `plan`, not begun yet.
 pub fn start(plan: Plan, kitchen: Kitchen, options: Options) -> RunHandle {
-    start_with_config(plan, kitchen, None, options)
+    start_with_config(plan, kitchen, None, options, Control::default())
 }
 
 /// Like [`start`]. With `config`, the tests of the run can request steps.
@@ -54,6 +55,7 @@ pub(crate) fn start_with_config(
     kitchen: Kitchen,
     config: Option<Arc<Config>>,
     options: Options,
+    control: Control,
 ) -> RunHandle {
     let (sender, events) = mpsc::channel(WAITING);
     let stop = Stop::default();
@@ -67,7 +69,7 @@ pub(crate) fn start_with_config(
             &plan,
             &kitchen,
             config.as_deref(),
-            &options,
+            (&options, &control),
             &stopped,
             sender,
             other,
@@ -86,19 +88,22 @@ async fn run(
     plan: &Plan,
     kitchen: &Kitchen,
     config: Option<&Config>,
-    options: &Options,
+    (options, control): (&Options, &Control),
     stop: &Stop,
     events: mpsc::Sender<Event>,
     other: Option<String>,
 ) -> Summary {
     let started = Instant::now();
+    let new_id = || RunId::parse(unique_id()).expect("a UUID has only digits, letters and hyphens");
     let dispatcher = Dispatcher {
         run: Run {
-            id: RunId::parse(unique_id()).expect("a UUID has only digits, letters and hyphens"),
+            id: control.id.clone().unwrap_or_else(new_id),
             command: plan.command,
             kitchen,
             config,
             options,
+            control,
+            approval_count: 0.into(),
             stop,
             sink: Sink::new(events, secrets(plan, kitchen), options.log_debug),
         },
@@ -171,6 +176,9 @@ impl Dispatcher<'_> {
                 platforms,
             })
             .await;
+        if let Some(shard) = self.run.control.shard.clone() {
+            self.run.sink.send(EventKind::Partitioned { shard }).await;
+        }
     }
 
     /// Removes what killed kitchens left in the project's directory, and says so.

@@ -75,9 +75,11 @@ impl Sink {
         match kind {
             EventKind::Printed { text, .. }
             | EventKind::Collected { path: text, .. }
+            | EventKind::ApprovalRequested { question: text, .. }
             | EventKind::Warned { message: text, .. } => {
                 self.mask_text(text);
             }
+            EventKind::ApprovalDecided { decision, .. } => self.mask_all(&mut decision.comment),
             EventKind::SubjectStarted { steps, .. } => {
                 let texts = steps
                     .iter_mut()
@@ -131,6 +133,7 @@ impl Sink {
                 self.mask_text(what);
             }
             EventKind::RunStarted { .. }
+            | EventKind::Partitioned { .. }
             | EventKind::Attempted { .. }
             | EventKind::ActionStarted { .. }
             | EventKind::Interrupted

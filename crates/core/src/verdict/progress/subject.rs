@@ -12,6 +12,7 @@ use jiff::Timestamp;
 use super::faults::FaultsAndHeartbeats;
 use super::running::{AllRunning, Running};
 use crate::matrix::WeakPass;
+use crate::verdict::approval::{self, Approval};
 use crate::verdict::text::OTHER_REASON;
 use crate::verdict::text::doing;
 
@@ -48,6 +49,7 @@ pub struct Subject {
     /// Faults and heartbeats.
     pub faults: FaultsAndHeartbeats,
     pub weak_passes: Vec<WeakPass>,
+    pub approvals: Vec<Approval>,
     /// Paths of the steps of which a round has failed: what failed in it is reported, whatever later
     /// rounds do.
     pub(super) failed_rounds: Vec<Vec<usize>>,
@@ -140,6 +142,7 @@ impl Subject {
     }
 
     pub(super) fn event(&mut self, at: Timestamp, kind: &EventKind) {
+        approval::update(&mut self.approvals, at, kind);
         match kind {
             EventKind::ActionStarted { place, action } => {
                 self.start(place, action.word(), false, at);
@@ -427,6 +430,8 @@ pub(super) fn place_of(kind: &EventKind) -> Option<&Place> {
         | EventKind::ActionStarted { place, .. }
         | EventKind::ActionRetried { place, .. }
         | EventKind::ActionFinished { place, .. }
+        | EventKind::ApprovalRequested { place, .. }
+        | EventKind::ApprovalDecided { place, .. }
         | EventKind::Collected { place, .. }
         | EventKind::FaultSet { place, .. }
         | EventKind::FaultHealed { place, .. }

@@ -1,0 +1,28 @@
+//! What the caller of a run decides besides its options.
+
+use std::sync::Arc;
+
+use banquet_sdk::names::RunId;
+use banquet_sdk::{Output, async_trait};
+
+use crate::event::{Decision, Shard};
+
+/// For [`Session::start_controlled`](crate::Session::start_controlled).
+#[derive(Clone, Default)]
+#[non_exhaustive]
+pub struct Control {
+    /// The id of the run. The default is a new one.
+    pub id: Option<RunId>,
+    /// Answers the steps `approve`. Without one they fail.
+    pub approver: Option<Arc<dyn Approver>>,
+    /// Set if the run is one of several that share a selection.
+    pub shard: Option<Shard>,
+}
+
+/// A way to ask a person.
+#[async_trait]
+pub trait Approver: Send + Sync {
+    /// Waits for the answer to `prompt`. `approval` counts the questions of the run from 1. Lines
+    /// for `output` appear in the step's output. The future is dropped if the step's time is over.
+    async fn ask(&self, approval: u32, prompt: &str, output: &dyn Output) -> Decision;
+}
