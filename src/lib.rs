@@ -5,6 +5,7 @@ pub mod cli;
 mod deprecated;
 pub mod registry;
 pub mod report;
+mod serve;
 
 #[expect(deprecated)]
 pub use deprecated::{config, leftovers, matrix, plan, run, state};

@@ -151,6 +151,12 @@ pub struct Pace {
     /// Wait if another process works on the same cluster or instance
     #[arg(long)]
     pub wait: bool,
+    /// Answer every step `approve` with yes
+    #[arg(long)]
+    pub approve: bool,
+    /// For `kitchen serve`: the directory for the record, whose name is the id of the run
+    #[arg(long, hide = true, value_name = "DIR")]
+    pub served: Option<PathBuf>,
     #[command(flatten)]
     pub split: Split,
     /// How it is reported.

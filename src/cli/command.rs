@@ -21,6 +21,7 @@ const COMMANDS: &str = "\
 Run tests:
   test       Destroy, create, run all steps, destroy again
   watch      Test again each time you save a file
+  serve      Run and watch tests through a web page and an API
   create     Create the machines
   converge   Configure them
   setup      Prepare them for their tests
@@ -215,6 +216,13 @@ pub enum Command {
     Man(super::commands::man::Man),
     /// Print the JSON Schema of kitchen.yml, records, reports or the plugin protocol
     Schema(super::commands::schema::Print),
+    /// Run and watch tests through a web page and an API
+    ///
+    /// Prints a link with a new token, unless KITCHEN_SERVE_TOKEN or `--token-file` sets tokens.
+    Serve(super::commands::serve::Serve),
+    /// Answers `serve` about the project in the working directory.
+    #[command(name = "__project", hide = true)]
+    Project(super::commands::serve::helper::Helper),
     /// Test Kitchen's joke.
     #[command(hide = true)]
     Sink,

@@ -1,6 +1,7 @@
 //! The command line. [`main`] parses it and calls one module of `commands`; the other modules here
 //! are shared by several commands.
 
+mod approval;
 mod args;
 mod choice;
 mod command;
@@ -125,6 +126,8 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
         Some(Command::Schema(args)) => commands::schema::schema(&args),
         Some(Command::Completions(args)) => commands::completions::completions(&args),
         Some(Command::Man(args)) => commands::man::man(&args, Arguments::command()),
+        Some(Command::Serve(args)) => commands::serve::serve(&args),
+        Some(Command::Project(args)) => commands::serve::helper::answer(&args),
         Some(Command::Sink) => commands::sink::sink(),
     }
 }

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use banquet_core::event::Shard;
 use banquet_core::matrix::Selection;
 use banquet_core::state::Format;
 use banquet_sdk_tools::text;
@@ -49,6 +50,15 @@ impl FromStr for Part {
 }
 
 impl Split {
+    /// Describes the part for the record. `selection` is that of all parts.
+    pub fn shard(&self, selection: &Selection) -> Option<Shard> {
+        self.partition.map(|part| Shard {
+            number: part.number,
+            of: part.of,
+            subjects: selection.names().map(Into::into).collect(),
+        })
+    }
+
     /// What of a selection is in the part.
     pub fn of(&self, mut selection: Selection) -> Result<Selection, CliError> {
         let Some(part) = self.partition else {

@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn a_new_command_does_not_take_a_released_prefix() {
         for (line, expected) in [("kitchen se", "setup"), ("kitchen ser", "serve")] {
-            let command = Arguments::command().subcommand(clap::Command::new("serve"));
+            let command = Arguments::command();
             let matches = command.try_get_matches_from(expanded(line)).expect(line);
             assert_eq!(matches.subcommand_name(), Some(expected));
         }

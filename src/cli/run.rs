@@ -9,9 +9,12 @@ use banquet_core::Session;
 use banquet_core::config::Report as Settings;
 use banquet_core::inspect::obstacle_problems;
 use banquet_core::plan::{self, Command, Plan};
-use banquet_core::record::Keep;
-use banquet_core::run::{Cause, Options, RunHandle, SubjectSummary};
+use banquet_core::record::{Inbox, Keep, Runs, StopRequest};
+use banquet_core::run::{Cause, Control, Options, RunHandle, Stop, SubjectSummary};
+use banquet_core::state::unique_id;
+use banquet_sdk::names::RunId;
 
+use crate::cli::approval;
 use crate::cli::args::{self, Act, Common, Pace, Test};
 use crate::cli::error::{CliError, refuse};
 use crate::cli::exit::Exit;
@@ -24,6 +27,7 @@ use crate::report::{self, Format, Level, Style};
 pub struct Run {
     pub plan: Plan,
     pub options: Options,
+    pub control: Control,
     pub report: report::Options,
     /// Errors go to standard error instead.
     pub out: Box<dyn Write + Send>,
@@ -79,6 +83,7 @@ impl Run {
         Self {
             plan,
             options: Options::default(),
+            control: Control::default(),
             report: show::options(common, concurrency, &session.project().kitchen()),
             out: Box::new(io::stdout()),
         }
@@ -92,7 +97,9 @@ impl Run {
         require_tests: bool,
     ) -> Result<Self, CliError> {
         let (session, pace) = (&loaded.session, &act.pace);
-        let selection = pace.split.of(loaded.choose_for(command, &act.names)?)?;
+        let selection = loaded.choose_for(command, &act.names)?;
+        let shard = pace.split.shard(&selection);
+        let selection = pace.split.of(selection)?;
         if matches!(command, Command::Test | Command::Verify) && act.names.are_all() {
             loaded.print_left_out();
         }
@@ -101,6 +108,7 @@ impl Run {
         let mut run = Self::configured(session, plan, pace, &act.common)?;
         run.options.require_tests = require_tests || plan_options.gate;
         run.options.gate = plan_options.gate;
+        run.control.shard = shard;
         Ok(run)
     }
 
@@ -118,7 +126,11 @@ impl Run {
         let mut run = Self::new(session, plan, common, concurrency);
         let report = &mut run.report;
         report.files = report_files(pace, settings, root)?;
-        report.runs = settings.record.then(|| (session.records(), keep(settings)));
+        let (id, runs) = match &pace.served {
+            Some(directory) => served_record(directory).map(|(id, runs)| (id, Some(runs)))?,
+            None => (unique_id(), settings.record.then(|| session.records())),
+        };
+        report.runs = runs.map(|runs| (runs, keep(settings)));
         report.log_bytes = settings.log_bytes();
         if pace.debug || pace.reporting.verbose {
             report.level = Level::Debug;
@@ -141,20 +153,55 @@ impl Run {
             debug: pace.debug,
             log_debug: report.level == Level::Debug,
             reports: report.files.iter().map(|it| it.1.clone()).collect(),
-            is_recorded: settings.record,
+            is_recorded: report.runs.is_some(),
             seed: pace.seed.unwrap_or(run.options.seed),
         };
+        run.control.id = Some(RunId::parse(id).map_err(|it| CliError::invalid(it.to_string()))?);
+        let is_live = run.report.style == Style::Live;
+        run.control.approver = approval::choose(&run.plan, pace, run.inbox(), is_live)?;
         Ok(run)
+    }
+
+    fn inbox(&self) -> Option<Inbox> {
+        let ((runs, _), id) = self.report.runs.as_ref().zip(self.control.id.as_ref())?;
+        Some(Inbox::new(&runs.directory().join(id.as_str())))
     }
 
     /// Runs the plan until it ends or signals stop it. Also returns how each subject ended.
     pub fn execute(self, session: &Session) -> Result<(Exit, Vec<SubjectSummary>), CliError> {
         let runtime = runtime()?;
-        let RunHandle { events, stop, run } = session.start(self.plan, self.options);
+        let inbox = self.inbox();
+        let RunHandle { events, stop, run } =
+            session.start_controlled(self.plan, self.options, self.control);
+        if let Some(inbox) = inbox {
+            // It ends with the runtime.
+            runtime.spawn(forward_stop_requests(inbox, stop.clone()));
+        }
         let renderer = show::show(self.report, self.out, runtime.handle().clone(), events);
         let summary = runtime.block_on_with_signals(run, &stop);
         let cause = renderer.join().unwrap_or(Some(Cause::Internal));
         Ok((cause.map_or(Exit::Success, Exit::from), summary.subjects))
+    }
+}
+
+/// The id and the store that `--served STORE/runs/ID` names.
+fn served_record(directory: &Path) -> Result<(String, Runs), CliError> {
+    let id = directory.file_name().map(|it| it.to_string_lossy().into());
+    let runs = directory.ancestors().nth(2).map(Runs::new);
+    id.zip(runs)
+        .ok_or_else(|| CliError::invalid("--served must name the directory of a run"))
+}
+
+/// Lets `kitchen serve` cancel the run.
+async fn forward_stop_requests(inbox: Inbox, stop: Stop) {
+    for (request, token) in [
+        (StopRequest::InOrder, stop.soon),
+        (StopRequest::AtOnce, stop.now),
+    ] {
+        while !inbox.has_stop_request(request) {
+            tokio::time::sleep(report::SETTLE).await;
+        }
+        token.cancel();
     }
 }
 

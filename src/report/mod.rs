@@ -8,14 +8,17 @@ pub mod ci;
 mod ending;
 mod expected;
 mod format;
-mod html;
+pub(crate) mod history;
+pub(crate) mod html;
 mod junit;
 mod line;
 mod links;
 mod live;
 mod log_files;
 mod logs;
+pub(crate) mod merge;
 mod outputs;
+pub(crate) mod plain_log;
 mod printer;
 mod renderer;
 mod replay;
@@ -255,6 +258,11 @@ impl Report {
     pub fn settle(&mut self) {
         self.settled = Instant::now();
         self.log(Logs::flush);
+        self.recorded(Writer::flush);
+    }
+
+    /// Hands the record to the operating system, for those who follow the run.
+    pub fn flush_record(&mut self) {
         self.recorded(Writer::flush);
     }
 

@@ -23,6 +23,7 @@ pub(crate) mod report;
 pub(crate) mod restore;
 pub(crate) mod runs;
 pub(crate) mod schema;
+pub(crate) mod serve;
 pub(crate) mod sink;
 pub(crate) mod snapshot;
 pub(crate) mod step;

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::PathBuf;
 
-use banquet_core::record::Entry;
+use banquet_core::record::{EVENTS, Entry};
 use clap::Args;
 use clap_complete::engine::ArgValueCompleter;
 
@@ -12,13 +12,18 @@ use crate::cli::exit::Exit;
 use crate::cli::terminal::show::program;
 use crate::cli::terminal::{mask, streams};
 use crate::cli::{completion, records};
-use crate::report::{Format, Replay, put};
+use crate::report::merge::Merge;
+use crate::report::{Format, Replay, put, safe};
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {
     /// The run: its id or the beginning of it, as in `kitchen runs` [default: the newest]
     #[arg(value_name = "RUN", add = ArgValueCompleter::new(completion::runs))]
     pub run: Option<String>,
+    /// Make one report of several shards; each PATH is a record, or a directory with runs.
+    /// The exit code is that of the joined verdict, and a missing shard fails it
+    #[arg(long, value_name = "PATH", num_args = 1.., conflicts_with = "run")]
+    pub merge: Vec<PathBuf>,
     /// Format of the report
     #[arg(short, long, value_enum, default_value = "terminal")]
     pub format: Format,
@@ -32,20 +37,56 @@ pub struct Report {
 
 /// Shows a recorded run again.
 pub fn report(report: &Report) -> Result<Exit, CliError> {
+    if !report.merge.is_empty() {
+        return merge(report);
+    }
     let entry = records::open()?
         .find(report.run.as_deref())
         .map_err(|error| {
             CliError::usage(error.to_string(), ["`kitchen runs` lists what there is."])
         })?;
-    let mut replay = records::replay(&entry).map_err(|message| {
+    let replay = records::replay(&entry).map_err(|message| {
         let hint = "If a newer version of the kitchen wrote this record, use that version.";
         CliError::new(Exit::Infrastructure, message, [hint])
     })?;
+    remark(&entry, &replay);
+    write(report, replay)?;
+    Ok(Exit::Success)
+}
+
+fn merge(report: &Report) -> Result<Exit, CliError> {
+    let merge = Merge::read(&report.merge).map_err(|message| {
+        CliError::usage(
+            message,
+            ["Name one record for each shard of the same test."],
+        )
+    })?;
+    let failed = |error| CliError::failed(Exit::Infrastructure, "join the records", error);
+    let directory = tempfile::tempdir().map_err(failed)?;
+    let path = directory.path().join(EVENTS);
+    merge.write(&path).map_err(failed)?;
+    let replay = Replay::read(&path).map_err(failed)?;
+    let cause = replay.verdict.cause;
+    for (name, reason) in &merge.missing {
+        mask::note(&safe(
+            &format!(">>>>>> No result for {name}: {reason}"),
+            false,
+        ));
+    }
+    if !merge.knows_all_shards() {
+        mask::note(
+            "$$$$$$ No record is from `--partition`, so a missing shard would not be noticed.",
+        );
+    }
+    write(report, replay)?;
+    Ok(cause.map_or(Exit::Success, Exit::from))
+}
+
+fn write(report: &Report, mut replay: Replay) -> Result<(), CliError> {
     replay.program = program(report.directory.as_deref());
     replay.link_from(report.format, report.output.as_deref());
-    remark(&entry, &replay);
     let text = replay.text(report.format).map_err(|error| {
-        let doing = format!("write the report of run {}", entry.run);
+        let doing = format!("write the report of run {}", replay.verdict.run);
         CliError::failed(Exit::Infrastructure, doing, error)
     })?;
     match &report.output {
@@ -55,7 +96,7 @@ pub fn report(report: &Report) -> Result<Exit, CliError> {
         })?,
         None => mask::out_as(report.format == Format::Json).write_all(text.as_bytes())?,
     }
-    Ok(Exit::Success)
+    Ok(())
 }
 
 /// What a reader of the report must know of the record.

@@ -21,6 +21,9 @@ use crate::report::{Options, Report, SETTLE, Style};
 /// How often the live view is drawn.
 const REDRAW: Duration = Duration::from_millis(100);
 
+/// How long an event may wait before `kitchen serve` can read it in the record.
+const PUBLISH: Duration = Duration::from_millis(50);
+
 /// Events that are handled before what was written is shown.
 const BATCH: usize = 256;
 
@@ -92,14 +95,17 @@ pub fn show(
             let mut redraw = tokio::time::interval(REDRAW);
             let mut settle = tokio::time::interval(SETTLE);
             settle.set_missed_tick_behavior(MissedTickBehavior::Delay);
+            let mut publish = tokio::time::interval(PUBLISH);
+            publish.set_missed_tick_behavior(MissedTickBehavior::Delay);
             loop {
                 tokio::select! {
                     event = events.recv() => match event {
                         Some(event) => report.event(&event),
                         None => break,
                     },
-                    _ = redraw.tick(), if live => {}
+                    _ = redraw.tick(), if live => report.flush_record(),
                     _ = settle.tick() => report.settle(),
+                    _ = publish.tick(), if !live => report.flush_record(),
                 }
                 for _ in 1..BATCH {
                     match events.try_recv() {

@@ -16,10 +16,13 @@ pub(super) struct Clock {
 
 impl Clock {
     pub(super) fn of(verdict: &Verdict) -> Self {
-        let start = verdict.started.unwrap_or_default();
+        Self::new(verdict.started, verdict.seconds)
+    }
+
+    pub(super) fn new(start: Option<Timestamp>, seconds: f64) -> Self {
         Self {
-            start,
-            seconds: verdict.seconds.max(0.001),
+            start: start.unwrap_or_default(),
+            seconds: seconds.max(0.001),
         }
     }
 
@@ -43,7 +46,7 @@ impl Clock {
 
 /// Text from a user or a machine. Maud escapes it. This type also removes terminal escape sequences,
 /// control characters, and the two code points that documents may not contain.
-pub(super) struct Text<'a>(pub &'a str);
+pub(crate) struct Text<'a>(pub &'a str);
 
 impl Render for Text<'_> {
     fn render_to(&self, page: &mut String) {
@@ -59,7 +62,7 @@ impl Render for Text<'_> {
 }
 
 /// A top-level section with a heading.
-pub(super) fn section(id: &str, title: &str, content: impl Render) -> Markup {
+pub(crate) fn section(id: &str, title: &str, content: impl Render) -> Markup {
     html! {
         section id=(id) aria-labelledby={ "h-" (id) } {
             h2 id={ "h-" (id) } { (title) }
@@ -79,7 +82,7 @@ pub(super) fn result_class(result: Ended, flaky: bool) -> &'static str {
 }
 
 /// `850 ms`, `12.3 s`, `4m07s`.
-pub(super) fn took(seconds: f64) -> String {
+pub(crate) fn took(seconds: f64) -> String {
     match seconds {
         ..1.0 => format!("{:.0} ms", seconds * 1000.0),
         ..100.0 => format!("{seconds:.1} s"),

@@ -3,8 +3,9 @@
 
 mod beats;
 mod failures;
+pub(crate) mod live;
 mod log;
-mod markup;
+pub(crate) mod markup;
 mod steps;
 mod timeline;
 
@@ -23,7 +24,7 @@ use beats::Plots;
 use log::{Gathered, Log};
 use markup::{Clock, Text, result_class, section, took};
 
-const STYLE: &str = include_str!("page.css");
+pub(crate) const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
 
 /// Nothing is loaded and nothing is sent, whatever a machine has printed.

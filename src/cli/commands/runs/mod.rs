@@ -1,5 +1,7 @@
 //! `kitchen runs`: lists the recorded runs.
 
+mod flaky;
+
 use std::io::{self, Write};
 
 use banquet_core::plan::and_more;
@@ -22,19 +24,21 @@ pub struct Runs {
     /// Print JSON, for programs
     #[arg(short, long)]
     pub json: bool,
+    /// List the tests instead, with their failure rate and duration over these runs
+    #[arg(long)]
+    pub flaky: bool,
 }
 
 /// Lists what was recorded, the newest first.
 pub fn runs(list: &Runs) -> Result<Exit, CliError> {
     let entries = records::open()?.list();
+    if list.flaky {
+        return flaky::list(&entries, list.json);
+    }
     let (mut rows, mut values) = (Vec::new(), Vec::new());
     for entry in &entries {
         let running = entry.is_open();
-        let verdict = match entry.verdict() {
-            Some(verdict) => Ok(verdict),
-            None => records::replay(entry).map(|replay| replay.verdict),
-        };
-        match verdict {
+        match records::verdict(entry) {
             Ok(verdict) if list.json => values.push(value(entry, &verdict, running)),
             Ok(verdict) => rows.push(row(entry, &verdict, running)),
             // One record must not hide the others.

@@ -7,10 +7,11 @@ use std::io::{self, Write};
 
 use banquet_core::Session;
 use banquet_core::plan::{Command, Mutation, Plan, Task};
-use banquet_core::run::{Cause, Options, Outcome, RunHandle, Stop};
+use banquet_core::run::{Cause, Control, Options, Outcome, RunHandle, Stop};
 use banquet_core::verdict::rules::is_weak_pass;
 use serde::Serialize;
 
+use crate::cli::approval;
 use crate::cli::args::{Shown, Test};
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
@@ -52,6 +53,8 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
         run.out = Box::new(io::stderr());
     }
     let tasks = run.plan.tasks.clone();
+    let mut control = Control::default();
+    control.approver = approval::without_asking(&run.plan, &test.pace, super::REPEATS)?;
 
     let options = Options {
         is_recorded: false,
@@ -60,7 +63,12 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
     let first_run = run.execute(&loaded.session)?.0;
     let mut reports = Vec::new();
     if first_run == Exit::Success {
-        reports = run_mutations(&loaded.session, &tasks, &options, test.pace.at_once())?;
+        reports = run_mutations(
+            &loaded.session,
+            &tasks,
+            (&options, &control),
+            test.pace.at_once(),
+        )?;
     } else {
         mask::note("-----> The test must pass before it is mutated.");
     }
@@ -87,6 +95,7 @@ type Queue = RefCell<VecDeque<(usize, Mutation)>>;
 struct Runner<'a> {
     session: &'a Session,
     options: &'a Options,
+    control: &'a Control,
     stop: Stop,
     queues: Vec<(&'a Task, Queue)>,
     done: Cell<usize>,
@@ -96,7 +105,7 @@ struct Runner<'a> {
 fn run_mutations(
     session: &Session,
     tasks: &[Task],
-    options: &Options,
+    (options, control): (&Options, &Control),
     concurrency: usize,
 ) -> Result<Vec<Report>, CliError> {
     let (mut queues, mut total) = (Vec::new(), 0);
@@ -108,6 +117,7 @@ fn run_mutations(
     let runner = Runner {
         session,
         options,
+        control,
         stop: Stop::default(),
         queues,
         done: Cell::new(0),
@@ -196,7 +206,9 @@ impl Runner<'_> {
             command: Command::Test,
             tasks: vec![task],
         };
-        let RunHandle { events, stop, run } = self.session.start(plan, self.options.clone());
+        let RunHandle { events, stop, run } =
+            self.session
+                .start_controlled(plan, self.options.clone(), self.control.clone());
         drop(events);
         let forward_signals = async {
             self.stop.soon.cancelled().await;

@@ -6,6 +6,7 @@ use banquet_core::inspect::obstacle_problems;
 use banquet_core::plan::{Command, DestroyPolicy, Plan, Suspect, fewest};
 use banquet_core::run::{Options, Outcome};
 
+use crate::cli::approval;
 use crate::cli::args::Test;
 use crate::cli::error::{CliError, refuse};
 use crate::cli::exit::Exit;
@@ -21,6 +22,7 @@ pub fn shrink(test: &Test) -> Result<Exit, CliError> {
         ..Options::default()
     };
     goes.seed = test.pace.seed.unwrap_or(goes.seed);
+    let approver = approval::without_asking(&plan, &test.pace, super::REPEATS)?;
     let mut kept = Suspect::all(&plan.tasks[0]);
     let all = kept.len();
     let attempt = |these: &[Suspect]| {
@@ -30,6 +32,7 @@ pub fn shrink(test: &Test) -> Result<Exit, CliError> {
         };
         let mut run = Run::new(session, plan, &test.common, 1);
         run.options = goes.clone();
+        run.control.approver = approver.clone();
         run.out = Box::new(io::sink());
         say(&format!("Testing with {} of {all} faults.", these.len()));
         let (exit, subjects) = run.execute(session)?;

@@ -2,7 +2,6 @@
 //! reads the configuration anew and stops in order as after ctrl-C.
 
 mod changes;
-mod keys;
 
 use std::io::{IsTerminal, Write};
 use std::process::Stdio;
@@ -20,9 +19,9 @@ use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
+use crate::cli::terminal::keys::Keys;
 use crate::cli::terminal::mask;
 use changes::Changes;
-use keys::Keys;
 
 const REUSE: &str = "--reuse";
 
@@ -39,6 +38,9 @@ pub struct Watch {
     /// Look at the files every second, as on a network file system
     #[arg(long)]
     poll: bool,
+    /// Answer every step `approve` with yes
+    #[arg(long)]
+    approve: bool,
     #[command(flatten)]
     common: Common,
 }
@@ -78,6 +80,7 @@ impl Loop<'_> {
     /// One test, and the wait after it.
     async fn test(&mut self, option: &str) -> Result<Next, CliError> {
         let mut command = self.kitchen(&["test", "--destroy=never", option])?;
+        command.args(self.watch.approve.then_some("--approve"));
         // Ctrl-C must reach it only once.
         os::shield_from_interrupts(&mut command);
         let (mut child, started) = (

@@ -1,0 +1,144 @@
+//! The reports and the log of a run.
+
+use std::io;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, Uri, header};
+use axum::response::IntoResponse;
+use banquet_core::record::Follower;
+use banquet_sdk_tools::encoding::url_component;
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::parse_query;
+use crate::report::plain_log::PlainLog;
+use crate::report::{Format, Replay};
+use crate::serve::error::{ApiError, JSON};
+use crate::serve::tokens::are_equal;
+use crate::serve::{Server, blocking};
+
+const PLAIN: &str = "text/plain; charset=utf-8";
+
+/// The name in the route, the format and the media type.
+pub const FORMATS: [(&str, Format, &str); 5] = [
+    ("html", Format::Html, "text/html; charset=utf-8"),
+    ("junit", Format::Junit, "application/xml"),
+    ("json", Format::Json, JSON),
+    ("tap", Format::Tap, PLAIN),
+    ("terminal", Format::Terminal, PLAIN),
+];
+
+/// A report has an origin of its own, so its script cannot read the page's token.
+const POLICY: &str = "sandbox allow-scripts; frame-ancestors 'none'";
+
+/// A link to a report stays the same for this many seconds, and is valid for as many more.
+const LINK_PERIOD: i64 = 600;
+
+const LOG_PIECE: usize = 64 << 10;
+
+pub async fn report(
+    State(server): State<Arc<Server>>,
+    Path((project, id, format)): Path<(String, String, String)>,
+) -> Result<impl IntoResponse, ApiError> {
+    let project = server.project(&project)?;
+    let known = FORMATS.into_iter().find(|it| it.0 == format);
+    let names = FORMATS.map(|it| it.0).join(", ");
+    let (_, format, media) =
+        known.ok_or_else(|| ApiError::not_found(format!("the formats are {names}")))?;
+    let _slot = server.report_slots.acquire().await;
+    let text = blocking(move || {
+        let events = project.readable_record(&id)?.events();
+        let mut replay = Replay::read(&events).map_err(ApiError::conflict)?;
+        replay.link_from(Format::Html, Some(&events));
+        Ok(replay.text(format)?)
+    });
+    let headers = [
+        (header::CONTENT_TYPE, media),
+        (header::CONTENT_SECURITY_POLICY, POLICY),
+    ];
+    Ok((headers, text.await?))
+}
+
+#[derive(Deserialize)]
+struct ReportLink {
+    project: String,
+    run: String,
+    until: i64,
+    signature: String,
+}
+
+/// A link that opens one HTML report for a short time. A browser sends no token when it follows a link.
+pub fn report_link(server: &Server, project: &str, run: &str) -> String {
+    let until = (Timestamp::now().as_second() / LINK_PERIOD + 2) * LINK_PERIOD;
+    let signature = sign(server, project, run, until);
+    let (project, run) = (url_component(project), url_component(run));
+    format!("report?project={project}&run={run}&until={until}&signature={signature}")
+}
+
+fn sign(server: &Server, project: &str, run: &str, until: i64) -> String {
+    let message = serde_json::json!([project, run, until]).to_string();
+    blake3::keyed_hash(&server.link_key, message.as_bytes()).to_string()
+}
+
+pub async fn linked_report(
+    State(server): State<Arc<Server>>,
+    uri: Uri,
+) -> Result<impl IntoResponse, ApiError> {
+    let link = parse_query::<ReportLink>(&uri).ok().filter(|link| {
+        let expected = sign(&server, &link.project, &link.run, link.until);
+        are_equal(expected.as_bytes(), link.signature.as_bytes())
+            && link.until > Timestamp::now().as_second()
+    });
+    let message = "this link is wrong or has expired; open the report from the page again";
+    let link = link.ok_or_else(|| ApiError::new(StatusCode::UNAUTHORIZED, message))?;
+    report(State(server), Path((link.project, link.run, "html".into()))).await
+}
+
+#[derive(Deserialize, JsonSchema)]
+pub struct LogQuery {
+    /// Only the lines of this member or cluster.
+    #[serde(default)]
+    name: String,
+}
+
+pub async fn logs(
+    State(server): State<Arc<Server>>,
+    Path((project, id)): Path<(String, String)>,
+    uri: Uri,
+) -> Result<impl IntoResponse, ApiError> {
+    let LogQuery { name } = parse_query(&uri)?;
+    let project = server.project(&project)?;
+    let follower = blocking(move || Ok(Follower::open(&project.readable_record(&id)?.events())?));
+    let reader = LogReader {
+        follower: follower.await?,
+        log: PlainLog::default(),
+        only: Some(name).filter(|it| !it.is_empty()),
+    };
+    let pieces = futures::stream::try_unfold(reader, async |reader| {
+        tokio::task::spawn_blocking(move || reader.next_piece()).await?
+    });
+    Ok(([(header::CONTENT_TYPE, PLAIN)], Body::from_stream(pieces)))
+}
+
+struct LogReader {
+    follower: Follower,
+    log: PlainLog,
+    only: Option<String>,
+}
+
+impl LogReader {
+    fn next_piece(mut self) -> io::Result<Option<(String, Self)>> {
+        let mut text = String::new();
+        while text.len() < LOG_PIECE
+            && let Some((_, line)) = self.follower.next_line()?
+        {
+            if let Ok(event) = serde_json::from_slice(line) {
+                self.log.append(&event, self.only.as_deref(), &mut text);
+            }
+        }
+        Ok((!text.is_empty()).then_some((text, self)))
+    }
+}

@@ -1,0 +1,188 @@
+//! The routes that list, start, cancel and approve runs.
+
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::body::Bytes;
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, Uri};
+use banquet_core::event::Decision;
+use banquet_core::record::{Inbox, StopRequest};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::health::refuse_if_stopping;
+use super::{parse_body, parse_query};
+use crate::serve::error::{ApiError, Json};
+use crate::serve::model::{NewDecision, NewRun, RunDetail, RunPage, RunSummary, Status};
+use crate::serve::project::Project;
+use crate::serve::project::queue::Request;
+use crate::serve::tokens::Caller;
+use crate::serve::{Server, blocking};
+
+// The schemas of `NewRun`, `NewDecision` and `Paging` repeat these limits.
+const MOST_NAMES: usize = 1000;
+const LONGEST_NAME: usize = 255;
+const LONGEST_COMMENT: usize = 1000;
+const LONGEST_PAGE: u32 = 200;
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Paging {
+    /// The number of runs to skip.
+    #[schemars(range(max = 4_294_967_295_u32))]
+    pub offset: u32,
+    #[schemars(range(min = 1, max = 200))]
+    pub limit: u32,
+}
+
+impl Default for Paging {
+    fn default() -> Self {
+        Self {
+            offset: 0,
+            limit: 20,
+        }
+    }
+}
+
+pub async fn list(
+    State(server): State<Arc<Server>>,
+    Path(project): Path<String>,
+    uri: Uri,
+) -> Result<Json<RunPage>, ApiError> {
+    let Paging { offset, limit } = parse_query(&uri)?;
+    if !(1..=LONGEST_PAGE).contains(&limit) {
+        return Err(ApiError::bad_request(format!(
+            "`limit` must be from 1 to {LONGEST_PAGE}"
+        )));
+    }
+    let project = server.project(&project)?;
+    blocking(move || Ok(Json(project.run_page(offset as usize, limit as usize)))).await
+}
+
+pub async fn show(
+    State(server): State<Arc<Server>>,
+    Path((project, id)): Path<(String, String)>,
+) -> Result<Json<RunDetail>, ApiError> {
+    let project = server.project(&project)?;
+    blocking(move || project.detail(&id).map(Json)).await
+}
+
+pub async fn create(
+    State(server): State<Arc<Server>>,
+    Extension(caller): Extension<Caller>,
+    Path(project): Path<String>,
+    body: Bytes,
+) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
+    let project = server.project(&project)?;
+    let run: NewRun = parse_body(&body)?;
+    check_names(&run.names).map_err(ApiError::bad_request)?;
+    let mut arguments = vec!["check", run.command.word(), "--"];
+    arguments.extend(run.names.iter().map(String::as_str));
+    project.run_helper(&arguments).await?;
+    let request = Request::new(run, &caller.name, None);
+    submit(&server, &project, &request)?;
+    blocking(move || Ok((StatusCode::ACCEPTED, Json(project.summary(&request.id)?)))).await
+}
+
+/// Returns false for a repeated delivery of a webhook.
+pub fn submit(server: &Server, project: &Project, request: &Request) -> Result<bool, ApiError> {
+    refuse_if_stopping(server)?;
+    project.queue.submit(request, server.options.max_queued)
+}
+
+fn check_names(names: &[String]) -> Result<(), String> {
+    if names.len() > MOST_NAMES {
+        return Err(format!("at most {MOST_NAMES} names are allowed"));
+    }
+    for name in names {
+        if !(1..=LONGEST_NAME).contains(&name.chars().count()) {
+            return Err(format!("a name must have 1 to {LONGEST_NAME} characters"));
+        }
+        if name.contains("..") || name.contains(|it| it < ' ') {
+            return Err("a name cannot have `..` or a control character".into());
+        }
+    }
+    Ok(())
+}
+
+pub async fn cancel(
+    State(server): State<Arc<Server>>,
+    Extension(caller): Extension<Caller>,
+    Path((project, id)): Path<(String, String)>,
+) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
+    let project = server.project(&project)?;
+    blocking(move || {
+        let status = project.summary(&id)?.status;
+        if status.is_final() {
+            return Err(ApiError::conflict(format!(
+                "the run has ended: {}",
+                status.word()
+            )));
+        }
+        let inbox = Inbox::new(&project.run_directory(&id));
+        let is_first = match project.queue.get(&id) {
+            // The worker passes it on, as soon as the run has an inbox.
+            Some(_) => project
+                .queue
+                .update(&id, |it| mark_cancelled(it, &caller))?,
+            None => inbox.request_stop(StopRequest::InOrder)?,
+        };
+        if !is_first && project.record(&id).is_some() {
+            inbox.request_stop(StopRequest::AtOnce)?;
+        }
+        server.log(&format!(
+            "{}, run {id}: {} cancels it",
+            project.name, caller.name
+        ));
+        Ok((StatusCode::ACCEPTED, Json(project.summary(&id)?)))
+    })
+    .await
+}
+
+/// Returns whether nobody had cancelled it before.
+fn mark_cancelled(request: &mut Request, caller: &Caller) -> bool {
+    if request.status == Status::Queued {
+        request.status = Status::Cancelled;
+    }
+    request.cancelled_by.replace(caller.name.clone()).is_none()
+}
+
+pub async fn decide(
+    State(server): State<Arc<Server>>,
+    Extension(caller): Extension<Caller>,
+    Path((project, id, number)): Path<(String, String, u32)>,
+    body: Bytes,
+) -> Result<Json<Decision>, ApiError> {
+    let project = server.project(&project)?;
+    let NewDecision { approved, comment } = parse_body(&body)?;
+    if comment
+        .as_ref()
+        .is_some_and(|it| it.chars().count() > LONGEST_COMMENT)
+    {
+        return Err(ApiError::bad_request(format!(
+            "a comment has at most {LONGEST_COMMENT} characters"
+        )));
+    }
+    let comment = comment.filter(|it| !it.trim().is_empty());
+    let decision = Decision {
+        approved,
+        by: caller.name,
+        comment: comment.map(|it| server.secrets.mask(&it).into_owned()),
+    };
+    blocking(move || {
+        // An answer in advance would approve something that nobody has seen.
+        let is_pending = project
+            .summary(&id)?
+            .pending_approvals
+            .iter()
+            .any(|it| it.number == number);
+        if is_pending && Inbox::new(&project.run_directory(&id)).decide(number, &decision)? {
+            return Ok(Json(decision));
+        }
+        Err(ApiError::conflict(
+            "the run does not wait for this approval",
+        ))
+    })
+    .await
+}

@@ -1,0 +1,201 @@
+//! `kitchen serve`. The `listener` accepts connections, the `guard` checks each request, and `api`
+//! and `page` answer. Each `project` has a queue, whose worker starts the command `kitchen` for
+//! every run. All that is shown of a run is read from its record.
+
+mod api;
+mod error;
+mod guard;
+mod listener;
+pub mod model;
+mod page;
+mod project;
+mod settings;
+mod tokens;
+mod webhook;
+
+use std::collections::BTreeMap;
+use std::io::Write;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk_tools::Secrets;
+use banquet_sdk_tools::os::terminal::Signals;
+use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+use error::ApiError;
+pub use guard::PublicUrl;
+use listener::Listener;
+use project::Project;
+use settings::Settings;
+use tokens::Tokens;
+
+/// A shorter token is probably a word, and masking it would damage the answers.
+const SHORTEST_MASKED: usize = 12;
+
+/// The time after `--grace` for undoing faults and reporting commit statuses.
+const CLEANUP: Duration = Duration::from_secs(60);
+
+/// The time for clients to receive the last events.
+const LAST_EVENTS: Duration = Duration::from_millis(300);
+
+/// Reports need much memory, so only this many are made at once.
+const REPORTS_AT_ONCE: usize = 2;
+
+pub struct Options {
+    pub projects: Vec<PathBuf>,
+    pub listen: Option<SocketAddr>,
+    pub token_file: Option<PathBuf>,
+    pub config: Option<PathBuf>,
+    /// The certificate chain and its key.
+    pub tls: Option<(PathBuf, PathBuf)>,
+    pub public_url: Option<PublicUrl>,
+    pub max_queued: usize,
+    pub grace: Duration,
+}
+
+pub enum StartError {
+    /// An option, or a file that it names, is wrong.
+    Settings(String),
+    System(String),
+}
+
+/// What all requests share.
+struct Server {
+    projects: BTreeMap<String, Arc<Project>>,
+    tokens: Tokens,
+    /// The server's own secrets. Those of a project are masked by its processes.
+    secrets: Secrets,
+    options: Options,
+    address: SocketAddr,
+    /// Signs the links to reports.
+    link_key: [u8; 32],
+    stopping: CancellationToken,
+    report_slots: Semaphore,
+    metrics: api::Metrics,
+}
+
+impl Server {
+    fn project(&self, name: &str) -> Result<Arc<Project>, ApiError> {
+        let project = self.projects.get(name).cloned();
+        project.ok_or_else(|| ApiError::not_found("there is no such project"))
+    }
+
+    /// The address of the page, with a slash at its end.
+    fn url(&self) -> String {
+        if let Some(url) = &self.options.public_url {
+            return url.to_string();
+        }
+        let scheme = if self.options.tls.is_some() {
+            "https"
+        } else {
+            "http"
+        };
+        if self.address.ip().is_unspecified() {
+            return format!("{scheme}://localhost:{}/", self.address.port());
+        }
+        format!("{scheme}://{}/", self.address)
+    }
+
+    /// Prints a line on standard error.
+    fn log(&self, text: &str) {
+        let text = self.secrets.mask(text);
+        let lines: Vec<_> = text
+            .lines()
+            .map(|it| crate::report::safe(it, false))
+            .collect();
+        // The server goes on without a reader.
+        let _ = writeln!(std::io::stderr(), "-----> {}", lines.join("\n       "));
+    }
+}
+
+/// Serves until a signal comes and the runs have ended. A second signal ends them at once.
+pub async fn run(options: Options) -> Result<(), StartError> {
+    let mut signals =
+        Signals::take().map_err(|it| StartError::System(format!("handle signals: {it}")))?;
+    let settings = Settings::read(options.config.as_deref()).map_err(StartError::Settings)?;
+    let tokens = Tokens::read(options.token_file.as_deref()).map_err(StartError::Settings)?;
+    let listener = Listener::bind(options.listen, options.tls.as_ref()).await?;
+    let secrets = tokens.values().chain(settings.secrets());
+    let secrets = Secrets::new(
+        secrets
+            .filter(|it| it.len() >= SHORTEST_MASKED)
+            .map(Into::into),
+    );
+    let server = Arc::new(Server {
+        projects: project::open_all(&options.projects, settings)?,
+        tokens,
+        secrets,
+        options,
+        address: listener.address,
+        link_key: rand::random(),
+        stopping: CancellationToken::new(),
+        report_slots: Semaphore::new(REPORTS_AT_ONCE),
+        metrics: api::Metrics::default(),
+    });
+    announce(&server);
+
+    let mut workers = JoinSet::new();
+    for project in server.projects.values() {
+        workers.spawn(project::work(server.clone(), project.clone()));
+    }
+    let shutdown = async {
+        signals.next().await;
+        server.stopping.cancel();
+        server.log("Ending the runs in order. Interrupt again to stop at once.");
+        let ended = async {
+            while workers.join_next().await.is_some() {}
+            tokio::time::sleep(LAST_EVENTS).await;
+        };
+        tokio::select! {
+            _ = tokio::time::timeout(server.options.grace + CLEANUP, ended) => {}
+            () = signals.next() => {}
+        }
+        workers.shutdown().await;
+    };
+    tokio::select! {
+        () = shutdown => Ok(()),
+        never = listener.serve(api::router(&server)) => match never {},
+    }
+}
+
+fn announce(server: &Server) {
+    let names: Vec<&str> = server.projects.keys().map(String::as_str).collect();
+    let fragment = server.tokens.generated().map(|it| format!("#token={it}"));
+    let link = server.url() + &fragment.unwrap_or_default();
+    // The server goes on without a reader.
+    let _ = writeln!(
+        std::io::stdout(),
+        "-----> Serving {} at {link}",
+        names.join(", ")
+    );
+    if server.options.public_url.is_some() || server.address.ip().is_unspecified() {
+        server.log(&format!("Listening on {}", server.address));
+    }
+    if server.tokens.values().any(|it| it.len() < SHORTEST_MASKED) {
+        server
+            .log("A token is short enough to be guessed. `openssl rand -hex 24` makes a good one.");
+    }
+    for warning in server.projects.values().flat_map(|it| &it.queue.warnings) {
+        server.log(warning);
+    }
+}
+
+/// Runs `work`, which reads files, outside of the threads that serve requests.
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
+) -> Result<T, ApiError> {
+    tokio::task::spawn_blocking(work)
+        .await
+        .map_err(ApiError::internal)?
+}
+
+/// No lock of the server guards a change in several steps, so a panic leaves the data usable.
+fn locked<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex
+        .lock()
+        .unwrap_or_else(std::sync::PoisonError::into_inner)
+}

@@ -1,0 +1,128 @@
+//! The view of a project: its clusters and its runs.
+
+use std::sync::Arc;
+
+use maud::{Markup, html};
+
+use super::network::{self, Node};
+use super::{project_link, run_title, status_badge};
+use crate::report::SHORT;
+use crate::report::html::markup::{Text, section, took};
+use crate::serve::api::Paging;
+use crate::serve::blocking;
+use crate::serve::error::ApiError;
+use crate::serve::model::{ClusterKind, ClusterView, Member, RunPage};
+use crate::serve::project::Project;
+
+/// Rows of the table of one cluster.
+const MOST_MEMBERS: usize = 50;
+
+pub async fn render(
+    project: Arc<Project>,
+    offset: usize,
+    can_write: bool,
+) -> Result<Markup, ApiError> {
+    let clusters = project.clusters().await;
+    let (name, limit) = (project.name.clone(), Paging::default().limit as usize);
+    let runs = blocking(move || Ok(project.run_page(offset, limit))).await?;
+    let clusters = match clusters {
+        Ok(clusters) => html! { @for cluster in clusters.iter() { (card(cluster, can_write)) } },
+        Err(error) => html! { pre.message { (Text(&error.error)) } },
+    };
+    Ok(html! {
+        div #title data-title=(Text(&name)) {
+            h1 { (Text(&name)) }
+            @if can_write { button.primary #test-all data-command="test" { "Test all" } }
+        }
+        (section("clusters", "Clusters", html! { div.cards { (clusters) } }))
+        (section("runs", "Runs", run_table(&name, &runs, offset, limit)))
+    })
+}
+
+fn card(cluster: &ClusterView, can_write: bool) -> Markup {
+    let name = Text(&cluster.name);
+    let nodes = cluster.members.iter().map(|it| Node {
+        name: &it.name,
+        label: &it.suite,
+        state: &it.state,
+    });
+    let mut commands = vec![
+        ("test", "Test"),
+        ("converge", "Converge"),
+        ("verify", "Verify"),
+    ];
+    commands.extend((!cluster.faults.is_empty()).then_some(("heal", "Heal")));
+    commands.extend((cluster.state != Member::NOT_CREATED).then_some(("destroy", "Destroy")));
+    html! {
+        article.card {
+            h3 { (name) " " span class={ "badge " (cluster.state) } { (cluster.state.replace('_', " ")) } }
+            @if let Some(step) = &cluster.last_step { p.none { "Last step: " (Text(step)) } }
+            @if let Some(error) = &cluster.last_error { pre.message { (Text(error)) } }
+            @if cluster.kind == ClusterKind::Cluster {
+                (network::render(&cluster.name, nodes.collect(), &cluster.faults))
+            }
+            (member_table(&cluster.members))
+            @if can_write {
+                p.buttons {
+                    @for (command, label) in commands {
+                        button id={ (command) ":" (name) } data-command=(command) data-name=(name)
+                            aria-label={ (label) " " (name) } { (label) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn member_table(members: &[Member]) -> Markup {
+    html! {
+        table {
+            thead { tr { @for title in ["Member", "Driver", "State"] { th scope="col" { (title) } } } }
+            tbody {
+                @for member in members.iter().take(MOST_MEMBERS) {
+                    tr {
+                        th scope="row" {
+                            (Text(&member.name))
+                            @if let Some(error) = &member.last_error { pre.message { (Text(error)) } }
+                        }
+                        td { (Text(&member.driver)) }
+                        td { (Text(&member.state.replace('_', " "))) }
+                    }
+                }
+            }
+        }
+        @if members.len() > MOST_MEMBERS { p.none { "And " (members.len() - MOST_MEMBERS) " more." } }
+    }
+}
+
+fn run_table(project: &str, page: &RunPage, offset: usize, limit: usize) -> Markup {
+    let link = project_link(project);
+    if page.total == 0 {
+        return html! { p.none { "There is no run yet." } };
+    }
+    html! {
+        div.wide {
+            table.runs {
+                thead { tr { @for title in ["Run", "Status", "Began UTC", "Took", "By"] { th scope="col" { (title) } } } }
+                tbody {
+                    @for run in &page.runs {
+                        tr {
+                            th scope="row" {
+                                a href={ (link) "&run=" (run.id) } { (Text(&run_title(run))) }
+                                " " small { (run.id.chars().take(SHORT).collect::<String>()) }
+                            }
+                            td { (status_badge(run)) }
+                            td { @if let Some(at) = run.started { (at.strftime("%Y-%m-%d %H:%M")) } }
+                            td { @if let Some(seconds) = run.seconds { (took(seconds)) } }
+                            td { (Text(run.by.as_deref().unwrap_or("command line"))) }
+                        }
+                    }
+                }
+            }
+        }
+        p.buttons {
+            @if offset > 0 { a href={ (link) "&offset=" (offset.saturating_sub(limit)) } { "Newer" } }
+            @if let Some(next) = page.next { a href={ (link) "&offset=" (next) } { "Older" } }
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! The view of one run.
+
+use std::path::Path;
+
+use banquet_core::state::ClusterRecord;
+use banquet_core::verdict::progress::{Progress, Running, Subject};
+use banquet_core::verdict::text::path;
+use banquet_core::verdict::{Fault, Verdict};
+use maud::{Markup, html};
+
+use super::network::{self, Node};
+use super::{run_title, status_badge, status_label};
+use crate::report::html::live::LiveRun;
+use crate::report::html::markup::{Text, section, took};
+use crate::serve::Server;
+use crate::serve::api::report_link;
+use crate::serve::error::ApiError;
+use crate::serve::model::{FaultKind, FaultView, Member, PendingApproval, RunSummary, Status};
+use crate::serve::project::Project;
+
+/// Steps that are shown as running.
+const MOST_STEPS: usize = 20;
+
+pub fn render(
+    server: &Server,
+    project: &Project,
+    id: &str,
+    can_write: bool,
+) -> Result<Markup, ApiError> {
+    let run = project.summary(id)?;
+    let entry = project
+        .record(id)
+        .filter(|_| run.status != Status::Unreadable);
+    let report = entry
+        .as_ref()
+        .map(|_| report_link(server, &project.name, id));
+    let kitchen = project
+        .working_directory(id, run.commit.is_some())
+        .join(".kitchen");
+    let body = |live: &mut LiveRun| recorded(live, run.status == Status::Running, &kitchen);
+    let body = entry
+        .map(|entry| project.with_live(&entry, body))
+        .transpose()?;
+    let title = run_title(&run);
+    Ok(html! {
+        div #title data-title={ (Text(&title)) ": " (status_label(&run)) } data-status=(run.status.word()) {
+            h1 { (Text(&title)) " " (status_badge(&run)) }
+            p.buttons {
+                @if can_write && !run.status.is_final() { button #cancel { "Cancel" } }
+                @if let Some(link) = report { a #report href=(link) { "Open the report" } }
+            }
+        }
+        (facts(&run))
+        @if let Some(error) = &run.error { pre #error .message { (Text(error)) } }
+        @for approval in &run.pending_approvals { (question(approval, can_write)) }
+        (body.unwrap_or_default())
+    })
+}
+
+fn facts(run: &RunSummary) -> Markup {
+    let facts = [
+        (
+            "Began",
+            run.started
+                .map(|it| it.strftime("%Y-%m-%d %H:%M:%S UTC").to_string()),
+        ),
+        ("Took", run.seconds.map(took)),
+        (
+            "By",
+            Some(run.by.clone().unwrap_or_else(|| "command line".into())),
+        ),
+        ("Commit", run.commit.clone()),
+        (
+            "Tests",
+            run.tests
+                .map(|it| format!("{} passed, {} failed", it.passed, it.failed)),
+        ),
+        ("Run", Some(run.id.clone())),
+    ];
+    html! {
+        dl #facts .facts {
+            @for (name, value) in facts {
+                @if let Some(value) = value { div { dt { (name) } dd { (Text(&value)) } } }
+            }
+        }
+    }
+}
+
+fn question(approval: &PendingApproval, can_write: bool) -> Markup {
+    let number = approval.number;
+    html! {
+        section.approval id={ "approval-" (number) } aria-label="Approval" {
+            h2 { (Text(&approval.cluster)) " waits for an approval" }
+            p { (Text(&approval.question)) }
+            @if can_write {
+                p.buttons {
+                    input id={ "comment-" (number) } maxlength="1000" placeholder="Comment" aria-label="Comment";
+                    button.primary id={ "approve-" (number) } data-approval=(number) data-approved="true" { "Approve" }
+                    button id={ "refuse-" (number) } data-approval=(number) data-approved="false" { "Refuse" }
+                }
+            }
+        }
+    }
+}
+
+fn recorded(live: &mut LiveRun, is_running: bool, kitchen: &Path) -> Result<Markup, ApiError> {
+    let sections = live.sections(is_running)?;
+    Ok(html! {
+        div #position hidden data-events=(live.event_count()) {}
+        @if is_running { (section("now", "Now", now(live.progress(), live.verdict(), kitchen))) }
+        (decisions(live.verdict()))
+        (sections)
+    })
+}
+
+fn decisions(verdict: &Verdict) -> Markup {
+    let approvals = verdict.subjects.iter().flat_map(|it| &it.approvals);
+    let decided: Vec<_> = approvals
+        .filter_map(|it| Some((it, it.decision.as_ref()?, it.ended?)))
+        .collect();
+    let list = html! {
+        ul {
+            @for (approval, decision, at) in &decided {
+                li {
+                    "Step " (path(&approval.step)) ": " (Text(&decision.to_string()))
+                    " " small { (at.strftime("%Y-%m-%d %H:%M:%S UTC")) }
+                }
+            }
+        }
+    };
+    html! { @if !decided.is_empty() { (section("decisions", "Approvals", list)) } }
+}
+
+fn now(progress: &Progress, verdict: &Verdict, kitchen: &Path) -> Markup {
+    let subjects = progress.subjects.iter().zip(&verdict.subjects);
+    html! {
+        @for (subject, judged) in subjects.filter(|(it, _)| it.ended.is_none()) {
+            div.cards {
+                @if subject.cluster { article.card { (picture(subject, &judged.faults, kitchen)) } }
+                article.card.running {
+                    @for running in subject.running.iter().filter(|it| it.step || it.place.step.is_empty()).take(MOST_STEPS) {
+                        (running_step(running))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// The script puts the last output of the step into the `pre`.
+fn running_step(running: &Running) -> Markup {
+    let place = &running.place;
+    let owner = if place.step.is_empty() {
+        place.instance.clone().unwrap_or_default()
+    } else {
+        path(&place.step)
+    };
+    html! {
+        h3 { (Text(&running.what)) " " small { (Text(&owner)) } }
+        pre.output data-place={ (Text(&place.subject)) " " (Text(&owner)) } {}
+    }
+}
+
+fn picture(subject: &Subject, faults: &[Fault], kitchen: &Path) -> Markup {
+    let state = |name: &String| {
+        let reached = subject.reached.get(name).map(String::as_str);
+        // Other commands than `test` may have found the machine.
+        Member::state_after(reached.or((subject.command != "test").then_some("create")))
+    };
+    let states: Vec<String> = subject.members.iter().map(state).collect();
+    let members = subject.members.iter().zip(&subject.suites).zip(&states);
+    let nodes = members.map(|((name, label), state)| Node { name, label, state });
+    let stored = ClusterRecord::read(kitchen, &subject.name)
+        .unwrap_or_default()
+        .broken;
+    // Only the cluster's record has the groups, and only the run's record has masked text.
+    let view = |fault: &Fault| {
+        let has_members =
+            |it: &&banquet_core::state::Broken| it.instances().all(|it| fault.members.contains(it));
+        let same = stored
+            .iter()
+            .filter(has_members)
+            .min_by_key(|it| it.since.duration_since(fault.set).abs());
+        let (kind, groups) = same.map(FaultView::from).map_or_else(
+            || (FaultKind::Other, vec![fault.members.clone()]),
+            |it| (it.kind, it.groups),
+        );
+        FaultView {
+            step: fault.what.clone(),
+            kind,
+            groups,
+            since: fault.set,
+        }
+    };
+    let in_force: Vec<FaultView> = faults
+        .iter()
+        .filter(|it| it.healed.is_none())
+        .map(view)
+        .collect();
+    network::render(&subject.name, nodes.collect(), &in_force)
+}

@@ -1,0 +1,245 @@
+//! The runs of a project: its records, also those from the command line, and its queue.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::{Arc, Mutex};
+
+use banquet_core::record::Entry;
+use banquet_core::verdict::{Ended, Verdict};
+use banquet_sdk::names::RunId;
+use jiff::Timestamp;
+
+use super::Project;
+use super::queue::Request;
+use crate::report::Replay;
+use crate::report::html::live::LiveRun;
+use crate::serve::error::ApiError;
+use crate::serve::locked;
+use crate::serve::model::{PendingApproval, RunDetail, RunPage, RunSummary, Status};
+
+/// The number of runs whose events are kept folded in memory.
+const LIVE_RUNS: usize = 8;
+
+/// What was read of the records. It is made from them alone, and no file holds it.
+#[derive(Default)]
+pub struct Cache {
+    /// When each recorded run began.
+    starts: Mutex<HashMap<String, Timestamp>>,
+    /// The summaries of records that have ended.
+    summaries: Mutex<HashMap<String, RunSummary>>,
+    /// The most recently used first.
+    live: Mutex<VecDeque<(String, Arc<Mutex<LiveRun>>)>>,
+}
+
+pub fn is_id(text: &str) -> bool {
+    RunId::parse(text).is_ok()
+}
+
+impl Project {
+    /// The record of the run `id`, if it has one.
+    pub fn record(&self, id: &str) -> Option<Entry> {
+        is_id(id).then(|| Entry::of(self.run_directory(id)))?
+    }
+
+    /// Like [`Project::record`], with the answer for a client that needs a readable one.
+    pub fn readable_record(&self, id: &str) -> Result<Entry, ApiError> {
+        let Some(entry) = self.record(id) else {
+            let status = self.summary(id)?.status.word();
+            return Err(ApiError::conflict(format!(
+                "the run is {status}, and has no record"
+            )));
+        };
+        entry.check_format().map_err(ApiError::conflict)?;
+        Ok(entry)
+    }
+
+    /// The ids from `offset` on, the newest first, and the number of all runs.
+    pub fn run_ids(&self, offset: usize, limit: usize) -> (Vec<String>, usize) {
+        let mut starts = locked(&self.cache.starts);
+        let mut present = HashMap::with_capacity(starts.len());
+        for entry in std::fs::read_dir(self.records.directory())
+            .into_iter()
+            .flatten()
+            .flatten()
+        {
+            let Ok(id) = entry.file_name().into_string() else {
+                continue;
+            };
+            let start = starts
+                .get(&id)
+                .copied()
+                .or_else(|| Some(self.record(&id)?.at));
+            present.extend(start.map(|start| (id, start)));
+        }
+        *starts = present;
+        locked(&self.cache.summaries).retain(|id, _| starts.contains_key(id));
+
+        let queued = self.queue.times();
+        let unrecorded = queued.iter().filter(|(id, _)| !starts.contains_key(*id));
+        let mut all: Vec<_> = starts
+            .iter()
+            .chain(unrecorded)
+            .map(|(id, at)| (at, id))
+            .collect();
+        all.sort_unstable_by(|a, b| b.cmp(a));
+        let ids = all
+            .iter()
+            .skip(offset)
+            .take(limit)
+            .map(|(_, id)| (*id).clone());
+        (ids.collect(), all.len())
+    }
+
+    pub fn run_page(&self, offset: usize, limit: usize) -> RunPage {
+        let (ids, total) = self.run_ids(offset, limit);
+        RunPage {
+            runs: ids.iter().filter_map(|id| self.summary(id).ok()).collect(),
+            total,
+            next: Some(offset.saturating_add(limit)).filter(|it| *it < total),
+        }
+    }
+
+    pub fn summary(&self, id: &str) -> Result<RunSummary, ApiError> {
+        // In this order, a request that has ended always comes with its whole record.
+        let request = self.queue.get(id);
+        match (self.recorded_summary(id), request) {
+            (recorded, Some(request)) => Ok(with_request(recorded, request)),
+            (recorded, None) => recorded.ok_or_else(|| ApiError::not_found("there is no such run")),
+        }
+    }
+
+    pub fn detail(&self, id: &str) -> Result<RunDetail, ApiError> {
+        let summary = self.summary(id)?;
+        let verdict = self
+            .record(id)
+            .and_then(|entry| self.verdict(&entry, entry.is_open()).ok());
+        Ok(RunDetail { summary, verdict })
+    }
+
+    /// What the record alone says.
+    pub fn recorded_summary(&self, id: &str) -> Option<RunSummary> {
+        let cached = locked(&self.cache.summaries).get(id).cloned();
+        if let Some(summary) = cached.filter(|_| self.run_directory(id).exists()) {
+            return Some(summary);
+        }
+        let entry = self.record(id)?;
+        let is_open = entry.is_open();
+        let mut summary = empty_summary(id, Status::Unreadable);
+        summary.started = Some(entry.at);
+        match self.verdict(&entry, is_open) {
+            Ok(verdict) => describe(&mut summary, &verdict, is_open),
+            Err(error) => summary.error = Some(error.error),
+        }
+        // A record without events may be so new that its process has not locked it yet.
+        if !is_open && !summary.names.is_empty() {
+            locked(&self.cache.summaries).insert(id.into(), summary.clone());
+        }
+        Some(summary)
+    }
+
+    pub fn verdict(&self, entry: &Entry, is_open: bool) -> Result<Verdict, ApiError> {
+        entry.check_format().map_err(ApiError::conflict)?;
+        if is_open {
+            return self.with_live(entry, |live| Ok(live.verdict().clone()));
+        }
+        let replayed = || Replay::read(&entry.events()).map(|it| it.verdict);
+        entry
+            .verdict()
+            .map_or_else(replayed, Ok)
+            .map_err(ApiError::conflict)
+    }
+
+    /// Calls `read` with all that the record has now.
+    pub fn with_live<T>(
+        &self,
+        entry: &Entry,
+        read: impl FnOnce(&mut LiveRun) -> Result<T, ApiError>,
+    ) -> Result<T, ApiError> {
+        let live = {
+            let mut all = locked(&self.cache.live);
+            let known = all.iter().position(|(id, _)| *id == entry.run);
+            let live = match known.and_then(|index| all.remove(index)) {
+                Some((_, live)) => live,
+                None => Arc::new(Mutex::new(LiveRun::open(&entry.events())?)),
+            };
+            all.push_front((entry.run.clone(), live.clone()));
+            all.truncate(LIVE_RUNS);
+            live
+        };
+        let mut live = locked(&live);
+        live.advance()?;
+        read(&mut live)
+    }
+}
+
+fn empty_summary(id: &str, status: Status) -> RunSummary {
+    RunSummary {
+        id: id.into(),
+        status,
+        command: String::new(),
+        names: Vec::new(),
+        by: None,
+        commit: None,
+        queued: None,
+        started: None,
+        seconds: None,
+        tests: None,
+        pending_approvals: Vec::new(),
+        error: None,
+    }
+}
+
+fn describe(summary: &mut RunSummary, verdict: &Verdict, is_open: bool) {
+    summary.status = match verdict.result {
+        Ended::Unfinished if is_open => Status::Running,
+        Ended::Unfinished => Status::Interrupted,
+        Ended::Passed => Status::Passed,
+        Ended::Stopped => Status::Cancelled,
+        _ => Status::Failed,
+    };
+    summary.command = verdict
+        .subjects
+        .first()
+        .map(|it| it.command.clone())
+        .unwrap_or_default();
+    summary.names = verdict.subjects.iter().map(|it| it.name.clone()).collect();
+    summary.seconds = Some(verdict.seconds);
+    summary.tests = Some(verdict.tests);
+    for subject in verdict
+        .subjects
+        .iter()
+        .filter(|_| summary.status == Status::Running)
+    {
+        let pending = subject.approvals.iter().filter(|it| it.ended.is_none());
+        summary
+            .pending_approvals
+            .extend(pending.map(|it| PendingApproval {
+                number: it.number,
+                cluster: subject.name.clone(),
+                question: it.question.clone(),
+                asked: it.asked,
+            }));
+    }
+}
+
+fn with_request(recorded: Option<RunSummary>, request: Request) -> RunSummary {
+    let mut summary = recorded.unwrap_or_else(|| empty_summary(&request.id, request.status));
+    // A client that has seen the last event must see the result, although the process still exits.
+    let has_result = matches!(summary.status, Status::Passed | Status::Failed);
+    if request.status.is_final() || !has_result {
+        summary.status = request.status;
+    }
+    if summary.status != Status::Running {
+        summary.pending_approvals.clear();
+    }
+    if summary.names.is_empty() {
+        summary.names = request.run.names;
+    }
+    RunSummary {
+        command: request.run.command.word().into(),
+        by: Some(request.by),
+        commit: request.push.map(|it| it.commit),
+        queued: Some(request.queued),
+        error: request.error.or(summary.error),
+        ..summary
+    }
+}

@@ -1,0 +1,305 @@
+//! Executes the queue of one project, one run at a time, and cleans up after interrupted runs.
+
+use std::io;
+use std::process::Stdio;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use banquet_core::record::{Inbox, StopRequest};
+use jiff::{SignedDuration, Timestamp};
+use tokio::process::Command;
+use tokio_util::sync::CancellationToken;
+
+use super::Project;
+use super::process::{Child, capture};
+use super::queue::Request;
+use crate::serve::model::{Destroy, RunCommand, Status};
+use crate::serve::webhook::{checkout, status};
+use crate::serve::{Server, blocking};
+
+const POLL: Duration = Duration::from_millis(100);
+
+/// The time for a run to exit after it was asked to stop at once.
+const LAST_WARNING: Duration = Duration::from_secs(10);
+
+/// The limit for undoing faults, and for destroying the machines of a checkout.
+const CLEANUP_LIMIT: Duration = Duration::from_secs(30 * 60);
+
+/// A request without a record is listed this long, and a delivery is recognised at least this long.
+const KEPT: SignedDuration = SignedDuration::from_hours(30 * 24);
+
+const INTERRUPTED_CODE: i32 = 130;
+
+/// Returns when the server stops and the current run has ended.
+pub async fn work(server: Arc<Server>, project: Arc<Project>) {
+    let indexed = project.clone();
+    // The first list of runs need not read every record's header.
+    let index = blocking(move || Ok(indexed.run_ids(0, 0)));
+    let worker = Worker {
+        server: &server,
+        project: &project,
+    };
+    let done = CancellationToken::new();
+    let runs = async {
+        worker.recover().await;
+        worker.run_queue().await;
+        done.cancel();
+    };
+    let _ = tokio::join!(index, runs, status::report(&server, &project, &done));
+}
+
+struct Worker<'a> {
+    server: &'a Server,
+    project: &'a Arc<Project>,
+}
+
+impl Worker<'_> {
+    /// Ends the runs that the previous server had begun.
+    async fn recover(&self) {
+        for request in self.project.queue.select(|it| it.status == Status::Running) {
+            self.await_closed_record(&request.id).await;
+            let recorded = self.recorded_status(&request.id).await;
+            let result = recorded.filter(|it| matches!(it, Status::Passed | Status::Failed));
+            let error = result
+                .is_none()
+                .then(|| "the server ended during this run".into());
+            self.finish(&request.id, result.unwrap_or(Status::Interrupted), error);
+        }
+        for request in self.project.queue.select(|it| it.needs_cleanup) {
+            self.clean_up(&request).await;
+        }
+    }
+
+    /// The process of a run ends shortly after its server. Until then it holds the cluster's lock.
+    async fn await_closed_record(&self, id: &str) {
+        let deadline = Instant::now() + LAST_WARNING;
+        while self.project.record(id).is_some_and(|it| it.is_open()) && Instant::now() < deadline {
+            tokio::time::sleep(POLL).await;
+        }
+    }
+
+    async fn run_queue(&self) {
+        let mut changes = self.project.queue.subscribe();
+        while !self.server.stopping.is_cancelled() {
+            let queued = self.project.queue.select(|it| it.status == Status::Queued);
+            if let Some(request) = queued.first() {
+                self.take(request).await;
+                self.prune();
+                continue;
+            }
+            tokio::select! {
+                _ = changes.changed() => {}
+                () = self.server.stopping.cancelled() => {}
+            }
+        }
+    }
+
+    async fn take(&self, request: &Request) {
+        let begun = self.project.queue.update(&request.id, |it| {
+            let is_queued = it.status == Status::Queued;
+            if is_queued {
+                (it.status, it.needs_cleanup) = (Status::Running, true);
+            }
+            is_queued
+        });
+        let result = match begun {
+            Ok(false) => return,
+            Ok(true) => self.execute(request).await,
+            Err(error) => Err(io::Error::other(format!("store the request: {error}"))),
+        };
+        let (status, error) = result.unwrap_or_else(|it| (Status::Failed, Some(it.to_string())));
+        self.finish(&request.id, status, error);
+        if let Some(request) = self.project.queue.get(&request.id) {
+            self.clean_up(&request).await;
+        }
+    }
+
+    async fn execute(&self, request: &Request) -> io::Result<(Status, Option<String>)> {
+        let (project, id) = (self.project, &request.id);
+        self.log(
+            id,
+            &format!("{} began for {}", request.run.command.word(), request.by),
+        );
+        let started = Instant::now();
+        if let Some(push) = &request.push {
+            let webhook = project.settings.webhook.as_ref();
+            let webhook =
+                webhook.ok_or_else(|| io::Error::other("the project no longer has a webhook"))?;
+            let directory = project.checkout_directory(id);
+            tokio::select! {
+                result = checkout::create(webhook, &push.commit, &directory) => result?,
+                () = self.await_stop(id) => return Ok((self.stopped_status(id), None)),
+            }
+        }
+        let mut child = Child::start(self.command(request)?, Stdio::null())?;
+        let code = tokio::select! {
+            code = child.wait() => code?,
+            () = self.await_stop(id) => self.stop(id, &mut child).await?,
+        };
+        self.server
+            .metrics
+            .add_run_time(&project.name, started.elapsed());
+        let recorded = self.recorded_status(id).await;
+        Ok(match (code, recorded) {
+            (0, _) => (Status::Passed, None),
+            (..INTERRUPTED_CODE, Some(Status::Failed)) => (Status::Failed, None),
+            _ if self.must_stop(id) => (self.stopped_status(id), None),
+            (..INTERRUPTED_CODE, _) => (Status::Failed, Some(child.errors())),
+            _ => (
+                Status::Interrupted,
+                Some(format!("its process ended with exit code {code}")),
+            ),
+        })
+    }
+
+    fn command(&self, request: &Request) -> io::Result<Command> {
+        let (project, run) = (self.project, &request.run);
+        let directory = project.working_directory(&request.id, request.push.is_some());
+        if !directory.is_dir() {
+            return Err(io::Error::other(format!(
+                "there is no directory {}",
+                directory.display()
+            )));
+        }
+        let mut command = project.kitchen(&directory);
+        command.args([
+            run.command.word(),
+            "--wait",
+            "--quiet",
+            "--color=false",
+            "--served",
+        ]);
+        command.arg(project.run_directory(&request.id));
+        if run.command == RunCommand::Test {
+            command.args(run.gate.then_some("--gate"));
+            command.args(run.destroy.map(|it| match it {
+                Destroy::Passing => "--destroy=passing",
+                Destroy::Always => "--destroy=always",
+                Destroy::Never => "--destroy=never",
+            }));
+        }
+        command.arg("--").args(&run.names);
+        Ok(command)
+    }
+
+    fn is_cancelled(&self, id: &str) -> bool {
+        self.project
+            .queue
+            .get(id)
+            .is_some_and(|it| it.cancelled_by.is_some())
+    }
+
+    fn must_stop(&self, id: &str) -> bool {
+        self.server.stopping.is_cancelled() || self.is_cancelled(id)
+    }
+
+    async fn await_stop(&self, id: &str) {
+        while !self.must_stop(id) {
+            tokio::time::sleep(POLL).await;
+        }
+    }
+
+    fn stopped_status(&self, id: &str) -> Status {
+        if self.is_cancelled(id) {
+            Status::Cancelled
+        } else if self.project.record(id).is_some() {
+            Status::Interrupted
+        } else {
+            // It has changed nothing, so the next server runs it.
+            Status::Queued
+        }
+    }
+
+    /// Asks the run to end in order, then at once, and then kills it. Returns its exit code.
+    async fn stop(&self, id: &str, child: &mut Child) -> io::Result<i32> {
+        let inbox = Inbox::new(&self.project.run_directory(id));
+        let grace = self.server.options.grace;
+        for (request, limit) in [
+            (StopRequest::InOrder, grace),
+            (StopRequest::AtOnce, LAST_WARNING),
+        ] {
+            // Without a record there is no inbox, and the run has not touched a machine.
+            if inbox.request_stop(request).is_err() {
+                break;
+            }
+            if let Ok(code) = tokio::time::timeout(limit, child.wait()).await {
+                return code;
+            }
+        }
+        child.kill();
+        tokio::time::timeout(LAST_WARNING, child.wait()).await?
+    }
+
+    async fn recorded_status(&self, id: &str) -> Option<Status> {
+        let (project, id) = (self.project.clone(), id.to_owned());
+        let summary = blocking(move || Ok(project.recorded_summary(&id))).await;
+        Some(summary.ok()??.status)
+    }
+
+    fn finish(&self, id: &str, status: Status, error: Option<String>) {
+        let error = error.map(|it| self.server.secrets.mask(&it).into_owned());
+        let reason = error.iter().map(|it| format!(": {it}")).collect::<String>();
+        self.log(id, &format!("{}{reason}", status.word()));
+        if status.is_final() {
+            self.server.metrics.count_run(&self.project.name, status);
+        }
+        self.update(id, |it| (it.status, it.error) = (status, error));
+    }
+
+    /// After a failure, the next start of the server tries again.
+    async fn clean_up(&self, request: &Request) {
+        let (project, id) = (self.project, &request.id);
+        let has_checkout = request.push.is_some();
+        let arguments: &[&str] = match request.status {
+            Status::Passed => &[],
+            _ if project.record(id).is_none() && request.status != Status::Interrupted => &[],
+            // Nobody else can reach these machines.
+            _ if has_checkout => &["destroy", "--quiet"],
+            Status::Failed => &[],
+            _ => &["__project", "heal"],
+        };
+        let directory = project.working_directory(id, has_checkout);
+        let cleanup = async {
+            if !arguments.is_empty() && directory.join(".kitchen").is_dir() {
+                let mut command = project.kitchen(&directory);
+                command.args(arguments);
+                capture(command, CLEANUP_LIMIT)
+                    .await
+                    .map_err(|it| io::Error::other(it.message))?;
+            }
+            if has_checkout {
+                checkout::remove(project, id).await
+            } else {
+                Ok(())
+            }
+        };
+        match cleanup.await {
+            Ok(()) => self.update(id, |it| it.needs_cleanup = false),
+            Err(error) => {
+                let message = format!("the cleanup has failed: {error}");
+                self.log(id, &message);
+                self.update(id, |it| it.error = Some(message));
+            }
+        }
+    }
+
+    fn prune(&self) {
+        let now = Timestamp::now();
+        self.project.queue.prune(|it| {
+            let is_done = it.status.is_final() && !it.needs_cleanup;
+            let is_old = now.duration_since(it.queued) > KEPT;
+            is_done && is_old && !self.project.run_directory(&it.id).exists()
+        });
+    }
+
+    fn update(&self, id: &str, change: impl FnOnce(&mut Request)) {
+        if let Err(error) = self.project.queue.update(id, change) {
+            self.log(id, &format!("its state cannot be stored: {error}"));
+        }
+    }
+
+    fn log(&self, id: &str, text: &str) {
+        self.server
+            .log(&format!("{}, run {id}: {text}", self.project.name));
+    }
+}

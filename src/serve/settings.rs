@@ -1,0 +1,186 @@
+//! The file of `--config`. It belongs to the server, so a pushed commit cannot change it.
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path, PathBuf};
+
+use axum::http::Uri;
+use banquet_sdk_tools::text;
+use serde::Deserialize;
+use serde_json::Value;
+
+const LONGEST_FILE: u64 = 1 << 20;
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Settings {
+    #[serde(default)]
+    pub projects: BTreeMap<String, ProjectSettings>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ProjectSettings {
+    /// Variables that only this project gets.
+    pub environment: BTreeMap<String, Value>,
+    pub webhook: Option<Webhook>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Provider {
+    Github,
+    Gitlab,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Webhook {
+    pub provider: Provider,
+    /// `OWNER/NAME`, with all groups on GitLab.
+    pub repository: String,
+    pub branch: String,
+    /// Authenticates the deliveries.
+    pub secret: String,
+    /// For commit statuses and private repositories. Without it, no status is reported.
+    pub token: Option<String>,
+    clone_url: Option<String>,
+    api_url: Option<String>,
+    /// The project's directory in the repository.
+    #[serde(default)]
+    pub directory: PathBuf,
+    /// The clusters to test. The default is all.
+    #[serde(default)]
+    pub names: Vec<String>,
+    #[serde(default)]
+    pub gate: bool,
+}
+
+impl Settings {
+    pub fn read(path: Option<&Path>) -> Result<Self, String> {
+        let Some(path) = path else {
+            return Ok(Self::default());
+        };
+        let content = text::read(path, LONGEST_FILE).map_err(|it| it.to_string());
+        let settings = content.and_then(|content| Self::parse(&content));
+        settings.map_err(|error| format!("read {}: {error}", path.display()))
+    }
+
+    fn parse(content: &str) -> Result<Self, String> {
+        let settings: Self = serde_saphyr::from_str(content).map_err(|error| {
+            // The other lines are an excerpt of the file, with its secrets.
+            let message = error.to_string();
+            message
+                .lines()
+                .next()
+                .unwrap_or_default()
+                .trim_start_matches("error: ")
+                .to_owned()
+        })?;
+        for (name, project) in &settings.projects {
+            project
+                .check()
+                .map_err(|error| format!("project {name}: {error}"))?;
+        }
+        Ok(settings)
+    }
+
+    pub fn secrets(&self) -> impl Iterator<Item = &str> {
+        let webhooks = self.projects.values().filter_map(|it| it.webhook.as_ref());
+        webhooks
+            .flat_map(|it| it.token.iter().chain([&it.secret]))
+            .map(String::as_str)
+    }
+}
+
+impl ProjectSettings {
+    fn check(&self) -> Result<(), String> {
+        for (name, value) in &self.environment {
+            if name.is_empty() || name.contains('=') || value.is_array() || value.is_object() {
+                return Err(format!(
+                    "`environment` needs a name without `=` and one value: `{name}`"
+                ));
+            }
+        }
+        self.webhook
+            .iter()
+            .try_for_each(Webhook::check)
+            .map_err(Into::into)
+    }
+}
+
+impl Webhook {
+    fn check(&self) -> Result<(), &'static str> {
+        let is_plain = |it: char| it.is_ascii_alphanumeric() || "/-_.".contains(it);
+        let is_inside = |it| matches!(it, Component::Normal(_) | Component::CurDir);
+        let api = self
+            .api_url()
+            .parse::<Uri>()
+            .ok()
+            .filter(|it| it.host().is_some());
+        if self.secret.is_empty() {
+            Err("`secret` is empty")
+        } else if !self.repository.contains('/') || !self.repository.chars().all(is_plain) {
+            Err("`repository` must be OWNER/NAME")
+        } else if self.branch.is_empty() || self.branch.starts_with("refs/") {
+            Err("`branch` must be the name of a branch, such as main")
+        } else if !self.directory.components().all(is_inside) {
+            Err("`directory` must be inside of the repository")
+        } else if !api.is_some_and(|it| matches!(it.scheme_str(), Some("http" | "https"))) {
+            Err("`api_url` must be a URL")
+        } else {
+            Ok(())
+        }
+    }
+
+    pub fn clone_url(&self) -> String {
+        let host = match self.provider {
+            Provider::Github => "github.com",
+            Provider::Gitlab => "gitlab.com",
+        };
+        let usual = || format!("https://{host}/{}.git", self.repository);
+        self.clone_url.clone().unwrap_or_else(usual)
+    }
+
+    /// Without a slash at its end.
+    pub fn api_url(&self) -> &str {
+        let usual = match self.provider {
+            Provider::Github => "https://api.github.com",
+            Provider::Gitlab => "https://gitlab.com/api/v4",
+        };
+        self.api_url
+            .as_deref()
+            .unwrap_or(usual)
+            .trim_end_matches('/')
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mistakes_are_named_without_the_secrets() {
+        let valid = "provider: github, repository: a/b, branch: main, secret: hunter2";
+        for (keys, expected) in [
+            (format!("{valid}, brunch: x"), "brunch"),
+            (
+                format!("{valid}, directory: ../x"),
+                "`directory` must be inside",
+            ),
+            (
+                format!("{valid}, api_url: nowhere"),
+                "`api_url` must be a URL",
+            ),
+            (valid.replace("a/b", "b"), "OWNER/NAME"),
+            (valid.replace("main", "refs/heads/main"), "`branch`"),
+            (valid.replace("hunter2", "''"), "`secret` is empty"),
+        ] {
+            let content = format!("projects:\n  shop:\n    webhook: {{{keys}}}");
+            let error = Settings::parse(&content).err().unwrap();
+            assert!(
+                error.contains(expected) && !error.contains("hunter2"),
+                "{error}"
+            );
+        }
+    }
+}

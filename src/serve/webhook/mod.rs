@@ -1,0 +1,54 @@
+//! Runs that a push to GitHub or GitLab starts. `delivery` checks and reads the request, `checkout`
+//! fetches the commit, and `status` reports the result.
+
+pub mod checkout;
+mod delivery;
+pub mod status;
+
+use std::sync::Arc;
+
+use axum::body::Bytes;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, StatusCode};
+
+use super::Server;
+use super::api::submit;
+use super::error::{ApiError, Json};
+use super::model::{Destroy, NewRun, Receipt, RunCommand};
+use super::project::queue::Request;
+use delivery::Delivery;
+
+pub async fn receive(
+    State(server): State<Arc<Server>>,
+    Path(project): Path<String>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Result<(StatusCode, Json<Receipt>), ApiError> {
+    // One answer for all of these keeps the names of the projects private.
+    let refused = || {
+        let message = "the signature is wrong, or there is no such project with a webhook";
+        ApiError::new(StatusCode::UNAUTHORIZED, message)
+    };
+    let project = server.project(&project).map_err(|_| refused())?;
+    let webhook = project.settings.webhook.as_ref();
+    let webhook = webhook
+        .filter(|it| delivery::is_authentic(it, &headers, &body))
+        .ok_or_else(refused)?;
+    let ignored = |reason: &str| Ok((StatusCode::OK, Json(Receipt::Ignored(reason.into()))));
+    let push = match delivery::read(webhook, &headers, &body).map_err(ApiError::bad_request)? {
+        Delivery::Push(push) => push,
+        Delivery::Ignored(reason) => return ignored(reason),
+    };
+    let run = NewRun {
+        command: RunCommand::Test,
+        names: webhook.names.clone(),
+        destroy: Some(Destroy::Always),
+        gate: webhook.gate,
+    };
+    let request = Request::new(run, "webhook", Some(push));
+    if submit(&server, &project, &request)? {
+        Ok((StatusCode::ACCEPTED, Json(Receipt::Id(request.id))))
+    } else {
+        ignored("this delivery was received before")
+    }
+}
