@@ -70,6 +70,8 @@ install_for_first_level() {
     install_testinfra
     install_python_packages linters 'ruff==0.14.*' 'mypy==1.18.*'
     ln -sf "$tools"/linters/bin/{ruff,mypy} "$tools/bin/"
+    install_python_packages schemathesis 'schemathesis==4.*'
+    ln -sf "$tools/schemathesis/bin/schemathesis" "$tools/bin/"
     install_conda_package cargo-deny cargo-deny
     install_compose
     images+=(busybox debian-{redis,haproxy,etcd,stores,ssh,links,packages,tests,systemd,ansible,puppet,salt})

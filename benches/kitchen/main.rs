@@ -19,6 +19,7 @@ mod qemu;
 mod report;
 mod reuse;
 mod sandbox;
+mod serve;
 mod simulated;
 #[cfg(feature = "winrm")]
 mod winrm;
@@ -48,6 +49,11 @@ fn main() {
     if wanted("report") {
         report::much(&mut table, size(500));
         report::page(&mut table, runs.min(5));
+    }
+    if wanted("serve") {
+        serve::clients(&mut table, runs.min(5), size(100));
+        serve::latency(&mut table, size(100));
+        serve::list(&mut table, runs, size(10_000));
     }
     if wanted("dummy") {
         dummy::measure(&mut table, runs.min(5), size(1000));

@@ -14,6 +14,7 @@ mod recovery;
 mod releases;
 mod resilience;
 mod security;
+mod serve;
 mod steps;
 mod stored_data;
 mod support;

@@ -176,7 +176,7 @@ fn every_block_of_yaml_is_valid() {
                 },
                 // Of other programs.
                 "yaml github" | "yaml gitlab" | "yaml ansible" | "yaml openstack"
-                | "yaml kubernetes" => {
+                | "yaml kubernetes" | "yaml serve" => {
                     let read: Result<Vec<Value>, _> = serde_saphyr::from_multiple(&block.text);
                     if let Err(error) = read {
                         wrong.push(format!("{place}: {error}"));
@@ -321,7 +321,7 @@ fn no_line_of_prose_stands_twice_on_a_page() {
 /// (`.ci/readme-commands`); code that is not run says what it is.
 #[test]
 fn every_block_says_what_it_is() {
-    const KNOWN: [&str; 21] = [
+    const KNOWN: [&str; 22] = [
         "text output",
         "clojure",
         "sh",
@@ -331,6 +331,7 @@ fn every_block_says_what_it_is() {
         "yaml ansible",
         "yaml openstack",
         "yaml kubernetes",
+        "yaml serve",
         "json",
         "groovy",
         "powershell",

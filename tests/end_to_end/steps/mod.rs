@@ -1,5 +1,6 @@
 //! Clusters, their steps and blocks, and hooks.
 
+pub(crate) mod approve;
 pub(crate) mod blocks;
 pub(crate) mod cluster;
 pub(crate) mod extends;

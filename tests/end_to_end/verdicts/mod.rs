@@ -4,6 +4,7 @@ pub(crate) mod bad_output;
 pub(crate) mod evidence;
 pub(crate) mod false_green;
 pub(crate) mod gate;
+pub(crate) mod history;
 pub(crate) mod html;
 pub(crate) mod identities;
 pub(crate) mod one_check;

@@ -36,12 +36,18 @@ pub struct Chromium {
     number: u64,
     /// What the page complained of: exceptions, errors, requests that were refused.
     pub complaints: Vec<String>,
+    origin: String,
     _dir: TempDir,
 }
 
 impl Chromium {
     /// Opens the file at `path`; with `scripts` off, as a reader without them sees it.
     pub fn open(path: &Path, scripts: bool) -> Self {
+        Self::visit(&format!("file://{}", path.display()), scripts)
+    }
+
+    /// Opens `url`. A request to another server is a complaint.
+    pub fn visit(url: &str, scripts: bool) -> Self {
         let dir = TempDir::with_prefix("kitchen-chromium-").expect("a directory");
         let pipes = ["commands", "answers"].map(|name| dir.path().join(name));
         let made = Command::new("mkfifo").args(&pipes).status();
@@ -80,6 +86,7 @@ impl Chromium {
             session: None,
             number: 0,
             complaints: Vec::new(),
+            origin: url.split_inclusive('/').take(3).collect(),
             _dir: dir,
         };
         let target = page.call("Target.createTarget", &json!({"url": "about:blank"}));
@@ -91,7 +98,6 @@ impl Chromium {
         }
         let off = json!({"value": !scripts});
         page.call("Emulation.setScriptExecutionDisabled", &off);
-        let url = format!("file://{}", path.display());
         page.call("Page.navigate", &json!({"url": url}));
         page.wait("Page.loadEventFired");
         page
@@ -122,8 +128,26 @@ impl Chromium {
         }
     }
 
+    /// Waits until `expression` is true, also across a change of the page.
     #[track_caller]
-    fn call(&mut self, method: &str, params: &Value) -> Value {
+    pub fn wait_for(&mut self, expression: &str) {
+        let params = json!({"expression": format!("Boolean({expression})"), "returnByValue": true});
+        crate::serve::eventually(expression, || {
+            let answer = self.try_call("Runtime.evaluate", &params);
+            (answer["result"]["result"]["value"] == true).then_some(())
+        });
+    }
+
+    /// Calls a method of the DevTools protocol.
+    #[track_caller]
+    pub fn call(&mut self, method: &str, params: &Value) -> Value {
+        let mut answer = self.try_call(method, params);
+        assert!(answer["error"].is_null(), "{method}: {}", answer["error"]);
+        answer["result"].take()
+    }
+
+    #[track_caller]
+    fn try_call(&mut self, method: &str, params: &Value) -> Value {
         self.number += 1;
         let mut message = json!({"id": self.number, "method": method, "params": params});
         if let Some(session) = &self.session {
@@ -132,9 +156,7 @@ impl Chromium {
         let sent = self.commands.write_all(format!("{message}\0").as_bytes());
         sent.expect("chromium listens");
         let number = self.number;
-        let mut answer = self.until(|message| message["id"] == number);
-        assert!(answer["error"].is_null(), "{method}: {}", answer["error"]);
-        answer["result"].take()
+        self.until(|message| message["id"] == number)
     }
 
     #[track_caller]
@@ -154,7 +176,7 @@ impl Chromium {
                 Some("Log.entryAdded") => self.complaints.push(params["entry"].to_string()),
                 Some("Network.requestWillBeSent") => {
                     let url = params["request"]["url"].as_str().unwrap_or_default();
-                    if !url.starts_with("file://") {
+                    if !url.starts_with(&self.origin) {
                         self.complaints.push(format!("it asked for {url}"));
                     }
                 }

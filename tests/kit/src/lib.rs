@@ -2,6 +2,7 @@
 //!
 //! - [`Project`] runs the `kitchen` command in a temporary [`Directory`].
 //! - [`Fixture`], [`Machine`] and [`Container`] call a plugin directly.
+//! - [`serve`] starts `kitchen serve`, and sends it requests.
 //! - [`needs`] skips a test if this machine lacks a program or an image.
 //! - [`stand_ins`] has servers and data that replace real ones.
 //! - [`measure`] and [`memory`] measure time and memory.
@@ -14,6 +15,7 @@ pub mod memory;
 mod plugin;
 mod process;
 mod requirements;
+pub mod serve;
 pub mod stand_ins;
 
 pub use command::{Project, Ran, Running, kitchen_path};

@@ -8,4 +8,5 @@ mod leftovers;
 mod outages;
 mod refusals;
 mod rights;
+mod serve;
 mod support;

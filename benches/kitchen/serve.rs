@@ -1,0 +1,122 @@
+//! `kitchen serve` with many clients, and with many stored runs.
+
+use std::io::{self, BufRead};
+use std::time::{Duration, Instant};
+
+use banquet_test_kit::Project;
+use banquet_test_kit::chromium::{Chromium, is_there};
+use banquet_test_kit::measure::{Table, median, millis, pair};
+use banquet_test_kit::memory::read_peak_kib;
+use banquet_test_kit::serve::Server;
+
+use crate::project;
+
+fn running(script: &str) -> Project {
+    let config = "driver: dummy\nplatforms: [{name: host}]\nsuites: [{name: a}]\n\
+                  multisuites: [{name: bench, suites: [a], steps: [run perl print.pl]}]\n";
+    project::with_config(config).file("print.pl", &format!("$| = 1; {script}"))
+}
+
+/// The printer pauses for a fixed time, so it cannot catch up after it was held up.
+pub fn clients(table: &mut Table, runs: usize, count: usize) {
+    let project = running(
+        r#"for (1..500) { print "line $_: fetched a package of some length in 12 ms\n" x 100; select undef, undef, undef, 0.01 }"#,
+    );
+    let server = Server::start(&project, "");
+    let seconds = |count: usize| {
+        let run = server.queue("test");
+        std::thread::scope(|scope| {
+            for _ in 0..count {
+                let mut events = server.open("GET", &format!("{run}/events"), &[], "");
+                scope.spawn(move || {
+                    assert!(io::copy(&mut events, &mut io::sink()).expect("events") > 2_000_000);
+                });
+            }
+        });
+        let seconds = server.await_end(&run)["seconds"].as_f64();
+        Duration::from_secs_f64(seconds.expect("a duration"))
+    };
+    let found = pair(runs, || seconds(count), || seconds(0));
+    table.compared(
+        &format!("serve: 10,000 lines a second with {count} clients"),
+        &found,
+        "no client",
+    );
+    table.promise(1.1, "", found.ratio);
+    let megabytes = read_peak_kib(server.id()).unwrap_or_default() as f64 * 1024.0 / 1e6;
+    table.plain("serve: its peak memory", &format!("{megabytes:.0} MB"));
+    table.promise(200.0, "MB", megabytes);
+}
+
+/// From the moment at which a command prints a line until the page has it.
+pub fn latency(table: &mut Table, lines: usize) {
+    if let Err(reason) = is_there() {
+        return println!("The page is not measured: {reason}");
+    }
+    let project = running(&format!(
+        r#"use Time::HiRes qw(time sleep); print "waiting\n"; sleep 0.05 until -e "go";
+           for (1..{lines}) {{ sleep 0.137; printf "at %.0f\n", 1000 * time }} print "done\n""#
+    ));
+    let server = Server::start(&project, "");
+    let run = server.queue("test");
+    let mut page = Chromium::visit(
+        &server.link.replace('#', &format!("?run={}#", &run[5..])),
+        true,
+    );
+    page.wait_for("output.textContent.includes('waiting')");
+    page.eval(
+        r"window.delays = new Map(); new MutationObserver(() => {
+            for (const [, at] of output.textContent.matchAll(/at (\d+)/g)) if (!delays.has(at)) delays.set(at, Date.now() - at);
+        }).observe(output, {childList: true})",
+    );
+    project.write("go", "");
+    server
+        .open("GET", &format!("{run}/events"), &[], "")
+        .lines()
+        .for_each(drop);
+    page.wait_for(&format!("delays.size == {lines}"));
+    let slowest = page
+        .eval("Math.max(...delays.values())")
+        .as_f64()
+        .expect("a number");
+    table.plain(
+        &format!("serve: the slowest of {lines} lines to reach the page"),
+        &format!("{slowest} ms"),
+    );
+    table.promise(200.0, "ms", slowest);
+}
+
+pub fn list(table: &mut Table, runs: usize, stored: usize) {
+    let project = running("");
+    project.kitchen("test").succeeds();
+    let directory = project.path().join(".kitchen/runs");
+    let first = directory
+        .read_dir()
+        .expect("runs")
+        .next()
+        .expect("a run")
+        .expect("a run")
+        .path();
+    for number in 1..stored {
+        let copy = directory.join(format!("{number:036}"));
+        std::fs::create_dir(&copy).expect("a directory");
+        for name in ["events.ndjson", "verdict.json"] {
+            std::fs::hard_link(first.join(name), copy.join(name)).expect("a link");
+        }
+    }
+    let server = Server::start(&project, "");
+    // Each page is another one, so that no summary is in memory.
+    let page = |number: usize| {
+        let started = Instant::now();
+        let page = server
+            .get(&format!("runs?offset={}", number * 20))
+            .json(200);
+        assert_eq!(page["total"], stored);
+        started.elapsed()
+    };
+    let first = page(0);
+    let usual = median((1..=runs).map(page).collect());
+    let figure = format!("{}; {} right after the start", millis(usual), millis(first));
+    table.plain(&format!("serve: a page of {stored} stored runs"), &figure);
+    table.promise(50.0, "ms", usual.as_secs_f64() * 1000.0);
+}

@@ -1,0 +1,112 @@
+//! The page in headless Chromium.
+
+use banquet_test_kit::chromium::{self, Chromium};
+use banquet_test_kit::serve::Server;
+use banquet_test_kit::{Project, needs};
+use base64::Engine;
+use serde_json::json;
+
+use super::shop;
+
+/// Reaches the element with the Tab key, and presses Enter.
+fn press(page: &mut Chromium, selector: &str) {
+    page.wait_for(&format!("document.querySelector({selector:?})"));
+    for _ in 0..200 {
+        if page.eval(&format!("document.activeElement.matches({selector:?})")) == true {
+            return page.press("Enter");
+        }
+        page.press("Tab");
+    }
+    panic!("the keyboard does not reach {selector}");
+}
+
+fn shows(page: &mut Chromium, text: &str) {
+    page.wait_for(&format!("document.body.innerText.includes({text:?})"));
+}
+
+/// `BANQUET_PICTURES=docs/pictures` renews the picture of docs/serve.md.
+fn take_picture(page: &mut Chromium, name: &str) {
+    if let Some(directory) = std::env::var_os("BANQUET_PICTURES") {
+        let picture = page.call("Page.captureScreenshot", &json!({}));
+        let bytes =
+            base64::engine::general_purpose::STANDARD.decode(picture["data"].as_str().unwrap());
+        std::fs::write(std::path::Path::new(&directory).join(name), bytes.unwrap()).unwrap();
+    }
+}
+
+fn resize(page: &mut Chromium, width: u32) {
+    let size = json!({"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": false});
+    page.call("Emulation.setDeviceMetricsOverride", &size);
+    assert_eq!(
+        page.eval("document.documentElement.scrollWidth <= innerWidth"),
+        true,
+        "{width}"
+    );
+}
+
+#[test]
+fn a_person_starts_hello_db_watches_a_fault_approves_and_opens_the_report() {
+    if !chromium::needed() || !needs("sandbox") {
+        return;
+    }
+    let project = Project::copy_of("fixtures/hello-db");
+    let steps = "  - during: {heartbeat: {http: 'http://{{peers.web2.address}}:8080/', every: 100ms}}\n    \
+                 steps: [partition db web2 | web1, approve heal the network?, heal]\n";
+    project.write("kitchen.yml", &(project.read("kitchen.yml") + steps));
+    let server = Server::start(&project, "");
+    let mut page = Chromium::visit(&server.link, true);
+    shows(&mut page, "hello-host");
+    assert_eq!(page.eval("location.hash"), "");
+    resize(&mut page, 360);
+    resize(&mut page, 1100);
+
+    press(&mut page, "[data-command=test][data-name=hello-host]");
+    shows(&mut page, "heal the network?");
+    page.wait_for("document.querySelectorAll('.network .cut').length == 2");
+    page.wait_for("document.querySelector('.beats .latency')");
+    page.wait_for("document.getElementById('output').textContent.includes('db-host | ')");
+    take_picture(&mut page, "serve.png");
+    resize(&mut page, 360);
+    let background = "getComputedStyle(document.body).backgroundColor";
+    let light = page.eval(background);
+    let dark = json!({"features": [{"name": "prefers-color-scheme", "value": "dark"}]});
+    page.call("Emulation.setEmulatedMedia", &dark);
+    assert_ne!(page.eval(background), light);
+
+    press(&mut page, "#approve-1");
+    page.wait_for("document.getElementById('title').dataset.status == 'passed'");
+    shows(&mut page, "approved by owner");
+    press(&mut page, "#report");
+    page.wait_for("document.title == 'hello-host: passed'");
+    assert_eq!(page.complaints, [""; 0]);
+}
+
+#[test]
+fn markup_in_names_and_output_stays_text_and_a_run_can_be_cancelled() {
+    if !chromium::needed() {
+        return;
+    }
+    let attack = "<img src=x onerror=alert(1)><script>alert(1)</script>";
+    let project = shop(&format!(
+        "{{step: 'run echo \"{attack}\"; sleep 600', name: '{attack}'}}"
+    ));
+    let server = Server::start(&project, "");
+    let mut page = Chromium::visit(&format!("http://{}/", server.address), true);
+    page.wait_for("!document.getElementById('login').hidden");
+    page.eval(&format!(
+        "document.getElementById('token').value = {:?}",
+        server.token
+    ));
+    press(&mut page, "#login button");
+    press(&mut page, "#test-all");
+    page.wait_for(&format!(
+        "document.querySelector('#now pre').textContent == {attack:?}"
+    ));
+    assert_eq!(
+        page.eval("document.querySelectorAll('main img, main script').length"),
+        0
+    );
+    press(&mut page, "#cancel");
+    page.wait_for("document.getElementById('title').dataset.status == 'cancelled'");
+    assert_eq!(page.complaints, [""; 0]);
+}
