@@ -58,15 +58,14 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
         Stdin::Empty => Stdio::null(),
         Stdin::Bytes(_) => Stdio::piped(),
     });
-    let mut started =
-        start(command, Ends::Family).map_err(|error| match directory {
-            // The system's message would blame the program.
-            Some(directory) if !directory.is_dir() => Error::machine(format!(
-                "start {name}: no directory {}",
-                directory.display()
-            )),
-            _ => Error::machine(format!("start {name}: {error}")),
-        })?;
+    let mut started = start(command, Ends::Family).map_err(|error| match directory {
+        // The system's message would blame the program.
+        Some(directory) if !directory.is_dir() => Error::machine(format!(
+            "start {name}: no directory {}",
+            directory.display()
+        )),
+        _ => Error::machine(format!("start {name}: {error}")),
+    })?;
     let child = &mut started.child;
     let (input, out, err) = (
         child.stdin().take(),
