@@ -19,6 +19,7 @@ pub mod first_line;
 #[cfg(feature = "http")]
 pub mod http;
 pub mod internet;
+pub mod lease;
 pub mod links;
 pub mod lookup;
 // Shared by the built-in drivers, and not meant for other plugins.

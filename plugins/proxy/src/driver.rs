@@ -6,9 +6,9 @@ use banquet_sdk::{
     Capabilities, Context, Driver, Error, Exec, Finding, Links, Orphan, PluginInfo, Power, Result,
     State, Status, async_trait,
 };
+use banquet_sdk_tools::lease::{Lease, Leases};
 use banquet_sdk_tools::links;
 
-use crate::lease::{Lease, Leases};
 use crate::power::{self, POWER};
 use crate::settings::{Host, Settings};
 
@@ -139,27 +139,13 @@ impl Driver for Proxy {
         let settings: Settings = cx.config()?;
         let leases = Leases(settings.leases(cx)?);
         let all = leases.all()?.into_iter();
-        Ok(all
-            .map(|lease| Orphan {
-                age: Some(lease.age()),
-                names: vec![leases.file(&lease.host).display().to_string()],
-                ..Orphan::new(
-                    lease.identity.clone(),
-                    format!("lease of host {}", lease.host),
-                )
-            })
-            .collect())
+        Ok(all.map(|it| leases.orphan(&it, &it.host)).collect())
     }
 
     async fn reclaim(&self, cx: &Context, orphan: &Orphan) -> Result<bool> {
         let settings: Settings = cx.config()?;
         let leases = Leases(settings.leases(cx)?);
-        let held = leases.of(&orphan.identity)?;
-        let listed = |lease: &Lease| {
-            let file = leases.file(&lease.host).display().to_string();
-            orphan.names.contains(&file)
-        };
-        if held.as_ref().is_some_and(listed) {
+        if leases.is_held(orphan)? {
             leases.release(&orphan.identity)?;
         }
         Ok(true)
@@ -202,15 +188,7 @@ async fn lease(cx: &Context, settings: &Settings, state: &mut State) -> Result<H
 fn none_free(holders: &[Lease], leases: &Leases, waited: u64) -> Error {
     let who: Vec<String> = holders
         .iter()
-        .map(|lease| {
-            format!(
-                "{} by {} of {} for {} s",
-                lease.host,
-                lease.identity.instance,
-                lease.directory.display(),
-                lease.age()
-            )
-        })
+        .map(|lease| format!("{} by {}", lease.host, lease.holder()))
         .collect();
     Error::machine(format!(
         "every host of the pool is in use after {waited} s: {}",

@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use banquet_sdk::{Context, Error, Power, Result, State, lenient};
-use banquet_sdk_tools::{files, with_defaults};
+use banquet_sdk_tools::lease::Leases;
+use banquet_sdk_tools::with_defaults;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -204,14 +205,6 @@ impl Settings {
 
     /// Where the leases are.
     pub fn leases(&self, cx: &Context) -> Result<PathBuf> {
-        if let Some(directory) = &self.lease_directory {
-            return Ok(cx.root.join(directory));
-        }
-        files::state_home()
-            .map(|state| state.join("banquet/leases"))
-            .ok_or_else(|| {
-                Error::config("/lease_directory", "there is no home directory for leases")
-                    .hint("Set `lease_directory`.")
-            })
+        Ok(Leases::locate(cx, self.lease_directory.as_deref())?.0)
     }
 }

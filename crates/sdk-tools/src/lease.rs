@@ -6,14 +6,17 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use banquet_sdk::{Error, Identity, Result};
-use banquet_sdk_tools::encoding::escape;
-use banquet_sdk_tools::files;
+use banquet_sdk::{Context, Error, Identity, Orphan, Result};
 use serde::{Deserialize, Serialize};
+
+use crate::encoding::escape;
+use crate::files;
+
+const ATTEMPTS: usize = 100;
 
 /// A host in somebody's hands.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Lease {
+pub struct Lease {
     /// The host, with its port where the pool gives one.
     pub host: String,
     /// Who has it.
@@ -26,6 +29,7 @@ pub(crate) struct Lease {
 }
 
 impl Lease {
+    /// A lease that begins now.
     pub fn new(host: &str, identity: &Identity, directory: &Path) -> Self {
         Self {
             host: host.to_owned(),
@@ -40,6 +44,12 @@ impl Lease {
         self.identity.project == identity.project && self.identity.instance == identity.instance
     }
 
+    /// Who has it and since when, for messages.
+    pub fn holder(&self) -> String {
+        let (instance, directory) = (&self.identity.instance, self.directory.display());
+        format!("{instance} of {directory} for {} s", self.age())
+    }
+
     /// Seconds since it was taken.
     pub fn age(&self) -> u64 {
         now().saturating_sub(self.since)
@@ -47,19 +57,49 @@ impl Lease {
 }
 
 /// The leases of one directory.
-pub(crate) struct Leases(pub PathBuf);
+pub struct Leases(pub PathBuf);
 
 impl Leases {
+    /// The directory that the setting `lease_directory` names, or else that of the user.
+    pub fn locate(cx: &Context, configured: Option<&Path>) -> Result<Self> {
+        let usual = || Some(files::state_home()?.join("banquet/leases"));
+        let directory = configured.map(|it| cx.root.join(it)).or_else(usual);
+        directory.map(Self).ok_or_else(|| {
+            Error::config("/lease_directory", "there is no home directory for leases")
+                .hint("Set `lease_directory`.")
+        })
+    }
+
     /// Takes the host unless somebody has it; then gives that lease. Ours is taken already.
     pub fn take(&self, lease: &Lease) -> Result<Option<Lease>> {
         let file = self.file(&lease.host);
-        let taken = fs::create_dir_all(&self.0)
-            .and_then(|()| files::create_new(&file, &serde_json::to_vec(lease)?));
-        if taken.map_err(|error| during("write", &file, &error))? {
-            return Ok(None);
+        // The holder may give the host back between the two calls. It is then not ours yet.
+        for _ in 0..ATTEMPTS {
+            let taken = fs::create_dir_all(&self.0)
+                .and_then(|()| files::create_new(&file, &serde_json::to_vec(lease)?));
+            if taken.map_err(|error| during("write", &file, &error))? {
+                return Ok(None);
+            }
+            if let Some(held) = read(&file)? {
+                return Ok(Some(held).filter(|held| !held.is_of(&lease.identity)));
+            }
         }
-        let held = read(&file)?;
-        Ok(held.filter(|held| !held.is_of(&lease.identity)))
+        Err(during("read", &file, &io::ErrorKind::NotFound.into()))
+    }
+
+    /// `lease` as `kitchen gc` lists it. `host` is the name for people.
+    pub fn orphan(&self, lease: &Lease, host: &str) -> Orphan {
+        Orphan {
+            age: Some(lease.age()),
+            names: vec![self.file(&lease.host).display().to_string()],
+            ..Orphan::new(lease.identity.clone(), format!("lease of host {host}"))
+        }
+    }
+
+    /// Whether the lease that `orphan` stands for still exists.
+    pub fn is_held(&self, orphan: &Orphan) -> Result<bool> {
+        let file = self.of(&orphan.identity)?.map(|it| self.file(&it.host));
+        Ok(file.is_some_and(|it| orphan.names.contains(&it.display().to_string())))
     }
 
     /// The lease of that instance.
