@@ -59,7 +59,13 @@ fn a_queued_run_has_the_record_and_the_reports_of_the_command() {
     let states: Vec<_> = of_db.map(|it| it["to"].as_str().unwrap()).collect();
     assert_eq!(
         states,
-        ["not_created", "created", "converged", "not_created"]
+        [
+            "not_created",
+            "created",
+            "set_up",
+            "converged",
+            "not_created"
+        ]
     );
     eventually("the counter", || {
         server
