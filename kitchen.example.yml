@@ -15,7 +15,7 @@ kitchen:
 # compose: {files: [compose.yaml], profiles: [debug], env_file: test.env, environment: {TAG: "2"}}
 
 driver:
-  name: sandbox             # sandbox, docker, qemu, vagrant, openstack, kubernetes, proxy, exec, dummy
+  name: sandbox             # sandbox, docker, qemu, metal, vagrant, openstack, kubernetes, proxy, exec, dummy
 
 transport:
   name: sandbox             # not needed: each driver here brings its own

@@ -131,6 +131,14 @@ install_for_qemu() {
     fixtures/qemu-cluster/guest/build fixtures/qemu-cluster/images/arm64 arm64
 }
 
+install_for_metal() {
+    install_debian_packages binutils cpio lz4 e2fsprogs dnsmasq-base ipxe ipmitool openipmi syslinux mtools dosfstools
+    install_qemu
+    install_python_packages sushy 'sushy-tools==2.*'
+    export BANQUET_SUSHY=$tools/sushy/bin/python
+    fixtures/metal/guest/build
+}
+
 install_for_windows() {
     install_debian_packages openssh-server
     install_testinfra
@@ -196,6 +204,7 @@ install_for_benches() {
     install_for_kubernetes
     install_for_windows
     install_for_qemu
+    install_for_metal
     install_compose
     images+=(debian-{redis,haproxy})
 }

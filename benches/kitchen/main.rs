@@ -10,6 +10,8 @@ mod dummy;
 mod faults;
 mod growth;
 mod list;
+#[cfg(target_os = "linux")]
+mod metal;
 mod no_route;
 #[cfg(unix)]
 mod openstack;
@@ -80,6 +82,10 @@ fn main() {
     #[cfg(unix)]
     if wanted("qemu") {
         qemu::measure(&mut table, runs.min(3));
+    }
+    #[cfg(target_os = "linux")]
+    if wanted("metal") {
+        metal::measure(&mut table, runs.min(3));
     }
     let has_docker = docker::available()
         .inspect_err(|reason| println!("Docker is not measured: {reason}"))

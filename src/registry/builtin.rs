@@ -13,6 +13,7 @@ const LATER_NAMES: &[(Kind, &str)] = &[
     (Kind::Driver, "compose"),
     (Kind::Driver, "docker_cli"),
     (Kind::Driver, "localhost"),
+    (Kind::Driver, "metal"),
     (Kind::Driver, "qemu"),
     (Kind::Transport, "docker_cli"),
     (Kind::Transport, "localhost"),
@@ -127,8 +128,11 @@ pub fn builtin() -> Registry {
     registry.add_driver(banquet_qemu::Qemu::new(
         std::env::current_exe().unwrap_or_default(),
     ));
+    #[cfg(all(unix, feature = "metal"))]
+    registry.add_driver(banquet_metal::Metal::default());
     if banquet_sdk_tools::os::IS_WINDOWS {
-        registry.add_driver(super::unavailable::Qemu);
+        registry.add_driver(super::unavailable::QEMU);
+        registry.add_driver(super::unavailable::METAL);
     }
     let busser = busser(&registry);
     registry.add_verifier(busser);

@@ -3,13 +3,26 @@
 use banquet_sdk::{Capabilities, Context, Driver, PluginInfo, Result, State, Status, async_trait};
 use banquet_sdk_tools::os;
 
-/// Takes the place of the driver `qemu` on Windows.
-pub struct Qemu;
+/// Takes the place of a driver on Windows.
+pub struct Unavailable {
+    name: &'static str,
+    alternative: &'static str,
+}
+
+pub const QEMU: Unavailable = Unavailable {
+    name: "qemu",
+    alternative: "Use `driver: vagrant`, or run the kitchen for Linux in WSL 2.",
+};
+
+pub const METAL: Unavailable = Unavailable {
+    name: "metal",
+    alternative: "Run the kitchen on a Linux machine in the network of the hosts.",
+};
 
 #[async_trait]
-impl Driver for Qemu {
+impl Driver for Unavailable {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<serde_json::Value>("qemu", "not available on Windows")
+        PluginInfo::of::<serde_json::Value>(self.name, "not available on Windows")
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -17,8 +30,7 @@ impl Driver for Qemu {
     }
 
     fn check(&self, _cx: &Context) -> Result<()> {
-        let alternative = "Use `driver: vagrant`, or run the kitchen for Linux in WSL 2.";
-        os::needs_unix("the driver qemu", alternative)
+        os::needs_unix(&format!("the driver {}", self.name), self.alternative)
     }
 
     async fn create(&self, cx: &Context, _state: &mut State) -> Result<()> {

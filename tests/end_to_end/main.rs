@@ -7,6 +7,8 @@ mod configuration;
 mod docker;
 mod faults;
 mod machines;
+#[cfg(target_os = "linux")]
+mod metal;
 mod plugins;
 #[cfg(target_os = "linux")]
 mod qemu;

@@ -10,8 +10,8 @@ use serde_json::{Map, Value};
 
 use crate::error::Finding;
 use crate::{
-    Context, Disk, DiskAction, Error, Hypervisor, Identity, LinkFault, Links, Peers, PluginInfo,
-    Relay, RelayPlace, Result, Services, Snapshots, State, async_trait,
+    Context, Disk, DiskAction, Error, Hypervisor, Identity, Installer, LinkFault, Links, Peers,
+    PluginInfo, Relay, RelayPlace, Result, Services, Snapshots, State, async_trait,
 };
 
 /// What a driver can do; the plan refuses what it cannot before anything runs.
@@ -354,6 +354,12 @@ pub trait Driver: Send + Sync {
     /// If this returns a value, the driver controls virtual machines from the outside. Plugins in
     /// other processes cannot offer this.
     fn as_hypervisor(&self) -> Option<&dyn Hypervisor> {
+        None
+    }
+
+    /// If this returns a value, the driver installs hosts of a pool. Plugins in other processes
+    /// cannot offer this.
+    fn as_installer(&self) -> Option<&dyn Installer> {
         None
     }
 

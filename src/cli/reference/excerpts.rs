@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub const PATH: &str = "src/cli/reference/excerpts.json";
 
 /// The technologies of the built-in plugins. Each has a [page](readme_path).
-pub const TECHNOLOGIES: [&str; 26] = [
+pub const TECHNOLOGIES: [&str; 27] = [
     "ansible",
     "bats",
     "busser",
@@ -27,6 +27,7 @@ pub const TECHNOLOGIES: [&str; 26] = [
     "goss",
     "inspec",
     "kubernetes",
+    "metal",
     "openstack",
     "pester",
     "proxy",

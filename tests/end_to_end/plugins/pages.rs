@@ -61,6 +61,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("goss-1", "Goss"),
     ("inspec-1", "InSpec, and a profile from the internet"),
     ("kubernetes-1", "Kubernetes: a test of the plugin runs it"),
+    ("metal-1", "servers: the fixture has the same keys"),
     ("openstack-1", "a cloud: openstack.rs runs it"),
     ("pester-1", "Windows: windows/plugins.rs runs it"),
     ("winrm-1", "a host with Windows"),

@@ -11,3 +11,4 @@ pub(crate) mod ports;
 pub(crate) mod reboot;
 pub(crate) mod rfc;
 pub(crate) mod several_members;
+pub(crate) mod window;

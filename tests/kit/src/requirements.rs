@@ -56,6 +56,7 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "qemu" => check_command("qemu-system-x86_64", &["--version"])
             .and_then(|()| check_command("qemu-img", &["--version"]))
             .and_then(|()| small_guest().map(drop)),
+        "metal" => crate::stand_ins::lab::check(),
         "openstack" => check_images(&["debian-openstack"]),
         // An image on top of Debian, with what the need is named after: `docker-ssh`.
         image if image.starts_with("docker-") => {

@@ -11,7 +11,8 @@ const SUITE: [&str; 6] = ["collect", "mutate", "process", "ready", "roles", "sta
 const TEST_KITCHEN_ACTIONS: [&str; 5] = ["create", "converge", "setup", "verify", "destroy"];
 
 /// Plugins that Test Kitchen does not have.
-const PLUGINS: [(Kind, &str); 5] = [
+const PLUGINS: [(Kind, &str); 6] = [
+    (Kind::Driver, "metal"),
     (Kind::Driver, "qemu"),
     (Kind::Driver, "sandbox"),
     (Kind::Provisioner, "ansible"),

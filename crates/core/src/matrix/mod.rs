@@ -46,6 +46,7 @@ mod time_limit;
 #[cfg(test)]
 mod values_tests;
 mod weak_pass;
+mod window;
 mod workload;
 
 pub(crate) use action::definition::Runner;
@@ -72,4 +73,5 @@ pub use step::{
 pub use steps::actions::{self, ActionKind};
 pub use steps::{OPTIONS, VERDICT_OPTIONS};
 pub use weak_pass::{WarningCode, WeakPass};
+pub use window::Window;
 pub use workload::{Checker, Workload};

@@ -148,6 +148,8 @@ pub struct Rollout {
     pub canary: usize,
     /// So many members outside of a turn must be `ready` when a turn begins.
     pub min_in_service: usize,
+    /// When a turn may begin. None: at any time.
+    pub window: Option<super::window::Window>,
 }
 
 impl Shape {

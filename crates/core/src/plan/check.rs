@@ -78,8 +78,9 @@ impl Planner<'_> {
         if let Some(cluster) = task.cluster.as_ref().filter(|_| whole) {
             absent(task, &late(cluster), &mut found);
         }
-        found.dedup();
         task.doubts = maker.doubts;
+        self.hosts(task, &mut found);
+        found.dedup();
         let message = task.doubts.iter().map(|doubt| doubt.message.clone());
         task.warnings.extend(message);
         // For `test` and `verify` it is a weak pass.

@@ -10,6 +10,7 @@ mod expressions;
 mod facts;
 mod fault;
 mod gaps;
+mod hosts;
 mod inputs;
 mod instance;
 mod living;

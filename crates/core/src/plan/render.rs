@@ -56,6 +56,12 @@ impl Printer<'_> {
         for member in task.subject.members() {
             self.member(member);
         }
+        if !task.hosts.is_empty() {
+            self.line(1, "hosts that will be reinstalled");
+        }
+        for host in &task.hosts {
+            self.line(2, host);
+        }
         self.line(1, "work");
         for left in &task.left {
             let (step, members) = (&left.step, left.members());
@@ -160,7 +166,12 @@ impl Printer<'_> {
                         many => format!("the first {many} beside the others"),
                     },
                     Shape::Rolling { rules, .. } => {
-                        format!("rolling, {} at once", rules.max_unavailable)
+                        let window = rules.window.iter().map(|it| format!(", within {it}"));
+                        format!(
+                            "rolling, {} at once{}",
+                            rules.max_unavailable,
+                            window.collect::<String>()
+                        )
                     }
                 };
                 let group_title = block.options.group.as_ref().map(|_| title(node));

@@ -81,6 +81,8 @@ pub struct Task {
     /// For each verify, the directory whose tests run and the directories that it hides.
     pub(crate) shadowed: HashMap<Verified, (PathBuf, Vec<PathBuf>)>,
     pub(crate) gaps: Vec<Gap>,
+    /// A line for each host whose system it replaces.
+    pub(crate) hosts: Vec<String>,
     /// The weak passes that the plan alone shows. [`Session::plan`](crate::Session::plan) finds them.
     pub weak_passes: Vec<WeakPass>,
     /// Whether it goes on after steps that passed in an earlier run.
@@ -131,6 +133,7 @@ impl Task {
             doubts: Vec::new(),
             shadowed: HashMap::new(),
             gaps: Vec::new(),
+            hosts: Vec::new(),
             weak_passes: Vec::new(),
             resumes: false,
             is_single_step: false,

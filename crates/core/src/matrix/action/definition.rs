@@ -53,4 +53,7 @@ pub(crate) trait Runner: Sync {
 
     /// Waits for a person's answer to `question`, and fails if it is a refusal.
     async fn ask_for_approval(&self, question: &str) -> Result<(), Self::Error>;
+
+    /// Installs the member's host again, with the step's settings of the driver.
+    async fn reinstall(&self) -> Result<(), Self::Error>;
 }

@@ -55,6 +55,7 @@ macro_rules! with_actions {
             Chaos = fault_forms::CHAOS;
             Disk = fault_forms::DISK, Line::Fault(fault::disk);
             Approve in approve;
+            Reinstall in reinstall;
             // The example in CONTRIBUTING.md, which only tests compile.
             Touch in touch if test;
         }

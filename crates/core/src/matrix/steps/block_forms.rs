@@ -64,6 +64,8 @@ pub(super) const ROLLING_KEYS: &[Key] = keys! {
     canary: U16, default "0";
     /// Number of other members that must be `ready` when a turn begins.
     min_in_service: U16, default "0";
+    /// Times of day at which a turn may begin, with an optional zone: `22:00-06:00 Europe/Berlin`.
+    window: Text;
     /// Steps at the start of each turn.
     before: List(&Any);
     /// Steps at the end of each turn, when the member is ready.

@@ -32,7 +32,7 @@ impl Form {
 
     /// Whether a release lacked this action, so that a user's fault may have its name and wins.
     pub(super) fn yields_to_own_fault(&self) -> bool {
-        [ActionKind::Disk, ActionKind::Approve]
+        [ActionKind::Disk, ActionKind::Approve, ActionKind::Reinstall]
             .iter()
             .any(|it| it.word() == self.word)
     }

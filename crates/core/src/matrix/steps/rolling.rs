@@ -85,6 +85,7 @@ impl Reader<'_> {
             [("max_unavailable", 1), ("canary", 0), ("min_in_service", 0)]
                 .map(|(key, default)| fields.number(key).unwrap_or(default));
         let goes_back = fields.one_of("on_failure", &["stop", "back"]) == Some("back");
+        let window = fields.text("window");
         if !inner.contains_key("step") {
             for key in OWN.into_iter().chain(["over", "steps"]) {
                 fields.take(key);
@@ -105,7 +106,15 @@ impl Reader<'_> {
                 "write both, or neither",
             );
         }
+        let window = match window.map(|it| it.parse()).transpose() {
+            Ok(window) => window,
+            Err(message) => {
+                let help = "write `window: 22:00-06:00`, or `window: 9:00-11:00, 14:00-16:00 UTC`";
+                return self.report(format!("`window`: {message}"), span, help);
+            }
+        };
         Some(Rollout {
+            window,
             max_unavailable,
             canary,
             min_in_service,

@@ -114,7 +114,11 @@ impl Creation<'_> {
             Cause::Infrastructure
         };
         job.services.addresses.contest(&work.instance.suite);
-        let created = driver.create(&cx, state).await;
+        let expand = |text: &str| super::install::expand(job, &work.instance, text);
+        let created = match driver.as_installer() {
+            Some(installer) => installer.install(&cx, state, &expand).await,
+            None => driver.create(&cx, state).await,
+        };
         created.map_err(|error| Failure::plugin(cause, error, &cx, Kind::Driver))?;
         for (key, value) in state.values() {
             if let Some(value) = value.as_str() {

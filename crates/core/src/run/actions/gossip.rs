@@ -28,6 +28,7 @@ pub(crate) async fn gossip(
     members: &[Arc<Instance>],
     scope: &Scope,
 ) -> Result<(), Failure> {
+    super::install::reserve(job, members, scope).await?;
     let peers = job.members.peers();
     for instance in members {
         let member = job.members.member(instance)?;

@@ -12,6 +12,7 @@ pub(crate) mod destroy;
 pub(crate) mod files;
 pub(crate) mod gossip;
 pub(crate) mod hooks;
+pub(super) mod install;
 pub(crate) mod machines;
 pub(crate) mod snapshot;
 pub(crate) mod step_runner;

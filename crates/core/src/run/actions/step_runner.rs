@@ -48,4 +48,9 @@ impl Runner for StepRunner<'_> {
     async fn ask_for_approval(&self, question: &str) -> Result<(), Failure> {
         super::approval::ask(self.job, question, self.scope).await
     }
+
+    async fn reinstall(&self) -> Result<(), Failure> {
+        let reinstalled = super::install::reinstall(self.job, self.step, self.scope).await;
+        reinstalled.map_err(|failure| failure.of_driver(self.step))
+    }
 }

@@ -59,6 +59,10 @@ impl RunNode for Job<'_> {
         async move { undo_faults_of(self, &paths, scope).await }.boxed()
     }
 
+    fn note<'a>(&'a self, scope: &'a Scope, text: String) -> BoxFuture<'a, ()> {
+        Job::note(self, scope, text).boxed()
+    }
+
     fn in_service<'a>(
         &'a self,
         suites: &'a [String],

@@ -240,6 +240,10 @@ mod tests {
             })
         }
 
+        fn note<'a>(&'a self, _: &'a Scope, _: String) -> BoxFuture<'a, ()> {
+            Box::pin(async {})
+        }
+
         fn in_service<'a>(
             &'a self,
             _: &'a [String],

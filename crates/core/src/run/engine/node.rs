@@ -20,6 +20,9 @@ pub(crate) trait RunNode: Sync {
         scope: &'a Scope,
     ) -> BoxFuture<'a, Result<(), Failure>>;
 
+    /// Says what the block is doing.
+    fn note<'a>(&'a self, scope: &'a Scope, text: String) -> BoxFuture<'a, ()>;
+
     /// Waits until `least` of these suites are in service.
     fn in_service<'a>(
         &'a self,

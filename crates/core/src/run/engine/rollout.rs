@@ -1,18 +1,24 @@
 //! `rolling`: turn after turn, and back again after a failure.
 
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use futures::StreamExt;
+use jiff::Timestamp;
 use tokio::sync::Mutex;
 
 use super::node::RunNode;
 use super::scope::Scope;
 use crate::event::{Failure, Outcome};
-use crate::matrix::{Rollout, StepNode};
+use crate::matrix::{Rollout, StepNode, Window};
 use crate::plan::title;
+
+/// The clock is read again and again, because it may be set, or the workstation may sleep.
+const CLOCK_POLL: Duration = Duration::from_millis(250);
 
 struct Turns {
     min_in_service: usize,
+    window: Option<Window>,
     /// The suites outside of a turn. It is locked while they are counted.
     idle: Mutex<Vec<String>>,
     begun: Mutex<Vec<String>>,
@@ -20,13 +26,54 @@ struct Turns {
 }
 
 impl Turns {
+    fn is_over(&self, scope: &Scope) -> bool {
+        self.has_failed.load(Ordering::Relaxed) || scope.cancel.is_cancelled()
+    }
+
+    /// Waits until the window is open and enough of the `idle` members are in service.
+    async fn await_turn(
+        &self,
+        run: &impl RunNode,
+        suite: &str,
+        idle: &[String],
+        scope: &Scope,
+    ) -> Result<(), Failure> {
+        let closed = || {
+            self.window
+                .as_ref()
+                .filter(|it| !self.is_over(scope) && !it.contains(Timestamp::now()))
+        };
+        loop {
+            if let Some(window) = closed() {
+                run.note(scope, format!("{suite} waits for the window {window}"))
+                    .await;
+                let opening = async {
+                    while closed().is_some() {
+                        tokio::time::sleep(CLOCK_POLL).await;
+                    }
+                    Ok(())
+                };
+                scope.limit("the wait for the window", opening).await?;
+            }
+            let needed = if self.is_over(scope) {
+                0
+            } else {
+                self.min_in_service
+            };
+            run.in_service(idle, needed, scope).await?;
+            // It may have closed while the others became ready.
+            if closed().is_none() {
+                return Ok(());
+            }
+        }
+    }
+
     /// None if the turn has passed, or if it is not tried.
     async fn take(&self, run: &impl RunNode, turn: &StepNode, scope: &Scope) -> Option<Failure> {
         let (suite, mut idle) = (title(turn), self.idle.lock().await);
-        let is_over = || self.has_failed.load(Ordering::Relaxed) || scope.cancel.is_cancelled();
+        let is_over = || self.is_over(scope);
         idle.retain(|it| *it != suite);
-        let needed = if is_over() { 0 } else { self.min_in_service };
-        let mut failure = run.in_service(&idle, needed, scope).await.err();
+        let mut failure = self.await_turn(run, &suite, &idle, scope).await.err();
         drop(idle);
         if failure.is_none() && !is_over() {
             self.begun.lock().await.push(suite.clone());
@@ -51,6 +98,7 @@ pub(crate) async fn rolling(
 ) -> Result<(), Failure> {
     let all = Turns {
         min_in_service: rules.min_in_service,
+        window: rules.window.clone(),
         idle: Mutex::new(turns.iter().map(title).collect()),
         begun: Mutex::default(),
         has_failed: AtomicBool::new(false),

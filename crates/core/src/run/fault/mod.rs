@@ -22,7 +22,7 @@ pub(super) use choice::groups as choose_groups;
 pub(super) use command::{abandon, none_outlives};
 pub(super) use destroyed::{lost, unlink};
 pub(super) use links::{cover_new_addresses, relink_all};
-pub(super) use power::{powered, rejoin_after_update, status};
+pub(super) use power::{powered, rejoin_after_reinstall, rejoin_after_update, status};
 pub(super) use set::fault_step;
 pub(super) use undo::{
     heal_step, nothing_to_heal, undo_all, undo_earlier, undo_faults_of, undo_requested,

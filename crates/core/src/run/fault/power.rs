@@ -207,6 +207,28 @@ pub(in crate::run) async fn rejoin_after_update(
     service::ready(job, member, scope).await
 }
 
+/// A member has a new system. It gets its peers and its network faults back; its other faults end.
+pub(in crate::run) async fn rejoin_after_reinstall(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    let lost = command::at(
+        job,
+        member,
+        &[Site::Processes, Site::Load, Site::System, Site::Member],
+    );
+    for broken in lost {
+        job.ledger.strike_off(&[broken.id])?;
+        report_healed(job, &broken, Instant::now(), scope).await;
+    }
+    late_gossip(job, scope).await?;
+    relink(job, member, scope).await?;
+    member.restarted.notify_waiters();
+    service::start(job, member, scope).await?;
+    service::ready(job, member, scope).await
+}
+
 /// Restores the links of a member that has a new network stack. `before` is its former state.
 async fn rejoin(
     job: &Job<'_>,

@@ -5,7 +5,7 @@ use futures::stream::FuturesUnordered;
 
 use super::member::Member;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Step};
+use crate::matrix::{Action, ActionKind, Step};
 use crate::run::actions::command::exec;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -98,11 +98,15 @@ pub(crate) async fn at_least(
     let mut waits: FuturesUnordered<_> = members
         .filter(|it| it.lives() && !job.ledger.is_down(&it.instance.name))
         .filter(|it| !job.services.has_ended(&it.instance.suite))
+        .filter(|it| !is_wiped(job, it))
         .map(|it| ready(job, it, scope))
         .collect();
     let (mut count, mut why) = (
         0,
-        Failure::new(Cause::Verify, "the others are off or paused"),
+        Failure::new(
+            Cause::Verify,
+            "the others are off or paused, or lack a converge after their reinstall",
+        ),
     );
     while count < least {
         match waits.next().await {
@@ -116,6 +120,12 @@ pub(crate) async fn at_least(
         }
     }
     Ok(())
+}
+
+/// Whether a `reinstall` has removed what the member's converge had installed.
+fn is_wiped(job: &Job<'_>, member: &Member) -> bool {
+    let last_attempt = member.state().remove("last_attempted_action");
+    last_attempt.is_some_and(|it| it == ActionKind::Reinstall.word()) && !is_installed(job, member)
 }
 
 /// Before its first converge, a machine has nothing to start.

@@ -1,0 +1,80 @@
+//! The hosts that a task would install, for drivers that have a pool of them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::obstacle::Obstacle;
+use super::planner::Planner;
+use super::plugin_context;
+use super::task::{Item, Task};
+use crate::matrix::{Action, Instance, Kind, each};
+
+impl Planner<'_> {
+    /// Notes the hosts in `task`, and refuses `reinstall` with other drivers.
+    pub(super) fn hosts(&self, task: &mut Task, found: &mut Vec<Obstacle>) {
+        let installer = |instance: &Instance| {
+            self.registry
+                .drivers
+                .get(&instance.driver.name)?
+                .as_installer()
+        };
+        let mut installed: Vec<&Arc<Instance>> = Vec::new();
+        for item in &task.items {
+            match item {
+                Item::All {
+                    action: Action::Create,
+                    members,
+                } => installed.extend(members),
+                Item::Step { node, .. } => each(node, &mut |step| {
+                    let Some(member) = task.member_of(step) else {
+                        return;
+                    };
+                    let is_reinstall = matches!(step.action, Action::Reinstall(_));
+                    installed
+                        .extend((is_reinstall || step.action == Action::Create).then_some(member));
+                    if is_reinstall && installer(member).is_none() {
+                        let message = format!(
+                            "{}: driver {} cannot reinstall",
+                            step.text, member.driver.name
+                        );
+                        let hint = "Use the driver metal, or the steps `destroy` and `create`.";
+                        Obstacle::new(message, vec![hint.into()])
+                            .in_files_at(step.origin.clone())
+                            .add_to(found);
+                    }
+                }),
+                _ => {}
+            }
+        }
+        installed.retain(|it| installer(it).is_some());
+        let mut by_driver: BTreeMap<&str, Vec<&Arc<Instance>>> = BTreeMap::new();
+        for member in installed {
+            let members = by_driver.entry(&member.driver.name).or_default();
+            members.extend(
+                members
+                    .iter()
+                    .all(|it| it.name != member.name)
+                    .then_some(member),
+            );
+        }
+        let mut lines = Vec::new();
+        // Wrong settings are reported once, with their place.
+        for members in by_driver
+            .values()
+            .filter(|_| found.is_empty())
+            .collect::<Vec<_>>()
+        {
+            let contexts = members
+                .iter()
+                .map(|it| plugin_context(self.project, it, Kind::Driver, ""));
+            let contexts: Vec<_> = contexts.collect();
+            match installer(members[0]).map(|it| it.preview(&contexts)) {
+                Some(Err(error)) => {
+                    found.push(Obstacle::new(error.message, error.hints).in_files())
+                }
+                preview => lines.extend(preview.into_iter().flatten().flatten()),
+            }
+        }
+        task.hosts = lines;
+    }
+}
