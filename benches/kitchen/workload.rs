@@ -27,6 +27,26 @@ for _ in range(20000):
     begun[p] = f'{name} k {value}'
     print('invoke', p, begun[p])";
 
+/// 2,000 operations of 50 processes with unique values. Of 5 % the result is unknown, and half of
+/// those have taken effect.
+const UNIQUE_REGISTER: &str = "import random
+random.seed(1)
+value, begun, count = 'nil', {}, 0
+while count < 2000 or begun:
+    p = random.randrange(50)
+    if p not in begun and count < 2000:
+        count += 1
+        begun[p] = random.choice([['read', 'k'], ['write', 'k', count], ['cas', 'k', value, count]])
+        print('invoke', p, *begun[p])
+    elif p in begun:
+        operation, chance = begun.pop(p), random.random()
+        works = chance > 0.025 and (operation[0] != 'cas' or operation[2] == value)
+        if operation[0] == 'read':
+            operation.append(value)
+        elif works:
+            value = operation[-1]
+        print('info' if chance < 0.05 else 'ok' if works else 'fail', p, *operation)";
+
 fn project(driver: &str, steps: &str) -> Project {
     project::with_config(&format!(
         "driver: {driver}\nplatforms: [{{name: p}}]\nsuites: [{{name: a}}]\nmultisuites: [{{name: c, steps: [setup a, {steps}]}}]\n"
@@ -82,6 +102,19 @@ pub fn measure(table: &mut Table) {
         &millis(took),
     );
     table.promise(10.0, " s", took.as_secs_f64());
+
+    let project = project::with_config("").file("client", UNIQUE_REGISTER);
+    time(
+        std::process::Command::new("sh")
+            .args(["-c", "python3 client >history"])
+            .current_dir(project.path()),
+    );
+    let took = time(&mut project.command("check history"));
+    table.plain(
+        "`check` of 2,000 operations by 50 processes, unique values",
+        &millis(took),
+    );
+    table.promise(5.0, " s", took.as_secs_f64());
 }
 
 /// The time until a process is paused must be at most `most` milliseconds.

@@ -37,6 +37,7 @@ Inspect:
   logs       Show the output of instances
   runs       List earlier runs
   report     Show one of them as text, HTML, JUnit, JSON or TAP
+  check      Check the history of a workload again
 
 On machines:
   login      Open a shell
@@ -204,6 +205,10 @@ pub enum Command {
     /// The report can be text, JUnit, JSON, TAP or HTML. It needs only the record of the run.
     #[command(after_long_help = examples::REPORT)]
     Report(super::commands::report::Report),
+    /// Check the history of a workload again
+    ///
+    /// Exits with 10 if the history is wrong or proves nothing.
+    Check(super::commands::check::CheckArgs),
     /// List earlier runs
     Runs(super::commands::runs::Runs),
     /// Print the script with which a shell completes commands, options and names

@@ -122,6 +122,7 @@ fn run(arguments: Arguments) -> Result<Exit, CliError> {
             commands::console::console(&console, Arguments::command(), call)
         }
         Some(Command::Report(args)) => commands::report::report(&args),
+        Some(Command::Check(args)) => commands::check::check(&args),
         Some(Command::Runs(args)) => commands::runs::runs(&args),
         Some(Command::Schema(args)) => commands::schema::schema(&args),
         Some(Command::Completions(args)) => commands::completions::completions(&args),

@@ -1,6 +1,7 @@
 //! One file or folder for each command. It parses its arguments, calls the library, and prints.
 //! `create`, `converge`, `setup` and `heal` only call `run::perform`, and have no file.
 
+pub(crate) mod check;
 pub(crate) mod completions;
 pub(crate) mod console;
 pub(crate) mod destroy;

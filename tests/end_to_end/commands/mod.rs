@@ -1,5 +1,6 @@
 //! Commands other than a plain run, and the terminal.
 
+pub(crate) mod check;
 pub(crate) mod compat;
 pub(crate) mod debug;
 pub(crate) mod docs;

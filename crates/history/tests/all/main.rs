@@ -1,6 +1,7 @@
 //! Histories that are known to be good or bad.
 
 mod spellings;
+mod unique;
 
 use banquet_history::{Check, History, Verdict};
 use proptest::prelude::*;
@@ -157,7 +158,7 @@ fn a_search_that_is_given_up_is_undecided() {
     let mut history = History::default();
     let writes = ["invoke", "ok"]
         .into_iter()
-        .flat_map(|kind| (0..40).map(move |n| format!("{kind} {n} write k {n}")));
+        .flat_map(|kind| (0..40).map(move |n| format!("{kind} {n} write k {}", n % 39)));
     // Both values were written, so only the search can show that no order fits.
     let reads = [
         "invoke 0 read k",

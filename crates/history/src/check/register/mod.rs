@@ -1,5 +1,8 @@
 //! Linearizability of a register: the search of Wing and Gong, with the memory of visited states of Lowe
 //! ("Testing for linearizability", 2017). Keys are checked apart, as by Horn and Kroening (2015).
+//! If no value is written twice, `unique` decides without a search.
+
+mod unique;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -209,6 +212,20 @@ impl<'a> Search<'a> {
     }
 }
 
+fn search(register: &mut Register, give_up: &dyn Fn() -> bool) -> Found {
+    // Most histories need no guess at all.
+    let possible = std::mem::take(&mut register.possible);
+    let found = Search::new(register, false).run(give_up);
+    if matches!(found, Found::Order) || possible.is_empty() {
+        return found;
+    }
+    register.possible = possible;
+    match Search::new(register, true).run(give_up) {
+        Found::Order => Search::new(register, false).run(give_up),
+        other => other,
+    }
+}
+
 pub(super) fn check(all: &[&Operation], give_up: &dyn Fn() -> bool) -> Verdict {
     if let Some(read) = find_unwritten_value(all) {
         let why = format!(
@@ -218,16 +235,7 @@ pub(super) fn check(all: &[&Operation], give_up: &dyn Fn() -> bool) -> Verdict {
         return Verdict::broken(why, witnesses(all, read.end));
     }
     let mut register = Register::of(all);
-    // Most histories need no guess at all.
-    let possible = std::mem::take(&mut register.possible);
-    let mut found = Search::new(&register, false).run(give_up);
-    if !matches!(found, Found::Order) && !possible.is_empty() {
-        register.possible = possible;
-        found = match Search::new(&register, true).run(give_up) {
-            Found::Order => Search::new(&register, false).run(give_up),
-            other => other,
-        };
-    }
+    let found = unique::decide(&register).unwrap_or_else(|| search(&mut register, give_up));
     let saw_a_write = register
         .certain
         .iter()
@@ -243,7 +251,7 @@ pub(super) fn check(all: &[&Operation], give_up: &dyn Fn() -> bool) -> Verdict {
             witnesses(all, line),
         ),
         Found::TooLarge => Verdict::Undecided(
-            "the search needs too much time or memory: use more keys, or fewer processes".into(),
+            "the search needs too much time or memory: write each value only once, or use more keys or fewer processes".into(),
         ),
     }
 }

@@ -1,0 +1,161 @@
+//! `kitchen check`: checks the stored history of a workload again.
+
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use banquet_history::{Check, History, Operation, Verdict};
+use banquet_sdk::Stdin;
+use banquet_sdk_tools::process::{self, Collect};
+use banquet_sdk_tools::text;
+use clap::{Args, ValueHint};
+
+use crate::cli::args::duration;
+use crate::cli::choice::one_of;
+use crate::cli::error::CliError;
+use crate::cli::exit::Exit;
+use crate::cli::runtime::runtime;
+use crate::cli::terminal::mask;
+use crate::report::safe;
+
+const CHECKS: &[Check] = &[Check::Set, Check::Counter, Check::Queue, Check::Register];
+
+/// The longest history, with a time before each line.
+const LONGEST_FILE: u64 = 512 << 20;
+
+#[derive(Args, Clone, Debug)]
+pub struct CheckArgs {
+    /// A history as a run stores it, or as a client prints it; `-` is standard input
+    #[arg(value_name = "FILE", value_hint = ValueHint::FilePath)]
+    file: PathBuf,
+    /// The check [default: register or queue, if the operations tell]
+    #[arg(long, value_name = "NAME", value_parser = one_of(CHECKS, Check::name))]
+    checker: Option<Check>,
+    /// Your own check, which reads the lines from standard input, and exits with 1 if they are wrong
+    #[arg(long, conflicts_with = "checker")]
+    command: Option<String>,
+    /// After this time, the history is undecided
+    #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "10m")]
+    timeout: Duration,
+}
+
+pub fn check(args: &CheckArgs) -> Result<Exit, CliError> {
+    let unreadable =
+        |error| CliError::failed(Exit::Usage, format!("read {}", args.file.display()), error);
+    let content = read(&args.file).map_err(unreadable)?;
+    if let Some(command) = &args.command {
+        return by_command(command, &content, args);
+    }
+    let undecided = |why: &str| {
+        CliError::new(
+            Exit::Verify,
+            format!("the check is undecided: {}", safe(why, false)),
+            None::<String>,
+        )
+    };
+    let (history, implied) = parse(&content).map_err(|why| undecided(&why))?;
+    if history.is_empty() {
+        return Err(undecided("the file has no line `invoke`"));
+    }
+    let check = args.checker.or(implied).ok_or_else(|| {
+        CliError::usage(
+            "the operations do not tell the check",
+            ["Add `--checker set` or `--checker counter`."],
+        )
+    })?;
+    let (started, name) = (Instant::now(), check.name());
+    let mut out = mask::out();
+    match check.run(&history, &|| started.elapsed() > args.timeout) {
+        Verdict::Holds(count) => writeln!(out, "check {name} holds for {count} operations")?,
+        Verdict::Undecided(why) => return Err(undecided(&why)),
+        Verdict::Broken(why, witnesses) => {
+            writeln!(out, "check {name}: {}", safe(&why, false))?;
+            witnesses
+                .iter()
+                .try_for_each(|it| writeln!(out, "  {}", describe(it)))?;
+            return Ok(Exit::Verify);
+        }
+    }
+    if let Some(stale) = check.describe_stale_reads(&history) {
+        mask::note(&format!("$$$$$$ {}", safe(&stale, false)));
+    }
+    Ok(Exit::Success)
+}
+
+fn read(path: &Path) -> io::Result<String> {
+    if path != Path::new("-") {
+        return text::read(path, LONGEST_FILE);
+    }
+    let mut bytes = Vec::new();
+    if io::stdin().take(LONGEST_FILE + 1).read_to_end(&mut bytes)? as u64 > LONGEST_FILE {
+        return Err(io::ErrorKind::FileTooLarge.into());
+    }
+    Ok(text::decode_lossy(&bytes))
+}
+
+/// Splits off the seconds that a run writes before each line, and returns them as microseconds.
+fn split_time(line: &str) -> (u64, &str) {
+    let timed = line.split_once(' ').filter(|(time, _)| time.contains('.'));
+    let timed = timed.and_then(|(time, rest)| Some((time.parse::<f64>().ok()?, rest)));
+    timed.map_or((0, line), |(seconds, rest)| ((seconds * 1e6) as u64, rest))
+}
+
+/// Also returns the check that only its operations fit.
+fn parse(content: &str) -> Result<(History, Option<Check>), String> {
+    let (mut history, mut implied) = (History::default(), None);
+    for (at, line) in content.lines().map(split_time) {
+        if !history.accepts(line) {
+            history.note_output(line);
+            continue;
+        }
+        match history.add(line, at)?.map(Operation::name) {
+            Some("write" | "cas") => implied = Some(Check::Register),
+            Some("enqueue" | "dequeue") => implied = Some(Check::Queue),
+            _ => {}
+        }
+    }
+    Ok((history, implied))
+}
+
+fn describe(operation: &Operation) -> String {
+    let text = safe(&operation.to_string(), false).into_owned();
+    match operation.times {
+        (0, 0) => text,
+        (from, to) => format!(
+            "{:.3}s to {:.3}s  {text}",
+            from as f64 / 1e6,
+            to as f64 / 1e6
+        ),
+    }
+}
+
+/// As the check `{command: …}` of a workload.
+fn by_command(line: &str, content: &str, args: &CheckArgs) -> Result<Exit, CliError> {
+    let lines: String = content
+        .lines()
+        .flat_map(|it| [split_time(it).1, "\n"])
+        .collect();
+    let (mut command, output) = (process::shell(&[], line), Collect::default());
+    if args.file != Path::new("-") {
+        command.env("KITCHEN_HISTORY", std::path::absolute(&args.file)?);
+    }
+    let input = Stdin::Bytes(lines.into_bytes().into());
+    let running =
+        async { tokio::time::timeout(args.timeout, process::run(command, &input, &output)).await };
+    let status = runtime()?.block_on(running);
+    let (out, err) = output.into_parts();
+    mask::out().write_all(out.as_bytes())?;
+    err.lines().for_each(mask::note);
+    let reason = match status {
+        Ok(status) => match status?.0 {
+            0 => return Ok(Exit::Success),
+            code => format!("exit code {code}"),
+        },
+        Err(_) => "it has not ended within `--timeout`".into(),
+    };
+    Err(CliError::failed(
+        Exit::Verify,
+        format!("check `{line}`"),
+        reason,
+    ))
+}
