@@ -131,6 +131,9 @@ impl Boot<'_> {
         state.set(STAGE, Stage::PowerOn.texts()[0]);
         state.checkpoint()?;
         self.controller.cut_power().await?;
+        if let Some(admission) = &admission {
+            admission.client.forget_progress();
+        }
         self.controller
             .boot_once_from(if is_installed {
                 Device::Disk

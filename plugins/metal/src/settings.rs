@@ -74,9 +74,9 @@ pub struct Boot {
     pub installer: bool,
     /// Makes the kitchen the DHCP server of its hosts. Without it, the lab needs its own.
     pub dhcp: Option<Dhcp>,
-    /// The TCP port for HTTP; default: a free one.
+    /// The TCP port for HTTP, if it must not be any free one.
     pub http_port: u16,
-    /// The directory with `undionly.kpxe` and `snponly.efi` of iPXE; default: that of the system.
+    /// The directory with `undionly.kpxe` and `snponly.efi` of iPXE, if they are not installed.
     pub ipxe: Option<String>,
 }
 

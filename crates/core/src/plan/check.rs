@@ -344,6 +344,9 @@ impl Planner<'_> {
 fn checked(kind: Kind, used: &PluginUse, error: Error, found: &mut Vec<Obstacle>) {
     let open = if error.missing {
         error.message.contains("{{")
+    } else if kind == Kind::Driver {
+        // The run gives a driver its settings as they are written.
+        false
     } else if kind == Kind::Provisioner && error.key.is_some() {
         // Other keys often hold Jinja for Ansible or Salt, which says nothing about this one.
         error.message.contains("{{") || has_expression_at_key(&used.section, &error)

@@ -89,6 +89,11 @@ impl Client {
         locked(&self.seen).progress
     }
 
+    /// The requests of the host's previous boot do not count.
+    pub fn forget_progress(&self) {
+        *locked(&self.seen) = Seen::default();
+    }
+
     pub(super) fn advance(&self, progress: Progress) {
         let mut seen = locked(&self.seen);
         seen.progress = seen.progress.max(progress);

@@ -39,6 +39,7 @@ pub struct Dnsmasq {
     log: AbortOnDropHandle<()>,
     /// The name in TFTP and the file of each loader.
     loaders: Vec<(&'static str, PathBuf)>,
+    gives_addresses: bool,
     directory: Scratch,
 }
 
@@ -94,12 +95,13 @@ impl Dnsmasq {
     ) -> Result<Self> {
         let (program, boot) = (find_program(cx, settings)?, &settings.boot);
         let (loaders, directory) = (find_loaders(cx, boot)?, Scratch::of(cx)?);
-        private::directory(&directory.path().join("tftp"))?;
+        let tftp = directory.path().join("tftp");
+        private::directory(&tftp)?;
         private::write(&directory.path().join("hosts"), b"")?;
         // Other users could read the URL in arguments.
         private::write(
             &directory.path().join("config"),
-            configuration(boot, interface, url).as_bytes(),
+            configuration(boot, interface, url, &tftp).as_bytes(),
         )?;
         let deadline = Instant::now() + HANDOVER;
         loop {
@@ -122,6 +124,7 @@ impl Dnsmasq {
                         _bond: bond,
                         log,
                         loaders,
+                        gives_addresses: boot.dhcp.is_some(),
                         directory,
                     });
                 }
@@ -135,13 +138,14 @@ impl Dnsmasq {
         let mut stale: Vec<PathBuf> = tool::list_directory(&tftp)?;
         let mut hosts = String::new();
         for client in clients.iter() {
-            let tag = if client.boots_from_network() {
-                ",set:netboot"
-            } else {
-                ""
-            };
             // Firmware, iPXE and Linux send different client ids. The lease outlives the server.
-            hosts += &format!("{},id:*{tag},{},infinite\n", client.mac, client.address);
+            // The line must set no tag: dnsmasq 2.90 crashes when it reloads one that it has used.
+            if client.boots_from_network() || self.gives_addresses {
+                hosts += &format!("{},id:*,{},infinite\n", client.mac, client.address);
+            }
+            if !client.boots_from_network() {
+                continue;
+            }
             // TFTP has a directory for each MAC address, and nothing for others.
             let own = tftp.join(client.mac.replace(':', "-"));
             stale.retain(|it| *it != own);
@@ -177,11 +181,7 @@ fn command(program: &Path, directory: &Path) -> Command {
     for (option, name) in [("conf-file", "config"), ("dhcp-hostsfile", "hosts")] {
         command.arg(format!("--{option}={}", directory.join(name).display()));
     }
-    // This option would split a path at a comma. dnsmasq stays in its directory only with `--no-daemon`.
-    command
-        .args(["--no-daemon", "--tftp-root=tftp"])
-        .current_dir(directory)
-        .env("LC_ALL", "C");
+    command.arg("--no-daemon").env("LC_ALL", "C");
     command
         .stdin(Stdio::null())
         .stdout(Stdio::null())
@@ -189,7 +189,7 @@ fn command(program: &Path, directory: &Path) -> Command {
     command
 }
 
-fn configuration(boot: &Boot, interface: &Ifv4Addr, url: &str) -> String {
+fn configuration(boot: &Boot, interface: &Ifv4Addr, url: &str, tftp: &Path) -> String {
     let (name, mask) = (&boot.interface, interface.netmask);
     let (network, [bios, uefi]) = (interface.ip & mask, LOADERS.map(|it| it[0]));
     let mut lines = vec![
@@ -197,12 +197,14 @@ fn configuration(boot: &Boot, interface: &Ifv4Addr, url: &str) -> String {
             "interface={name}\nexcept-interface=lo\nbind-interfaces\nport=0\nlog-facility=/dev/null"
         ),
         "leasefile-ro\nno-ping\nenable-tftp\ntftp-unique-root=mac\ndhcp-ignore=tag:!known".into(),
+        // In quotes, a comma does not end the path.
+        format!("tftp-root={}", serde_json::json!(tftp.to_string_lossy())),
         // iPXE asks again, and must then get the script in place of itself.
-        format!("dhcp-userclass=set:ipxe,iPXE\ndhcp-boot=tag:netboot,tag:ipxe,{url}"),
+        format!("dhcp-userclass=set:ipxe,iPXE\ndhcp-boot=tag:ipxe,{url}"),
     ];
     let Some(Dhcp { router, dns, ntp }) = &boot.dhcp else {
         lines.push(format!(
-            "dhcp-range={network},proxy,{mask}\ndhcp-ignore=tag:!netboot\npxe-prompt=kitchen,0"
+            "dhcp-range={network},proxy,{mask}\npxe-prompt=kitchen,0"
         ));
         for (firmware, loader) in [("x86PC", bios), ("7", uefi), ("9", uefi)] {
             lines.push(format!("pxe-service=tag:!ipxe,{firmware},kitchen,{loader}"));
@@ -213,7 +215,9 @@ fn configuration(boot: &Boot, interface: &Ifv4Addr, url: &str) -> String {
     lines.push(format!(
         "dhcp-range={network},static,{mask},infinite\ndhcp-match=set:bios,option:client-arch,0"
     ));
-    lines.push(format!("dhcp-boot=tag:netboot,tag:!ipxe,tag:bios,{bios}\ndhcp-boot=tag:netboot,tag:!ipxe,tag:!bios,{uefi}"));
+    lines.push(format!(
+        "dhcp-boot=tag:!ipxe,tag:bios,{bios}\ndhcp-boot=tag:!ipxe,tag:!bios,{uefi}"
+    ));
     let list = |addresses: &[Ipv4Addr]| {
         addresses
             .iter()

@@ -99,7 +99,7 @@ impl Server {
 }
 
 impl Admission {
-    /// From now on, the host gets no offer to boot from the network.
+    /// From now on, the host gets neither a loader nor a script.
     pub fn end_network_boot(&self) -> Result<()> {
         self.client.end_network_boot();
         self.server.dnsmasq.reload(&self.server.clients)
