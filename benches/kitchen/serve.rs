@@ -13,7 +13,7 @@ use crate::project;
 
 fn running(script: &str) -> Project {
     let config = "driver: dummy\nplatforms: [{name: host}]\nsuites: [{name: a}]\n\
-                  multisuites: [{name: bench, steps: [setup a, run perl print.pl]}]\n";
+                  multisuites: [{name: bench, steps: [setup a, {step: run, command: perl print.pl}]}]\n";
     project::with_config(config).file("print.pl", &format!("$| = 1; {script}"))
 }
 

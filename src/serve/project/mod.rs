@@ -58,8 +58,11 @@ pub fn open_all(
         let root = root.ok_or_else(|| {
             StartError::Settings(format!("{} is not a directory", directory.display()))
         })?;
-        let name = root
+        // A link has the name that the user has written.
+        let written = std::path::absolute(directory).unwrap_or_default();
+        let name = written
             .file_name()
+            .or(root.file_name())
             .map_or("root".into(), |it| it.to_string_lossy().into_owned());
         check_configuration(&root, settings.projects.get(&name))?;
         if let Some(other) = roots

@@ -11,7 +11,7 @@ use crate::support::is_junit;
 
 #[test]
 fn a_queued_run_has_the_record_and_the_reports_of_the_command() {
-    let project = shop("converge db, {step: run echo hello}");
+    let project = shop("converge db, {step: run, command: echo hello}");
     let server = Server::start(&project, "");
     let plan = server.get("clusters/shop-host/plan").json(200);
     assert_eq!(plan["text"], project.kitchen("plan").out);
@@ -78,8 +78,9 @@ fn a_queued_run_has_the_record_and_the_reports_of_the_command() {
 
 #[test]
 fn runs_from_the_command_line_are_live_and_events_resume() {
-    let project =
-        shop("{step: run echo first; until test -e go; do sleep 0.05; done; echo second}");
+    let project = shop(
+        "{step: run, command: echo first; until test -e go; do sleep 0.05; done; echo second}",
+    );
     let server = Server::start(&project, "");
     let running = project.start("test");
     let id = eventually("the run", || {
@@ -223,8 +224,7 @@ fn a_run_from_the_command_line_can_be_cancelled() {
 
 #[test]
 fn variables_and_secrets_stay_in_their_project() {
-    let step =
-        r#"{step: 'run echo "saw $SHOP_PASSWORD $COLOUR ($KITCHEN_SERVE_TOKEN) $(cat token)"'}"#;
+    let step = r#"{step: run, command: 'echo "saw $SHOP_PASSWORD $COLOUR ($KITCHEN_SERVE_TOKEN) $(cat token)"'}"#;
     let project = shop(step).env("KITCHEN_SERVE_TOKEN", "token-of-the-server");
     let name = project.path().file_name().unwrap().display();
     let settings = format!(

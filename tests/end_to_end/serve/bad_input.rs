@@ -176,7 +176,7 @@ fn a_broken_project_does_not_affect_another_and_shows_no_secret() {
 
 #[test]
 fn a_client_that_never_reads_holds_up_nobody() {
-    let project = shop("{step: run seq -f %01000.0f 20000}");
+    let project = shop("{step: run, command: seq -f %01000.0f 20000}");
     let server = Server::start(&project, "");
     let run = server.queue("test");
     let _silent = server.open("GET", &format!("{run}/events"), &[], "");

@@ -53,7 +53,8 @@ fn a_person_starts_hello_db_watches_a_fault_approves_and_opens_the_report() {
     let steps = "  - during: {heartbeat: {http: 'http://{{peers.web2.address}}:8080/', every: 100ms}}\n    \
                  steps: [partition db web2 | web1, approve heal the network?, heal]\n";
     project.write("kitchen.yml", &(project.read("kitchen.yml") + steps));
-    let server = Server::start(&project, "");
+    std::os::unix::fs::symlink("..", project.path().join("home/hello-db")).unwrap();
+    let server = Server::start(&project, "home/hello-db");
     let mut page = Chromium::visit(&server.link, true);
     shows(&mut page, "hello-host");
     assert_eq!(page.eval("location.hash"), "");
@@ -88,7 +89,7 @@ fn markup_in_names_and_output_stays_text_and_a_run_can_be_cancelled() {
     }
     let attack = "<img src=x onerror=alert(1)><script>alert(1)</script>";
     let project = shop(&format!(
-        "{{step: 'run echo \"{attack}\"; sleep 600', name: '{attack}'}}"
+        "{{step: run, command: 'echo \"{attack}\"; sleep 600', name: '{attack}'}}"
     ));
     let server = Server::start(&project, "");
     let mut page = Chromium::visit(&format!("http://{}/", server.address), true);

@@ -60,7 +60,7 @@ impl Hosting {
         let (project, (port, statuses)) = (shop("converge db"), status_server());
         project.write(
             "origin/ci/kitchen.yml",
-            &shop_config("{step: run grep good ../version}"),
+            &shop_config("{step: run, command: grep good ../version}"),
         );
         let webhook = json!({
             "provider": provider, "repository": "acme/shop", "branch": "main", "directory": "ci",

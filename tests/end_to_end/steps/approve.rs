@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::serve::shop;
 
 fn asking() -> Project {
-    shop("approve ship it?, converge db, {step: run touch shipped}")
+    shop("approve ship it?, converge db, {step: run, command: touch shipped}")
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn an_unanswered_question_fails_at_its_timeout() {
     if !needs("terminal") {
         return;
     }
-    let project = shop("{step: approve, timeout: 1s}, {step: run touch shipped}");
+    let project = shop("{step: approve, timeout: 1s}, {step: run, command: touch shipped}");
     project
         .terminal("test")
         .wait()

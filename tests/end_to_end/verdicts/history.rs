@@ -9,8 +9,8 @@ use crate::support::is_junit;
 #[test]
 fn tests_are_listed_with_their_failure_rate_and_the_flaky_ones_first() {
     let project = shop(
-        "{step: run true, name: steady}, \
-         {step: run test ! -e broken, name: unsteady}",
+        "{step: run, command: echo, name: steady}, \
+         {step: run, command: test ! -e broken, name: unsteady}",
     );
     project
         .kitchen("runs --flaky")
@@ -31,7 +31,7 @@ fn tests_are_listed_with_their_failure_rate_and_the_flaky_ones_first() {
 
 /// A project with one cluster on each of four platforms, after `commands`.
 fn shard(commands: &[&str]) -> Project {
-    let project = shop("{step: run test ! -e broken}");
+    let project = shop("{step: run, command: test ! -e broken}");
     let platforms = "[{name: a}, {name: b}, {name: c}, {name: d}]";
     project.write(
         "kitchen.yml",

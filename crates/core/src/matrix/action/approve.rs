@@ -14,6 +14,7 @@ impl Definition for Settings {
         example: "- approve upgrade the database?",
         group: "wait",
         is_read_only: true,
+        timeout_fails_test: true,
         never_reused: Some("each run needs its own approval"),
         ..Form::new("approve [QUESTION]")
     };

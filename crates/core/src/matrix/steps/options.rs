@@ -19,7 +19,7 @@ pub(crate) const OPTION_KEYS: &[Key] = keys! {
     /// name, if it has tests.
     name: Text;
     /// Time limit for one attempt.
-    timeout: DURATION, default "`step_timeout` of `kitchen`, otherwise none; wait: 60s";
+    timeout: DURATION, default "`step_timeout` of `kitchen`, otherwise none; wait: 60s; approve: 1h";
     /// Number of further attempts after a failure. A step that passes on a later attempt is flaky.
     retries: Count, default "0";
     /// Pause before each further attempt.
