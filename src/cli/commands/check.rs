@@ -32,7 +32,7 @@ pub struct CheckArgs {
     #[arg(long, value_name = "NAME", value_parser = one_of(CHECKS, Check::name))]
     checker: Option<Check>,
     /// Your own check, which reads the lines from standard input, and exits with 1 if they are wrong
-    #[arg(long, conflicts_with = "checker")]
+    #[arg(long, conflicts_with = "checker", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     command: Option<String>,
     /// After this time, the history is undecided
     #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "10m")]
@@ -43,9 +43,6 @@ pub fn check(args: &CheckArgs) -> Result<Exit, CliError> {
     let unreadable =
         |error| CliError::failed(Exit::Usage, format!("read {}", args.file.display()), error);
     let content = read(&args.file).map_err(unreadable)?;
-    if let Some(command) = &args.command {
-        return by_command(command, &content, args);
-    }
     let undecided = |why: &str| {
         CliError::new(
             Exit::Verify,
@@ -56,6 +53,9 @@ pub fn check(args: &CheckArgs) -> Result<Exit, CliError> {
     let (history, implied) = parse(&content).map_err(|why| undecided(&why))?;
     if history.is_empty() {
         return Err(undecided("the file has no line `invoke`"));
+    }
+    if let Some(command) = &args.command {
+        return by_command(command, &content, args);
     }
     let check = args.checker.or(implied).ok_or_else(|| {
         CliError::usage(

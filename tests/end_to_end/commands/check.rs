@@ -65,6 +65,8 @@ fn printed_lines_are_checked_and_a_file_without_evidence_fails() {
         .kitchen("check log")
         .exits(10)
         .complains("no line `invoke`");
+    project.kitchen("check log --command true").exits(10);
+    project.kitchen("check fresh --command ''").exits(2);
     project
         .kitchen("check missing")
         .exits(2)

@@ -2,89 +2,24 @@
 //! ("Testing for linearizability", 2017). Keys are checked apart, as by Horn and Kroening (2015).
 //! If no value is written twice, `unique` decides without a search.
 
+mod operations;
 mod unique;
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
-use std::hash::{BuildHasher, RandomState};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use super::verdict::Verdict;
 use crate::history::{Operation, Outcome};
+use operations::{Access, Found, Register};
 
 /// The most states that a search remembers: about 200 MB.
 const STATES: usize = 7_000_000;
-
-/// An operation, with numbers for its values. `nil` is 0.
-#[derive(Clone, Copy)]
-struct Access {
-    /// The value before it; none for a `write`.
-    needs: Option<usize>,
-    leaves: usize,
-    call: usize,
-    end: usize,
-    /// Random. The exclusive or of all marks stands for a set of operations.
-    mark: u128,
-}
-
-/// The operations of one key.
-struct Register {
-    /// Those with `ok`, in the order of their start. All must find a place.
-    certain: Vec<Access>,
-    /// Those with `info`, in groups with the same effect. Of each group, the earliest are used first.
-    possible: Vec<Vec<Access>>,
-}
-
-impl Register {
-    fn of<'a>(all: &[&'a Operation]) -> Self {
-        let (random, mut numbers) = (RandomState::new(), HashMap::from([("nil", 0)]));
-        let mut number = |value: &'a str| {
-            let next = numbers.len();
-            *numbers.entry(value).or_insert(next)
-        };
-        let (mut certain, mut possible, mut needed) =
-            (Vec::new(), BTreeMap::<_, Vec<_>>::new(), HashSet::new());
-        for it in all.iter().filter(|it| it.outcome != Outcome::Fail) {
-            let (needs, leaves) = (
-                (it.name() != "write").then(|| number(it.value())),
-                number(it.values().last().unwrap_or("nil")),
-            );
-            let mark = u128::from(random.hash_one((0, it.call))) << 64
-                | u128::from(random.hash_one((1, it.call)));
-            let access = Access {
-                needs,
-                leaves,
-                call: it.call,
-                end: it.end,
-                mark,
-            };
-            needed.insert(needs);
-            if it.outcome == Outcome::Ok {
-                certain.push(access);
-            } else if needs != Some(leaves) {
-                possible.entry((needs, leaves)).or_default().push(access);
-            }
-        }
-        // A value that nobody saw explains nothing.
-        possible.retain(|(_, leaves), _| needed.contains(&Some(*leaves)));
-        Self {
-            certain,
-            possible: possible.into_values().collect(),
-        }
-    }
-}
 
 /// An operation that comes next, by its index in the [`Register`].
 #[derive(Clone, Copy)]
 enum Move {
     Certain(usize),
     Possible(usize),
-}
-
-enum Found {
-    Order,
-    /// No order explains the history up to this line.
-    Nothing(usize),
-    TooLarge,
 }
 
 struct Search<'a> {

@@ -7,7 +7,7 @@
 
 use std::collections::HashMap;
 
-use super::{Access, Found, Register};
+use super::operations::{Access, Found, Register};
 
 const NIL: usize = 0;
 
@@ -71,7 +71,7 @@ fn chains(operations: &[Access]) -> Result<Vec<Chain>, usize> {
         match operation.needs {
             None => uses.writes.push(*operation),
             Some(value) if value == operation.leaves => {
-                uses.reads.entry(value).or_default().push(*operation)
+                uses.reads.entry(value).or_default().push(*operation);
             }
             Some(value) => {
                 if let Some(rival) = uses.replacements.insert(value, *operation) {
