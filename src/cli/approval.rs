@@ -143,7 +143,9 @@ impl Person {
             .next();
         Decision {
             approved,
-            by: user.map_or("the terminal".into(), |it| format!("{it} (terminal)")),
+            by: user.map_or("the user of the terminal".into(), |it| {
+                format!("{it} (terminal)")
+            }),
             comment: None,
         }
     }

@@ -86,3 +86,40 @@ fn a_fault_of_the_project_named_approve_keeps_its_meaning() {
     project.kitchen("test").succeeds();
     assert!(project.has("set") && project.has("undone"));
 }
+
+#[test]
+fn an_approval_that_could_not_stop_the_run_is_refused() {
+    for (steps, reason) in [
+        (
+            "{during: approve, steps: [converge db]}",
+            "without an answer",
+        ),
+        ("{step: approve, allow_failure: true}", "after a refusal"),
+        (
+            "{steps: [approve, verify db], allow_failure: true}",
+            "after a refusal",
+        ),
+    ] {
+        shop(steps)
+            .kitchen("test --approve")
+            .exits(3)
+            .complains(reason);
+    }
+}
+
+#[test]
+fn a_command_that_leaves_out_an_approval_says_so() {
+    let project = shop("converge web, approve, converge db, verify db");
+    let warning = "leaves out the approval of step 3";
+    project
+        .kitchen("test --until 2 --destroy=never")
+        .succeeds()
+        .prints_no(warning);
+    project
+        .kitchen("converge web-host")
+        .succeeds()
+        .prints_no(warning);
+    for command in ["converge db-host", "verify", "test --from 4"] {
+        project.kitchen(command).succeeds().prints(warning);
+    }
+}

@@ -80,6 +80,7 @@ impl Planner<'_> {
         }
         task.doubts = maker.doubts;
         self.hosts(task, &mut found);
+        super::approvals::check(task, command, &mut found);
         found.dedup();
         let message = task.doubts.iter().map(|doubt| doubt.message.clone());
         task.warnings.extend(message);
@@ -208,7 +209,7 @@ impl Planner<'_> {
             return;
         };
         let mut wrong = info.type_errors(section);
-        wrong.retain(|error| !has_expression_at_key(section, error));
+        wrong.retain(|error| kind == Kind::Driver || !has_expression_at_key(section, error));
         if wrong.is_empty() {
             let cx = context(self.project, instance, section.clone(), "");
             let message = match kind {

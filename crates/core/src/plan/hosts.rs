@@ -70,7 +70,7 @@ impl Planner<'_> {
             let contexts: Vec<_> = contexts.collect();
             match installer(members[0]).map(|it| it.preview(&contexts)) {
                 Some(Err(error)) => {
-                    found.push(Obstacle::new(error.message, error.hints).in_files())
+                    found.push(Obstacle::new(error.message, error.hints).in_files());
                 }
                 preview => lines.extend(preview.into_iter().flatten().flatten()),
             }

@@ -2,6 +2,7 @@
 //! the only order of work that the run knows. Called by the command line; calls the matrix, and
 //! asks the state how far everything is and the plugins what they can.
 
+mod approvals;
 mod chaos;
 mod check;
 mod cluster;
