@@ -9,7 +9,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::bmc::{Controller, Device};
-use crate::inventory::Host;
+use crate::host::Host;
 use crate::netboot::{Admission, Progress, Servers};
 use crate::recipe::Recipe;
 use crate::settings::Settings;

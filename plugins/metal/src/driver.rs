@@ -7,11 +7,13 @@ use banquet_sdk::{
     Power, Result, State, Status, async_trait,
 };
 use banquet_sdk_tools::files::if_exists;
+use banquet_sdk_tools::settings::missing_of;
 use futures::future::join_all;
 
 use crate::bmc::{Controller, RefusedLogins};
 use crate::boot::{Boot, INSTALLED, OFF, READY, STAGE};
-use crate::inventory::{self, Host};
+use crate::host::Host;
+use crate::inventory;
 use crate::netboot::{self, Servers};
 use crate::pool::{self, LEASE};
 use crate::recipe::{self, Recipe};
@@ -209,6 +211,12 @@ impl Driver for Metal {
         let settings: Settings = cx.config()?;
         let hosts = pool::suitable(cx, &settings)?;
         let mut results = join_all(hosts.iter().map(|it| self.examine(cx, &settings, it))).await;
+        results.push(self.check(cx));
+        results.extend(
+            missing_of(&Settings::paths(), &cx.section, &cx.root)
+                .into_iter()
+                .map(Err),
+        );
         results.push(netboot::find_program(cx, &settings).map(drop));
         results.push(netboot::find_loaders(cx, &settings.boot).map(drop));
         let finding = |error: Error| Finding {

@@ -6,6 +6,7 @@
 mod bmc;
 mod boot;
 mod driver;
+mod host;
 mod inventory;
 mod netboot;
 mod pool;

@@ -10,7 +10,8 @@ use futures::future::try_join_all;
 use tokio::time::Instant;
 
 use crate::bmc::{Controller, RefusedLogins};
-use crate::inventory::{self, Host};
+use crate::host::Host;
+use crate::inventory;
 use crate::settings::Settings;
 
 const POLL: Duration = Duration::from_secs(2);

@@ -12,7 +12,7 @@ use regex::{Captures, Regex};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::inventory::Host;
+use crate::host::Host;
 use crate::settings::Boot;
 
 const FORMAT: u32 = 1;

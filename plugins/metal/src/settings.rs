@@ -13,7 +13,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::inventory::Host;
+use crate::host::Host;
 
 with_defaults! {
     /// Settings of the driver.

@@ -36,7 +36,7 @@ fn the_kitchen_can_be_the_dhcp_server() {
     let lab = Lab::start("--no-dhcp");
     let steps = "{step: exec a b, command: grep -x 'dns=192.0.2.53 ntp=192.0.2.123 router=' /etc/dhcp-options}";
     let project = pair(&lab, steps, |it| {
-        it["boot"]["dhcp"] = json!({"dns": "192.0.2.53", "ntp": ["192.0.2.123"]})
+        it["boot"]["dhcp"] = json!({"dns": "192.0.2.53", "ntp": ["192.0.2.123"]});
     });
     project
         .kitchen("test")

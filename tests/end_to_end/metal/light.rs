@@ -7,7 +7,7 @@ use banquet_test_kit::stand_ins::lab::{self, Lab};
 use banquet_test_kit::{Project, find_processes, needs};
 use serde_json::{Value, json};
 
-use super::{assert_nothing_is_left, config, driver, pair};
+use super::{Change, assert_nothing_is_left, config, driver, pair};
 
 const CHECK: &str = "{step: exec a, command: ping -c 1 b}";
 
@@ -29,7 +29,7 @@ fn two_runs_at_once_get_different_hosts_and_a_third_gets_none() {
     let four = |it: &mut Value| {
         it["hosts"] = (1..=4)
             .map(|number| lab::host(number, &lab.fingerprint))
-            .collect()
+            .collect();
     };
     let projects = [(); 3].map(|()| pair(&lab, CHECK, four));
     for running in [&projects[0], &projects[1]].map(|it| it.start("create")) {
@@ -136,7 +136,7 @@ fn wrong_logins_and_certificates_name_the_host() {
 
 #[test]
 fn a_boot_that_does_not_finish_is_cycled_once_and_names_its_stage() {
-    let cases: [(&str, fn(&mut Value), &str); 4] = [
+    let cases: [(&str, Change, &str); 4] = [
         (
             "2",
             |it| it["hosts"][0]["mac"] = "52:54:00:77:00:77".into(),
@@ -196,7 +196,7 @@ fn a_port_that_is_in_use_or_forbidden_is_explained() {
 fn the_host_is_wiped_before_it_returns_to_the_pool() {
     let Some(lab) = light("2") else { return };
     let project = pair(&lab, "kill a", |it| {
-        it["wipe_command"] = "echo wiped $(hostname); false".into()
+        it["wipe_command"] = "echo wiped $(hostname); false".into();
     });
     project.kitchen("create").succeeds();
     project

@@ -8,6 +8,9 @@ use banquet_test_kit::Project;
 use banquet_test_kit::stand_ins::lab::{self, Lab};
 use serde_json::{Value, json};
 
+/// An edit of the driver's settings.
+type Change = fn(&mut Value);
+
 /// The driver with the first two hosts of a lab, which `change` edits.
 fn driver(fingerprint: &str, change: impl FnOnce(&mut Value)) -> Value {
     let hosts = [1, 2].map(|number| lab::host(number, fingerprint));

@@ -3,7 +3,7 @@
 use banquet_test_kit::Project;
 use serde_json::{Value, json};
 
-use super::{config, driver};
+use super::{Change, config, driver};
 
 fn project(change: impl FnOnce(&mut Value)) -> Project {
     let driver = driver(&"ab".repeat(32), |it| {
@@ -46,8 +46,19 @@ fn hosts_can_come_from_a_file_with_erb_and_crlf() {
 }
 
 #[test]
+fn a_misspelt_key_of_a_reinstall_is_found_before_the_run() {
+    let project = project(|it| it["boot"]["append"] = "{{boot.url}}".into());
+    let step = "{step: reinstall a, boot: {initrdd: x}}";
+    project.write(
+        "kitchen.yml",
+        &project.read("kitchen.yml").replace("reinstall a", step),
+    );
+    project.kitchen("validate").exits(3).prints("initrdd");
+}
+
+#[test]
 fn wrong_settings_name_the_host_and_the_cause() {
-    let cases: [(fn(&mut Value), &str); 10] = [
+    let cases: [(Change, &str); 10] = [
         (
             |it| it["hosts"][1]["mac"] = "52-54-00-77-00-11".into(),
             "r1 and r2 have the same MAC address",

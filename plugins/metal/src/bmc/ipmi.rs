@@ -6,8 +6,8 @@ use banquet_sdk_tools::process::{self, Collect};
 use banquet_sdk_tools::tool;
 use tokio::process::Command;
 
-use super::{Device, PowerState, Protocol, Switch, wrong_login};
-use crate::inventory::Bmc;
+use super::protocol::{Device, PowerState, Protocol, Switch, wrong_login};
+use crate::host::Bmc;
 
 /// With `-v`, ipmitool prints one of these for a wrong login. Without it, a silent controller gives
 /// the same message.

@@ -2,6 +2,7 @@
 //! those that get no answer, and reads back what it has asked for.
 
 mod ipmi;
+mod protocol;
 mod redfish;
 #[cfg(test)]
 mod tests;
@@ -11,50 +12,18 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
-use banquet_sdk::{Context, Error, ErrorKind, Result, async_trait};
+use banquet_sdk::{Context, Error, ErrorKind, Result};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::inventory::Host;
+use crate::host::Host;
 use crate::settings::Settings;
+pub use protocol::Device;
+use protocol::{PowerState, Protocol, Switch};
 
 const POLL: Duration = Duration::from_millis(500);
 
 /// A request that has had no effect is sent again after this part of `bmc_timeout`.
 const RESEND_FRACTION: u32 = 4;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PowerState {
-    On,
-    Off,
-    Changing,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Switch {
-    On,
-    Cut,
-    /// As a press of the power button.
-    ShutDown,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Device {
-    Network,
-    Disk,
-}
-
-/// An error that is [`Error::lost`] may pass. One of the kind `Config` is about the login.
-#[async_trait]
-trait Protocol: Send + Sync {
-    async fn power_state(&self) -> Result<PowerState>;
-
-    async fn switch(&self, switch: Switch) -> Result<()>;
-
-    /// The device of the next boot, if it is one of ours.
-    async fn boot_device(&self) -> Result<Option<Device>>;
-
-    async fn set_boot_device(&self, device: Device) -> Result<()>;
-}
 
 /// The logins that controllers have refused, by URL, user and password. None is tried a second time,
 /// because controllers lock the account.
@@ -262,9 +231,4 @@ impl<'a> Controller<'a> {
             self.host.name, self.host.bmc.url
         ))
     }
-}
-
-fn wrong_login(username: &str, answer: &str) -> Error {
-    Error::new(ErrorKind::Config, format!("it refuses the user {username} or the password ({answer})"))
-        .hint("Correct `bmc.username` and `bmc.password`. The login is not tried again, because controllers lock accounts.")
 }

@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tokio::sync::OnceCell;
 
-use super::{Device, PowerState, Protocol, Switch, wrong_login};
-use crate::inventory::Bmc;
+use super::protocol::{Device, PowerState, Protocol, Switch, wrong_login};
+use crate::host::Bmc;
 
 const SYSTEMS: &str = "/redfish/v1/Systems";
 const TARGET: &str = "BootSourceOverrideTarget";
@@ -124,7 +124,7 @@ impl Redfish {
                 301 | 302 | 307 | 308 => {
                     path = header(&response, "location")
                         .as_deref()
-                        .map_or(path, path_of)
+                        .map_or(path, path_of);
                 }
                 _ => return Ok(response),
             }

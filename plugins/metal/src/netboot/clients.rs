@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use banquet_sdk_tools::encoding::hex;
 use tokio_util::sync::CancellationToken;
 
-use crate::inventory::Host;
+use crate::host::Host;
 use crate::recipe::{KERNEL, Recipe};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

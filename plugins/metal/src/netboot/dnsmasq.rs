@@ -114,7 +114,7 @@ impl Dnsmasq {
             let started = timeout(START_LIMIT, await_start(&mut lines)).await;
             match started.map_err(|_| Error::timeout("the start of dnsmasq", START_LIMIT))? {
                 Err(message) if message.contains("in use") && Instant::now() < deadline => {
-                    sleep(HANDOVER / 10).await
+                    sleep(HANDOVER / 10).await;
                 }
                 Err(message) => return Err(explain(&boot.interface, &message)),
                 Ok(()) => {

@@ -17,7 +17,7 @@ use if_addrs::{IfAddr, Ifv4Addr};
 use tokio::sync::Mutex;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::inventory::Host;
+use crate::host::Host;
 use crate::recipe::Recipe;
 use crate::settings::{Dhcp, Settings};
 use clients::Clients;

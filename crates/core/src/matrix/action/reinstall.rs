@@ -2,7 +2,6 @@
 
 use super::definition::{Definition, Runner};
 use super::form::Form;
-use crate::config::key::keys;
 use crate::matrix::fields::{Fields, Incomplete};
 use crate::matrix::kind::Kind;
 
@@ -13,11 +12,7 @@ pub struct Settings;
 impl Definition for Settings {
     const FORM: Form = Form {
         meaning: "Installs the member's host again, so that it needs a new converge. Needs the \
-                  driver `metal`.",
-        declared_keys: keys! {
-            /// Keys of the driver's `boot` that change, such as the image.
-            boot: ANY_MAP;
-        },
+                  driver `metal`. Every other key is a setting of the driver, such as `boot`.",
         example: "- {step: reinstall web1, boot: {append: release=2}}\n- converge web1",
         plugins: &[Kind::Driver],
         group: "create",

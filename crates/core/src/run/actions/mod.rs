@@ -14,6 +14,7 @@ pub(crate) mod gossip;
 pub(crate) mod hooks;
 pub(super) mod install;
 pub(crate) mod machines;
+mod reinstall;
 pub(crate) mod snapshot;
 pub(crate) mod step_runner;
 pub(crate) mod verify;

@@ -50,7 +50,7 @@ impl Runner for StepRunner<'_> {
     }
 
     async fn reinstall(&self) -> Result<(), Failure> {
-        let reinstalled = super::install::reinstall(self.job, self.step, self.scope).await;
+        let reinstalled = super::reinstall::reinstall(self.job, self.step, self.scope).await;
         reinstalled.map_err(|failure| failure.of_driver(self.step))
     }
 }
