@@ -27,6 +27,9 @@ pub enum More {
     Nowhere,
 }
 
+/// The id of a run that was joined from shards. No record of it is stored.
+pub(super) const MERGED: &str = "merged";
+
 /// A run that is over, shown again: what it was, the table, the failures, the last words. `program`
 /// is how the kitchen was called (`kitchen -C web`).
 pub fn whole(progress: &Progress, verdict: &Verdict, program: &str) -> String {
@@ -46,9 +49,14 @@ pub fn whole(progress: &Progress, verdict: &Verdict, program: &str) -> String {
         text.push_str(&row);
         text.push('\n');
     }
+    let more = if verdict.run == MERGED {
+        More::Nowhere
+    } else {
+        More::Record
+    };
     for lines in [
         warnings(verdict),
-        texts(failures(progress, More::Record)),
+        texts(failures(progress, more)),
         last_words(verdict, program),
     ] {
         if !lines.is_empty() {

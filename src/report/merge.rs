@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use banquet_core::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict, Shard};
 use banquet_core::record::{self, EVENTS, Entry, Follower, Runs};
-use banquet_core::state::unique_id;
 use banquet_core::verdict::{Ended, Verdict, duration};
 use banquet_sdk::names::RunId;
 use jiff::Timestamp;
 
+use super::ending::MERGED;
 use super::replay::Replay;
 
 /// The record of one shard.
@@ -19,6 +19,8 @@ struct Input {
     path: PathBuf,
     shard: Option<Shard>,
     verdict: Verdict,
+    /// The clusters of which only some steps were asked for.
+    partial: Vec<String>,
 }
 
 /// The shards of one test.
@@ -56,6 +58,11 @@ impl Merge {
     /// Whether the records say how many shards there are.
     pub fn knows_all_shards(&self) -> bool {
         self.inputs.iter().any(|it| it.shard.is_some())
+    }
+
+    /// The clusters that were tested with `--until`, `--from` or a similar option.
+    pub fn partial_clusters(&self) -> impl Iterator<Item = &String> {
+        self.inputs.iter().flat_map(|it| &it.partial)
     }
 
     fn check_overlap(&self) -> Result<(), String> {
@@ -154,7 +161,7 @@ impl Merge {
         platforms.dedup();
         let subjects = verdicts().flat_map(|it| &it.subjects);
         let started = EventKind::RunStarted {
-            run: RunId::parse(unique_id()).map_err(io::Error::other)?,
+            run: RunId::parse(MERGED).map_err(io::Error::other)?,
             version: env!("CARGO_PKG_VERSION").into(),
             subjects: subjects.map(|it| it.name.clone()).collect(),
             platforms,
@@ -175,6 +182,12 @@ impl Merge {
         }
         for (name, reason) in &self.missing {
             verdict.failed.push(name.clone());
+            if !verdicts()
+                .flat_map(|it| &it.subjects)
+                .any(|it| it.name == *name)
+            {
+                write(end, never_begun(name))?;
+            }
             let failure = Failure {
                 cause: Cause::Infrastructure,
                 message: reason.clone(),
@@ -195,21 +208,46 @@ impl Merge {
     }
 }
 
+/// The start of a subject that no record has.
+fn never_begun(name: &str) -> EventKind {
+    EventKind::SubjectStarted {
+        subject: name.into(),
+        command: "test".into(),
+        members: Vec::new(),
+        suites: Vec::new(),
+        cluster: true,
+        suite: name.into(),
+        platform: String::new(),
+        steps: Vec::new(),
+        items: Vec::new(),
+    }
+}
+
 fn read_input(path: &Path) -> io::Result<Input> {
     let path = find_record(path)?;
     let replay = Replay::read(&path)?;
     if replay.ending.header.is_none() {
         return Err(io::Error::other(format!("it is not a file {EVENTS}")));
     }
+    let subjects = replay
+        .progress
+        .subjects
+        .iter()
+        .filter(|it| it.command == "test");
+    let partial = subjects.filter(|it| {
+        it.titles()
+            .any(|(number, _)| !it.items.contains(&number.to_string()))
+    });
     Ok(Input {
+        partial: partial.map(|it| it.name.clone()).collect(),
         shard: read_shard(&path)?,
         verdict: replay.verdict,
         path,
     })
 }
 
-/// `path` is a record, the directory of a run, or a directory with runs. There the newest test
-/// counts, because a build job often ends with `destroy`.
+/// `path` is a record, the directory of a run, or a directory with runs. There the newest test of
+/// a shard counts, or else the newest test: a build job often runs other commands afterwards.
 fn find_record(path: &Path) -> io::Result<PathBuf> {
     if std::fs::metadata(path)?.is_file() {
         return Ok(path.into());
@@ -225,16 +263,18 @@ fn find_record(path: &Path) -> io::Result<PathBuf> {
             .filter_map(|it| Entry::of(it.path())),
     );
     entries.sort_by_key(|it| std::cmp::Reverse(it.at));
-    let is_cleanup = |entry: &&Entry| {
+    let is_test = |entry: &&Entry| {
         let subjects = entry
             .verdict::<Verdict>()
             .map(|it| it.subjects)
             .unwrap_or_default();
-        subjects
-            .iter()
-            .any(|it| ["destroy", "heal"].contains(&it.command.as_str()))
+        // A subject that was skipped has no plan, and no command.
+        let mut begun = subjects.iter().filter(|it| !it.items.is_empty());
+        begun.all(|it| ["test", "verify"].contains(&it.command.as_str()))
     };
-    let newest = entries.iter().find(|it| !is_cleanup(it));
+    let is_shard = |entry: &&Entry| read_shard(&entry.events()).is_ok_and(|it| it.is_some());
+    let tests = || entries.iter().filter(is_test);
+    let newest = tests().find(is_shard).or_else(|| tests().next());
     newest
         .map(Entry::events)
         .ok_or_else(|| io::Error::other("it has no recorded test"))

@@ -73,6 +73,12 @@ fn merge(report: &Report) -> Result<Exit, CliError> {
             false,
         ));
     }
+    for name in merge.partial_clusters() {
+        mask::note(&safe(
+            &format!("$$$$$$ The shard of {name} has left out some of its steps."),
+            false,
+        ));
+    }
     if !merge.knows_all_shards() {
         mask::note(
             "$$$$$$ No record is from `--partition`, so a missing shard would not be noticed.",

@@ -55,7 +55,11 @@ fn merge(shards: &[&Project], format: &str) -> banquet_test_kit::Ran {
 
 #[test]
 fn shards_make_one_report_and_a_missing_one_fails_it() {
-    let first = shard(&["test --partition 1/2", "destroy --partition 1/2"]);
+    let first = shard(&[
+        "test --partition 1/2",
+        "test shop-a",
+        "create --partition 1/2",
+    ]);
     let second = shard(&["test --partition 2/2"]);
     let report: Value =
         serde_json::from_str(&merge(&[&first, &second], "json").succeeds().out).unwrap();
@@ -101,7 +105,11 @@ fn a_shard_that_was_killed_fails_the_report() {
 }
 
 #[test]
-fn records_without_a_partition_are_merged_with_a_warning() {
+fn partial_tests_and_records_without_a_partition_are_merged_with_a_warning() {
+    let partial = shard(&["test --until 1 --partition 1/1"]);
+    merge(&[&partial], "terminal")
+        .succeeds()
+        .complains("shop-a has left out some of its steps");
     let (first, second) = (shard(&["test shop-a"]), shard(&["test shop-b"]));
     merge(&[&first, &second], "terminal")
         .succeeds()
