@@ -264,6 +264,7 @@ pub struct RunSummary {
     pub queued: Option<Timestamp>,
     pub started: Option<Timestamp>,
     pub seconds: Option<f64>,
+    /// None until the run has ended.
     pub tests: Option<Counts>,
     /// The steps that wait for a person now.
     pub pending_approvals: Vec<PendingApproval>,

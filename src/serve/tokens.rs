@@ -111,7 +111,10 @@ fn add(
     token: String,
     caller: Caller,
 ) -> Result<(), &'static str> {
-    if token.is_empty() || !token.bytes().all(|it| it.is_ascii_graphic()) {
+    if token.is_empty() {
+        return Err("it is empty");
+    }
+    if !token.bytes().all(|it| it.is_ascii_graphic()) {
         return Err("a token must consist of visible ASCII characters");
     }
     if known.iter().any(|(other, _)| *other == token) {

@@ -111,12 +111,31 @@ pub async fn logs(
 ) -> Result<impl IntoResponse, ApiError> {
     let LogQuery { name } = parse_query(&uri)?;
     let project = server.project(&project)?;
-    let follower = blocking(move || Ok(Follower::open(&project.readable_record(&id)?.events())?));
-    let reader = LogReader {
-        follower: follower.await?,
-        log: PlainLog::default(),
-        only: Some(name).filter(|it| !it.is_empty()),
-    };
+    let reader = blocking(move || {
+        let entry = project.readable_record(&id)?;
+        let only = Some(name).filter(|it| !it.is_empty());
+        if let Some(name) = &only {
+            let subjects = project.verdict(&entry, entry.is_open())?.subjects;
+            let names: Vec<&str> = subjects
+                .iter()
+                .flat_map(|it| it.members.iter().chain([&it.name]))
+                .map(String::as_str)
+                .collect();
+            if !names.contains(&name.as_str()) {
+                return Err(ApiError::not_found(format!(
+                    "the run has only {}",
+                    names.join(", ")
+                )));
+            }
+        }
+        let (follower, log) = (Follower::open(&entry.events())?, PlainLog::default());
+        Ok(LogReader {
+            follower,
+            log,
+            only,
+        })
+    })
+    .await?;
     let pieces = futures::stream::try_unfold(reader, async |reader| {
         tokio::task::spawn_blocking(move || reader.next_piece()).await?
     });

@@ -22,17 +22,26 @@ pub async fn render(
     offset: usize,
     can_write: bool,
 ) -> Result<Markup, ApiError> {
-    let clusters = project.clusters().await;
+    // A project that only tests pushed commits has no files of its own.
+    let has_files = project.settings.webhook.is_none() || project.has_configuration();
+    let clusters = if has_files {
+        Some(project.clusters().await)
+    } else {
+        None
+    };
     let (name, limit) = (project.name.clone(), Paging::default().limit as usize);
     let runs = blocking(move || Ok(project.run_page(offset, limit))).await?;
     let clusters = match clusters {
-        Ok(clusters) => html! { @for cluster in clusters.iter() { (card(cluster, can_write)) } },
-        Err(error) => html! { pre.message { (Text(&error.error)) } },
+        None => html! { p.none { "The commits of the webhook have the configuration." } },
+        Some(Ok(clusters)) => {
+            html! { @for cluster in clusters.iter() { (card(cluster, can_write)) } }
+        }
+        Some(Err(error)) => html! { pre.message { (Text(&error.error)) } },
     };
     Ok(html! {
         div #title data-title=(Text(&name)) {
             h1 { (Text(&name)) }
-            @if can_write { button.primary #test-all data-command="test" { "Test all" } }
+            @if can_write && has_files { button.primary #test-all data-command="test" { "Test all" } }
         }
         (section("clusters", "Clusters", html! { div.cards { (clusters) } }))
         (section("runs", "Runs", run_table(&name, &runs, offset, limit)))
@@ -114,7 +123,9 @@ fn run_table(project: &str, page: &RunPage, offset: usize, limit: usize) -> Mark
                             td { (status_badge(run)) }
                             td { @if let Some(at) = run.started { (at.strftime("%Y-%m-%d %H:%M")) } }
                             td { @if let Some(seconds) = run.seconds { (took(seconds)) } }
-                            td { (Text(run.by.as_deref().unwrap_or("command line"))) }
+                            td { (Text(run.by.as_deref().unwrap_or("command line")))
+                                @if let Some(commit) = &run.commit { " " small { (commit.chars().take(SHORT).collect::<String>()) } }
+                            }
                         }
                     }
                 }

@@ -156,7 +156,7 @@ fn running_step(running: &Running) -> Markup {
         path(&place.step)
     };
     html! {
-        h3 { (Text(&running.what)) " " small { (Text(&owner)) } }
+        h3 { (Text(&running.what)) " " small { @if !place.step.is_empty() { "step " } (Text(&owner)) } }
         pre.output data-place={ (Text(&place.subject)) " " (Text(&owner)) } {}
     }
 }

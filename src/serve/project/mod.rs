@@ -89,10 +89,14 @@ pub fn open_all(
     roots.into_iter().map(open).collect()
 }
 
+fn has_configuration(root: &Path) -> bool {
+    CONFIGURATIONS.iter().any(|it| root.join(it).exists())
+        || std::env::var_os("KITCHEN_YAML").is_some()
+}
+
 /// Catches a wrong directory before anything is written to it. A webhook brings its own files.
 fn check_configuration(root: &Path, settings: Option<&ProjectSettings>) -> Result<(), StartError> {
-    let has_file = CONFIGURATIONS.iter().any(|it| root.join(it).exists());
-    if has_file || settings.is_some() || std::env::var_os("KITCHEN_YAML").is_some() {
+    if has_configuration(root) || settings.is_some() {
         return Ok(());
     }
     Err(StartError::Settings(format!(
@@ -127,6 +131,10 @@ impl Project {
             clusters: Mutex::default(),
             _lock: lock,
         })
+    }
+
+    pub fn has_configuration(&self) -> bool {
+        has_configuration(&self.root)
     }
 
     /// The directory for the record of the run `id`.

@@ -202,8 +202,14 @@ fn describe(summary: &mut RunSummary, verdict: &Verdict, is_open: bool) {
         .map(|it| it.command.clone())
         .unwrap_or_default();
     summary.names = verdict.subjects.iter().map(|it| it.name.clone()).collect();
-    summary.seconds = Some(verdict.seconds);
-    summary.tests = Some(verdict.tests);
+    if summary.status == Status::Running {
+        // The verdict counts a test without an end as failed, and ends with the last event.
+        summary.seconds = verdict
+            .started
+            .map(|it| Timestamp::now().duration_since(it).as_secs_f64());
+    } else {
+        (summary.seconds, summary.tests) = (Some(verdict.seconds), Some(verdict.tests));
+    }
     for subject in verdict
         .subjects
         .iter()

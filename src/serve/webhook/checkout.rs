@@ -46,6 +46,11 @@ pub async fn create(webhook: &Webhook, commit: &str, directory: &Path) -> io::Re
         ])
         .await?;
     }
+    if git(&["cat-file", "-e", commit]).await.is_err() {
+        return Err(io::Error::other(format!(
+            "check out {commit}: the repository does not have it"
+        )));
+    }
     git(&[
         "checkout",
         "--quiet",

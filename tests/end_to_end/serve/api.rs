@@ -50,6 +50,8 @@ fn a_queued_run_has_the_record_and_the_reports_of_the_command() {
         "{of_db}"
     );
 
+    server.get(&format!("{run}/logs?name=db")).json(404);
+
     let transitions = server.get("clusters/shop-host").json(200)["transitions"].take();
     let of_db = transitions
         .as_array()
