@@ -97,6 +97,10 @@ const TOP: [&str; 15] = [
 const SUITES: &str =
     "suites:\n- {name: web1, roles: [web]}\n- {name: web2, roles: [web]}\n- {name: db}\n";
 
+/// The driver for steps that reinstall a member.
+const METAL: &str = "{name: metal, boot: {interface: eth1, kernel: vmlinuz}, hosts: [{name: r1, \
+    mac: '52:54:00:00:00:01', address: 192.0.2.1, bmc: {url: 'ipmi://192.0.2.2', username: lab, password: secret}}]}";
+
 /// The kitchen.yml of which `block` is a part; none where it is of another kind.
 fn whole(block: &Block) -> Result<String, String> {
     // The steps of a multisuite may stand under their key.
@@ -106,8 +110,13 @@ fn whole(block: &Block) -> Result<String, String> {
     if value.is_array() {
         let steps: String = text.lines().map(|line| format!("  {line}\n")).collect();
         let members = "  - {concurrent: [setup web1, setup web2, setup db]}\n";
+        let driver = if text.contains("reinstall ") {
+            METAL
+        } else {
+            "docker"
+        };
         return Ok(format!(
-            "driver: docker\n{platforms}{SUITES}multisuites:\n- name: piece\n  steps:\n{members}{steps}"
+            "driver: {driver}\n{platforms}{SUITES}multisuites:\n- name: piece\n  steps:\n{members}{steps}"
         ));
     }
     let Some(map) = value.as_object() else {

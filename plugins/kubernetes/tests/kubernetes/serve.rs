@@ -29,7 +29,7 @@ fn the_deployment_tests_pods_and_keeps_its_runs_after_a_restart() {
     let Some(kubernetes) = shared() else { return };
     let project = Project::new(kubernetes)
         .with("")
-        .steps("{step: exec web, command: ping -c 1 db}");
+        .steps("create db, {step: exec web, command: ping -c 1 db}");
     project.write(
         "serve.yml",
         include_str!("../../../../packaging/kubernetes/serve.yml"),
