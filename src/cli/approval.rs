@@ -46,6 +46,10 @@ pub fn choose(
     })))
 }
 
+/// The hint of [`without_asking`] for `--shrink` and `--mutate`.
+pub const REPEATS: &str =
+    "This command repeats the test many times. Answer in advance with `--approve`.";
+
 /// Like [`choose`], for runs that cannot ask. `hint` explains the refusal.
 pub fn without_asking(
     plan: &Plan,

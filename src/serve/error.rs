@@ -1,4 +1,4 @@
-//! The answer to a request that is refused or fails.
+//! Why the server cannot start, and the answer to a request that is refused or fails.
 
 use std::fmt::Display;
 
@@ -6,6 +6,12 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use schemars::JsonSchema;
 use serde::Serialize;
+
+pub enum StartError {
+    /// An option, or a file that it names, is wrong.
+    Settings(String),
+    System(String),
+}
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ApiError {

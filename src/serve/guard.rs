@@ -1,24 +1,23 @@
 //! The checks of every request, and the headers and the masking of every answer.
 
 use std::borrow::Cow;
-use std::fmt;
 use std::net::IpAddr;
-use std::str::FromStr;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::{Request, State};
 use axum::http::uri::Authority;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use banquet_sdk_tools::{Secrets, encoding};
 use futures::TryStreamExt;
 use http_body_util::BodyExt;
 
-use super::Server;
 use super::error::{ApiError, JSON};
 use super::listener::PATIENCE;
+use super::options::PublicUrl;
+use super::server::Server;
 
 const LONGEST_BODY: usize = 1 << 20;
 
@@ -46,43 +45,6 @@ pub enum Access {
     Open,
     Read,
     Write,
-}
-
-/// The value of `--public-url`.
-#[derive(Clone, Debug)]
-pub struct PublicUrl {
-    /// As a browser writes it: the scheme, the host, and the port unless it is the usual one.
-    origin: String,
-    host: String,
-    path: String,
-}
-
-impl FromStr for PublicUrl {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let hint = "write a URL such as https://kitchen.example.com";
-        let url: Uri = text.parse().map_err(|_| hint)?;
-        let (scheme, usual_port) = match url.scheme_str() {
-            Some("http") => ("http", 80),
-            Some("https") => ("https", 443),
-            _ => return Err(hint),
-        };
-        let host = url.host().ok_or(hint)?.to_ascii_lowercase();
-        let port = url.port_u16().filter(|it| *it != usual_port);
-        let port = port.map(|it| format!(":{it}")).unwrap_or_default();
-        Ok(Self {
-            origin: format!("{scheme}://{host}{port}"),
-            host,
-            path: url.path().trim_end_matches('/').into(),
-        })
-    }
-}
-
-impl fmt::Display for PublicUrl {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}/", self.origin, self.path)
-    }
 }
 
 /// The outermost layer.

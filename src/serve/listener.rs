@@ -23,7 +23,7 @@ use tokio::time::{Sleep, sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use tower::ServiceExt;
 
-use super::StartError;
+use super::error::StartError;
 
 const USUAL_PORT: u16 = 7780;
 

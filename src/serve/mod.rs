@@ -6,17 +6,18 @@ mod api;
 mod error;
 mod guard;
 mod listener;
+mod metrics;
 pub mod model;
+mod options;
 mod page;
 mod project;
+mod server;
 mod settings;
+mod threads;
 mod tokens;
 mod webhook;
 
-use std::collections::BTreeMap;
 use std::io::Write;
-use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -26,10 +27,11 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use error::ApiError;
-pub use guard::PublicUrl;
+pub use error::StartError;
 use listener::Listener;
-use project::Project;
+use metrics::Metrics;
+pub use options::{Options, PublicUrl};
+use server::Server;
 use settings::Settings;
 use tokens::Tokens;
 
@@ -44,73 +46,6 @@ const LAST_EVENTS: Duration = Duration::from_millis(300);
 
 /// Reports need much memory, so only this many are made at once.
 const REPORTS_AT_ONCE: usize = 2;
-
-pub struct Options {
-    pub projects: Vec<PathBuf>,
-    pub listen: Option<SocketAddr>,
-    pub token_file: Option<PathBuf>,
-    pub config: Option<PathBuf>,
-    /// The certificate chain and its key.
-    pub tls: Option<(PathBuf, PathBuf)>,
-    pub public_url: Option<PublicUrl>,
-    pub max_queued: usize,
-    pub grace: Duration,
-}
-
-pub enum StartError {
-    /// An option, or a file that it names, is wrong.
-    Settings(String),
-    System(String),
-}
-
-/// What all requests share.
-struct Server {
-    projects: BTreeMap<String, Arc<Project>>,
-    tokens: Tokens,
-    /// The server's own secrets. Those of a project are masked by its processes.
-    secrets: Secrets,
-    options: Options,
-    address: SocketAddr,
-    /// Signs the links to reports.
-    link_key: [u8; 32],
-    stopping: CancellationToken,
-    report_slots: Semaphore,
-    metrics: api::Metrics,
-}
-
-impl Server {
-    fn project(&self, name: &str) -> Result<Arc<Project>, ApiError> {
-        let project = self.projects.get(name).cloned();
-        project.ok_or_else(|| ApiError::not_found("there is no such project"))
-    }
-
-    /// The address of the page, with a slash at its end.
-    fn url(&self) -> String {
-        if let Some(url) = &self.options.public_url {
-            return url.to_string();
-        }
-        let scheme = if self.options.tls.is_some() {
-            "https"
-        } else {
-            "http"
-        };
-        if self.address.ip().is_unspecified() {
-            return format!("{scheme}://localhost:{}/", self.address.port());
-        }
-        format!("{scheme}://{}/", self.address)
-    }
-
-    /// Prints a line on standard error.
-    fn log(&self, text: &str) {
-        let text = self.secrets.mask(text);
-        let lines: Vec<_> = text
-            .lines()
-            .map(|it| crate::report::safe(it, false))
-            .collect();
-        // The server goes on without a reader.
-        let _ = writeln!(std::io::stderr(), "-----> {}", lines.join("\n       "));
-    }
-}
 
 /// Serves until a signal comes and the runs have ended. A second signal ends them at once.
 pub async fn run(options: Options) -> Result<(), StartError> {
@@ -134,7 +69,7 @@ pub async fn run(options: Options) -> Result<(), StartError> {
         link_key: rand::random(),
         stopping: CancellationToken::new(),
         report_slots: Semaphore::new(REPORTS_AT_ONCE),
-        metrics: api::Metrics::default(),
+        metrics: Metrics::default(),
     });
     announce(&server);
 
@@ -182,20 +117,4 @@ fn announce(server: &Server) {
     for warning in server.projects.values().flat_map(|it| &it.queue.warnings) {
         server.log(warning);
     }
-}
-
-/// Runs `work`, which reads files, outside of the threads that serve requests.
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
-) -> Result<T, ApiError> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(ApiError::internal)?
-}
-
-/// No lock of the server guards a change in several steps, so a panic leaves the data usable.
-fn locked<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex
-        .lock()
-        .unwrap_or_else(std::sync::PoisonError::into_inner)
 }

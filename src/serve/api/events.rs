@@ -15,7 +15,8 @@ use banquet_core::record::{Entry, Follower};
 use crate::serve::error::ApiError;
 use crate::serve::model::Status;
 use crate::serve::project::Project;
-use crate::serve::{Server, blocking};
+use crate::serve::server::Server;
+use crate::serve::threads::blocking;
 
 pub const MEDIA_TYPE: &str = "text/event-stream";
 

@@ -1,65 +1,18 @@
 //! The probes, and the metrics in the text format of Prometheus.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 
 use crate::serve::error::ApiError;
+use crate::serve::metrics::labels;
 use crate::serve::model::Status;
-use crate::serve::{Server, locked};
-
-/// The counters since the start of the server. The maps are by their labels.
-#[derive(Default)]
-pub struct Metrics {
-    answers: Mutex<BTreeMap<String, f64>>,
-    runs: Mutex<BTreeMap<String, f64>>,
-    run_seconds: Mutex<BTreeMap<String, f64>>,
-    pub(super) event_streams: AtomicUsize,
-}
-
-impl Metrics {
-    pub fn count_answer(&self, status: StatusCode) {
-        add(&self.answers, labels(&[("code", status.as_str())]), 1.0);
-    }
-
-    pub fn count_run(&self, project: &str, status: Status) {
-        add(
-            &self.runs,
-            labels(&[("project", project), ("status", status.word())]),
-            1.0,
-        );
-    }
-
-    pub fn add_run_time(&self, project: &str, time: Duration) {
-        add(
-            &self.run_seconds,
-            labels(&[("project", project)]),
-            time.as_secs_f64(),
-        );
-    }
-}
-
-fn add(counters: &Mutex<BTreeMap<String, f64>>, labels: String, amount: f64) {
-    *locked(counters).entry(labels).or_default() += amount;
-}
-
-fn labels(pairs: &[(&str, &str)]) -> String {
-    let escape = |it: &str| {
-        it.replace('\\', "\\\\")
-            .replace('"', "\\\"")
-            .replace('\n', "\\n")
-    };
-    let pairs: Vec<String> = pairs
-        .iter()
-        .map(|(name, value)| format!("{name}=\"{}\"", escape(value)))
-        .collect();
-    format!("{{{}}}", pairs.join(","))
-}
+use crate::serve::server::Server;
+use crate::serve::threads::locked;
 
 pub async fn live() -> &'static str {
     "ok\n"

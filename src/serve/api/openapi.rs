@@ -7,7 +7,7 @@ use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
 
 use super::reports::FORMATS;
-use super::{Route, documented_routes};
+use super::routes::{Route, documented_routes};
 use crate::serve::error::{ApiError, JSON, Json};
 use crate::serve::guard::Access;
 

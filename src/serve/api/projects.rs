@@ -8,11 +8,12 @@ use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::parse_query;
+use super::request::parse_query;
 use crate::serve::error::{ApiError, Json};
 use crate::serve::model::{ClusterDetail, ClusterView, PlanView, ProjectView, RunCommand};
 use crate::serve::project::Project;
-use crate::serve::{Server, blocking};
+use crate::serve::server::Server;
+use crate::serve::threads::blocking;
 
 #[derive(Deserialize, JsonSchema)]
 pub struct PlanQuery {

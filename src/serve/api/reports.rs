@@ -13,12 +13,13 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::parse_query;
+use super::request::parse_query;
 use crate::report::plain_log::PlainLog;
 use crate::report::{Format, Replay};
 use crate::serve::error::{ApiError, JSON};
+use crate::serve::server::Server;
+use crate::serve::threads::blocking;
 use crate::serve::tokens::are_equal;
-use crate::serve::{Server, blocking};
 
 const PLAIN: &str = "text/plain; charset=utf-8";
 

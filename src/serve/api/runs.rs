@@ -12,13 +12,14 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::health::refuse_if_stopping;
-use super::{parse_body, parse_query};
+use super::request::{parse_body, parse_query};
 use crate::serve::error::{ApiError, Json};
 use crate::serve::model::{NewDecision, NewRun, RunDetail, RunPage, RunSummary, Status};
 use crate::serve::project::Project;
 use crate::serve::project::queue::Request;
+use crate::serve::server::Server;
+use crate::serve::threads::blocking;
 use crate::serve::tokens::Caller;
-use crate::serve::{Server, blocking};
 
 // The schemas of `NewRun`, `NewDecision` and `Paging` repeat these limits.
 const MOST_NAMES: usize = 1000;

@@ -1,6 +1,7 @@
 //! The live page. The shell has no data and needs no token. Its script fetches `/view`, whose
 //! markup is made here with the parts of the HTML report, and follows the events of a run.
 
+mod labels;
 mod network;
 mod project;
 mod run;
@@ -11,17 +12,17 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::{Uri, header};
 use axum::response::{Html, IntoResponse};
-use banquet_sdk_tools::encoding::url_component;
 use maud::{DOCTYPE, Markup, html};
 use serde::Deserialize;
 
-use super::api::parse_query;
+use super::api::request::parse_query;
 use super::error::ApiError;
-use super::model::RunSummary;
+use super::server::Server;
+use super::threads::blocking;
 use super::tokens::Caller;
-use super::{Server, blocking};
 use crate::report::html::STYLE;
 use crate::report::html::markup::Text;
+use labels::project_link;
 
 /// The timeline of the report places its bars with `style` attributes.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; \
@@ -120,33 +121,4 @@ fn navigation(server: &Server, current: &str, caller: &Caller) -> Markup {
             small { (Text(&caller.name)) @if caller.is_read_only { ", read-only" } }
         }
     }
-}
-
-fn project_link(project: &str) -> String {
-    format!("?project={}", url_component(project))
-}
-
-/// The status of a run in words.
-fn status_label(run: &RunSummary) -> &'static str {
-    if run.pending_approvals.is_empty() {
-        run.status.word()
-    } else {
-        "waiting for approval"
-    }
-}
-
-fn status_badge(run: &RunSummary) -> Markup {
-    let class = if run.pending_approvals.is_empty() {
-        run.status.word()
-    } else {
-        "waiting"
-    };
-    html! { span class={ "badge " (class) } { (status_label(run)) } }
-}
-
-/// `test web-debian and 2 more`.
-fn run_title(run: &RunSummary) -> String {
-    let first = run.names.first().map_or("all", String::as_str);
-    let others = banquet_core::plan::and_more(run.names.len().saturating_sub(1));
-    format!("{} {first}{others}", run.command)
 }

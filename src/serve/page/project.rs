@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use maud::{Markup, html};
 
+use super::labels::{project_link, run_title, status_badge};
 use super::network::{self, Node};
-use super::{project_link, run_title, status_badge};
 use crate::report::SHORT;
 use crate::report::html::markup::{Text, section, took};
 use crate::serve::api::Paging;
-use crate::serve::blocking;
 use crate::serve::error::ApiError;
 use crate::serve::model::{ClusterKind, ClusterView, Member, RunPage};
 use crate::serve::project::Project;
+use crate::serve::threads::blocking;
 
 /// Rows of the table of one cluster.
 const MOST_MEMBERS: usize = 50;

@@ -8,15 +8,15 @@ use banquet_core::verdict::text::path;
 use banquet_core::verdict::{Fault, Verdict};
 use maud::{Markup, html};
 
+use super::labels::{run_title, status_badge, status_label};
 use super::network::{self, Node};
-use super::{run_title, status_badge, status_label};
 use crate::report::html::live::LiveRun;
 use crate::report::html::markup::{Text, section, took};
-use crate::serve::Server;
 use crate::serve::api::report_link;
 use crate::serve::error::ApiError;
 use crate::serve::model::{FaultKind, FaultView, Member, PendingApproval, RunSummary, Status};
 use crate::serve::project::Project;
+use crate::serve::server::Server;
 
 /// Steps that are shown as running.
 const MOST_STEPS: usize = 20;

@@ -1,6 +1,7 @@
 //! One served project. `queue` stores the runs that were asked for, `worker` executes them, `runs`
 //! joins them with the records, and `process` starts the kitchen in the project.
 
+mod cache;
 pub mod process;
 pub mod queue;
 pub mod runs;
@@ -17,10 +18,10 @@ use banquet_core::record::Runs;
 use banquet_sdk_tools::{os, private};
 use tokio::sync::{Mutex, Semaphore};
 
-use super::StartError;
-use super::error::ApiError;
+use super::error::{ApiError, StartError};
 use super::model::ClusterView;
 use super::settings::{ProjectSettings, Settings};
+use cache::Cache;
 use queue::Queue;
 pub use worker::work;
 
@@ -38,7 +39,7 @@ pub struct Project {
     pub settings: ProjectSettings,
     pub queue: Queue,
     records: Runs,
-    cache: runs::Cache,
+    cache: Cache,
     program: PathBuf,
     helper_slots: Semaphore,
     /// The last answer about the clusters, and when it was asked for.
@@ -125,7 +126,7 @@ impl Project {
             settings,
             queue: Queue::load(&directory)?,
             records: Runs::new(&kitchen),
-            cache: runs::Cache::default(),
+            cache: Cache::default(),
             program: std::env::current_exe()?,
             helper_slots: Semaphore::new(HELPERS_AT_ONCE),
             clusters: Mutex::default(),

@@ -8,14 +8,15 @@ use std::sync::Mutex;
 
 use axum::http::StatusCode;
 use banquet_core::state::{Format, unique_id};
+use banquet_sdk::names::RunId;
 use banquet_sdk_tools::{files, private};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use crate::serve::error::ApiError;
-use crate::serve::locked;
 use crate::serve::model::{NewRun, Status};
+use crate::serve::threads::locked;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Request {
@@ -175,7 +176,7 @@ fn read(path: &Path) -> io::Result<Request> {
     Format::REQUEST.check_json(&json)?;
     let request: Request = serde_json::from_slice(&json)?;
     // The id names directories that the server removes.
-    let is_safe = super::runs::is_id(&request.id);
+    let is_safe = RunId::parse(&request.id).is_ok();
     if !is_safe || path.file_stem().is_none_or(|it| it != request.id.as_str()) {
         return Err(io::Error::other("its id is not its name"));
     }

@@ -1,6 +1,6 @@
 //! The runs of a project: its records, also those from the command line, and its queue.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
 use banquet_core::record::Entry;
@@ -13,24 +13,13 @@ use super::queue::Request;
 use crate::report::Replay;
 use crate::report::html::live::LiveRun;
 use crate::serve::error::ApiError;
-use crate::serve::locked;
 use crate::serve::model::{PendingApproval, RunDetail, RunPage, RunSummary, Status};
+use crate::serve::threads::locked;
 
 /// The number of runs whose events are kept folded in memory.
 const LIVE_RUNS: usize = 8;
 
-/// What was read of the records. It is made from them alone, and no file holds it.
-#[derive(Default)]
-pub struct Cache {
-    /// When each recorded run began.
-    starts: Mutex<HashMap<String, Timestamp>>,
-    /// The summaries of records that have ended.
-    summaries: Mutex<HashMap<String, RunSummary>>,
-    /// The most recently used first.
-    live: Mutex<VecDeque<(String, Arc<Mutex<LiveRun>>)>>,
-}
-
-pub fn is_id(text: &str) -> bool {
+fn is_id(text: &str) -> bool {
     RunId::parse(text).is_ok()
 }
 

@@ -14,8 +14,9 @@ use super::Project;
 use super::process::{Child, capture};
 use super::queue::Request;
 use crate::serve::model::{Destroy, RunCommand, Status};
+use crate::serve::server::Server;
+use crate::serve::threads::blocking;
 use crate::serve::webhook::{checkout, status};
-use crate::serve::{Server, blocking};
 
 const POLL: Duration = Duration::from_millis(100);
 

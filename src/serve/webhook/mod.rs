@@ -11,11 +11,11 @@ use axum::body::Bytes;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 
-use super::Server;
 use super::api::submit;
 use super::error::{ApiError, Json};
 use super::model::{Destroy, NewRun, Receipt, RunCommand};
 use super::project::queue::Request;
+use super::server::Server;
 use delivery::Delivery;
 
 pub async fn receive(

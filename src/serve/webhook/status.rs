@@ -9,10 +9,10 @@ use banquet_sdk_tools::http::{self, Link, Tls, Uri};
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
-use crate::serve::Server;
 use crate::serve::model::Status;
 use crate::serve::project::Project;
 use crate::serve::project::queue::Request;
+use crate::serve::server::Server;
 use crate::serve::settings::{Provider, Webhook};
 
 const LIMIT: Duration = Duration::from_secs(15);

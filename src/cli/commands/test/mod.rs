@@ -6,9 +6,6 @@ mod shrink;
 use super::init::init_where_missing;
 use crate::cli::{args::Test, error::CliError, exit::Exit, run};
 
-const REPEATS: &str =
-    "This command repeats the test many times. Answer in advance with `--approve`.";
-
 pub fn test(test: &Test) -> Result<Exit, CliError> {
     if test.shrink {
         return shrink::shrink(test);

@@ -54,7 +54,7 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
     }
     let tasks = run.plan.tasks.clone();
     let mut control = Control::default();
-    control.approver = approval::without_asking(&run.plan, &test.pace, super::REPEATS)?;
+    control.approver = approval::without_asking(&run.plan, &test.pace, approval::REPEATS)?;
 
     let options = Options {
         is_recorded: false,

@@ -22,7 +22,7 @@ pub fn shrink(test: &Test) -> Result<Exit, CliError> {
         ..Options::default()
     };
     goes.seed = test.pace.seed.unwrap_or(goes.seed);
-    let approver = approval::without_asking(&plan, &test.pace, super::REPEATS)?;
+    let approver = approval::without_asking(&plan, &test.pace, approval::REPEATS)?;
     let mut kept = Suspect::all(&plan.tasks[0]);
     let all = kept.len();
     let attempt = |these: &[Suspect]| {

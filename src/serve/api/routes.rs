@@ -1,0 +1,184 @@
+//! The table that makes both the router and `/openapi.json`, and states the token of each route.
+
+use std::sync::Arc;
+
+use axum::handler::Handler;
+use axum::http::Method;
+use axum::routing::{MethodRouter, get, post};
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+
+use super::{events, health, projects, reports, runs};
+use crate::serve::error::JSON;
+use crate::serve::guard::Access;
+use crate::serve::model::{
+    ClusterDetail, ClusterView, NewDecision, NewRun, PlanView, ProjectView, Receipt, RunDetail,
+    RunPage, RunSummary,
+};
+use crate::serve::server::Server;
+use crate::serve::webhook;
+
+const TEXT: &str = "text/plain";
+
+pub type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
+
+pub struct Route {
+    pub method: Method,
+    pub path: String,
+    pub access: Access,
+    pub handler: MethodRouter<Arc<Server>>,
+    pub summary: &'static str,
+    pub query: Option<SchemaOf>,
+    pub body: Option<SchemaOf>,
+    /// The status, the media type and the schema of each successful answer.
+    pub answers: Vec<(u16, &'static str, Option<SchemaOf>)>,
+}
+
+impl Route {
+    /// A `path` without a leading slash is below `/api/v1/projects/{project}/`.
+    fn new(
+        method: Method,
+        path: &str,
+        handler: MethodRouter<Arc<Server>>,
+        summary: &'static str,
+    ) -> Self {
+        let prefix = if path.starts_with('/') {
+            ""
+        } else {
+            "/api/v1/projects/{project}/"
+        };
+        Self {
+            access: if method == Method::GET {
+                Access::Read
+            } else {
+                Access::Write
+            },
+            method,
+            path: format!("{prefix}{path}"),
+            handler,
+            summary,
+            query: None,
+            body: None,
+            answers: Vec::new(),
+        }
+    }
+
+    pub fn get<T: 'static>(
+        path: &str,
+        handler: impl Handler<T, Arc<Server>>,
+        summary: &'static str,
+    ) -> Self {
+        Self::new(Method::GET, path, get(handler), summary)
+    }
+
+    fn post<T: 'static>(
+        path: &str,
+        handler: impl Handler<T, Arc<Server>>,
+        summary: &'static str,
+    ) -> Self {
+        Self::new(Method::POST, path, post(handler), summary)
+    }
+
+    pub fn without_token(mut self) -> Self {
+        self.access = Access::Open;
+        self
+    }
+
+    fn query<T: JsonSchema>(mut self) -> Self {
+        self.query = Some(T::json_schema);
+        self
+    }
+
+    fn body<T: JsonSchema>(mut self) -> Self {
+        self.body = Some(SchemaGenerator::subschema_for::<T>);
+        self
+    }
+
+    fn json<T: JsonSchema>(mut self, status: u16) -> Self {
+        self.answers
+            .push((status, JSON, Some(SchemaGenerator::subschema_for::<T>)));
+        self
+    }
+
+    fn media(mut self, types: &[&'static str]) -> Self {
+        self.answers.extend(types.iter().map(|it| (200, *it, None)));
+        self
+    }
+}
+
+pub fn documented_routes() -> Vec<Route> {
+    vec![
+        Route::get("/healthz", health::live, "Whether the server runs")
+            .without_token()
+            .media(&[TEXT]),
+        Route::get("/readyz", health::ready, "Whether it takes new runs")
+            .without_token()
+            .media(&[TEXT]),
+        Route::get("/metrics", health::metrics, "Metrics for Prometheus").media(&[TEXT]),
+        Route::get("/api/v1/projects", projects::list, "List the projects")
+            .json::<Vec<ProjectView>>(200),
+        Route::get(
+            "/api/v1/projects/{project}",
+            projects::show,
+            "Show a project",
+        )
+        .json::<ProjectView>(200),
+        Route::get("clusters", projects::clusters, "List the clusters")
+            .json::<Vec<ClusterView>>(200),
+        Route::get("clusters/{cluster}", projects::cluster, "Show a cluster")
+            .json::<ClusterDetail>(200),
+        Route::get(
+            "clusters/{cluster}/plan",
+            projects::plan,
+            "Show what a command would do",
+        )
+        .query::<projects::PlanQuery>()
+        .json::<PlanView>(200),
+        Route::get("runs", runs::list, "List the runs")
+            .query::<runs::Paging>()
+            .json::<RunPage>(200),
+        Route::post("runs", runs::create, "Queue a run")
+            .body::<NewRun>()
+            .json::<RunSummary>(202),
+        Route::get("runs/{run}", runs::show, "Show a run").json::<RunDetail>(200),
+        Route::post(
+            "runs/{run}/cancel",
+            runs::cancel,
+            "End a run in order; a second request ends it at once",
+        )
+        .json::<RunSummary>(202),
+        Route::post(
+            "runs/{run}/approvals/{number}",
+            runs::decide,
+            "Answer a step `approve`",
+        )
+        .body::<NewDecision>()
+        .json::<banquet_core::event::Decision>(200),
+        Route::get(
+            "runs/{run}/events",
+            events::stream,
+            "Follow the events of a run, after `Last-Event-ID`",
+        )
+        .media(&[events::MEDIA_TYPE]),
+        Route::get(
+            "runs/{run}/logs",
+            reports::logs,
+            "The log of a run, up to now",
+        )
+        .query::<reports::LogQuery>()
+        .media(&[TEXT]),
+        Route::get(
+            "runs/{run}/reports/{format}",
+            reports::report,
+            "A report of a run",
+        )
+        .media(&["text/html", "application/xml", JSON, TEXT]),
+        Route::post(
+            "webhook",
+            webhook::receive,
+            "Receive a signed delivery from GitHub or GitLab",
+        )
+        .without_token()
+        .json::<Receipt>(200)
+        .json::<Receipt>(202),
+    ]
+}

@@ -1,0 +1,64 @@
+//! What all requests and workers share.
+
+use std::collections::BTreeMap;
+use std::io::Write;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use banquet_sdk_tools::Secrets;
+use tokio::sync::Semaphore;
+use tokio_util::sync::CancellationToken;
+
+use super::error::ApiError;
+use super::metrics::Metrics;
+use super::options::Options;
+use super::project::Project;
+use super::tokens::Tokens;
+
+pub struct Server {
+    pub projects: BTreeMap<String, Arc<Project>>,
+    pub tokens: Tokens,
+    /// The server's own secrets. Those of a project are masked by its processes.
+    pub secrets: Secrets,
+    pub options: Options,
+    pub address: SocketAddr,
+    /// Signs the links to reports.
+    pub link_key: [u8; 32],
+    pub stopping: CancellationToken,
+    pub report_slots: Semaphore,
+    pub metrics: Metrics,
+}
+
+impl Server {
+    pub fn project(&self, name: &str) -> Result<Arc<Project>, ApiError> {
+        let project = self.projects.get(name).cloned();
+        project.ok_or_else(|| ApiError::not_found("there is no such project"))
+    }
+
+    /// The address of the page, with a slash at its end.
+    pub fn url(&self) -> String {
+        if let Some(url) = &self.options.public_url {
+            return url.to_string();
+        }
+        let scheme = if self.options.tls.is_some() {
+            "https"
+        } else {
+            "http"
+        };
+        if self.address.ip().is_unspecified() {
+            return format!("{scheme}://localhost:{}/", self.address.port());
+        }
+        format!("{scheme}://{}/", self.address)
+    }
+
+    /// Prints a line on standard error.
+    pub fn log(&self, text: &str) {
+        let text = self.secrets.mask(text);
+        let lines: Vec<_> = text
+            .lines()
+            .map(|it| crate::report::safe(it, false))
+            .collect();
+        // The server goes on without a reader.
+        let _ = writeln!(std::io::stderr(), "-----> {}", lines.join("\n       "));
+    }
+}
