@@ -116,7 +116,7 @@ impl Boot<'_> {
 
     async fn attempt(&self, recipe: &Recipe, state: &mut State) -> Result<Option<Stuck>> {
         let is_installed = state.get(INSTALLED).is_some();
-        // What can fail without the host comes first, while its old system still runs.
+        // Prepare the boot first, so that an error leaves the old system running.
         let admission = if is_installed && self.settings.boot.dhcp.is_none() {
             None
         } else {

@@ -16,9 +16,9 @@ pub struct Inbox {
 /// How soon a run must end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StopRequest {
-    /// As after one ctrl-C: it undoes its faults and cleans up.
+    /// The run undoes its faults and cleans up, as it does after one ctrl-C.
     InOrder,
-    /// As after the second.
+    /// The run ends without waiting, as it does after a second ctrl-C.
     AtOnce,
 }
 

@@ -1,4 +1,4 @@
-//! What the caller of a run decides besides its options.
+//! Settings of a run that its caller provides in addition to the options.
 
 use std::sync::Arc;
 

@@ -13,7 +13,7 @@ pub enum PowerState {
 pub enum Switch {
     On,
     Cut,
-    /// As a press of the power button.
+    /// Asks the system to shut down, like a press of the power button.
     ShutDown,
 }
 

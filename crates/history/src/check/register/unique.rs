@@ -93,7 +93,7 @@ fn chains(operations: &[Access]) -> Result<Vec<Chain>, usize> {
     let chains = writes
         .map(|write| uses.take_chain(write))
         .collect::<Result<_, _>>()?;
-    // What is left needs a value that no chain reaches.
+    // Each remaining operation needs a value that no chain of writes produces.
     let left = uses
         .reads
         .values()
