@@ -2,12 +2,8 @@
 
 use super::obstacle::Obstacle;
 use super::request::Command;
-use super::task::{Item, Task};
+use super::task::{Item, Task, is_approval};
 use crate::matrix::{Action, Shape, Step, StepNode};
-
-fn is_approval(step: &Step) -> bool {
-    matches!(step.action, Action::Approve(_))
-}
 
 pub(super) fn check(task: &mut Task, command: Command, found: &mut Vec<Obstacle>) {
     for item in &task.items {

@@ -117,6 +117,10 @@ pub(crate) enum Gap {
     },
 }
 
+pub(super) fn is_approval(step: &Step) -> bool {
+    matches!(step.action, Action::Approve(_))
+}
+
 impl Task {
     /// A task without any work.
     pub(super) fn new(subject: Subject, cluster: Option<Arc<Cluster>>) -> Self {
@@ -214,9 +218,8 @@ impl Task {
 
     /// Whether a step of it waits for a person.
     pub fn needs_approval(&self) -> bool {
-        let asks = |step: &Step| matches!(step.action, Action::Approve(_));
         let mut items = self.items.iter();
-        items.any(|item| matches!(item, Item::Step { node, .. } if node.has(&asks)))
+        items.any(|item| matches!(item, Item::Step { node, .. } if node.has(&is_approval)))
     }
 
     /// Whether the work begins with the end of all that could be broken.
