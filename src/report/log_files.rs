@@ -13,6 +13,9 @@ use banquet_sdk_tools::private;
 const WAITING: usize = 64 << 10;
 const ALL_WAITING: usize = 4 << 20;
 
+/// Room for most lines, so that a buffer need not grow while one is written.
+const LINE: usize = 512;
+
 /// Files that are open at once where the system allows as many.
 const OPEN: usize = 1024;
 
@@ -98,20 +101,23 @@ impl LogFiles {
             .truncate(self.overwrite)
             .open(&path)?;
         private::close(&path, &file);
-        log.length = file.metadata()?.len();
-        log.file = Some(file);
+        if !self.overwrite {
+            log.length = file.metadata()?.len();
+        }
+        // Closed while it is empty: ext4 writes a truncated file to the disk when it is closed.
+        drop(file);
         self.files.insert(name.to_owned(), log);
-        self.opened(name);
         Ok(())
     }
 
     /// Adds what `write` writes to a file, which is begun if it is not.
     pub fn add(&mut self, name: &str, write: impl FnOnce(&mut Vec<u8>)) -> io::Result<()> {
-        self.begin(name)?;
         let Some(log) = self.files.get_mut(name) else {
-            return Ok(());
+            self.begin(name)?;
+            return self.add(name, write);
         };
         let before = log.waiting.len();
+        log.waiting.reserve(LINE);
         write(&mut log.waiting);
         let waiting = log.waiting.len();
         self.waiting += waiting - before;

@@ -3,7 +3,7 @@
 //! instances and of the run have an `.ndjson` beside them ([`Structured`]).
 
 use std::collections::{HashMap, HashSet};
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 
 use banquet_core::run::{Event, EventKind};
@@ -29,7 +29,7 @@ pub struct Logs {
     /// Output that waits to be joined by more, by the name of its log.
     output: HashMap<String, (Timestamp, Line)>,
     clock: Clock,
-    pid: u32,
+    pid: String,
 }
 
 impl Logs {
@@ -43,7 +43,7 @@ impl Logs {
             structured: Structured::default(),
             output: HashMap::new(),
             clock: Clock::default(),
-            pid: std::process::id(),
+            pid: std::process::id().to_string(),
         })
     }
 
@@ -94,83 +94,91 @@ impl Logs {
     /// Hands all that was written to the operating system.
     pub fn flush(&mut self) -> io::Result<()> {
         for (name, (at, line)) in std::mem::take(&mut self.output) {
-            self.put_structured(&name, at, &line)?;
+            self.put_structured(&name, at, &line, &line.text)?;
         }
         self.files.flush()
     }
 
     fn put(&mut self, name: &str, at: Timestamp, line: &Line) -> io::Result<()> {
-        let severity = line.level.name().to_ascii_uppercase();
+        let severity = match line.level {
+            Level::Debug => "DEBUG",
+            Level::Info => " INFO",
+            Level::Warn => " WARN",
+            Level::Error => "ERROR",
+            Level::Fatal => "FATAL",
+        };
         let program = if name == "kitchen" { "Kitchen" } else { name };
-        let mark = if line.kind == Kind::Banner {
-            "-----> "
-        } else {
-            ""
+        let mark = match &line.instance {
+            _ if line.kind == Kind::Banner => ["-----> ", "", ""],
+            Some(instance) if instance != name => ["[", instance, "] "],
+            _ => [""; 3],
         };
-        let whose = match &line.instance {
-            Some(instance) if instance != name && line.kind != Kind::Banner => {
-                format!("[{instance}] ")
-            }
-            _ => String::new(),
-        };
-        let (second, micros) = self.clock.stamp(at);
-        let pid = self.pid;
+        let initial = &severity.trim_start()[..1];
+        let head = [
+            initial,
+            ", [",
+            self.clock.stamp(at),
+            " #",
+            &self.pid,
+            "] ",
+            severity,
+        ];
         let text = safe(&line.text, false);
-        self.files.add(&format!("{name}.log"), |file| {
-            let written = writeln!(
-                file,
-                "{severity:.1}, [{second}.{micros:06} #{pid}] {severity:>5} -- {program}: {mark}{whose}{text}",
-            );
-            written.unwrap_or_default();
+        let parts = [&head[..], &[" -- ", program, ": "], &mark, &[&text, "\n"]];
+        self.files.add(&[name, ".log"].concat(), |file| {
+            for part in parts.into_iter().flatten() {
+                file.extend_from_slice(part.as_bytes());
+            }
         })?;
         if name != "kitchen" && !self.instances.contains(name) {
             return Ok(());
         }
-        let line = Line {
-            text: text.into_owned(),
-            ..line.clone()
-        };
-        self.join(name, at, line)
+        self.join(name, at, line, &text)
     }
 
-    /// Puts a line behind output that came just before it, else on its own.
-    fn join(&mut self, name: &str, at: Timestamp, line: Line) -> io::Result<()> {
+    /// Puts a line behind output that came just before it, else on its own. `text` is its safe text.
+    fn join(&mut self, name: &str, at: Timestamp, line: &Line, text: &str) -> io::Result<()> {
         if line.kind == Kind::Output
             && let Some((since, output)) = self.output.get_mut(name)
             && (output.level, &output.instance) == (line.level, &line.instance)
             && at.duration_since(*since) < NEAR
-            && output.text.len() + line.text.len() < JOINED
+            && output.text.len() + text.len() < JOINED
         {
             output.text.push('\n');
-            output.text.push_str(&line.text);
+            output.text.push_str(text);
             return Ok(());
         }
         self.put_output(name)?;
         match line.kind {
             Kind::Output => {
+                let mut line = line.clone();
+                text.clone_into(&mut line.text);
                 self.output.insert(name.to_owned(), (at, line));
                 Ok(())
             }
-            _ => self.put_structured(name, at, &line),
+            _ => self.put_structured(name, at, line, text),
         }
     }
 
     /// What waits for the log `name` waits no longer.
     fn put_output(&mut self, name: &str) -> io::Result<()> {
         match self.output.remove(name) {
-            Some((at, line)) => self.put_structured(name, at, &line),
+            Some((at, line)) => self.put_structured(name, at, &line, &line.text),
             None => Ok(()),
         }
     }
 
-    fn put_structured(&mut self, name: &str, at: Timestamp, line: &Line) -> io::Result<()> {
+    fn put_structured(
+        &mut self,
+        name: &str,
+        at: Timestamp,
+        line: &Line,
+        text: &str,
+    ) -> io::Result<()> {
         let instance = (name != "kitchen").then_some(name);
-        let (second, micros) = self.clock.stamp(at);
-        let at = format!("{second}.{micros:06}Z");
-        let text = self.structured.line(instance, at, line);
-        self.files.add(&format!("{name}.ndjson"), |file| {
-            file.extend_from_slice(text.as_bytes());
-            file.push(b'\n');
+        let at = [self.clock.stamp(at), "Z"].concat();
+        self.files.add(&[name, ".ndjson"].concat(), |file| {
+            self.structured.write(file, instance, &at, (line, text));
         })
     }
 }
@@ -178,23 +186,25 @@ impl Logs {
 /// Formats times; most are in the same second as the one before.
 #[derive(Debug, Default)]
 struct Clock {
-    second: i64,
+    at: Timestamp,
     stamp: String,
 }
 
 impl Clock {
-    /// The moment up to its second (`2026-01-31T22:13:20`), and its microseconds.
-    fn stamp(&mut self, at: Timestamp) -> (&str, i32) {
-        let nanos = at.subsec_nanosecond();
-        // Before 1970 a part of a second is below zero; no run was then.
-        if self.stamp.is_empty() || at.as_second() != self.second {
-            self.second = at.as_second();
-            self.stamp = at.strftime("%Y-%m-%dT%H:%M:%S").to_string();
+    /// The moment with its microseconds: `2026-01-31T22:13:20.000500`.
+    fn stamp(&mut self, at: Timestamp) -> &str {
+        if self.stamp.is_empty() || at.as_second() != self.at.as_second() {
+            self.stamp = at.strftime("%Y-%m-%dT%H:%M:%S.%6f").to_string();
+        } else if at != self.at {
+            // Before 1970 a part of a second is below zero; no run was then.
+            let micros = at.subsec_microsecond().unsigned_abs();
+            let digits = (0..6).rev().map(|place| micros / 10_u32.pow(place) % 10);
+            self.stamp.truncate(self.stamp.len() - 6);
+            self.stamp
+                .extend(digits.filter_map(|digit| char::from_digit(digit, 10)));
         }
-        (
-            &self.stamp,
-            nanos.unsigned_abs().try_into().unwrap_or(0) / 1000,
-        )
+        self.at = at;
+        &self.stamp
     }
 }
 
@@ -203,6 +213,22 @@ mod tests {
     use super::*;
     use crate::report::line::{banner, word};
     use banquet_core::run::Place;
+
+    #[test]
+    fn times_within_one_second_keep_their_microseconds() {
+        let mut clock = Clock::default();
+        for (micros, expected) in [
+            (0, "1970-01-01T00:00:00.000000"),
+            (70_901, "1970-01-01T00:00:00.070901"),
+            (70_901, "1970-01-01T00:00:00.070901"),
+            (1_000_002, "1970-01-01T00:00:01.000002"),
+        ] {
+            assert_eq!(
+                clock.stamp(Timestamp::from_microsecond(micros).unwrap()),
+                expected
+            );
+        }
+    }
 
     #[test]
     fn instances_and_the_run_have_structured_logs_and_clusters_have_none() {

@@ -5,52 +5,28 @@
 use std::collections::HashMap;
 
 use banquet_core::run::{Event, EventKind};
-use banquet_sdk::names::RunId;
 use serde::Serialize;
 
 use super::line::{Kind, Line};
 
-/// What is known of a run beside its lines.
+/// What is known of a run beside its lines. Fields that many lines share are kept as JSON.
 #[derive(Debug, Default)]
 pub struct Structured {
-    run: Option<RunId>,
+    run: Vec<u8>,
     /// The last attempt on each instance.
-    attempts: HashMap<String, Attempt>,
+    attempts: HashMap<String, Box<[u8]>>,
     /// Lines written to each file.
     sequences: HashMap<String, u64>,
-}
-
-#[derive(Debug, Serialize)]
-struct Attempt {
-    suite: String,
-    platform: String,
-    action: &'static str,
-    action_id: String,
-    instance_session_id: String,
-}
-
-/// A line; the names and their order are Test Kitchen's. What is not known is left out.
-#[derive(Serialize)]
-struct Entry<'a> {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    kitchen_run_id: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    instance: Option<&'a str>,
-    #[serde(flatten)]
-    attempt: Option<&'a Attempt>,
-    timestamp: String,
-    level: &'static str,
-    event_type: &'static str,
-    message: &'a str,
-    progname: &'a str,
-    sequence: u64,
 }
 
 impl Structured {
     /// Notes the ids that the lines of later events belong to.
     pub fn event(&mut self, event: &Event) {
         match &event.kind {
-            EventKind::RunStarted { run, .. } => self.run = Some(run.clone()),
+            EventKind::RunStarted { run, .. } => {
+                self.run.clear();
+                field(&mut self.run, "kitchen_run_id", run.as_str());
+            }
             EventKind::Attempted {
                 place,
                 suite,
@@ -59,51 +35,74 @@ impl Structured {
                 action_id,
                 session,
             } => {
-                let attempt = Attempt {
-                    suite: suite.clone(),
-                    platform: platform.clone(),
-                    action: action.word(),
-                    action_id: action_id.clone(),
-                    instance_session_id: session.clone(),
-                };
+                let mut fields = Vec::with_capacity(256);
+                field(&mut fields, "suite", suite);
+                field(&mut fields, "platform", platform);
+                field(&mut fields, "action", action.word());
+                field(&mut fields, "action_id", action_id);
+                field(&mut fields, "instance_session_id", session);
                 let instance = place.instance.as_ref().unwrap_or(&place.subject);
-                self.attempts.insert(instance.clone(), attempt);
+                self.attempts.insert(instance.clone(), fields.into());
             }
             _ => {}
         }
     }
 
-    /// The line for the log of `instance`, or of the whole run, as JSON without its end. The text of
-    /// `line` is safe already.
-    pub fn line(&mut self, instance: Option<&str>, at: String, line: &Line) -> String {
-        let program = instance.unwrap_or("Kitchen");
-        let sequence = self.sequences.entry(program.into()).or_default();
-        *sequence += 1;
-        let whose = instance.or(line.instance.as_deref());
-        let attempt = whose.and_then(|instance| self.attempts.get(instance));
-        let entry = Entry {
-            kitchen_run_id: self.run.as_deref(),
-            instance: whose,
-            attempt,
-            timestamp: at,
-            level: line.level.name(),
-            event_type: match line.kind {
-                Kind::Banner => "banner",
-                Kind::Word => "log",
-                Kind::Output => "stream",
-            },
-            message: &line.text,
-            progname: program,
-            sequence: *sequence,
+    /// Appends `line` to the log of `instance`, or of the whole run, with the text `message`. The names
+    /// and their order are Test Kitchen's. What is not known is left out.
+    pub fn write(
+        &mut self,
+        out: &mut Vec<u8>,
+        instance: Option<&str>,
+        at: &str,
+        (line, message): (&Line, &str),
+    ) {
+        out.push(b'{');
+        out.extend_from_slice(&self.run);
+        if let Some(whose) = instance.or(line.instance.as_deref()) {
+            field(out, "instance", whose);
+            out.extend_from_slice(self.attempts.get(whose).map_or(&[], |it| it));
+        }
+        field(out, "timestamp", at);
+        field(out, "level", line.level.name());
+        let event_type = match line.kind {
+            Kind::Banner => "banner",
+            Kind::Word => "log",
+            Kind::Output => "stream",
         };
-        // Strings and numbers only: there is nothing that JSON could refuse.
-        serde_json::to_string(&entry).unwrap_or_default()
+        field(out, "event_type", event_type);
+        field(out, "message", message);
+        let program = instance.unwrap_or("Kitchen");
+        field(out, "progname", program);
+        field(out, "sequence", &self.next_in_sequence(program));
+        out.pop();
+        out.extend_from_slice(b"}\n");
     }
+
+    fn next_in_sequence(&mut self, program: &str) -> u64 {
+        if let Some(sequence) = self.sequences.get_mut(program) {
+            *sequence += 1;
+            return *sequence;
+        }
+        self.sequences.insert(program.into(), 1);
+        1
+    }
+}
+
+/// Appends `"name":value,`. The name must need no escapes.
+fn field(out: &mut Vec<u8>, name: &str, value: &(impl Serialize + ?Sized)) {
+    out.push(b'"');
+    out.extend_from_slice(name.as_bytes());
+    out.extend_from_slice(b"\":");
+    // Strings and numbers only: there is nothing that JSON could refuse.
+    let _ = serde_json::to_writer(&mut *out, value);
+    out.push(b',');
 }
 
 #[cfg(test)]
 mod tests {
     use banquet_core::matrix::ActionKind;
+    use banquet_sdk::names::RunId;
     use jiff::Timestamp;
 
     use super::*;
@@ -127,7 +126,8 @@ mod tests {
             text: "installing \"x\"".into(),
         };
         let text = at.strftime("%Y-%m-%dT%H:%M:%S.%6fZ").to_string();
-        let mut lines = vec![structured.line(Some("web1-centos-7"), text.clone(), &line)];
+        let (mut lines, line) = (Vec::new(), (&line, line.text.as_str()));
+        structured.write(&mut lines, Some("web1-centos-7"), &text, line);
         for kind in [
             EventKind::RunStarted {
                 run: RunId::parse("r-1").unwrap(),
@@ -146,8 +146,8 @@ mod tests {
         ] {
             structured.event(&Event { at, kind });
         }
-        lines.push(structured.line(Some("web1-centos-7"), text.clone(), &line));
-        lines.push(structured.line(None, text, &line));
-        insta::assert_snapshot!(lines.join("\n"));
+        structured.write(&mut lines, Some("web1-centos-7"), &text, line);
+        structured.write(&mut lines, None, &text, line);
+        insta::assert_snapshot!(String::from_utf8(lines).unwrap());
     }
 }

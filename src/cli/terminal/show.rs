@@ -4,7 +4,7 @@
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::thread::JoinHandle;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use banquet_core::config;
 use banquet_core::run::{Cause, Event};
@@ -25,7 +25,13 @@ const REDRAW: Duration = Duration::from_millis(100);
 const PUBLISH: Duration = Duration::from_millis(50);
 
 /// Events that are handled before what was written is shown.
-const BATCH: usize = 256;
+const BATCH: usize = 768;
+
+/// The pause after each batch. Events that arrive meanwhile need no wake-up and no write of their own.
+const PAUSE: Duration = Duration::from_millis(3);
+
+/// How long there are no pauses after a full batch, because they would slow down a flood of output.
+const FLOOD: Duration = Duration::from_millis(100);
 
 /// How a run of up to `at_once` subjects is shown; log files go to `logs` in `kitchen`.
 pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
@@ -97,6 +103,7 @@ pub fn show(
             settle.set_missed_tick_behavior(MissedTickBehavior::Delay);
             let mut publish = tokio::time::interval(PUBLISH);
             publish.set_missed_tick_behavior(MissedTickBehavior::Delay);
+            let mut flood_ends = Instant::now();
             loop {
                 tokio::select! {
                     event = events.recv() => match event {
@@ -107,13 +114,18 @@ pub fn show(
                     _ = settle.tick() => report.settle(),
                     _ = publish.tick(), if !live => report.flush_record(),
                 }
-                for _ in 1..BATCH {
-                    match events.try_recv() {
-                        Ok(event) => report.event(&event),
-                        Err(_) => break,
-                    }
+                let waiting = std::iter::from_fn(|| events.try_recv().ok());
+                let mut handled = 0;
+                for event in waiting.take(BATCH) {
+                    report.event(&event);
+                    handled += 1;
                 }
                 report.flush();
+                if handled == BATCH {
+                    flood_ends = Instant::now() + FLOOD;
+                } else if flood_ends < Instant::now() && !events.is_closed() {
+                    std::thread::sleep(PAUSE);
+                }
             }
         });
         report.flush();
