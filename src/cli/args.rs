@@ -16,7 +16,7 @@ use crate::report::Level;
 /// What `-c` without a number means: no limit. Test Kitchen's MAX_CONCURRENCY.
 pub const ALL: usize = 9999;
 
-/// Which clusters and instances.
+// Which clusters and instances.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Names {
     /// Clusters or instances, each as a name or a regular expression [default: all]
@@ -36,7 +36,7 @@ impl Names {
     }
 }
 
-/// Options of every command that reads a configuration.
+// Options of every command that reads a configuration.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Output")]
 pub struct Common {
@@ -101,7 +101,7 @@ impl Common {
     }
 }
 
-/// Options of commands that change machines.
+// Options of commands that change machines.
 #[derive(Args, Clone, Debug)]
 pub struct Act {
     #[command(flatten)]
@@ -123,7 +123,7 @@ pub struct Verify {
     pub act: Act,
 }
 
-/// How much at once, and when to stop.
+// How much at once, and when to stop.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Pace {
     /// Work on up to N clusters or instances at once, or on all without N
@@ -164,7 +164,7 @@ pub struct Pace {
     pub reporting: Reporting,
 }
 
-/// How a run is reported, and which reports are written of it.
+// How a run is reported, and which reports are written of it.
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Reports")]
 pub struct Reporting {
@@ -251,7 +251,7 @@ pub struct Test {
     pub common: Common,
 }
 
-/// Which part of a cluster's steps `test` runs.
+// Which part of a cluster's steps `test` runs.
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Steps of a cluster")]
 pub struct Part {
@@ -316,7 +316,7 @@ impl Part {
     }
 }
 
-/// `login` and `package`.
+// `login` and `package`.
 #[derive(Args, Clone, Debug)]
 pub struct Named {
     #[command(flatten)]

@@ -98,7 +98,10 @@ pub struct Arguments {
     pub command: Option<Command>,
 }
 
+// Only the options of the chosen command are built. A documentation comment on a struct of options would
+// replace the description here, so those structs have plain comments.
 #[derive(Debug, Subcommand)]
+#[command(defer = true)]
 pub enum Command {
     /// List clusters and instances, with their last step
     ///

@@ -14,7 +14,7 @@ use serde::Deserialize;
 
 use crate::cli::error::CliError;
 
-/// Which part of what is selected.
+// Which part of what is selected.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Split {
     /// Run only part N of M; each cluster and instance is in exactly one part

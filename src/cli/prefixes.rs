@@ -147,7 +147,8 @@ mod tests {
 
     #[test]
     fn no_command_is_named_like_a_released_prefix_of_another() {
-        let root = Arguments::command();
+        let mut root = Arguments::command();
+        root.build();
         let parents = root.get_subcommands().map(|it| (it.get_name(), it));
         for (parent, command) in parents.chain([("", &root)]) {
             for name in command.get_subcommands().map(clap::Command::get_name) {

@@ -70,12 +70,13 @@ fn words(command: &str) -> Vec<String> {
 fn every_command_in_the_documentation_is_taken() {
     let mut wrong = Vec::new();
     let mut count = 0;
+    let mut named = Arguments::command();
+    named.build();
     for (page, text) in texts() {
         for command in commands(&text) {
             let words = words(&command);
             count += 1;
             // Named alone a command stands for all that it can be.
-            let named = Arguments::command();
             let mut below = Some(&named);
             for word in &words {
                 below = below.and_then(|command| command.find_subcommand(word));

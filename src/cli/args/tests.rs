@@ -131,3 +131,15 @@ fn the_page_on_compatibility_names_every_command_and_option() {
         }
     }
 }
+
+#[test]
+fn options_do_not_replace_the_description_of_their_command() {
+    let descriptions = |root: &clap::Command| -> Vec<_> {
+        let of = |it: &clap::Command| (it.get_about().cloned(), it.get_long_about().cloned());
+        root.get_subcommands().map(of).collect()
+    };
+    let mut root = Arguments::command();
+    let declared = descriptions(&root);
+    root.build();
+    assert_eq!(descriptions(&root), declared);
+}

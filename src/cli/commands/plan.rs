@@ -14,7 +14,7 @@ use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::mask;
 
-/// `plan`: takes what `test` takes, and the command to plan.
+// `plan`: takes what `test` takes, and the command to plan.
 #[derive(Args, Clone, Debug)]
 pub struct Plan {
     #[command(flatten)]

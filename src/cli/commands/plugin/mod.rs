@@ -16,7 +16,7 @@ pub struct Plugin {
     pub what: What,
 }
 
-/// What is done about plugins.
+// What is done about plugins.
 #[derive(Clone, Debug, Subcommand)]
 pub enum What {
     /// List all plugins: built in, beside the project, and on the PATH
