@@ -142,6 +142,12 @@ pub trait Driver: Send + Sync {
     /// The optional features that the driver has.
     fn capabilities(&self) -> Capabilities;
 
+    /// Whether nothing is left of a machine when the workstation loses its power. Its state is then
+    /// written in a faster way, which survives a killed kitchen but not a power cut.
+    fn is_volatile(&self) -> bool {
+        false
+    }
+
     /// Checks the settings before anything runs. The kitchen has already checked their types and
     /// [`PluginInfo::paths`]. It must not contact a machine.
     fn check(&self, _cx: &Context) -> Result<()> {
@@ -323,6 +329,12 @@ pub trait Driver: Send + Sync {
             "driver {} has no snapshots",
             self.info().name
         )))
+    }
+
+    /// Whether what the members share is already as the restore of `disk` needs it. If that is so for
+    /// all members, the restore does not call [`Driver::dissolve`].
+    async fn is_ready_for_restore(&self, _cx: &Context, _disk: &Disk) -> Result<bool> {
+        Ok(false)
     }
 
     /// Why it cannot save disks with these settings, although [`Capabilities::snapshots`] says it can.

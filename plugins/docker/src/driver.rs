@@ -337,6 +337,22 @@ impl Driver for Docker {
         Ok(None)
     }
 
+    async fn is_ready_for_restore(&self, cx: &Context, disk: &Disk) -> Result<bool> {
+        let settings = self.settings(cx)?;
+        if cx.after_crash || settings.network.is_some() || settings.first_network.ip.is_some() {
+            return Ok(false);
+        }
+        let engine = self.engine(cx, &settings, &State::in_memory()).await?;
+        let saved = snapshot::Image::of(&engine, cx, disk).read().await?;
+        // A helper could hold the address that a member needs.
+        match saved.place {
+            Some((subnet, _)) if !helper::has_image(&engine, &cx.identity).await? => {
+                network::is_free_with_subnet(&engine, cx, &subnet).await
+            }
+            _ => Ok(false),
+        }
+    }
+
     async fn image_version(&self, cx: &Context) -> Result<String> {
         let settings = self.settings(cx)?;
         let (images, platform) = (&self.shared.images, &cx.identity.platform);

@@ -88,6 +88,29 @@ fn containers_come_back_also_in_another_project() {
 }
 
 #[test]
+fn a_second_restore_keeps_the_network_and_the_addresses() {
+    if !needs("docker") {
+        return;
+    }
+    let project = pair(DOCKER, "", "{step: exec a, command: 'true'}");
+    let label = format!("label=org.banquet.project={}", project_id(project.path()));
+    let networks = || ask_docker(&["network", "ls", "-q", "--filter", &label]);
+    let addresses = || {
+        let look = "exec -c 'hostname -i; cat /etc/kitchen/peers.json; grep -A3 BEGIN /etc/hosts'";
+        project.kitchen(look).succeeds().prints("b b-p").out
+    };
+    for command in ["converge", "snapshot create one", "restore one"] {
+        project.kitchen(command).succeeds();
+    }
+    let (network, before) = (networks(), addresses());
+    assert_eq!(network.lines().count(), 1);
+    project.kitchen("restore one").succeeds();
+    assert_eq!((networks(), addresses()), (network, before));
+    project.kitchen("destroy").succeeds();
+    assert_eq!(networks().trim(), "");
+}
+
+#[test]
 fn a_lost_image_leaves_the_machines_alone_and_gc_finds_images_without_a_snapshot() {
     if !needs("docker") {
         return;

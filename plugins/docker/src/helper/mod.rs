@@ -12,7 +12,7 @@ mod program;
 mod session;
 
 pub use cleanup::{remove_all, remove_for_instance, remove_for_owner};
-pub use image::{KIND as IMAGE_KIND, orphans as orphaned_images};
+pub use image::{KIND as IMAGE_KIND, exists as has_image, orphans as orphaned_images};
 pub use launch::Site;
 pub use pool::Helpers;
 pub use program::missing as missing_program;

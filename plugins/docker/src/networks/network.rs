@@ -36,6 +36,18 @@ pub async fn is_pinned(engine: &Engine, name: &str, subnet: &str) -> bool {
     labels.is_some_and(|labels| labels.get(PINNED).is_some_and(|it| it == subnet))
 }
 
+/// Whether the cluster has one network, without containers, to which [`ensure`] has given `subnet`.
+pub async fn is_free_with_subnet(engine: &Engine, cx: &Context, subnet: &str) -> Result<bool> {
+    let Some(cluster) = &cx.identity.cluster else {
+        return Ok(false);
+    };
+    let [id] = &ids(of_cluster(engine, cx, cluster).await?)[..] else {
+        return Ok(false);
+    };
+    let filters = HashMap::from([("network".to_owned(), vec![id.clone()])]);
+    Ok(is_pinned(engine, id, subnet).await && find::list(engine, filters).await?.is_empty())
+}
+
 /// A random address near the end of the network `name`, if [`ensure`] has chosen its subnet and no
 /// range keeps the engine's addresses apart from fixed ones.
 pub async fn high_address(engine: &Engine, name: &str) -> Option<Ipv4Addr> {

@@ -202,7 +202,11 @@ pub(crate) async fn restore(
         make_room(job, member, snapshot, scope)
     })
     .await?;
-    dissolve(job, scope).await?;
+    if can_keep_shared(job, &members, snapshot, scope).await? {
+        job.ledger.remove()?;
+    } else {
+        dissolve(job, scope).await?;
+    }
     job.ledger.go_back(Vec::new())?;
     job.look_around();
     if job.task.cluster.is_some() {
@@ -236,6 +240,28 @@ pub(crate) async fn restore(
     job.ledger.go_back(steps)?;
     late_gossip(job, scope).await?;
     Ok(resumed)
+}
+
+/// Whether the drivers can restore `members` into what the destroyed ones shared, such as a network.
+async fn can_keep_shared(
+    job: &Job<'_>,
+    members: &[&Member],
+    snapshot: &Snapshot,
+    scope: &Scope,
+) -> Result<bool, Failure> {
+    if !job.made_otherwise.is_empty() || members.len() != job.members.iter().len() {
+        return Ok(false);
+    }
+    for member in members {
+        let (_, cx) = driver_context(job, member, scope).await?;
+        let (driver, disk) = (job.driver_of(member)?, snapshot.disk(&member.instance.name));
+        let asking = async { Ok(driver.is_ready_for_restore(&cx, &disk).await) };
+        // The restore itself reports what is wrong.
+        if !scope.limit("the restore", asking).await?.unwrap_or(false) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 /// Resumes the members that a hypervisor has restored with their memory, and returns their names. If
