@@ -4,4 +4,6 @@
 
 pub mod archive;
 pub mod file;
+#[cfg(target_os = "linux")]
+pub mod root;
 pub mod template;

@@ -1,4 +1,4 @@
-//! Writes the list of peers and the hosts file through the engine, whatever user the image has.
+//! Writes the list of peers and the hosts file of a container, whatever user the image has.
 
 use banquet_sdk::{Context, Discard, Exec, ExitStatus, Result, Shell};
 use banquet_sdk_tools::peer_files;
@@ -21,7 +21,11 @@ pub async fn write(
     list: &str,
     hosts: Option<&str>,
 ) -> Result<()> {
-    // One command is the quickest way, if the image has a shell and its tools.
+    #[cfg(target_os = "linux")]
+    if write_directly(engine, id, list, hosts).await? {
+        return Ok(());
+    }
+    // Otherwise one command is the quickest way, if the image has a shell and its tools.
     let mut script = Exec::new("exec sh -s").stdin(peer_files::script(list, hosts));
     script.user = Some("0:0".into());
     let status = exec::run(engine, id, Place::default(), &script, &Discard).await;
@@ -54,4 +58,30 @@ pub async fn write(
         }
         uploaded => uploaded.map_err(engine.doing("write the list of peers")),
     }
+}
+
+/// Root on the machine of the engine need not start a process in the container, which is slow.
+/// Returns false if the files are left to the other ways.
+#[cfg(target_os = "linux")]
+async fn write_directly(
+    engine: &Engine,
+    id: &str,
+    list: &str,
+    hosts: Option<&str>,
+) -> Result<bool> {
+    use banquet_sdk_tools::outside::file::{INSTANT, within};
+
+    use crate::containers::find;
+    use crate::networks::namespace;
+
+    if !namespace::may_enter(&engine.endpoint) {
+        return Ok(false);
+    }
+    let found = find::inspect(engine, id).await?;
+    let Some(root) = found.as_ref().and_then(namespace::root) else {
+        return Ok(false);
+    };
+    let (list, hosts) = (list.to_owned(), hosts.map(str::to_owned));
+    let write = move || Ok(root.write_peers(&list, hosts.as_deref()).is_ok());
+    within(INSTANT, "writing the peers", write).await
 }

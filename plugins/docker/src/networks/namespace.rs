@@ -1,8 +1,10 @@
-//! The network stack of a container, entered from the workstation. That is quicker than a helper,
+//! The network stack and the files of a container, entered from the workstation. That is quicker than a helper,
 //! and needs root on the machine of the engine.
 
 use std::fs;
 
+#[cfg(target_os = "linux")]
+use banquet_sdk_tools::outside::root::Root;
 use banquet_sdk_tools::procfs::has_capabilities;
 use banquet_sdk_tools::tool::{on_given_path, on_path};
 use bollard::models::ContainerInspectResponse;
@@ -27,6 +29,19 @@ pub fn prefix(endpoint: &Endpoint, found: &ContainerInspectResponse) -> Option<V
     fs::File::open(format!("/proc/{pid}/ns/net")).ok()?;
     let words = ["nsenter", "--target", &pid.to_string(), "--net", "--"];
     Some(words.map(String::from).to_vec())
+}
+
+/// The root directory of the container, if its root user is this process's.
+#[cfg(target_os = "linux")]
+pub fn root(found: &ContainerInspectResponse) -> Option<Root> {
+    // With other runtimes, such as gVisor and Kata, the process is not inside the container.
+    let runtime = found.host_config.as_ref()?.runtime.as_deref()?;
+    let pid = local_process(found).filter(|_| ["runc", "crun"].contains(&runtime))?;
+    let root = Root::of_process(pid.try_into().ok()?).ok()?;
+    let users = |process: &str| fs::read_link(format!("/proc/{process}/ns/user")).ok();
+    let has_same_root =
+        users(&pid.to_string())? == users("self")? && banquet_sdk_tools::os::user_id() == "0";
+    (has_same_root && local_process(found).is_some()).then_some(root)
 }
 
 /// Whether the kitchen could enter the containers, if the engine is on this machine.

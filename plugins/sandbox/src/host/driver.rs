@@ -9,6 +9,7 @@ use banquet_sdk::{
     PluginInfo, Power, Residue, Result, Snapshots, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::outside::file::{INSTANT, within};
+use banquet_sdk_tools::outside::root::Root;
 use banquet_sdk_tools::procfs::stat_of;
 use banquet_sdk_tools::{links, weaker};
 use rustix::process::Signal;
@@ -230,6 +231,10 @@ impl Driver for SandboxDriver {
         }
     }
 
+    fn is_volatile(&self) -> bool {
+        true
+    }
+
     fn capabilities(&self) -> Capabilities {
         Capabilities {
             power: Power::ALL.into(),
@@ -263,6 +268,22 @@ impl Driver for SandboxDriver {
         let what = "writing /etc/hosts of the instance";
         // Its files may lie on a file system that the instance itself serves, or does not.
         within(INSTANT, what, move || hosts::write(init, &peers)).await
+    }
+
+    async fn write_peers(
+        &self,
+        _cx: &Context,
+        state: &State,
+        list: &str,
+        _hosts: Option<&str>,
+    ) -> Result<bool> {
+        let (init, list) = (running(state)?.process, list.to_owned());
+        within(INSTANT, "writing the list of peers", move || {
+            let root = Root::of_process(init.pid).ok();
+            let root = root.filter(|_| init.open().is_some());
+            Ok(root.is_some_and(|root| root.write_peers(&list, None).is_ok()))
+        })
+        .await
     }
 
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
