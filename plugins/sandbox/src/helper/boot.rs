@@ -56,6 +56,10 @@ fn prepare(socket: &OwnedFd, boot: &Boot, outside: Netlink) -> Result<()> {
     let process = own_process("/host/proc")?;
     let proc = system::new_proc()?;
     let spaces = Spaces::make(&proc)?;
+    // The bridge copies each of these announcements to all members. It has no router, and the hardware
+    // addresses are unique.
+    system::set_ipv6_default("accept_dad", "0");
+    system::set_ipv6_default("router_solicitations", "0");
     connect(boot, &outside, spaces.network.as_fd())?;
     drop(outside);
     sethostname(boot.hostname.as_bytes()).doing("set the host name")?;

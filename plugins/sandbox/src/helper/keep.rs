@@ -15,7 +15,7 @@ use rustix::thread::UnshareFlags;
 use super::failure::{Doing, Failure, Result, answer, refuse};
 use super::netlink::{LOOPBACK, Netlink};
 use super::sys::{self, Fork};
-use super::{owners, rootfs};
+use super::{owners, rootfs, system};
 use crate::store::{ETC, HOST, LAYERS, NOTHING};
 use crate::wire::{Answer, Process, Target};
 
@@ -76,6 +76,8 @@ fn prepare(socket: &OwnedFd, own_users: bool, gateway: Ipv4Addr, prefix: u8) -> 
         .add_address(bridge, gateway, prefix)
         .doing("give the bridge its address")?;
     network.up(bridge).doing("switch the bridge on")?;
+    // The ports of the bridge need no addresses of their own.
+    system::set_ipv6_default("addr_gen_mode", "1");
     answer(socket, &Answer::Ready(Target { process, own_users }))
 }
 

@@ -146,3 +146,12 @@ fn directory(above: impl AsFd, name: &str) -> rustix::io::Result<OwnedFd> {
     let flags = OFlags::DIRECTORY | OFlags::CLOEXEC;
     openat(above, name, flags, Mode::empty())
 }
+
+/// Changes an IPv6 setting of the links that are later made in this process's network. It only saves
+/// time, so a kernel without IPv6 or a read-only `/proc/sys` is no error.
+pub fn set_ipv6_default(name: &str, value: &str) {
+    let _ = std::fs::write(
+        format!("{HOST}/proc/sys/net/ipv6/conf/default/{name}"),
+        value,
+    );
+}

@@ -1,7 +1,7 @@
 //! What the members of a cluster share: a keeper and the addresses, in a file that is locked while
 //! it is read and changed. A plain instance is a group of its own.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{Read, Seek, Write};
 use std::net::Ipv4Addr;
@@ -58,15 +58,22 @@ impl Record {
     /// Fails if the format is newer. A file that a crash cut off knows nothing; what it knew is found
     /// by labels.
     fn parse(text: &str) -> std::io::Result<Self> {
-        let json: serde_json::Value = serde_json::from_str(text).unwrap_or_default();
-        if let Some(format) = json["format"].as_u64().filter(|it| *it > FORMAT) {
+        #[derive(Deserialize)]
+        struct Version {
+            format: u64,
+        }
+        // A kill between the write of a shorter text and the truncation leaves old text behind it.
+        let reader = || serde_json::Deserializer::from_str(text);
+        if let Ok(Version { format }) = Version::deserialize(&mut reader())
+            && format > FORMAT
+        {
             return Err(std::io::Error::other(format!(
                 "it has format {format}, and the newest format that this kitchen knows is {FORMAT}"
             )));
         }
         Ok(Self {
             format: FORMAT,
-            ..serde_json::from_value(json).unwrap_or_default()
+            ..Self::deserialize(&mut reader()).unwrap_or_default()
         })
     }
 }
@@ -122,8 +129,9 @@ impl Group {
     fn save(&mut self) -> Result<()> {
         let text = serde_json::to_string(&self.record).map_err(std::io::Error::from)?;
         self.file.rewind()?;
-        self.file.set_len(0)?;
+        // Not emptied first: ext4 would write it to the disk for each member.
         self.file.write_all(text.as_bytes())?;
+        self.file.set_len(text.len() as u64)?;
         Ok(())
     }
 
@@ -289,7 +297,8 @@ fn free_network(routes: &str) -> [u8; 2] {
 
 /// The first number above the bridge's that no member has.
 fn free_number(members: &BTreeMap<String, u16>) -> Option<u16> {
-    (2..u16::MAX).find(|number| !members.values().any(|taken| taken == number))
+    let taken: BTreeSet<&u16> = members.values().collect();
+    (2..u16::MAX).find(|number| !taken.contains(number))
 }
 
 #[cfg(test)]
@@ -303,6 +312,12 @@ mod tests {
         }
         let error = Record::parse(r#"{"format":2,"members":[]}"#).unwrap_err();
         assert!(error.to_string().contains("format 2"), "{error}");
+    }
+
+    #[test]
+    fn the_rest_of_a_longer_text_is_ignored() {
+        let record = Record::parse(r#"{"members":{"a":2}}"b":3}}"#).unwrap();
+        assert_eq!(record.members, [("a".to_owned(), 2)].into());
     }
 
     #[test]

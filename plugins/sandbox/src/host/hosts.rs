@@ -76,7 +76,7 @@ fn with_block(text: &str, peers: &Peers) -> String {
         let mut names = peer.names();
         names.retain(|name| is_one_name(name));
         if let Some(address) = peer.address.as_ref().filter(|_| !names.is_empty()) {
-            result.push_str(&format!("{address}\t{}\n", names.join(" ")));
+            result.extend([address, "\t", &names.join(" "), "\n"]);
         }
     }
     result.push_str(END);
