@@ -40,6 +40,22 @@ pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
 /// old or the new one is there. Makes its directory. There must be one writer at a time. The file is
 /// not synced to the disk.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    replace_by(path, bytes, |from, to| std::fs::rename(from, to))
+}
+
+/// As [`replace`], for a file that is of no use after a power cut, which can leave it empty.
+///
+/// When a file is renamed over another, ext4 and btrfs write it to the disk at once, so that a power
+/// cut does not lose both. That takes many times as long as the rest, and this avoids it.
+pub fn replace_volatile(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    replace_by(path, bytes, os::rename_without_flush)
+}
+
+fn replace_by(
+    path: &Path,
+    bytes: &[u8],
+    rename: fn(&Path, &Path) -> io::Result<()>,
+) -> io::Result<()> {
     /// How often the file beside it is written anew that a cleanup took for one left behind.
     const ATTEMPTS: usize = 3;
     let beside = beside(path);
@@ -56,7 +72,7 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
             // A part of it helps nobody, least of all on a disk that is full.
             let _ = std::fs::remove_file(&beside);
         }
-        done = written.and_then(|()| std::fs::rename(&beside, path));
+        done = written.and_then(|()| rename(&beside, path));
         let is_removed = |error: &io::Error| error.kind() == io::ErrorKind::NotFound;
         if !done.as_ref().is_err_and(is_removed) {
             break;
@@ -131,6 +147,20 @@ mod tests {
         assert_eq!(left.count(), 1);
         let error = replace(&root.path().join("a"), b"x").unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::IsADirectory);
+    }
+
+    #[test]
+    fn a_volatile_file_is_replaced_without_changing_what_a_reader_has_open() {
+        let root = tempfile::tempdir().unwrap();
+        let file = root.path().join("a/file.yml");
+        replace_volatile(&file, b"one").unwrap();
+        let reader = File::open(&file).unwrap();
+        replace_volatile(&file, b"two").unwrap();
+        replace_volatile(&file, b"three").unwrap();
+        assert_eq!(io::read_to_string(reader).unwrap(), "one");
+        assert_eq!(std::fs::read(&file).unwrap(), b"three");
+        assert_eq!(mode(&file), 0o600);
+        assert_eq!(std::fs::read_dir(root.path().join("a")).unwrap().count(), 1);
     }
 
     #[test]

@@ -232,8 +232,8 @@ impl Context {
 
     /// Sets `tests_name` to the first of `tests_names` whose directory exists, or else to the first.
     pub fn take_first_directory(&mut self) {
-        let there = |name: &&String| self.test_dir.join(name).is_dir();
         let names = &self.tests_names;
+        let there = |name: &&String| names.len() == 1 || self.test_dir.join(name).is_dir();
         if let Some(name) = names.iter().find(there).or(names.first()) {
             self.tests_name.clone_from(name);
         }

@@ -33,13 +33,19 @@ impl StateStore for MemoryStore {
 /// makes it.
 #[derive(Clone)]
 pub struct State {
-    values: Map<String, Value>,
+    /// Copied at the first change, because most calls only read.
+    values: Arc<Map<String, Value>>,
     store: Arc<dyn StateStore>,
 }
 
 impl State {
     /// A state whose checkpoints go to `store`.
     pub fn new(values: Map<String, Value>, store: Arc<dyn StateStore>) -> Self {
+        Self::shared(Arc::new(values), store)
+    }
+
+    /// As [`State::new`], without a copy of `values` until the state changes.
+    pub fn shared(values: Arc<Map<String, Value>>, store: Arc<dyn StateStore>) -> Self {
         Self { values, store }
     }
 
@@ -70,17 +76,18 @@ impl State {
 
     /// Sets `key`; on disk only after the next [`State::checkpoint`].
     pub fn set(&mut self, key: impl Into<String>, value: impl Into<Value>) {
-        self.values.insert(key.into(), value.into());
+        Arc::make_mut(&mut self.values).insert(key.into(), value.into());
     }
 
     /// Takes `key` out; on disk only after the next [`State::checkpoint`].
     pub fn remove(&mut self, key: &str) -> Option<Value> {
-        self.values.shift_remove(key)
+        self.values.get(key)?;
+        Arc::make_mut(&mut self.values).shift_remove(key)
     }
 
     /// Puts `values` in place of all values; on disk only after the next [`State::checkpoint`].
     pub fn replace(&mut self, values: Map<String, Value>) {
-        self.values = values;
+        self.values = Arc::new(values);
     }
 
     /// Puts the state on disk; returns when it is there.

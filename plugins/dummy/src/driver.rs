@@ -75,6 +75,10 @@ impl Driver for Dummy {
         PluginInfo::of::<Config>("dummy", "machines that are not there")
     }
 
+    fn is_volatile(&self) -> bool {
+        true
+    }
+
     fn capabilities(&self) -> Capabilities {
         Capabilities {
             power: Power::ALL.into(),

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::TestCase;
+use banquet_sdk_tools::files::remove_if_exists;
 use banquet_sdk_tools::private;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -140,7 +141,7 @@ impl Marks {
 
     /// Removes one of the two files, which need not exist.
     pub fn remove(mark: &Path) -> io::Result<()> {
-        std::fs::remove_file(mark).or_else(|error| if mark.exists() { Err(error) } else { Ok(()) })
+        remove_if_exists(mark).or_else(|error| if mark.exists() { Err(error) } else { Ok(()) })
     }
 
     /// The project's random key for hashes; none before the first run that reuses.

@@ -2,14 +2,17 @@
 
 use std::path::{Path, PathBuf};
 
+use banquet_sdk_tools::private;
 use serde_json::{Map, Value};
 
+use super::yaml::append_entry;
 use super::{Error, Format, NewerFormat, read_if_there, remove_if_there, write_atomically};
 
 /// The state file of one instance.
 #[derive(Clone, Debug)]
 pub struct StateFile {
     path: PathBuf,
+    is_volatile: bool,
 }
 
 impl StateFile {
@@ -17,6 +20,15 @@ impl StateFile {
     pub fn new(kitchen: &Path, instance: &str) -> Self {
         Self {
             path: kitchen.join(format!("{instance}.yml")),
+            is_volatile: false,
+        }
+    }
+
+    /// The same file for a machine that does not outlive a power cut, so that its state need not.
+    pub(crate) fn volatile(self) -> Self {
+        Self {
+            is_volatile: true,
+            ..self
         }
     }
 
@@ -56,11 +68,26 @@ impl StateFile {
 
     /// Puts `values` in its place, with the version of the format. An empty state stays empty.
     pub fn write(&self, values: &Map<String, Value>) -> Result<(), Error> {
-        let mut values = values.clone();
-        if !values.is_empty() {
-            values.insert(Format::STATE.key.into(), Format::STATE.version.into());
+        let text = self.text(values)?;
+        if !self.is_volatile {
+            return write_atomically(&self.path, text.as_bytes());
         }
-        write_atomically(&self.path, yaml(&values, &self.path)?.as_bytes())
+        private::replace_volatile(&self.path, text.as_bytes())
+            .map_err(|error| Error::unwritable(&self.path, error))
+    }
+
+    fn text(&self, values: &Map<String, Value>) -> Result<String, Error> {
+        if values.is_empty() {
+            return yaml(values, &self.path);
+        }
+        let Format { key, version } = Format::STATE;
+        let mut text = String::with_capacity(512);
+        text.push_str("---\n");
+        for (name, value) in values.iter().filter(|(name, _)| *name != key) {
+            append_entry(&mut text, name, value).map_err(|it| Error::broken(&self.path, it))?;
+        }
+        text.extend([key, ": ", &version.to_string(), "\n"]);
+        Ok(text)
     }
 
     /// Removes it; gone already is success. Fails if it has a newer format.

@@ -74,7 +74,9 @@ impl Format {
     fn check_lines(self, text: &str) -> Result<(), NewerFormat> {
         let found = text.lines().find_map(|line| {
             let value = line.trim_start_matches(':').strip_prefix(self.key)?;
-            serde_saphyr::from_str::<Value>(value.strip_prefix(": ")?).ok()
+            let value = value.strip_prefix(": ")?;
+            let number = value.parse::<u32>().ok().map(Value::from);
+            number.or_else(|| serde_saphyr::from_str(value).ok())
         });
         self.check(found.as_ref())
     }

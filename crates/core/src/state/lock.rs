@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::{File, TryLockError};
-use std::io::{ErrorKind, Read, Seek, SeekFrom, Write};
+use std::io::{ErrorKind, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -189,10 +189,13 @@ impl Drop for Lock {
 }
 
 fn note(file: &mut File, holder: &Holder) -> std::io::Result<()> {
-    file.set_len(0)?;
-    file.seek(SeekFrom::Start(0))?;
-    serde_json::to_writer(&mut *file, holder)?;
-    file.flush()
+    let json = serde_json::to_vec(holder)?;
+    // Even for an empty file, ext4 answers a truncation by writing the next content to the disk.
+    if file.metadata()?.len() > 0 {
+        file.set_len(0)?;
+        file.rewind()?;
+    }
+    file.write_all(&json)
 }
 
 fn holder(file: &mut File) -> Option<Holder> {

@@ -37,9 +37,14 @@ impl Maker {
         maker.cluster.as_ref().is_none_or(named).then_some(maker)
     }
 
+    /// Whether `state` has a note, valid or not.
+    pub(crate) fn is_noted_in(state: &Map<String, Value>) -> bool {
+        state.contains_key(KEY)
+    }
+
     /// `state` with this note, unless it has one.
     pub fn noted_in(&self, state: &mut Map<String, Value>) {
-        if !state.contains_key(KEY)
+        if !Self::is_noted_in(state)
             && let Ok(note) = serde_json::to_value(self)
         {
             state.insert(KEY.into(), note);

@@ -10,6 +10,7 @@ mod lock;
 mod maker;
 mod project;
 mod record;
+mod yaml;
 
 pub use error::{Error, Holder, NewerFormat};
 pub use file::StateFile;

@@ -54,6 +54,20 @@ impl Gather {
         self.visit("", None, tree);
     }
 
+    /// As [`Gather::tree`], without the entries that are the same in `before`.
+    pub fn changes(&mut self, map: &Map<String, Value>, before: &Map<String, Value>) {
+        self.note_users_of_map(map);
+        // Such a key gets its meaning from the keys beside it.
+        if map.contains_key("value") {
+            return self.map("", None, map);
+        }
+        for (key, value) in map {
+            if before.get(key) != Some(value) {
+                self.visit(key, None, value);
+            }
+        }
+    }
+
     /// A variable of the workstation.
     pub fn variable(&mut self, name: &str, value: &str) {
         if self.declared.contains(name) {
@@ -125,13 +139,20 @@ impl Gather {
 
     fn note_users(&mut self, value: &Value) {
         match value {
-            Value::Object(map) => {
-                let named = USERS.iter().filter_map(|user| map.get(*user)?.as_str());
-                self.users.extend(named.map(str::to_owned));
-                map.values().for_each(|value| self.note_users(value));
-            }
+            Value::Object(map) => self.note_users_of_map(map),
             Value::Array(list) => list.iter().for_each(|value| self.note_users(value)),
             _ => {}
+        }
+    }
+
+    fn note_users_of_map(&mut self, map: &Map<String, Value>) {
+        for (key, value) in map {
+            match value {
+                Value::String(user) if USERS.contains(&key.as_str()) => {
+                    self.users.insert(user.clone());
+                }
+                _ => self.note_users(value),
+            }
         }
     }
 

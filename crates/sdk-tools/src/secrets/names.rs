@@ -1,5 +1,7 @@
 //! Which names are names of secrets.
 
+use std::str::SplitAsciiWhitespace;
+
 /// Words, or ends of words, that name a secret wherever they stand; each also with an `s`.
 const CERTAIN: [&str; 11] = [
     "password",
@@ -150,24 +152,34 @@ pub(super) enum Says {
 }
 
 /// The words of a name: `dbPassword` and `DB-PASSWORD` have two.
-fn words(name: &str) -> Vec<String> {
-    let mut words = vec![String::new()];
-    let mut before = ' ';
-    for character in name.chars() {
-        if !character.is_ascii_alphanumeric()
-            || (before.is_ascii_lowercase() && character.is_ascii_uppercase())
-        {
-            words.push(String::new());
+struct Words(String);
+
+impl Words {
+    fn of(name: &str) -> Self {
+        let mut spaced = String::with_capacity(name.len() + 4);
+        let mut before = b' ';
+        for byte in name.bytes() {
+            if before.is_ascii_lowercase() && byte.is_ascii_uppercase() {
+                spaced.push(' ');
+            }
+            let is_kept = byte.is_ascii_alphanumeric();
+            spaced.push(if is_kept {
+                byte.to_ascii_lowercase().into()
+            } else {
+                ' '
+            });
+            before = byte;
         }
-        if character.is_ascii_alphanumeric()
-            && let Some(word) = words.last_mut()
-        {
-            word.push(character.to_ascii_lowercase());
-        }
-        before = character;
+        Self(spaced)
     }
-    words.retain(|word| !word.is_empty());
-    words
+
+    fn iter(&self) -> SplitAsciiWhitespace<'_> {
+        self.0.split_ascii_whitespace()
+    }
+
+    fn last(&self) -> Option<&str> {
+        self.iter().next_back()
+    }
 }
 
 fn is_certain(word: &str) -> bool {
@@ -177,8 +189,8 @@ fn is_certain(word: &str) -> bool {
 
 /// What `name` says of a text below it.
 pub(super) fn says(name: &str) -> Says {
-    let words = words(name);
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    let words = Words::of(name);
+    let words: Vec<&str> = words.iter().collect();
     let Some((last, before)) = words.split_last() else {
         return Says::Nothing;
     };
@@ -220,26 +232,26 @@ pub(super) fn says(name: &str) -> Says {
 
 /// Whether a number below `name` is a secret: one may have so many tokens, and no key is a number.
 pub(super) fn has_numbers(name: &str) -> bool {
-    let is_one = |last: &String| last.ends_with("pass") || !last.ends_with('s');
-    matches!(says(name), Says::Secret | Says::UnlessPath) && words(name).last().is_some_and(is_one)
+    let is_one = |last: &str| last.ends_with("pass") || !last.ends_with('s');
+    matches!(says(name), Says::Secret | Says::UnlessPath)
+        && Words::of(name).last().is_some_and(is_one)
 }
 
 /// Whether all that is below `name`, at any depth, is secret: `secrets`, `passwords`, `credentials`,
 /// and any other name of a secret that has a list or a map below it.
 pub(super) fn is_room(name: &str) -> bool {
     // `credentials-service` is the name of something else.
-    let names_it =
-        |last: &String| is_certain(last) || (last == "key" && says(name) == Says::Secret);
-    words(name).last().is_some_and(names_it)
+    let names_it = |last: &str| is_certain(last) || (last == "key" && says(name) == Says::Secret);
+    Words::of(name).last().is_some_and(names_it)
 }
 
 /// Whether `name` in a room of credentials names what is beside the secret: the user, the host.
 pub(super) fn is_beside(name: &str, room: &str) -> bool {
-    let words = words(name);
-    let Some(last) = words.last().map(String::as_str) else {
+    let words = Words::of(name);
+    let Some(last) = words.last() else {
         return false;
     };
-    match self::words(room).last() {
+    match Words::of(room).last() {
         Some(room) if room.starts_with("cred") => {
             BESIDE.contains(&last) || POINTERS.contains(&last)
         }

@@ -67,8 +67,8 @@ impl Machines for ClusterMachines<'_> {
         output: &dyn Output,
     ) -> Result<ExitStatus, Error> {
         let mut exec = exec.clone();
-        let hosts = self.job.members.known().hosts_variable();
-        exec.environment.extend(hosts);
+        let hosts = &self.job.members.known().hosts_variable;
+        exec.environment.extend(hosts.as_ref().clone());
         self.connect(suite).await?.exec(&exec, output).await
     }
 

@@ -75,7 +75,7 @@ pub(crate) async fn context(
         cx.transport = transport.map(|it| (it.clone(), instance.transport.section.shared()));
     }
     if kind == Kind::Driver {
-        cx.environment.extend(known.hosts_variable());
+        cx.environment.share(known.hosts_variable.clone());
         return Ok(cx);
     }
     if kind != Kind::Transport {

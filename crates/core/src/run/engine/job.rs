@@ -120,7 +120,11 @@ impl<'a> Job<'a> {
         let mut members = Vec::with_capacity(all.len());
         let mut otherwise = Vec::new();
         for instance in all {
-            let file = project.state_file(&instance.name);
+            let mut file = project.state_file(&instance.name);
+            let driver = run.kitchen.registry.driver(&instance.driver.name);
+            if driver.is_ok_and(|driver| driver.is_volatile()) {
+                file = file.volatile();
+            }
             let ours = worked_on.contains(instance.name.as_str());
             let values = match file.read() {
                 Ok(values) => values,

@@ -37,10 +37,15 @@ pub(crate) fn secrets(plan: &Plan, kitchen: &Kitchen) -> Secrets {
     kitchen.secrets.clone()
 }
 
-/// Masks from now on also the secrets in the state of an instance.
-pub(crate) fn learn_state(secrets: &Secrets, state: &Map<String, Value>) {
+/// Masks from now on also the secrets in the state of an instance. Those of `learned` are masked
+/// already.
+pub(crate) fn learn_state(
+    secrets: &Secrets,
+    state: &Map<String, Value>,
+    learned: &Map<String, Value>,
+) {
     let mut found = Gather::default();
-    found.tree(&Value::Object(state.clone()));
+    found.changes(state, learned);
     secrets.learn(found);
 }
 

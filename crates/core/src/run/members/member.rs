@@ -1,5 +1,6 @@
 //! One machine of a job: its state, on disk at every checkpoint, and the way to it.
 
+use std::borrow::Cow;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -39,11 +40,11 @@ struct Store {
     secrets: Secrets,
     /// Noted in every state that does not say who made its machine.
     maker: Maker,
-    current: Mutex<Map<String, Value>>,
+    current: Mutex<Arc<Map<String, Value>>>,
 }
 
 impl Store {
-    fn current(&self) -> MutexGuard<'_, Map<String, Value>> {
+    fn current(&self) -> MutexGuard<'_, Arc<Map<String, Value>>> {
         locked(&self.current)
     }
 
@@ -53,18 +54,23 @@ impl Store {
         values: &Map<String, Value>,
         is_allowed: impl FnOnce(&Error) -> bool,
     ) -> banquet_sdk::Result<()> {
-        learn_state(&self.secrets, values);
-        let mut values = values.clone();
-        let noted = Maker::of(&self.current());
-        noted.as_ref().unwrap_or(&self.maker).noted_in(&mut values);
-        if *self.current() == values {
+        let before = self.current().clone();
+        let mut values = Cow::Borrowed(values);
+        if !Maker::is_noted_in(&values) {
+            let noted = Maker::of(&before);
+            noted
+                .as_ref()
+                .unwrap_or(&self.maker)
+                .noted_in(values.to_mut());
+        }
+        if *before == *values {
             return Ok(());
         }
+        learn_state(&self.secrets, &values, &before);
         tracing::debug!(file = ?self.file.path(), keys = ?Vec::from_iter(values.keys()), "checkpoint");
         match self.file.write(&values) {
             Err(error) if !is_allowed(&error) => return Err(error.into()),
-            // Collected anew, it has no spare room: thousands of members keep theirs.
-            _ => *self.current() = values.into_iter().collect(),
+            _ => *self.current() = Arc::new(values.into_owned()),
         }
         Ok(())
     }
@@ -109,7 +115,7 @@ impl Member {
         secrets: &Secrets,
         file_of_configuration: Option<&Path>,
     ) -> Self {
-        learn_state(secrets, &values);
+        learn_state(secrets, &values, &Map::new());
         Self {
             instance: instance.clone(),
             store: Arc::new(Store {
@@ -122,7 +128,7 @@ impl Member {
                     cluster: instance.cluster.clone(),
                     file: file_of_configuration.map(Path::to_path_buf),
                 },
-                current: Mutex::new(values),
+                current: Mutex::new(Arc::new(values)),
             }),
             busy: tokio::sync::Mutex::default(),
             links: tokio::sync::Mutex::default(),
@@ -135,7 +141,7 @@ impl Member {
 
     /// A copy of the state, for one action to work with.
     pub fn state(&self) -> State {
-        State::new(self.store.current().clone(), self.store.clone())
+        State::shared(self.store.current().clone(), self.store.clone())
     }
 
     /// `state` for a driver that removes the machine: its checkpoints need no room on a disk.
@@ -161,7 +167,9 @@ impl Member {
 
     /// Whether it was made, and not removed since.
     pub fn lives(&self) -> bool {
-        self.last_action().is_some_and(|last| last != "destroy")
+        let current = self.store.current();
+        let last = current.get("last_action").and_then(Value::as_str);
+        last.is_some_and(|last| last != "destroy")
     }
 
     /// Fails where it does not exist; `step` needs it.
@@ -182,7 +190,7 @@ impl Member {
 
     /// Forgets everything (lib/kitchen/instance.rb: the file is removed after destroy).
     pub fn forget(&self) -> Result<(), Failure> {
-        self.store.current().clear();
+        *self.store.current() = Arc::default();
         Ok(self.store.file.remove()?)
     }
 

@@ -32,17 +32,13 @@ pub(crate) struct Known {
     by_suite: HashMap<String, usize>,
     /// Variables with the facts of all peers, for commands.
     pub environment: Arc<BTreeMap<String, String>>,
+    /// Only the variable that lists the hosts of the cluster, for commands without the others.
+    pub hosts_variable: Arc<BTreeMap<String, String>>,
     /// Where each member is, by suite, for tools that connect by themselves.
     pub targets: Arc<BTreeMap<String, Target>>,
 }
 
 impl Known {
-    /// The variable that lists the hosts of a cluster, for commands without the other variables.
-    pub fn hosts_variable(&self) -> Option<(String, String)> {
-        let hosts = self.environment.get(no_proxy::HOSTS)?;
-        Some((no_proxy::HOSTS.into(), hosts.clone()))
-    }
-
     /// What is known of the living member of suite `suite`.
     pub fn peer(&self, suite: &str) -> Option<&Peer> {
         let index = self.by_suite.get(suite);
@@ -142,6 +138,9 @@ impl Members {
         if self.are_peers {
             let peers = Peers(self.living().map(Member::peer).collect());
             known.environment = self.variables(&peers);
+            let hosts = known.environment.get_key_value(no_proxy::HOSTS);
+            let hosts = hosts.map(|(name, value)| (name.clone(), value.clone()));
+            known.hosts_variable = Arc::new(hosts.into_iter().collect());
             let suites = peers.0.iter().map(|peer| peer.suite.clone());
             known.by_suite = suites.zip(0..).collect();
             known.peers = Arc::new(peers);

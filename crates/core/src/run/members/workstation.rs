@@ -50,6 +50,9 @@ pub(crate) fn place(
 
 /// Removes the directory of the instance. A `root_path` of the configuration stays.
 pub(crate) fn remove(cx: &Context, environment: &Environment) -> Result<(), String> {
+    if !environment.temporary.join(name()).exists() {
+        return Ok(());
+    }
     let (of_user, own) = directories(cx, environment);
     if !own.exists() {
         return Ok(());

@@ -75,6 +75,21 @@ pub fn open_without_following(options: &mut OpenOptions) -> &mut OpenOptions {
     options.custom_flags((OFlags::NONBLOCK | OFlags::NOFOLLOW).bits().cast_signed())
 }
 
+/// Renames a file atomically. If `to` exists, the file system is not prompted to write to the disk.
+pub fn rename_without_flush(from: &Path, to: &Path) -> io::Result<()> {
+    #[cfg(target_os = "linux")]
+    {
+        use rustix::fs::{CWD, RenameFlags, renameat_with};
+        // It fails if `to` is missing, and on file systems such as NFS.
+        if renameat_with(CWD, from, CWD, to, RenameFlags::EXCHANGE).is_ok() {
+            // The new content is in place. The old one is only a leftover, as after a kill.
+            let _ = fs::remove_file(from);
+            return Ok(());
+        }
+    }
+    fs::rename(from, to)
+}
+
 /// Takes the exclusive lock of a file. Others can still read its content.
 pub fn try_lock(file: &File) -> Result<(), TryLockError> {
     file.try_lock()

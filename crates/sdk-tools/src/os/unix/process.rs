@@ -46,7 +46,8 @@ pub fn program_name(file_name: &str) -> &str {
 
 /// Whether this user may run `file`.
 pub fn is_executable(file: &Path) -> bool {
-    which::which(Path::new(".").join(file)).is_ok()
+    // Most files that are asked about do not exist, and this finds that out more cheaply.
+    file.exists() && which::which(Path::new(".").join(file)).is_ok()
 }
 
 /// Starts `command` so that it ends if this process is killed. If the guard is dropped first,

@@ -108,6 +108,11 @@ pub fn open_without_following(options: &mut OpenOptions) -> &mut OpenOptions {
     open_without_waiting(options).custom_flags(FILE_FLAG_OPEN_REPARSE_POINT)
 }
 
+/// Renames a file atomically.
+pub fn rename_without_flush(from: &Path, to: &Path) -> io::Result<()> {
+    std::fs::rename(from, to)
+}
+
 /// Takes the exclusive lock of a file. Others can still read its content.
 pub fn try_lock(file: &File) -> Result<(), TryLockError> {
     lock(file, LOCKFILE_EXCLUSIVE_LOCK)
