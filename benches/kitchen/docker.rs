@@ -39,6 +39,7 @@ pub fn measure(table: &mut Table, runs: usize) {
         &created,
         "`docker run -d` × 10 in parallel",
     );
+    table.promise(1.0, "", created.ratio);
 
     let three = project::cluster(&driver, 3, "converge {}");
     let whole = pair(

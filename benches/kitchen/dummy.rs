@@ -5,9 +5,10 @@ use banquet_test_kit::measure::{Table, median, millis, pair, peak, user};
 
 use crate::project;
 
-/// Create, converge, verify and destroy: the time and largest resident size of `count` members, and
-/// of ten times as many. Twice as many need 4 times the processor time of half as many, if a member
-/// costs the same in both.
+const PLUGINS: &str = "driver: dummy\ntransport: dummy\nprovisioner: dummy\nverifier: dummy";
+
+/// Create, converge, verify and destroy: the time and largest resident size of `count` members.
+/// Twice as many need 4 times the processor time of half as many, if a member costs the same in both.
 pub fn measure(table: &mut Table, runs: usize, count: usize) {
     let project = members(count);
     let (times, sizes): (Vec<_>, Vec<_>) = (0..runs)
@@ -29,25 +30,25 @@ pub fn measure(table: &mut Table, runs: usize, count: usize) {
     table.promise(5.0, "", found.ratio);
     table.plain(what, &millis(found.ours));
     table.promise(3.0, "s", found.ours.as_secs_f64());
-    let many = members(count * 10);
-    let (took, kib) = peak(&mut many.command("test --destroy=always"));
-    let megabytes = kib as f64 * 1024.0 / 1e6;
-    table.plain(
-        &format!("{} dummy members, whole `test`", count * 10),
-        &format!("{}, at most {megabytes:.0} MB", millis(took)),
-    );
-    table.promise(300.0, "MB", megabytes);
 }
 
-fn members(count: usize) -> Project {
-    let plugins = "driver: dummy\ntransport: dummy\nprovisioner: dummy\nverifier: dummy";
-    let suites: String = (1..=count).map(|n| format!("- name: m{n}\n")).collect();
+/// Instances outside of clusters, one for each platform and suite.
+pub fn instances(platforms: usize, suites: usize) -> Project {
+    let (platforms, suites) = (project::names("p", platforms), project::names("s", suites));
+    project::with_config(&format!(
+        "{PLUGINS}\nplatforms:\n{platforms}suites:\n{suites}"
+    ))
+}
+
+/// A cluster that converges all members at once, and then verifies them.
+pub fn members(count: usize) -> Project {
+    let suites = project::names("m", count);
     let block = |action: &str| -> String {
         let steps = (1..=count).map(|n| format!("    - {action} m{n}\n"));
         format!("  - concurrent:\n{}", steps.collect::<String>())
     };
     project::with_config(&format!(
-        "{plugins}\nplatforms:\n- name: host\nsuites:\n{suites}multisuites:\n- name: bench\n  \
+        "{PLUGINS}\nplatforms:\n- name: host\nsuites:\n{suites}multisuites:\n- name: bench\n  \
          steps:\n{}{}",
         block("converge"),
         block("verify")

@@ -4,11 +4,11 @@ use std::process::Command;
 
 use banquet_test_kit::measure::{Table, pair, time};
 
-use crate::project;
+use crate::project::{self, names};
 
 /// Ten suites on ten platforms, and the same as ten clusters.
 pub fn measure(table: &mut Table, runs: usize) {
-    let matrix = format!("platforms:\n{}suites:\n{}", list("p", 10), list("s", 10));
+    let matrix = format!("platforms:\n{}suites:\n{}", names("p", 10), names("s", 10));
     let steps: String = (1..=10).map(|n| format!("  - converge s{n}\n")).collect();
     let clusters = format!("{matrix}multisuites:\n- name: all\n  steps:\n{steps}");
     for (what, text, command) in [
@@ -25,13 +25,13 @@ pub fn measure(table: &mut Table, runs: usize) {
     }
     let many = project::with_config(&format!(
         "platforms:\n{}suites:\n{}",
-        list("p", 100),
-        list("s", 100)
+        names("p", 100),
+        names("s", 100)
     ));
     let as_found = project::with_config(&format!(
         "platforms:\n{}suites:\n{}",
-        list("p", 40),
-        list("s", 43)
+        names("p", 40),
+        names("s", 43)
     ));
     for (what, project, command, most) in [
         ("`list` of 10,000 instances", &many, "list", 60.0),
@@ -76,16 +76,9 @@ fn warnings(table: &mut Table, runs: usize) {
     }
 }
 
-/// So many names that begin with `word`, as items of a list.
-fn list(word: &str, count: usize) -> String {
-    (1..=count)
-        .map(|n| format!("- name: {word}{n}\n"))
-        .collect()
-}
-
 /// A shell that asks for names, in a project as large as the largest that people wrote.
 fn complete(table: &mut Table, runs: usize) {
-    let (suites, platforms) = (list("s", 43), list("p", 40));
+    let (suites, platforms) = (names("s", 43), names("p", 40));
     let project = project::with_config(&format!("platforms:\n{platforms}suites:\n{suites}"));
     // As the script of `kitchen completions bash` asks.
     let ask = || {

@@ -4,6 +4,7 @@
 //! measurement once, and the large ones much smaller. `cargo bench -- docker list` runs only these groups.
 //! Docker's are left out, and named, where no engine runs.
 
+mod baseline;
 mod compose;
 mod docker;
 mod dummy;
@@ -39,6 +40,14 @@ fn main() {
         .filter(|it| !it.starts_with('-'))
         .collect();
     let wanted = |group: &str| named.is_empty() || named.contains(&group.into());
+    if cfg!(target_os = "linux")
+        && wanted("baseline")
+        && let Some(baseline) = baseline::Baseline::find(smoke)
+    {
+        baseline.instances(&mut table, runs);
+        baseline.dummies(&mut table, runs.min(3), size(10_000));
+        baseline.sandboxes(&mut table, 1, size(500));
+    }
     if wanted("list") {
         list::measure(&mut table, runs);
     }
@@ -65,7 +74,6 @@ fn main() {
     }
     if cfg!(target_os = "linux") && wanted("sandbox") {
         sandbox::measure(&mut table, runs.min(7));
-        sandbox::large(&mut table, size(500));
         faults::measure(
             &mut table,
             "sandbox",

@@ -19,7 +19,7 @@ pub fn with_config(text: &str) -> Project {
 
 /// One cluster named `bench`, which runs `step` on all members at once. `{}` is the member's name.
 pub fn cluster(driver: &str, members: usize, step: &str) -> Project {
-    let suites: String = (1..=members).map(|n| format!("- name: m{n}\n")).collect();
+    let suites = names("m", members);
     let steps: String = (1..=members)
         .map(|n| step.replace("{}", &format!("m{n}")))
         .map(|step| format!("    - {step}\n"))
@@ -30,11 +30,21 @@ pub fn cluster(driver: &str, members: usize, step: &str) -> Project {
     ))
 }
 
+/// `count` names that begin with `prefix`, as items of a list.
+pub fn names(prefix: &str, count: usize) -> String {
+    (1..=count)
+        .map(|n| format!("- name: {prefix}{n}\n"))
+        .collect()
+}
+
 /// The program that cargo built, unless `BANQUET_KITCHEN` names another.
-fn measured_program() -> PathBuf {
-    match std::env::var_os("BANQUET_KITCHEN") {
-        // Commands run in the project's directory, so a relative path is resolved here.
-        Some(path) => std::fs::canonicalize(&path).unwrap_or_else(|_| path.into()),
-        None => kitchen_path(),
-    }
+pub fn measured_program() -> PathBuf {
+    program_in("BANQUET_KITCHEN").unwrap_or_else(kitchen_path)
+}
+
+/// The program that the environment variable `name` names.
+pub fn program_in(name: &str) -> Option<PathBuf> {
+    let path = std::env::var_os(name)?;
+    // Commands run in the project's directory, so a relative path is resolved here.
+    Some(std::fs::canonicalize(&path).unwrap_or_else(|_| path.into()))
 }

@@ -35,24 +35,27 @@ pub fn measure(table: &mut Table, runs: usize) {
 /// The memory that 500 members need, in MiB.
 const NEEDED: u64 = 4096;
 
-/// A cluster of `count` members, of which each resolves the names of all: made, tested and destroyed.
-pub fn large(table: &mut Table, count: usize) {
+/// Says so if the memory is too small for 500 members.
+pub fn has_memory_for_large_cluster() -> bool {
     let available = available_mib();
     if available < NEEDED {
-        println!("{count} sandbox members are not measured: {available} MiB of {NEEDED} are free");
-        return;
+        println!(
+            "Large clusters of sandboxes are not measured: {available} MiB of {NEEDED} are free"
+        );
     }
-    let names: String = (1..=count).map(|n| format!(" m{n}")).collect();
+    available >= NEEDED
+}
+
+/// A cluster of `count` members, each of which resolves the names of the last `resolved` ones.
+pub fn resolving(count: usize, resolved: usize) -> Project {
+    let names: String = (count - resolved + 1..=count)
+        .map(|n| format!(" m{n}"))
+        .collect();
     let file = "driver: sandbox\nverifier: dummy\nprovisioner: dummy";
     let step = format!(
-        "{{step: 'exec {{}}', command: 'getent hosts{names} | wc -l', expect: {{matches: '^{count}$'}}}}"
+        "{{step: 'exec {{}}', command: 'getent hosts{names} | wc -l', expect: {{matches: '^{resolved}$'}}}}"
     );
-    let project = project::cluster(file, count, &step);
-    let took = time(&mut project.command("test --destroy=always"));
-    table.plain(
-        &format!("{count} sandbox members, each resolves the names of all"),
-        &format!("whole `test` in {}", millis(took)),
-    );
+    project::cluster(file, count, &step)
 }
 
 fn available_mib() -> u64 {
