@@ -33,25 +33,23 @@ pub(super) fn append_entry(
             }
         }
         _ => match simple(key, value) {
-            Some(word) => text.extend([key, ": ", word, "\n"]),
+            Some((word, quote)) => text.extend([key, ": ", quote, word, quote, "\n"]),
             None => text.push_str(&serde_saphyr::to_string(&BTreeMap::from([(key, value)]))?),
         },
     }
     Ok(())
 }
 
-/// The text of `value`, if neither it nor its key needs quotes.
-fn simple<'a>(key: &str, value: &'a Value) -> Option<&'a str> {
-    let word = match value {
-        Value::Null => "null",
-        Value::String(text) if is_plain(text) => text,
+/// The text of `value` and the quote around it, if it needs no escapes and its key is a word.
+fn simple<'a>(key: &str, value: &'a Value) -> Option<(&'a str, &'static str)> {
+    let written = match value {
+        Value::Null => ("null", ""),
+        Value::String(text) if is_word(text) || is_uuid(text) => (text.as_str(), ""),
+        // YAML 1.1 reads an address as a number.
+        Value::String(text) if text.parse::<Ipv4Addr>().is_ok() => (text.as_str(), "\""),
         _ => return None,
     };
-    is_word(key).then_some(word)
-}
-
-fn is_plain(text: &str) -> bool {
-    is_word(text) || is_uuid(text) || text.parse::<Ipv4Addr>().is_ok()
+    is_word(key).then_some(written)
 }
 
 fn is_word(text: &str) -> bool {
