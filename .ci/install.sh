@@ -66,7 +66,7 @@ install_compose() {
 install_for_first_level() {
     install_debian_packages openssh-server ruby rake make libxml2-utils chromium bats ruby-serverspec \
         tcsh csh fish ansible-core sshpass r10k librarian-puppet shellcheck nginx uidmap socat \
-        docker-registry podman netavark aardvark-dns catatonit
+        docker-registry podman netavark aardvark-dns catatonit strace
     install_testinfra
     install_python_packages linters 'ruff==0.14.*' 'mypy==1.18.*'
     ln -sf "$tools"/linters/bin/{ruff,mypy} "$tools/bin/"

@@ -2,6 +2,8 @@
 
 pub(crate) mod check;
 pub(crate) mod compat;
+#[cfg(target_os = "linux")]
+mod cost;
 pub(crate) mod debug;
 pub(crate) mod docs;
 pub(crate) mod handover;

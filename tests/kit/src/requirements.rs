@@ -38,6 +38,15 @@ fn check_requirement(need: &str) -> Result<(), String> {
             check_command("nft", &["--version"]).and_then(|()| check_command("ip", &["-V"]))
         }
         "pgrep" => check_command("pgrep", &["--version"]),
+        "strace" => check_command("strace", &["-f", "-c", "-o", "/dev/null", "true"]),
+        // A library of glibc that counts allocations.
+        "memusage" => check_command(
+            "sh",
+            &[
+                "-c",
+                "LD_PRELOAD=libmemusage.so /bin/true 2>&1 | grep -q 'total calls'",
+            ],
+        ),
         "bash" => check_command("bash", &["--version"]),
         "curl" => check_command("curl", &["--version"]),
         "git" => check_command("git", &["--version"]),
