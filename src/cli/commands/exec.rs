@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::sync::{Arc, OnceLock};
 
 use banquet_core::inspect::Machine;
-use banquet_core::matrix::{Instance, Kind};
+use banquet_core::matrix::Instance;
 use banquet_sdk::{Error, ExitStatus, Line, Output, Peers, Stream, async_trait};
 use banquet_sdk_tools::os::terminal::Signals;
 use banquet_sdk_tools::script::Host;
@@ -122,7 +122,7 @@ impl Group<'_> {
         command: &str,
     ) -> Result<(i32, Vec<String>), CliError> {
         let connection = machine.connect().await?;
-        let context = machine.context(Kind::Transport);
+        let context = machine.command_context();
         let output = Printed::new(machine.instance, self.cluster);
         let line = Host::instance(&context).prepare(command);
         let line = line.map_err(|error| machine.name_in(error))?;

@@ -433,7 +433,8 @@ fn hooks_verifiers_and_commands_by_hand_know_the_peers() {
     project.kitchen("converge").succeeds();
     project.kitchen("verify").succeeds();
     let ran = project.kitchen("exec web-host -c env").succeeds();
-    ran.prints("KITCHEN_DB_ADDRESS=");
+    ran.prints("KITCHEN_DB_ADDRESS=")
+        .prints("KITCHEN_PEERS_FILE=/etc/kitchen/peers.json");
 }
 
 #[test]

@@ -59,6 +59,13 @@ impl Machine<'_> {
         context
     }
 
+    /// The context for a user's command on the machine.
+    pub fn command_context(&self) -> Context {
+        let mut context = self.context(Kind::Transport);
+        plan::name_peers_file(self.session.registry(), self.instance, &mut context);
+        context
+    }
+
     pub async fn connect(&self) -> Result<Box<dyn Connection>> {
         let transport = self
             .session

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use banquet_sdk::{Context, Discard, Environment, Identity, Platform, Plugins, Section};
 use banquet_sdk_tools::Secrets;
+use banquet_sdk_tools::shell::Commands;
 use tokio_util::sync::CancellationToken;
 
 use crate::matrix::{Instance, Kind};
+use crate::registry::Registry;
 use crate::state::Project;
 
 /// A context with the given settings, without peers, limits or output. The variables are those of
@@ -59,6 +61,15 @@ pub(crate) fn plugin_context(
         instance.plugin(kind).section.shared(),
         run,
     )
+}
+
+/// Says where the list of peers is on the member. The workstation and services have none.
+pub(crate) fn name_peers_file(registry: &Registry, instance: &Instance, cx: &mut Context) {
+    let driver = registry.driver(&instance.driver.name);
+    if !driver.is_ok_and(|it| instance.is_workstation(&*it) || it.as_services().is_some()) {
+        cx.environment
+            .insert("KITCHEN_PEERS_FILE", cx.shell().peers_file());
+    }
 }
 
 /// A context for what `identity` names, of which the configuration need not know.

@@ -12,7 +12,8 @@ use serde_json::Value;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Filter, Instance, Kind};
 use crate::plan::mentions_port;
-use crate::run::engine::context::{context, name_peers_file};
+use crate::plan::name_peers_file;
+use crate::run::engine::context::context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
@@ -260,7 +261,7 @@ impl HookCall<'_> {
         }
         let state = member.state();
         let mut cx = self.context(&state, scope).await?;
-        name_peers_file(job, &work.instance, &mut cx);
+        name_peers_file(job.registry(), &work.instance, &mut cx);
         let connection = connect(job, member, work, &state, scope).await?;
         let command = &expand(job, work, command, scope)?;
         let exec = Exec::new(Host::instance(&cx).prepare(command)?).env(&cx.environment);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use banquet_sdk::{Context, Environment, Section, State};
-use banquet_sdk_tools::shell::{Commands, GATE_VARIABLE};
+use banquet_sdk_tools::shell::GATE_VARIABLE;
 
 use super::expression::has_expressions;
 use super::job::Job;
@@ -12,7 +12,7 @@ use super::scope::Scope;
 use super::work::Work;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Instance, Kind};
-use crate::plan;
+use crate::plan::{self, name_peers_file};
 use crate::run::events::sink::Printed;
 use crate::run::members::member::Member;
 use crate::run::members::{own, workstation};
@@ -79,7 +79,7 @@ pub(crate) async fn context(
         return Ok(cx);
     }
     if kind != Kind::Transport {
-        name_peers_file(job, instance, &mut cx);
+        name_peers_file(job.registry(), instance, &mut cx);
     }
     if let Ok(driver) = kitchen.registry.driver(&instance.driver.name) {
         if instance.is_workstation(&*driver) {
@@ -160,18 +160,8 @@ pub(crate) async fn on_member(
     scope: &Scope,
 ) -> Result<Context, Failure> {
     let mut cx = context(job, work, Kind::Transport, state, scope).await?;
-    name_peers_file(job, &work.instance, &mut cx);
+    name_peers_file(job.registry(), &work.instance, &mut cx);
     Ok(cx)
-}
-
-/// Says where the list of peers is on the member.
-pub(crate) fn name_peers_file(job: &Job<'_>, instance: &Instance, cx: &mut Context) {
-    let driver = job.registry().drivers.get(&instance.driver.name);
-    let is_service = driver.is_some_and(|it| it.as_services().is_some());
-    if !job.is_workstation(instance) && !is_service {
-        cx.environment
-            .insert("KITCHEN_PEERS_FILE", cx.shell().peers_file());
-    }
 }
 
 /// Gives a test what it needs to call `kitchen step`, if the scope accepts requests.
