@@ -8,8 +8,6 @@ use banquet_sdk::{
     LocalPath, Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Result, Section, Snapshots,
     State, Status, async_trait,
 };
-use bollard::models::ContainerConfig;
-use bollard::query_parameters::CommitContainerOptionsBuilder;
 use serde_json::{Map, Value};
 
 use crate::access::peer_files;
@@ -29,7 +27,7 @@ use crate::engine::client as engine;
 use crate::engine::client::Engine;
 use crate::engine::endpoint::Surroundings;
 use crate::engine::tls;
-use crate::images::{prepare, snapshot};
+use crate::images::{package, prepare, snapshot};
 use crate::networks::reach::Destination;
 use crate::networks::{
     addresses, links, namespace, network, project_network, shared_network, subnet,
@@ -294,14 +292,7 @@ impl Driver for Docker {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
         let found = find::noted(&engine, cx, state).await?;
-        let ports = found
-            .and_then(|it| it.network_settings?.ports)
-            .unwrap_or_default();
-        let tcp = ports.into_iter().filter(|(name, _)| name.ends_with("/tcp"));
-        let bindings = tcp.flat_map(|(_, bindings)| bindings.unwrap_or_default());
-        Ok(bindings
-            .filter_map(|it| it.host_port?.parse().ok())
-            .collect())
+        Ok(found.map(container::published_ports).unwrap_or_default())
     }
 
     async fn diff(&self, cx: &Context, state: &State) -> Result<Vec<String>> {
@@ -385,23 +376,7 @@ impl Driver for Docker {
         let settings = self.settings(cx)?;
         let engine = self.engine(cx, &settings, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;
-        let repository = format!(
-            "banquet/{}",
-            labels::host_name(&cx.identity.instance).to_lowercase()
-        );
-        let tag = labels::host_name(&cx.identity.run);
-        let options = CommitContainerOptionsBuilder::default()
-            .container(id)
-            .repo(&repository)
-            .tag(&tag)
-            .changes(&labels::emptied())
-            .build();
-        engine
-            .docker
-            .commit_container(options, ContainerConfig::default())
-            .await
-            .map_err(engine.doing("save the container as an image"))?;
-        Ok(format!("{repository}:{tag}"))
+        package::commit(&engine, &cx.identity, id).await
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

@@ -226,6 +226,17 @@ pub fn has_ended(container: &ContainerInspectResponse) -> bool {
     )
 }
 
+/// The TCP ports of the engine's machine that lead to the container.
+pub fn published_ports(container: ContainerInspectResponse) -> Vec<u16> {
+    let ports = container.network_settings.and_then(|it| it.ports);
+    let ports = ports.unwrap_or_default().into_iter();
+    let tcp = ports.filter(|(name, _)| name.ends_with("/tcp"));
+    let bindings = tcp.flat_map(|(_, bindings)| bindings.unwrap_or_default());
+    bindings
+        .filter_map(|it| it.host_port?.parse().ok())
+        .collect()
+}
+
 /// The port of the engine's machine that leads to TCP port `port` of the container.
 pub fn published(container: &ContainerInspectResponse, port: u16) -> Option<u16> {
     let ports = container.network_settings.as_ref()?.ports.as_ref()?;

@@ -3,6 +3,7 @@
 pub(crate) mod build;
 pub(crate) mod built;
 pub(crate) mod image;
+pub(crate) mod package;
 pub(crate) mod platform;
 pub(crate) mod prepare;
 pub(crate) mod pull;
