@@ -64,4 +64,8 @@ impl Plugins for Registry {
     fn builtin_drivers(&self) -> Option<&BTreeMap<String, Arc<dyn Driver>>> {
         Plugins::builtin_drivers(&self.0)
     }
+
+    fn is_replaced(&self, kind: Kind, name: &str) -> bool {
+        self.0.is_replaced(kind, name)
+    }
 }

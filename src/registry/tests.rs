@@ -37,6 +37,28 @@ fn an_unknown_name_gives_the_nearest_and_the_list() {
     ));
 }
 
+#[cfg(unix)]
+#[test]
+fn an_executable_replaces_only_a_later_built_in_plugin_of_its_kind() {
+    let root = tempfile::tempdir().unwrap();
+    let plugins = root.path().join("kitchen-plugins");
+    std::fs::create_dir(&plugins).unwrap();
+    for name in ["kitchen-driver-localhost", "kitchen-driver-dummy"] {
+        std::fs::write(plugins.join(name), "").unwrap();
+    }
+    let registry = super::of_project(root.path());
+    let is_builtin = |kind, name: &str| registry.builtin_names(kind).contains(&name.into());
+    assert!(!is_builtin(Kind::Driver, "localhost"));
+    let Err(Unknown {
+        broken: Some(_), ..
+    }) = registry.driver("localhost")
+    else {
+        panic!("the empty file was not started");
+    };
+    assert!(is_builtin(Kind::Transport, "localhost"));
+    assert!(is_builtin(Kind::Driver, "dummy"));
+}
+
 /// Rows of the page on compatibility that are about plugins: the first cell, and the verdict.
 fn rows(page: &str) -> Vec<(&str, &str)> {
     let cells = page.lines().filter_map(|line| {

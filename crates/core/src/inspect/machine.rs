@@ -77,8 +77,7 @@ impl Machine<'_> {
         let driver = self
             .session
             .registry()
-            .drivers
-            .get(&self.instance.driver.name);
+            .builtin_driver(&self.instance.driver.name);
         if let Some(driver) = driver.filter(|it| it.as_hypervisor().is_some()) {
             let context = self.context(Kind::Driver);
             let checked = driver.check_infrastructure(&context, &self.state).await;

@@ -2,7 +2,7 @@
 //! another driver, and adds the defaults that depend on the project.
 
 use std::cell::OnceCell;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use banquet_sdk::{Driver, Section};
@@ -15,7 +15,7 @@ use crate::config::{self, Config, Map, Node, Problem};
 
 pub(super) struct DriverSettings<'a> {
     config: &'a Config,
-    drivers: Option<&'a BTreeMap<String, Arc<dyn Driver>>>,
+    plugins: &'a dyn Plugins,
     is_test_kitchen_project: bool,
     named_drivers: OnceCell<HashSet<&'a str>>,
     /// By the address of the original section and the platform.
@@ -30,7 +30,7 @@ impl<'a> DriverSettings<'a> {
     pub fn new(config: &'a Config, plugins: &'a dyn Plugins) -> Self {
         Self {
             config,
-            drivers: plugins.builtin_drivers(),
+            plugins,
             is_test_kitchen_project: is_test_kitchen_project(config),
             named_drivers: OnceCell::new(),
             by_platform: HashMap::new(),
@@ -39,9 +39,14 @@ impl<'a> DriverSettings<'a> {
         }
     }
 
+    fn builtin_driver(&self, name: &str) -> Option<&'a Arc<dyn Driver>> {
+        let driver = self.plugins.builtin_drivers()?.get(name);
+        driver.filter(|_| !self.plugins.is_replaced(Kind::Driver, name))
+    }
+
     /// Adapts `used` to `platform`. The caller keeps the original settings alive.
     pub fn adapt(&mut self, mut used: PluginUse, platform: &str) -> PluginUse {
-        let Some(driver) = self.drivers.and_then(|all| all.get(&used.name)) else {
+        let Some(driver) = self.builtin_driver(&used.name) else {
             return used;
         };
         let address = Arc::as_ptr(&used.section);
@@ -87,9 +92,11 @@ impl<'a> DriverSettings<'a> {
             values: [(key.to_owned(), value.clone())].into_iter().collect(),
             ..Section::default()
         };
-        let readers: Vec<&str> = (self.drivers.into_iter().flatten())
+        let drivers = self.plugins.builtin_drivers();
+        let readers: Vec<&str> = (drivers.into_iter().flatten())
             .filter(|(name, driver)| **name != used.name && reads(driver.as_ref(), key, &alone))
             .map(|(name, _)| name.as_str())
+            .filter(|name| self.builtin_driver(name).is_some())
             .collect();
         let named = self
             .named_drivers
@@ -99,7 +106,7 @@ impl<'a> DriverSettings<'a> {
         }
         // A driver that this build lacks may take any value. Without a named driver, only a list
         // or a map is evidence: a wrong word or number is more likely a mistake.
-        let is_unknown = |name: &&str| self.drivers.is_some_and(|all| !all.contains_key(*name));
+        let is_unknown = |name: &&str| drivers.is_some() && self.builtin_driver(name).is_none();
         let is_structured = value.is_array() || value.is_object();
         let owner = readers.first().copied().filter(|_| is_structured);
         let Some(owner) = owner.or_else(|| named.iter().copied().filter(is_unknown).min()) else {

@@ -34,6 +34,11 @@ pub trait Plugins {
     fn builtin_drivers(&self) -> Option<&BTreeMap<String, Arc<dyn Driver>>> {
         None
     }
+
+    /// Whether an executable of the user replaces the built-in plugin of this kind and name.
+    fn is_replaced(&self, _kind: Kind, _name: &str) -> bool {
+        false
+    }
 }
 
 /// A build without plugins.

@@ -14,8 +14,7 @@ impl Planner<'_> {
     pub(super) fn hosts(&self, task: &mut Task, found: &mut Vec<Obstacle>) {
         let installer = |instance: &Instance| {
             self.registry
-                .drivers
-                .get(&instance.driver.name)?
+                .builtin_driver(&instance.driver.name)?
                 .as_installer()
         };
         let mut installed: Vec<&Arc<Instance>> = Vec::new();

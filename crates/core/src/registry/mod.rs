@@ -8,7 +8,7 @@ mod unknown;
 use std::collections::{BTreeMap, HashMap};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use banquet_sdk::{
     Driver, PluginInfo, Provisioner, Reads, Retry, Transport, Verifier, VerifierKeys,
@@ -31,6 +31,8 @@ pub struct Registry {
     pub verifiers: BTreeMap<String, Arc<dyn Verifier>>,
     /// Those in other processes.
     outside: Option<Arc<Outside>>,
+    /// Built-in plugins that an executable may replace, and whether one does.
+    replaceable: Vec<(Kind, &'static str, OnceLock<bool>)>,
     /// What was made of the types of settings, by kind and name.
     schemas: Arc<Mutex<Schemas>>,
 }
@@ -46,19 +48,35 @@ impl Registry {
         self
     }
 
-    /// Removes the built-in plugin of this kind and name if the user has an executable with that
-    /// name. Call it after [`with_executables`](Self::with_executables).
-    pub fn prefer_executable(&mut self, kind: Kind, name: &str) {
-        let outside = self.outside.as_ref();
-        if outside.and_then(|it| it.place(kind, name)).is_none() {
-            return;
-        }
-        match kind {
-            Kind::Driver => drop(self.drivers.remove(name)),
-            Kind::Transport => drop(self.transports.remove(name)),
-            Kind::Provisioner => drop(self.provisioners.remove(name)),
-            Kind::Verifier => drop(self.verifiers.remove(name)),
-        }
+    /// Lets an executable of the user replace the built-in plugin of this kind and name. The PATH is
+    /// searched only when that name is used.
+    pub fn prefer_executable(&mut self, kind: Kind, name: &'static str) {
+        self.replaceable.push((kind, name, OnceLock::new()));
+    }
+
+    /// The entry of `plugins`, unless an executable replaces it.
+    fn builtin<'a, T>(
+        &self,
+        plugins: &'a BTreeMap<String, T>,
+        kind: Kind,
+        name: &str,
+    ) -> Option<&'a T> {
+        plugins.get(name).filter(|_| !self.is_replaced(kind, name))
+    }
+
+    /// The driver of this name, if it is in this process.
+    pub(crate) fn builtin_driver(&self, name: &str) -> Option<&Arc<dyn Driver>> {
+        self.builtin(&self.drivers, Kind::Driver, name)
+    }
+
+    fn is_builtin(&self, kind: Kind, name: &str) -> bool {
+        let is_known = match kind {
+            Kind::Driver => self.drivers.contains_key(name),
+            Kind::Transport => self.transports.contains_key(name),
+            Kind::Provisioner => self.provisioners.contains_key(name),
+            Kind::Verifier => self.verifiers.contains_key(name),
+        };
+        is_known && !self.is_replaced(kind, name)
     }
 
     /// Ends the processes of plugins, and blocks the thread until they are gone. The last clone of a
@@ -95,7 +113,7 @@ impl Registry {
 
     /// Finds a driver, built in or in another process. The error lists the known ones.
     pub fn driver(&self, name: &str) -> Result<Arc<dyn Driver>, Unknown> {
-        match self.drivers.get(name) {
+        match self.builtin_driver(name) {
             Some(driver) => Ok(driver.clone()),
             None => Ok(self.found_outside(Kind::Driver, name)?.driver()),
         }
@@ -103,7 +121,7 @@ impl Registry {
 
     /// As [`Self::driver`], for a transport.
     pub fn transport(&self, name: &str) -> Result<Arc<dyn Transport>, Unknown> {
-        match self.transports.get(name) {
+        match self.builtin(&self.transports, Kind::Transport, name) {
             Some(transport) => Ok(transport.clone()),
             None => Ok(self.found_outside(Kind::Transport, name)?.transport()),
         }
@@ -111,7 +129,7 @@ impl Registry {
 
     /// As [`Self::driver`], for a provisioner.
     pub fn provisioner(&self, name: &str) -> Result<Arc<dyn Provisioner>, Unknown> {
-        match self.provisioners.get(name) {
+        match self.builtin(&self.provisioners, Kind::Provisioner, name) {
             Some(provisioner) => Ok(provisioner.clone()),
             None => Ok(self.found_outside(Kind::Provisioner, name)?.provisioner()),
         }
@@ -119,7 +137,7 @@ impl Registry {
 
     /// As [`Self::driver`], for a verifier.
     pub fn verifier(&self, name: &str) -> Result<Arc<dyn Verifier>, Unknown> {
-        match self.verifiers.get(name) {
+        match self.builtin(&self.verifiers, Kind::Verifier, name) {
             Some(verifier) => Ok(verifier.clone()),
             None => Ok(self.found_outside(Kind::Verifier, name)?.verifier()),
         }
@@ -131,7 +149,7 @@ impl Registry {
         let Some(outside) = &self.outside else {
             return Ok(None);
         };
-        if self.builtin_names(kind).iter().any(|known| known == name) {
+        if self.is_builtin(kind, name) {
             return Ok(None);
         }
         outside.plugin(kind, name).map_err(|error| Unknown {
@@ -216,12 +234,14 @@ impl Registry {
 
     /// The names of all plugins of this kind in this build.
     pub fn builtin_names(&self, kind: Kind) -> Vec<String> {
-        match kind {
+        let mut names: Vec<String> = match kind {
             Kind::Driver => self.drivers.keys().cloned().collect(),
             Kind::Transport => self.transports.keys().cloned().collect(),
             Kind::Provisioner => self.provisioners.keys().cloned().collect(),
             Kind::Verifier => self.verifiers.keys().cloned().collect(),
-        }
+        };
+        names.retain(|name| !self.is_replaced(kind, name));
+        names
     }
 
     /// The executables that look like plugins of this kind, by name, each name with every place
@@ -253,12 +273,10 @@ impl Plugins for Registry {
     fn takes_batches(&self, kind: Kind, name: &str) -> bool {
         match kind {
             Kind::Provisioner => self
-                .provisioners
-                .get(name)
+                .builtin(&self.provisioners, kind, name)
                 .is_some_and(|it| it.as_batch().is_some()),
             Kind::Verifier => self
-                .verifiers
-                .get(name)
+                .builtin(&self.verifiers, kind, name)
                 .is_some_and(|it| it.as_batch().is_some()),
             Kind::Driver | Kind::Transport => false,
         }
@@ -278,6 +296,16 @@ impl Plugins for Registry {
 
     fn builtin_drivers(&self) -> Option<&BTreeMap<String, Arc<dyn Driver>>> {
         Some(&self.drivers)
+    }
+
+    fn is_replaced(&self, kind: Kind, name: &str) -> bool {
+        let mut entries = self.replaceable.iter();
+        let entry = entries.find(|it| (it.0, it.1) == (kind, name));
+        entry
+            .zip(self.outside.as_ref())
+            .is_some_and(|(entry, outside)| {
+                *entry.2.get_or_init(|| outside.place(kind, name).is_some())
+            })
     }
 
     fn own_transport(&self, driver: &str) -> Option<String> {

@@ -13,7 +13,9 @@ use crate::run::members::member::Member;
 
 /// The driver of `member`, if that runs services.
 pub(crate) fn service_driver<'a>(job: &'a Job<'_>, member: &Member) -> Option<&'a dyn Services> {
-    let driver = job.registry().drivers.get(&member.instance.driver.name)?;
+    let driver = job
+        .registry()
+        .builtin_driver(&member.instance.driver.name)?;
     driver.as_services()
 }
 
