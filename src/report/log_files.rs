@@ -1,11 +1,12 @@
 //! The files of [`Logs`](super::logs::Logs): what is written waits in memory and goes to the disk in
 //! few pieces; as many files stay open as the system allows; one that is full is compressed.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use banquet_core::hashing::FastMap;
 use banquet_core::record::parts::{self, Part};
 use banquet_sdk_tools::private;
 
@@ -28,7 +29,7 @@ const OURS: u64 = 4;
 pub struct LogFiles {
     dir: PathBuf,
     overwrite: bool,
-    files: HashMap<String, LogFile>,
+    files: FastMap<String, LogFile>,
     /// Names of the open ones, the longest open first.
     open: VecDeque<String>,
     most_open: usize,
@@ -36,7 +37,7 @@ pub struct LogFiles {
     unwritten: Vec<String>,
     waiting: usize,
     /// Parts that earlier runs wrote.
-    earlier: HashMap<String, Vec<Part>>,
+    earlier: FastMap<String, Vec<Part>>,
     /// Bytes that the compressed parts of this run may have, and those that they have.
     room: u64,
     used: u64,
@@ -62,12 +63,12 @@ impl LogFiles {
         Ok(Self {
             dir: dir.into(),
             overwrite,
-            files: HashMap::new(),
+            files: FastMap::default(),
             open: VecDeque::new(),
             most_open: most_open(),
             unwritten: Vec::new(),
             waiting: 0,
-            earlier: parts::listed(dir),
+            earlier: parts::listed(dir).into_iter().collect(),
             room,
             used: 0,
             compressed: VecDeque::new(),

@@ -2,10 +2,10 @@
 //! one a cluster, and `kitchen.log` with the headlines and troubles of the whole run. Those of
 //! instances and of the run have an `.ndjson` beside them ([`Structured`]).
 
-use std::collections::{HashMap, HashSet};
 use std::io;
 use std::path::Path;
 
+use banquet_core::hashing::{FastMap, FastSet};
 use banquet_core::run::{Event, EventKind};
 use jiff::{SignedDuration, Timestamp};
 
@@ -24,10 +24,10 @@ const JOINED: usize = 32 << 10;
 pub struct Logs {
     files: LogFiles,
     level: Level,
-    instances: HashSet<String>,
+    instances: FastSet<String>,
     structured: Structured,
     /// Output that waits to be joined by more, by the name of its log.
-    output: HashMap<String, (Timestamp, Line)>,
+    output: FastMap<String, (Timestamp, Line)>,
     clock: Clock,
     pid: String,
 }
@@ -39,9 +39,9 @@ impl Logs {
         Ok(Self {
             files: LogFiles::new(dir, overwrite, room)?,
             level,
-            instances: HashSet::new(),
+            instances: FastSet::default(),
             structured: Structured::default(),
-            output: HashMap::new(),
+            output: FastMap::default(),
             clock: Clock::default(),
             pid: std::process::id().to_string(),
         })

@@ -1,7 +1,8 @@
 //! Lines to bytes for a terminal or a pipe, in Test Kitchen's form (lib/kitchen/logger.rb).
 
-use std::collections::HashMap;
 use std::io::{self, Write};
+
+use banquet_core::hashing::FastMap;
 
 use super::ci::{Server, neutral};
 use super::line::{Kind, Level, Line};
@@ -21,7 +22,7 @@ pub struct Printer {
     pub names: bool,
     /// The build server that reads along, which must not obey what it reads.
     server: Server,
-    given: HashMap<String, u8>,
+    given: FastMap<String, u8>,
 }
 
 impl Printer {

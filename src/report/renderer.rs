@@ -1,9 +1,9 @@
 //! Events to lines: which words are said of what happens. The words of actions are Test Kitchen's
 //! (lib/kitchen/instance.rb, lib/kitchen/command).
 
-use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
+use banquet_core::hashing::{FastMap, FastSet};
 use banquet_core::run::{Cause, Event, EventKind, Failure, Outcome, Place};
 use banquet_core::verdict::progress::{Progress, Subject};
 use banquet_sdk::{CONSOLE_PREFIX, CaseStatus, SERVICE_OUTPUT_NOTE, Stream, wording};
@@ -16,18 +16,18 @@ use super::text::{AS_EXPECTED, capital, doing, left_out, minutes, path, reused};
 #[derive(Debug, Default)]
 pub struct Renderer {
     /// Subjects under `test` whose first words have been said: cleaning up, testing.
-    cleaned: HashSet<String>,
-    testing: HashSet<String>,
+    cleaned: FastSet<String>,
+    testing: FastSet<String>,
     /// Steps of which an action has ended, and whether it passed.
-    shown: HashMap<(String, Vec<usize>), bool>,
+    shown: FastMap<(String, Vec<usize>), bool>,
     /// Tests that failed in the verify that goes on at a place, and all of it.
-    tests: HashMap<Place, (usize, usize)>,
+    tests: FastMap<Place, (usize, usize)>,
     /// The last failure that was reported for each subject.
-    failed: HashMap<String, String>,
+    failed: FastMap<String, String>,
     /// The places outside of steps at which an action runs.
-    acting: HashSet<Place>,
+    acting: FastSet<Place>,
     /// The places at which services print.
-    services: HashSet<Place>,
+    services: FastSet<Place>,
     /// After an event about a failure whose reason is printed at the end of the run: the line for the
     /// screen. Log files get the lines with the reason.
     pub headline: Option<Line>,

@@ -2,8 +2,7 @@
 //! `StructuredLogdevLogger`): one JSON object each, with the ids of the run, of the instance's
 //! session and of the action.
 
-use std::collections::HashMap;
-
+use banquet_core::hashing::FastMap;
 use banquet_core::run::{Event, EventKind};
 use serde::Serialize;
 
@@ -14,9 +13,9 @@ use super::line::{Kind, Line};
 pub struct Structured {
     run: Vec<u8>,
     /// The last attempt on each instance.
-    attempts: HashMap<String, Box<[u8]>>,
+    attempts: FastMap<String, Box<[u8]>>,
     /// Lines written to each file.
-    sequences: HashMap<String, u64>,
+    sequences: FastMap<String, u64>,
 }
 
 impl Structured {

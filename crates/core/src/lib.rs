@@ -7,6 +7,9 @@
 pub mod config;
 pub mod event;
 pub mod expression;
+// Shared with the command line, and not meant for other programs.
+#[doc(hidden)]
+pub mod hashing;
 pub mod inspect;
 pub mod leftovers;
 pub mod matrix;

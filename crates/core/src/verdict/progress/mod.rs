@@ -6,11 +6,11 @@ mod running;
 mod subject;
 mod tails;
 
-use std::collections::HashMap;
 use std::time::Duration;
 
 use crate::event::Outcome;
 use crate::event::{Cause, Event, EventKind, Place};
+use crate::hashing::FastMap;
 use jiff::Timestamp;
 
 pub use faults::{Fault, Heartbeat};
@@ -29,7 +29,7 @@ pub struct Progress {
     /// In the order in which they began.
     pub subjects: Vec<Subject>,
     /// Their indices by name.
-    by_name: HashMap<String, usize>,
+    by_name: FastMap<String, usize>,
     tails: Tails,
 }
 

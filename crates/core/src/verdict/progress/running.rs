@@ -1,8 +1,9 @@
 //! What runs now, found by its place without a search: thousands may run at once.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use crate::event::{Failure, Place};
+use crate::hashing::FastMap;
 use jiff::Timestamp;
 
 /// An action or a step that runs now.
@@ -26,8 +27,8 @@ pub struct Running {
 pub struct AllRunning {
     all: BTreeMap<usize, Running>,
     /// Numbers of the steps at each path, and of the actions at each place, in order.
-    steps: HashMap<Vec<usize>, Vec<usize>>,
-    actions: HashMap<Place, Vec<usize>>,
+    steps: FastMap<Vec<usize>, Vec<usize>>,
+    actions: FastMap<Place, Vec<usize>>,
 }
 
 impl AllRunning {

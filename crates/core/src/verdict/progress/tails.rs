@@ -1,8 +1,9 @@
 //! The last lines that were printed at each place.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 
 use crate::event::Place;
+use crate::hashing::FastMap;
 
 /// Last lines that are kept of each place.
 const TAIL: usize = 12;
@@ -13,13 +14,13 @@ const WIDTH: usize = 300;
 #[derive(Clone, Debug, Default)]
 pub struct Tails {
     all: Vec<(Place, VecDeque<String>)>,
-    known: HashMap<Place, usize>,
+    known: FastMap<Place, usize>,
     /// Where was printed last: mostly the next line is printed there as well, and found at once.
     recent: usize,
     /// Where a round of a step has failed: what was printed in it by then.
-    held: Vec<(Place, HashMap<Place, VecDeque<String>>)>,
+    held: Vec<(Place, FastMap<Place, VecDeque<String>>)>,
     /// The lines of actions outside of steps that have failed, by place and action.
-    failed_actions: HashMap<(Place, String), VecDeque<String>>,
+    failed_actions: FastMap<(Place, String), VecDeque<String>>,
 }
 
 impl Tails {
