@@ -10,8 +10,11 @@ use crate::os;
 /// Makes the directory and those above it that are missing, for the user alone. One that is there
 /// and is the user's loses what others may do with it; one of another user stays as it is.
 pub fn directory(path: &Path) -> io::Result<()> {
-    os::create_private_directory(path, true)?;
-    tighten(path, &std::fs::metadata(path)?);
+    let metadata = match std::fs::metadata(path) {
+        Ok(metadata) if metadata.is_dir() => metadata,
+        _ => os::create_private_directory(path, true).and_then(|()| std::fs::metadata(path))?,
+    };
+    tighten(path, &metadata);
     Ok(())
 }
 

@@ -13,12 +13,12 @@ pub(super) fn beside(expected: &Path) -> Vec<PathBuf> {
     let wanted = canonical_name(name);
     let is_near = |name: &str| canonical_name(name) == wanted;
     // A link to the file that is read loses nothing.
-    let target = expected.canonicalize().ok();
+    let is_other_file = |path: &Path| path.canonicalize().ok() != expected.canonicalize().ok();
     let mut near: Vec<PathBuf> = entries
         .flatten()
         .filter(|entry| entry.file_name().to_str().is_some_and(is_near))
         .map(|entry| entry.path())
-        .filter(|path| path.is_file() && path.canonicalize().ok() != target)
+        .filter(|path| path != expected && path.is_file() && is_other_file(path))
         .collect();
     near.sort();
     near

@@ -171,16 +171,17 @@ impl Entry {
 
     /// Compresses what is large. What cannot be stays as it is.
     fn compress(&self) {
-        // The release that wrote it cannot read compressed records.
-        if is_legacy(&self.events()) {
+        let mut large = files(&self.events());
+        large.retain(|file| {
+            let is_packed = file.extension().is_some_and(|end| end == "gz");
+            !is_packed && std::fs::metadata(file).is_ok_and(|it| it.len() > SMALL)
+        });
+        // Release 20f5c1f cannot read compressed records.
+        if large.is_empty() || is_legacy(&self.events()) {
             return;
         }
-        for file in files(&self.events()) {
-            let packed = file.extension().is_some_and(|end| end == "gz");
-            let large = std::fs::metadata(&file).is_ok_and(|it| it.len() > SMALL);
-            if large && !packed {
-                let _ = parts::compress(&file);
-            }
+        for file in large {
+            let _ = parts::compress(&file);
         }
     }
 

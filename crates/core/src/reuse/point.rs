@@ -129,14 +129,26 @@ impl Marks {
     /// Fails if a file has a newer format. The machines must not change then, because the file would
     /// still vouch for them.
     pub fn check_format(&self) -> Result<(), Error> {
+        if self.is_directory_missing() {
+            return Ok(());
+        }
         Format::REUSE.check_file(&self.current)?;
         Format::REUSE.check_file(&self.failed())
     }
 
     /// Call it before anything changes the machines that no input accounts for.
     pub fn touch(&self) -> io::Result<()> {
+        if self.is_directory_missing() {
+            return Ok(());
+        }
         self.check_format().map_err(io::Error::other)?;
         Self::remove(&self.building).and_then(|()| Self::remove(&self.current))
+    }
+
+    /// Most projects never reuse. For them, this one call replaces a call for each file.
+    fn is_directory_missing(&self) -> bool {
+        let exists = self.current.parent().map(Path::try_exists);
+        matches!(exists, Some(Ok(false)))
     }
 
     /// Removes one of the two files, which need not exist.
