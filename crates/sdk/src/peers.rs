@@ -79,7 +79,8 @@ impl Peers {
         if self.0.is_empty() {
             return environment;
         }
-        let list = serde_json::json!(self.0).to_string();
+        // Strings only: there is nothing that JSON could refuse.
+        let list = serde_json::to_string(&self.0).unwrap_or_default();
         if list.len() <= LONGEST_VARIABLE {
             environment.insert("KITCHEN_PEERS".into(), list);
         }

@@ -1,9 +1,12 @@
 //! What plugins know about an instance, before anything runs.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
-use banquet_sdk::{Context, Discard, Environment, Identity, Platform, Plugins, Section};
+use banquet_sdk::{
+    Context, Discard, Environment, Identity, Mask, Output, Peers, Platform, Plugins, Section,
+    Target,
+};
 use banquet_sdk_tools::Secrets;
 use banquet_sdk_tools::shell::Commands;
 use tokio_util::sync::CancellationToken;
@@ -11,6 +14,26 @@ use tokio_util::sync::CancellationToken;
 use crate::matrix::{Instance, Kind};
 use crate::registry::Registry;
 use crate::state::Project;
+
+/// The parts of a context that start empty. They cannot change, so all contexts share them.
+#[derive(Clone)]
+struct Empty {
+    provisioner: Arc<Section>,
+    peers: Arc<Peers>,
+    targets: Arc<BTreeMap<String, Target>>,
+    environment: Environment,
+    secrets: Arc<dyn Mask>,
+    output: Arc<dyn Output>,
+}
+
+static EMPTY: LazyLock<Empty> = LazyLock::new(|| Empty {
+    provisioner: Arc::default(),
+    peers: Arc::default(),
+    targets: Arc::default(),
+    environment: Environment::default(),
+    secrets: Arc::new(Secrets::default()),
+    output: Arc::new(Discard),
+});
 
 /// A context with the given settings, without peers, limits or output. The variables are those of
 /// Test Kitchen's hooks (lib/kitchen/lifecycle_hook/local.rb).
@@ -20,11 +43,6 @@ pub fn context(
     section: Arc<Section>,
     run: &str,
 ) -> Context {
-    let environment = [
-        ("KITCHEN_INSTANCE_NAME", &instance.name),
-        ("KITCHEN_SUITE_NAME", &instance.suite),
-        ("KITCHEN_PLATFORM_NAME", &instance.platform),
-    ];
     let identity = Identity {
         project: project.id.clone(),
         cluster: instance.cluster.clone(),
@@ -33,19 +51,23 @@ pub fn context(
         platform: instance.platform.clone(),
         run: run.into(),
     };
-    Context {
-        plugins: Plugins {
-            driver: instance.driver.name.clone(),
-            transport: instance.transport.name.clone(),
-            provisioner: instance.provisioner.name.clone(),
-            verifier: instance.verifier.name.clone(),
-        },
-        platform: instance.system(),
-        provisioner: instance.provisioner.section.shared(),
-        environment: BTreeMap::from(environment.map(|(key, value)| (key.into(), value.clone())))
-            .into(),
-        ..context_of(project, identity, section)
+    let mut cx = context_of(project, identity, section);
+    cx.plugins = Plugins {
+        driver: instance.driver.name.clone(),
+        transport: instance.transport.name.clone(),
+        provisioner: instance.provisioner.name.clone(),
+        verifier: instance.verifier.name.clone(),
+    };
+    cx.platform = instance.system();
+    cx.provisioner = instance.provisioner.section.shared();
+    for (name, value) in [
+        ("KITCHEN_INSTANCE_NAME", &instance.name),
+        ("KITCHEN_SUITE_NAME", &instance.suite),
+        ("KITCHEN_PLATFORM_NAME", &instance.platform),
+    ] {
+        cx.environment.insert(name, value);
     }
+    cx
 }
 
 /// The [`context`] of the instance's plugin of this kind, with its settings as they are written.
@@ -74,6 +96,14 @@ pub(crate) fn name_peers_file(registry: &Registry, instance: &Instance, cx: &mut
 
 /// A context for what `identity` names, of which the configuration need not know.
 pub fn context_of(project: &Project, identity: Identity, section: Arc<Section>) -> Context {
+    let Empty {
+        provisioner,
+        peers,
+        targets,
+        environment,
+        secrets,
+        output,
+    } = EMPTY.clone();
     Context {
         tests_name: identity.suite.clone(),
         tests_names: vec![identity.suite.clone()],
@@ -82,18 +112,18 @@ pub fn context_of(project: &Project, identity: Identity, section: Arc<Section>) 
         platform: Platform::default(),
         section,
         after_crash: false,
-        provisioner: Arc::default(),
-        peers: Arc::default(),
+        provisioner,
+        peers,
         root: project.root.clone(),
         kitchen_dir: project.kitchen(),
         test_dir: project.test_dir.clone(),
-        environment: Environment::default(),
+        environment,
         local_prefix: Vec::new(),
         transport: None,
-        targets: Arc::default(),
+        targets,
         debug: false,
-        secrets: Arc::new(Secrets::default()),
-        output: Arc::new(Discard),
+        secrets,
+        output,
         deadline: None,
         cancel: CancellationToken::new(),
     }

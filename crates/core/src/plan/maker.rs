@@ -42,7 +42,7 @@ impl Maker {
         Self {
             root: root.to_path_buf(),
             alone: matches!(task.subject, Subject::Instance(_)),
-            may_have: members.any(|member| made(member)),
+            may_have: members.any(|member| has_hooks(member) && made(member)),
             ..Self::default()
         }
     }
@@ -92,7 +92,9 @@ impl Maker {
         member: Option<&Instance>,
         found: &mut Vec<Obstacle>,
     ) {
-        let Some(member) = member else { return };
+        let Some(member) = member.filter(|it| has_hooks(it)) else {
+            return;
+        };
         let mut all = keys(timings, action.kind().word());
         if *action == Action::Verify {
             // It sets up what is not.
@@ -143,6 +145,10 @@ fn missing_path(message: String, at: Option<Origin>) -> Obstacle {
 }
 
 const TIMINGS: [&str; 3] = ["pre", "post", "finally"];
+
+fn has_hooks(member: &Instance) -> bool {
+    !member.lifecycle.values.is_empty()
+}
 
 fn keys(timings: &[&str], action: &str) -> Vec<String> {
     let timings = timings.iter();

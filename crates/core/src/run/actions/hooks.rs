@@ -49,6 +49,9 @@ pub(crate) async fn run(
     timing: &str,
     scope: &Scope,
 ) -> Result<(), Failure> {
+    if work.instance.lifecycle.values.is_empty() {
+        return Ok(());
+    }
     let key = format!("{timing}_{}", work.action.kind().word());
     for hook in hooks(&work.instance, &key)? {
         if !hook.filter.lets(&work.instance.platform) {
