@@ -45,7 +45,7 @@ pub fn new(new: &New) -> Result<Exit, CliError> {
     }
     if registry.names(kind).contains(name) {
         let message = format!("the {} {name} is built in", kind.key());
-        let hint = "An executable of that name would never be used: choose another.";
+        let hint = "Choose another name.";
         return Err(CliError::usage(message, [hint]));
     }
     let Some(text) = skeleton(kind, new.language) else {
