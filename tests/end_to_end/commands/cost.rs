@@ -27,9 +27,12 @@ fn project() -> Project {
         "driver: dummy\nprovisioner: dummy\nverifier: dummy\nplatforms: [{{name: p}}]\n\
          suites:\n{suites}multisuites:\n- name: all\n  steps:\n{steps}"
     );
-    Project::new()
-        .file("kitchen.yml", &config)
+    let project = Project::new().file("kitchen.yml", &config);
+    // `destroy` makes more calls if other tests have left a directory in the shared one.
+    let temporary = project.path().join("home");
+    project
         .no_other_env()
+        .env("TMPDIR", temporary.to_str().unwrap())
         .env("PATH", "/usr/bin:/bin")
         .env("TZ", "UTC")
         .env("TOKIO_WORKER_THREADS", "2")
