@@ -1,7 +1,7 @@
 //! Gives the build an identifier, which `kitchen version` prints after the version.
 //!
 //! It is the commit. If the sources differ from that commit, or there is no repository, it has a
-//! digest of the sources. It also chooses how the program is linked.
+//! digest of the sources.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
@@ -19,19 +19,7 @@ fn main() -> io::Result<()> {
         None => format!("source.{}", digest(&sources)?),
     };
     println!("cargo::rustc-env=BANQUET_BUILD={identifier}");
-    link_at_fixed_address();
     Ok(())
-}
-
-/// Relocating the program takes longer than a short command, and costs each sandbox a MiB of memory.
-/// docs/security.md describes the price, and `BANQUET_PIE`.
-fn link_at_fixed_address() {
-    println!("cargo::rerun-if-env-changed=BANQUET_PIE");
-    let variable = |name: &str| std::env::var(name).unwrap_or_default();
-    let is_static = variable("CARGO_CFG_TARGET_FEATURE").contains("crt-static");
-    if variable("TARGET").ends_with("-linux-gnu") && !is_static && variable("BANQUET_PIE") != "1" {
-        println!("cargo::rustc-link-arg-bins=-no-pie");
-    }
 }
 
 /// The files and directories that the program is compiled from.

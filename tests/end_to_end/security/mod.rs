@@ -3,6 +3,7 @@
 //! say so as an ordinary user too.
 
 #[cfg(unix)]
+mod address;
 mod advisories;
 #[cfg(target_os = "linux")]
 mod archives;
