@@ -8,11 +8,23 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use banquet_sdk::{Context, Error, Identity, Orphan, Result};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::encoding::escape;
 use crate::files;
 
 const ATTEMPTS: usize = 100;
+
+/// The version of a lease's file. A file without one has format 1.
+const FORMAT: u64 = 1;
+
+/// A lease as it is stored. Releases without the key `format` ignore it, so they can share the directory.
+#[derive(Serialize)]
+struct VersionedLease<'a> {
+    format: u64,
+    #[serde(flatten)]
+    lease: &'a Lease,
+}
 
 /// A host in somebody's hands.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -73,10 +85,14 @@ impl Leases {
     /// Takes the host unless somebody has it; then gives that lease. Ours is taken already.
     pub fn take(&self, lease: &Lease) -> Result<Option<Lease>> {
         let file = self.file(&lease.host);
+        let versioned = VersionedLease {
+            format: FORMAT,
+            lease,
+        };
         // The holder may give the host back between the two calls. It is then not ours yet.
         for _ in 0..ATTEMPTS {
             let taken = fs::create_dir_all(&self.0)
-                .and_then(|()| files::create_new(&file, &serde_json::to_vec(lease)?));
+                .and_then(|()| files::create_new(&file, &serde_json::to_vec(&versioned)?));
             if taken.map_err(|error| during("write", &file, &error))? {
                 return Ok(None);
             }
@@ -136,10 +152,22 @@ impl Leases {
     }
 }
 
-/// None where it was given back meanwhile.
+/// None if it was given back meanwhile. A newer format is an error, because its host may be in use.
 fn read(file: &Path) -> Result<Option<Lease>> {
-    let parsed = fs::read(file).and_then(|text| Ok(serde_json::from_slice(&text)?));
-    files::if_exists(parsed).map_err(|error| during("read", file, &error))
+    let failed = |error| during("read", file, &error);
+    let parsed = fs::read(file).and_then(|text| Ok(serde_json::from_slice::<Value>(&text)?));
+    let Some(json) = files::if_exists(parsed).map_err(failed)? else {
+        return Ok(None);
+    };
+    if let Some(format) = json["format"].as_u64().filter(|it| *it > FORMAT) {
+        let reason = format!(
+            "it has format {format}, and the newest format that this kitchen knows is {FORMAT}"
+        );
+        return Err(failed(io::Error::other(reason))
+            .hint("A newer version of the kitchen wrote this file. Use that version."));
+    }
+    let lease = serde_json::from_value(json).map_err(|error| failed(error.into()))?;
+    Ok(Some(lease))
 }
 
 fn during(what: &str, path: &Path, error: &io::Error) -> Error {
@@ -208,6 +236,27 @@ mod tests {
         leases.release(&later).unwrap();
         leases.release(&later).unwrap();
         assert!(leases.all().unwrap().is_empty());
+    }
+
+    #[test]
+    fn a_lease_has_a_format_and_a_newer_one_is_left_alone() {
+        let directory = tempfile::tempdir().unwrap();
+        let leases = Leases(directory.path().into());
+        let ours = lease("web", &identity("us"));
+        leases.take(&ours).unwrap();
+        let text = fs::read_to_string(leases.file("web")).unwrap();
+        // This is how a release without the key reads the file.
+        assert_eq!(serde_json::from_str::<Lease>(&text).unwrap(), ours);
+
+        let newer = text.replace(r#""format":1"#, r#""format":2"#);
+        for content in [&newer, r#"{"format":2}"#] {
+            fs::write(leases.file("web"), content).unwrap();
+            for result in [leases.take(&ours).map(drop), leases.release(&ours.identity)] {
+                let message = result.unwrap_err().message;
+                assert!(message.contains("web.lease: it has format 2"), "{message}");
+            }
+            assert_eq!(fs::read_to_string(leases.file("web")).unwrap(), content);
+        }
     }
 
     #[test]
