@@ -53,6 +53,8 @@ const RELEASES: &[&[&str]] = &[
         "snapshot save",
         "watch",
     ],
+    // e52765d
+    &["check", "serve", "step"],
 ];
 
 /// Options that may stand before a command and take the next word as their value.
@@ -128,7 +130,7 @@ mod tests {
             ("kitchen sn s s", "kitchen snapshot save s"),
             ("kitchen con", "kitchen con"),
             ("kitchen st", "kitchen status"),
-            ("kitchen ste", "kitchen ste"),
+            ("kitchen ste", "kitchen step"),
             ("kitchen -- se", "kitchen -- se"),
             ("kitchen -C", "kitchen -C"),
         ] {
