@@ -45,8 +45,9 @@ fn main() -> io::Result<ExitCode> {
 
 #[cfg(unix)]
 fn press_ctrl_c(id: u32) -> io::Result<()> {
-    Command::new("kill")
-        .args(["-INT", &id.to_string()])
+    // A minimal system has `kill` only in its shell.
+    Command::new("/bin/sh")
+        .args(["-c", &format!("kill -INT {id}")])
         .status()
         .map(drop)
 }

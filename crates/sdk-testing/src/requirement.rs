@@ -9,6 +9,9 @@ const VARIABLE: &str = "BANQUET_REQUIRE";
 /// Names of requirements whose tests are skipped even if the machine meets them.
 const SKIP_VARIABLE: &str = "BANQUET_SKIP";
 
+/// If it is set, a test that names any other requirement fails, even if the machine meets it.
+const ALLOW_VARIABLE: &str = "BANQUET_ALLOW";
+
 /// A file that gets one line for each skipped test: the requirement, a tab, and the test.
 const LOG_VARIABLE: &str = "BANQUET_SKIP_LOG";
 
@@ -16,7 +19,7 @@ const LOG_VARIABLE: &str = "BANQUET_SKIP_LOG";
 /// is here or why not. Where it is not, prints `skipped: TEST: needs NEED: REASON` past the
 /// capture of the test harness, for counting; the test then returns. Panics instead where the
 /// environment variable `BANQUET_REQUIRE` names `need` or is `all`. Tests are always skipped if
-/// `BANQUET_SKIP` names `need`.
+/// `BANQUET_SKIP` names `need`, and always fail if `BANQUET_ALLOW` is set and does not name it.
 ///
 /// ```
 /// # fn docker() -> Result<(), String> { Err("no engine".into()) }
@@ -37,6 +40,11 @@ pub fn requires_with<T, E: Display>(
     acquire: impl FnOnce() -> Result<T, E>,
 ) -> Option<T> {
     let is_listed = |variable| is_named(need, &std::env::var(variable).unwrap_or_default());
+    assert!(
+        std::env::var_os(ALLOW_VARIABLE).is_none() || is_listed(ALLOW_VARIABLE),
+        "this test needs {need}, which {ALLOW_VARIABLE} does not name: \
+         put the test into a suite that has this requirement"
+    );
     if is_listed(SKIP_VARIABLE) {
         report_skip(need, &format_args!("{SKIP_VARIABLE} names it"));
         return None;
@@ -93,6 +101,6 @@ mod tests {
 
     #[test]
     fn what_is_found_goes_on() {
-        assert!(requires("nothing", Ok::<(), String>(())));
+        assert!(requires("root", Ok::<(), String>(())));
     }
 }

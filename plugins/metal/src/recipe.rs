@@ -216,3 +216,26 @@ async fn make_key(cx: &Context, state: &mut State) -> Result<String> {
     );
     Ok(pair.public.trim().into())
 }
+
+#[cfg(test)]
+mod tests {
+    use banquet_sdk::{Identity, Section};
+    use banquet_test_kit::releases::assert_read_whole;
+
+    use super::*;
+
+    #[test]
+    fn recipes_of_releases_are_read_whole() {
+        let root = tempfile::tempdir().unwrap();
+        let cx = Context::for_tests(
+            Identity::for_tests(),
+            root.path().into(),
+            Section::default(),
+        );
+        std::fs::create_dir_all(directory(&cx)).unwrap();
+        assert_read_whole("metal", "boot.json", |file| {
+            std::fs::copy(file, directory(&cx).join("boot.json")).unwrap();
+            json!(Recipe::load(&cx).unwrap())
+        });
+    }
+}

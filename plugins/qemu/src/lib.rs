@@ -18,6 +18,8 @@ mod images;
 mod machine;
 mod network;
 mod programs;
+#[cfg(test)]
+mod release_tests;
 mod settings;
 mod snapshot;
 mod socket;

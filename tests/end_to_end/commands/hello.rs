@@ -45,7 +45,7 @@ fn doctor_says_which_instances_it_leaves_out() {
 
 #[test]
 fn the_first_command_passes_for_an_ordinary_user() {
-    if !needs("sandbox") || !needs("ordinary-user") {
+    if !needs("sandbox") || !needs("user-sandbox") {
         return;
     }
     let project = Project::copy_of("fixtures/hello-db").as_ordinary_user();
@@ -62,7 +62,7 @@ fn the_first_command_passes_for_an_ordinary_user() {
 
 #[test]
 fn the_same_passes_on_docker_with_redis() {
-    if !needs("docker") {
+    if !needs("docker-redis") {
         return;
     }
     let project = Project::copy_of("fixtures/hello-redis");

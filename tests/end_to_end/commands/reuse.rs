@@ -114,7 +114,7 @@ fn each_change_runs_the_right_steps_on_sandboxes() {
 
 #[test]
 fn each_change_runs_the_right_steps_on_docker() {
-    if !needs("docker") {
+    if !needs("docker") || !needs("docker-redis") {
         return;
     }
     let image = format!("banquet/reuse:{}", banquet_sdk_testing::unique());

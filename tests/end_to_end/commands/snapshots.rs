@@ -71,7 +71,7 @@ fn disks_come_back(project: &Project, other: &Project) {
 
 #[test]
 fn sandboxes_come_back_also_in_another_project() {
-    if needs("sandbox") && needs("ordinary-user") {
+    if needs("sandbox") && needs("user-sandbox") {
         let new = || pair("sandbox", "", "");
         disks_come_back(&new(), &new());
         disks_come_back(&new().as_ordinary_user(), &new().as_ordinary_user());
@@ -278,11 +278,14 @@ fn destroy_waits_for_the_lock_of_snapshots_too() {
 
 #[test]
 fn a_full_disk_keeps_the_snapshot_from_before() {
-    if !needs("root") {
+    if !needs("root") || !needs("sandbox") {
         return;
     }
-    let script = r#"mkdir -p .kitchen/snapshots; mount -t tmpfs -o size=1m none .kitchen/snapshots
-        "$0" create; "$0" snapshot create one; "$0" exec -c 'head -c 2M /dev/urandom >/large'
+    let script = r#"mkdir -p .kitchen/snapshots; mount -t tmpfs -o size=1g none .kitchen/snapshots
+        "$0" create; "$0" snapshot create one
+        # The size of the first snapshot depends on the workstation.
+        mount -o remount,size=$(($(du -sk .kitchen/snapshots | cut -f1) + 1024))k .kitchen/snapshots
+        "$0" exec -c 'head -c 2M /dev/urandom >/large'
         "$0" snapshot create one 2>&1 | grep -i 'no space'
         "$0" restore one; "$0" exec -c 'test ! -e /large'"#;
     let project = pair("sandbox", "", "");

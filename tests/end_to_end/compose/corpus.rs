@@ -76,7 +76,11 @@ fn every_file_that_compose_accepts_is_accepted() {
     }
     let own = banquet_test_kit::repository().join("fixtures/compose/compose.yaml");
     assert!(check(&std::fs::read_to_string(own).unwrap()));
-    let folder = std::env::var_os("BANQUET_COMPOSE_CORPUS");
+}
+
+#[test]
+fn every_public_file_that_compose_accepts_is_accepted() {
+    let folder = banquet_test_kit::corpus("compose-corpus").filter(|_| needs("compose"));
     for entry in folder.iter().flat_map(|it| std::fs::read_dir(it).unwrap()) {
         let file = entry.unwrap().path();
         if file.extension().is_some_and(|it| it == "yml") {

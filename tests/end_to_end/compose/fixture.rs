@@ -5,6 +5,10 @@ use crate::support::{Project, needs, without_route};
 
 const FIXTURE: &str = "fixtures/compose";
 
+fn can_run() -> bool {
+    needs("compose") && needs("docker-redis") && needs("docker-haproxy")
+}
+
 fn assert_passes(project: &Project) {
     project
         .kitchen("test --gate --concurrency 2 --destroy=always")
@@ -15,21 +19,21 @@ fn assert_passes(project: &Project) {
 
 #[test]
 fn passes_the_gate() {
-    if needs("compose") && needs("curl") {
+    if can_run() && needs("curl") {
         assert_passes(&Project::copy_of(FIXTURE));
     }
 }
 
 #[test]
 fn passes_the_gate_without_a_route() {
-    if needs("compose") && needs("curl") && needs("root") {
+    if can_run() && needs("curl") && needs("root") {
         assert_passes(&without_route(Project::copy_of(FIXTURE), ""));
     }
 }
 
 #[test]
 fn fails_without_a_second_replica() {
-    if !needs("compose") {
+    if !can_run() {
         return;
     }
     let project = Project::copy_of(FIXTURE);
@@ -46,7 +50,7 @@ fn fails_without_a_second_replica() {
 
 #[test]
 fn file_from_init_passes_at_once() {
-    if !needs("compose") {
+    if !can_run() {
         return;
     }
     let project = Project::copy_of(FIXTURE);

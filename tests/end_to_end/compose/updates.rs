@@ -5,7 +5,7 @@ use crate::support::{ask_docker, needs};
 
 #[test]
 fn one_replica_is_recreated_and_keeps_its_volumes() {
-    if !needs("compose") {
+    if !needs("compose") || !needs("docker-redis") {
         return;
     }
     let services = "

@@ -1,14 +1,11 @@
 //! Kitchen files with what Test Kitchen 4.1.0 makes of each: those of this project, and those that
-//! people wrote, where that folder is beside the project.
+//! people wrote, if `BANQUET_CORPUS` names a folder with `files/*.yml` and `expected/*.json`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use crate::support::{Project, Ran};
 use serde_json::{Map, Value};
-
-/// Names a folder with `files/*.yml` and `expected/*.json`, in place of the usual one.
-const VARIABLE: &str = "BANQUET_CORPUS";
 
 /// Hardest template that needs no Ruby (`erb_tier`).
 const WITHOUT_RUBY: u64 = 4;
@@ -294,17 +291,8 @@ fn files_that_people_wrote_are_read_as_test_kitchen_reads_them() {
     eprintln!("settings {same} of {all}; files by tier: {tiers:?}");
 }
 
-/// None where their folder is missing. That is no requirement: it is not part of the project.
 fn of_people() -> Option<Vec<Case>> {
-    let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/corpus");
-    let folder = std::env::var_os(VARIABLE).map_or(beside, PathBuf::from);
-    if !folder.join("files").is_dir() {
-        eprintln!(
-            "skipped: there is no {}, and {VARIABLE} names none",
-            folder.display()
-        );
-        return None;
-    }
+    let folder = banquet_test_kit::corpus("corpus")?;
     Some(cases(&folder.join("files"), &folder.join("expected")))
 }
 

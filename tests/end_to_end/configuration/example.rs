@@ -2,20 +2,27 @@
 
 use std::path::Path;
 
-use crate::support::Project;
+use crate::support::{Project, needs};
 use banquet_sdk::PluginInfo;
 use kitchen::registry;
 
-#[test]
-fn the_example_is_valid_and_warns_of_nothing() {
+fn example() -> Project {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(root.join("kitchen.example.yml")).expect("the example");
-    let project = Project::new().file("kitchen.yml", &text);
+    Project::new().file("kitchen.yml", &text)
+}
+
+#[test]
+fn the_example_is_valid_and_warns_of_nothing() {
     // The files that it names are those of somebody's project.
-    assert_eq!(project.problems_but_for_files(), Vec::<String>::new());
+    assert_eq!(example().problems_but_for_files(), Vec::<String>::new());
+}
+
+#[test]
+fn the_example_is_planned_without_a_warning() {
     // The plan asks whether this machine can set the network faults.
-    if crate::support::needs("sandbox") {
-        project.kitchen("plan").succeeds().is_quiet();
+    if needs("sandbox") && needs("nftables") {
+        example().kitchen("plan").succeeds().is_quiet();
     }
 }
 

@@ -156,7 +156,7 @@ fn a_missing_workstation_tool_stops_a_run_but_not_validate() {
 
 #[test]
 fn a_failed_installer_download_names_address_and_reason() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("python3") {
         return;
     }
     let config = "driver: sandbox

@@ -71,7 +71,7 @@ fn no_route_to_the_containers() {
 
 #[test]
 fn job_container_with_the_socket() {
-    if !has_docker() {
+    if !has_docker() || !needs("docker-debian") {
         return;
     }
     let project = Project::copy_of(FIXTURE);

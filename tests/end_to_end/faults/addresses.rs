@@ -104,7 +104,7 @@ fn faults_cover_ipv6_further_networks_and_added_addresses() {
 
 #[test]
 fn partition_covers_addresses_that_were_added_to_sandboxes() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     let add = |member, host| {

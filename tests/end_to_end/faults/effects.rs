@@ -34,7 +34,7 @@ fn listen(member: &str) -> String {
 
 #[test]
 fn a_partition_of_sandboxes_cuts_both_ways_and_heals() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     let steps = [
@@ -62,7 +62,7 @@ fn a_partition_of_sandboxes_cuts_both_ways_and_heals() {
 /// moment neither puts back what the other has removed.
 #[test]
 fn cuts_that_are_set_and_healed_at_the_same_moment_do_not_undo_each_other() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     let steps = [
@@ -126,7 +126,7 @@ fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_heale
 
 #[test]
 fn power_and_links_of_a_sandbox_survive_each_other() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     let steps = [
@@ -181,7 +181,7 @@ fn containers_are_cut_off_frozen_and_switched() {
 
 #[test]
 fn a_delay_is_in_force_or_refused_before_anything_runs() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     let step = "  - step: delay a\n    by: 20ms\n    for: 1ms\n";

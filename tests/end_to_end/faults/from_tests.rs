@@ -215,7 +215,7 @@ fn machines_that_a_verify_has_changed_are_not_reused() {
 
 #[test]
 fn a_sandbox_of_an_ordinary_user_can_request_steps() {
-    if !needs("sandbox") || !needs("ordinary-user") {
+    if !needs("sandbox") || !needs("user-sandbox") || !needs("nftables") {
         return;
     }
     let command = r#"kitchen step trio "partition a | b""#;

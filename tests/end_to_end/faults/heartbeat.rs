@@ -17,7 +17,7 @@ fn fixture(name: &str) -> Project {
 
 #[test]
 fn no_request_is_lost_when_a_member_dies_behind_a_careful_balancer() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("pgrep") {
         return;
     }
     fixture("heartbeat")
@@ -105,7 +105,7 @@ fn sandboxes(steps: &str) -> Project {
 
 #[test]
 fn a_cut_between_two_members_is_an_outage_that_may_last_as_long_as_is_said() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     let steps = |most: &str| {

@@ -65,7 +65,7 @@ pub fn in_force(project: &Project) -> Vec<String> {
 
 #[test]
 fn a_partition_stays_until_it_is_healed() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     let project = Project::new().file("kitchen.yml", SANDBOXES);

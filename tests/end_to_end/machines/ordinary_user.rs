@@ -17,7 +17,7 @@ suites: [{name: web}]
 
 fn project(ids: &str, driver: &str) -> Option<Project> {
     let config = format!("driver: {driver}{INSTANCE}");
-    let is_possible = ["root", "ordinary-user", "uidmap"].into_iter().all(needs);
+    let is_possible = ["root", "user-sandbox", "uidmap"].into_iter().all(needs);
     is_possible.then(|| {
         let project = Project::new().file("kitchen.yml", &config);
         project.with_subordinate_ids(ids)

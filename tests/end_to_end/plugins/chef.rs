@@ -26,7 +26,7 @@ fn a_member_finds_its_peer_by_search_and_a_second_converge_updates_nothing() {
 
 #[test]
 fn the_same_passes_for_an_ordinary_user() {
-    if !needs("ordinary-user") || !needs("python3") {
+    if !needs("user-sandbox") || !needs("python3") {
         return;
     }
     Project::copy_of("fixtures/chef-cluster")

@@ -104,7 +104,7 @@ fn ansible_is_installed_where_it_is_missing() {
 
 #[test]
 fn a_play_that_is_interrupted_ends_on_the_instance() {
-    if !needs("docker-ssh") || !needs("ansible") {
+    if !needs("docker-ssh") || !needs("ansible") || !needs("sshpass") {
         return;
     }
     let project = Project::copy_of("fixtures/ansible-cluster");

@@ -95,7 +95,7 @@ fn entries(directory: &Path) -> Vec<PathBuf> {
 }
 
 #[track_caller]
-fn assert_nothing_is_left(project: &Project) {
+pub fn assert_nothing_is_left(project: &Project) {
     assert_eq!(daemons(project, "qemu"), [0; 0]);
     let mut left = entries(&project.path().join("home/.local/state/banquet/qemu"));
     left.retain(|path| !path.ends_with("lock"));

@@ -7,7 +7,7 @@ const DUMMY: &str = "driver: dummy\ntransport: dummy";
 
 #[test]
 fn a_role_is_asked_for_each_time() {
-    if !needs("sandbox") {
+    if !needs("sandbox") || !needs("nftables") {
         return;
     }
     let steps = "

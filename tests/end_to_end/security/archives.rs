@@ -202,7 +202,7 @@ fn a_sandbox_brings_no_set_user_bits_home() {
 
 #[test]
 fn a_sandbox_of_an_ordinary_user_brings_no_set_user_bits_home() {
-    if needs("sandbox") && needs("ordinary-user") {
+    if needs("sandbox") && needs("user-sandbox") {
         let project = project("sandbox").as_ordinary_user();
         brings_home_nothing_wicked(&project);
         project.kitchen("destroy").succeeds();

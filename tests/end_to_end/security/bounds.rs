@@ -32,7 +32,7 @@ fn a_fifo_in_the_place_of_the_hosts_file_stops_nobody() {
     }
     let wicked = || with("rm -f /etc/hosts; mkfifo /etc/hosts");
     passes_a_fifo(&wicked());
-    if needs("ordinary-user") {
+    if needs("user-sandbox") {
         passes_a_fifo(&wicked().as_ordinary_user());
     }
 }

@@ -83,7 +83,7 @@ fn a_root_directory_cannot_lead_the_boot_out_of_it() {
 
 #[test]
 fn a_root_directory_cannot_lead_the_boot_of_an_ordinary_user_out_of_it() {
-    if !needs("sandbox") || !needs("ordinary-user") {
+    if !needs("sandbox") || !needs("user-sandbox") {
         return;
     }
     for place in PLACES {
@@ -126,7 +126,7 @@ fn a_member_cannot_lead_its_next_boot_out_of_its_root() {
         return;
     }
     for ordinary in [false, true] {
-        if ordinary && !needs("ordinary-user") {
+        if ordinary && !needs("user-sandbox") {
             continue;
         }
         plants_a_link("mv /tmp /was && ln -s OUTSIDE /tmp", ordinary);

@@ -56,7 +56,7 @@ fn on_each(attack: impl Fn(&Project, bool)) {
     for ordinary in [false, true] {
         let project = Project::new().file("kitchen.yml", ONE);
         let project = match ordinary {
-            true if !needs("ordinary-user") => continue,
+            true if !needs("user-sandbox") => continue,
             true => project.as_ordinary_user(),
             false => project,
         };

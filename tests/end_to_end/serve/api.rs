@@ -10,6 +10,15 @@ use super::{shop, shop_config, with_fault};
 use crate::support::is_junit;
 
 #[test]
+fn the_junit_report_of_a_queued_run_matches_the_schema() {
+    let project = shop("converge db, {step: run, command: echo hello}");
+    let server = Server::start(&project, "");
+    let run = server.queue("test");
+    server.await_end(&run);
+    is_junit(&server.get(&format!("{run}/reports/junit")).body);
+}
+
+#[test]
 fn a_queued_run_has_the_record_and_the_reports_of_the_command() {
     let project = shop("converge db, {step: run, command: echo hello}");
     let server = Server::start(&project, "");
@@ -31,7 +40,6 @@ fn a_queued_run_has_the_record_and_the_reports_of_the_command() {
         server.get(&format!("{run}/reports/json")).json(200),
         verdict
     );
-    is_junit(&server.get(&format!("{run}/reports/junit")).body);
     assert!(
         server
             .get(&format!("{run}/reports/html"))

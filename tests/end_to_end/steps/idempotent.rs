@@ -38,7 +38,7 @@ fn files_of_a_sandbox_are_compared() {
 
 #[test]
 fn files_of_the_sandbox_of_an_ordinary_user_are_compared() {
-    if needs("sandbox") && needs("ordinary-user") {
+    if needs("sandbox") && needs("user-sandbox") {
         names_the_changes_and_nothing_else(&project("sandbox").as_ordinary_user());
     }
 }

@@ -22,6 +22,9 @@ pub fn project_id(root: &std::path::Path) -> String {
 /// Whether a report is what Jenkins' JUnit plugin takes; `xmllint` is needed.
 #[track_caller]
 pub fn is_junit(text: &str) {
+    if !needs("xmllint") {
+        return;
+    }
     let schema = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/schemas/junit-10.xsd");
     let mut check = Command::new("xmllint")
         .args(["--noout", "--nonet", "--huge", "--schema", schema, "-"])

@@ -5,15 +5,18 @@
 //! - [`serve`] starts `kitchen serve`, and sends it requests.
 //! - [`needs`] skips a test if this machine lacks a program or an image.
 //! - [`stand_ins`] has servers and data that replace real ones.
+//! - [`releases`] has the files that releases stored.
 //! - [`measure`] and [`memory`] measure time and memory.
 
 pub mod chromium;
 mod command;
 mod directory;
+mod environment;
 pub mod measure;
 pub mod memory;
 mod plugin;
 mod process;
+pub mod releases;
 mod requirements;
 pub mod serve;
 pub mod stand_ins;
@@ -22,4 +25,4 @@ pub use command::{Project, Ran, Running, kitchen_path};
 pub use directory::{Directory, repository};
 pub use plugin::{Container, Fixture, Lines, Machine, answer, identity, merged, run};
 pub use process::{ask_docker, check_command, find_processes, send_signal};
-pub use requirements::{check_images, compose_command, needs, small_guest};
+pub use requirements::{check_images, compose_command, corpus, needs, small_guest};

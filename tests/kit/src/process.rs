@@ -4,6 +4,9 @@ use std::process::Command;
 
 use assert_cmd::assert::OutputAssertExt;
 
+use crate::Directory;
+use crate::environment::{create_home, isolate};
+
 /// Runs a command that must succeed, and returns its trimmed standard output.
 #[track_caller]
 pub(crate) fn output_of(command: &mut Command) -> String {
@@ -18,10 +21,15 @@ pub fn ask_docker(arguments: &[&str]) -> String {
     output_of(Command::new("docker").args(arguments))
 }
 
-/// Runs a command. The error has the command line and the reason, for the message of a skipped test.
+/// Runs a command in the environment that a [`Project`](crate::Project) gives to the kitchen. The error has
+/// the command line and the reason, for the message of a skipped test.
 pub fn check_command(program: &str, arguments: &[&str]) -> Result<(), String> {
     let line = format!("{program} {}", arguments.join(" "));
-    match Command::new(program).args(arguments).output() {
+    let home = Directory::default();
+    create_home(home.path());
+    let mut command = Command::new(program);
+    isolate(command.args(arguments), home.path());
+    match command.output() {
         Ok(output) if output.status.success() => Ok(()),
         Ok(output) => Err(format!(
             "`{line}`: {}",

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use crate::directory::repository;
+use crate::environment::ORDINARY;
 use crate::process::{check_command, is_root};
 use crate::stand_ins::remote_engine;
 
@@ -14,8 +15,11 @@ pub fn needs(need: &str) -> bool {
 
 fn check_requirement(need: &str) -> Result<(), String> {
     match need {
-        "sandbox" if is_root() => check_command("unshare", &["-nm", "true"]),
-        "sandbox" => check_command("unshare", &["-Urnm", "true"]),
+        "sandbox" => check_sandbox(),
+        "user-sandbox" if is_root() => check_user_namespaces(&format!(
+            "setpriv --reuid {ORDINARY} --regid {ORDINARY} --clear-groups"
+        )),
+        "user-sandbox" => check_sandbox(),
         // Only root mounts what all processes see.
         "root" if is_root() => check_command("unshare", &["-m", "true"]),
         "root" => Err("the tests are not run by root".into()),
@@ -55,9 +59,11 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "make" => check_command("make", &["--version"]),
         "podman" => check_command("podman", &["--version"]),
         "registry" => check_command("docker-registry", &["--version"]),
-        "docker" => check_images(&["busybox", "debian-redis"]),
-        "compose" => check_images(&["busybox", "debian-redis", "debian-haproxy"])
-            .and_then(|()| compose_command().map(drop)),
+        "nextest" => check_command("cargo", &["nextest", "--version"]),
+        "sshpass" => check_command("sshpass", &["-V"]),
+        "docker" => check_images(&["busybox"]),
+        "docker-debian" => check_images(&["debian"]),
+        "compose" => check_images(&["busybox"]).and_then(|()| compose_command().map(drop)),
         "remote-engine" => remote_engine::check_programs(),
         "ansible" => check_command("ansible-playbook", &["--version"]),
         "vagrant" => check_command("vagrant", &["--version"])
@@ -71,8 +77,25 @@ fn check_requirement(need: &str) -> Result<(), String> {
         image if image.starts_with("docker-") => {
             check_images(&[&image.replace("docker", "debian")])
         }
-        other => Err(format!("{other} is no requirement that tests know")),
+        other => panic!("{other} is not a requirement that the test kit knows"),
     }
+}
+
+/// Does not ask the driver, because a fault in the driver must fail its tests instead of skipping them.
+fn check_sandbox() -> Result<(), String> {
+    check_user_namespaces("")?;
+    if is_root() {
+        check_command("unshare", &["--net", "--mount", "true"])?;
+    }
+    Ok(())
+}
+
+/// Creates the namespaces of a sandbox, behind the command `prefix`.
+fn check_user_namespaces(prefix: &str) -> Result<(), String> {
+    let line = format!("{prefix} unshare --map-root-user --net --pid --fork --mount-proc true");
+    let words: Vec<&str> = line.split_whitespace().collect();
+    check_command(words[0], &words[1..])
+        .map_err(|reason| format!("{reason}. `kitchen -C fixtures/hello-db doctor` has the remedy"))
 }
 
 /// Whether Docker has these images of `fixtures/images`.
@@ -80,6 +103,18 @@ pub fn check_images(names: &[&str]) -> Result<(), String> {
     names.iter().try_for_each(|name| {
         let image = format!("banquet/{name}:1");
         check_command("docker", &["image", "inspect", &image])
+    })
+}
+
+/// The folder of public files for the requirement `corpus` or `compose-corpus`, which `BANQUET_CORPUS` or
+/// `BANQUET_COMPOSE_CORPUS` names. The files are not part of the project.
+pub fn corpus(need: &str) -> Option<PathBuf> {
+    let variable = format!("BANQUET_{}", need.to_uppercase().replace('-', "_"));
+    banquet_sdk_testing::requires_with(need, || {
+        let folder = std::env::var_os(&variable).ok_or(format!("{variable} is not set"))?;
+        let folder = repository().join(folder);
+        assert!(folder.is_dir(), "{variable} does not name a folder");
+        Ok::<_, String>(folder)
     })
 }
 

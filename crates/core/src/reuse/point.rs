@@ -181,3 +181,16 @@ impl Marks {
         Ok(self.key().unwrap_or(key))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use banquet_test_kit::releases::assert_read_whole;
+    use serde_json::json;
+
+    use super::Point;
+
+    #[test]
+    fn points_of_releases_are_read_whole() {
+        assert_read_whole("reuse", "pair-p.json", |file| json!(Point::read(file)));
+    }
+}

@@ -161,8 +161,8 @@ mod ruby {
 
     #[test]
     fn renders_in_earnest_where_it_is_installed() {
-        let Some(ruby) = super::super::super::ruby::find(&Environment::current()) else {
-            eprintln!("skipped: requires ruby");
+        let find = || crate::ruby::find(&Environment::current()).ok_or("it is not on the PATH");
+        let Some(ruby) = banquet_sdk_testing::requires_with("ruby", find) else {
             return;
         };
         let script = format!("exec {} \"$@\"", ruby.display());

@@ -160,8 +160,7 @@ async fn a_way_out_for_those_who_want_one() {
     };
     // The workstation's own address in its network: reached by those alone whose settings name it.
     let route = std::net::UdpSocket::bind("0.0.0.0:0").unwrap();
-    if route.connect("198.51.100.1:9").is_err() {
-        eprintln!("skipped: the workstation is in no network");
+    if !banquet_sdk_testing::requires("route", route.connect("198.51.100.1:9")) {
         return;
     }
     let own = route.local_addr().unwrap().ip();

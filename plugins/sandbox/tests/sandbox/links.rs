@@ -19,6 +19,9 @@ async fn reaches(project: &Project, from: &Machine, to: &Machine) -> bool {
 }
 
 async fn cut_and_heal(project: &Project, driver: &dyn Driver) {
+    if !banquet_test_kit::needs("nftables") {
+        return;
+    }
     let mut members: Vec<Machine> = ["a", "b", "c"]
         .map(|suite| project.machine(Some("links"), suite))
         .into();

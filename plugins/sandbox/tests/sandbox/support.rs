@@ -9,8 +9,8 @@ use banquet_sandbox::{SandboxDriver, SandboxTransport};
 use banquet_sdk::{
     Connection, Context, Driver, Exec, Identity, MemoryStore, Peer, Peers, State, Transport,
 };
-use banquet_sdk_testing::{requires, settings};
-use banquet_test_kit::{Directory, answer, find_processes, identity, run};
+use banquet_sdk_testing::settings;
+use banquet_test_kit::{Directory, answer, find_processes, identity, needs, run};
 
 /// Where the helper is, if not where cargo put it: an ordinary user may not look there.
 pub const HELPER: &str = "BANQUET_TEST_HELPER";
@@ -23,14 +23,11 @@ pub fn helper() -> PathBuf {
 
 /// A project, or none where the kernel forbids namespaces to this user and nobody requires them.
 pub async fn project() -> Option<Project> {
-    let project = Project::new();
+    let project = needs("sandbox").then(Project::new)?;
     let machine = project.machine(None, "doctor");
     let findings = project.driver.doctor(&machine.cx).await.unwrap();
-    let found = match findings.first() {
-        None => Ok(()),
-        Some(fault) => Err(&fault.message),
-    };
-    requires("user", found).then_some(project)
+    assert!(findings.is_empty(), "{findings:?}");
+    Some(project)
 }
 
 pub struct Project {

@@ -8,7 +8,7 @@ use crate::support;
 #[test]
 fn an_ordinary_user_has_all_of_it() {
     use std::os::unix::process::CommandExt;
-    if !rustix::process::geteuid().is_root() {
+    if !rustix::process::geteuid().is_root() || !banquet_test_kit::needs("user-sandbox") {
         return;
     }
     const USER: u32 = 64_123;
@@ -28,6 +28,8 @@ fn an_ordinary_user_has_all_of_it() {
     std::os::unix::fs::chown(&own, Some(USER), Some(USER)).unwrap();
     let ran = std::process::Command::new(&tests)
         .env(support::HELPER, &helper)
+        // Only root may write the log.
+        .env_remove("BANQUET_SKIP_LOG")
         .env("TMPDIR", &own)
         .current_dir(&own)
         .uid(USER)

@@ -222,26 +222,28 @@ fn every_known_key_is_in_the_schema_with_a_description() {
     }
 }
 
-/// Kitchen files, as they were written: those of this project, and those that people wrote where
-/// that folder is (`tests/end_to_end/configuration/corpus.rs`).
-fn written() -> Vec<std::path::PathBuf> {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
-    let named = std::env::var_os("BANQUET_CORPUS").map(std::path::PathBuf::from);
-    let corpus = named.unwrap_or_else(|| root.join("../shared/corpus"));
-    let mut found = Vec::new();
-    for folder in [root.join("tests/data/kitchen-files"), corpus.join("files")] {
-        let files = std::fs::read_dir(folder).into_iter().flatten();
-        let files = files.map(|entry| entry.expect("an entry").path());
-        found.extend(files.filter(|file| file.extension().is_some_and(|it| it == "yml")));
-    }
+fn kitchen_files(folder: &std::path::Path) -> Vec<std::path::PathBuf> {
+    let found = banquet_sdk_tools::files::with_extension(folder, "yml").expect("a folder");
     assert!(found.len() > 30, "{found:?}");
     found
 }
 
 #[test]
+fn the_schema_refuses_only_unknown_keys_in_the_files_of_the_project() {
+    let folder = banquet_test_kit::repository().join("tests/data/kitchen-files");
+    assert_only_unknown_keys_are_refused(&folder);
+}
+
+#[test]
 fn the_schema_refuses_of_what_people_wrote_the_keys_that_nothing_reads_and_no_others() {
+    if let Some(corpus) = banquet_test_kit::corpus("corpus") {
+        assert_only_unknown_keys_are_refused(&corpus.join("files"));
+    }
+}
+
+fn assert_only_unknown_keys_are_refused(folder: &std::path::Path) {
     let (mut taken, mut refused, mut wrong) = (0, 0, Vec::new());
-    for file in written() {
+    for file in kitchen_files(folder) {
         let (config, problems) = banquet_core::config::survey(&LoadOptions {
             root: file.parent().expect("a folder").to_path_buf(),
             project: Some(file.clone()),

@@ -7,11 +7,9 @@ use std::process::{Command, Stdio};
 use assert_cmd::assert::OutputAssertExt;
 
 use super::{Ran, Running};
+use crate::environment::{ORDINARY, create_home, isolate};
 use crate::process::is_root;
 use crate::{Directory, repository};
-
-/// User and group id of nobody that any machine knows.
-const ORDINARY: &str = "54321";
 
 /// Mounts the files of [`Project::with_subordinate_ids`], then runs its arguments.
 const MOUNT_ACCOUNTS: &str =
@@ -50,7 +48,7 @@ impl Project {
     /// An empty project.
     pub fn new() -> Self {
         let directory = Directory::with_prefix("kitchen-test-");
-        std::fs::create_dir(directory.path().join("home")).expect("a home directory");
+        create_home(&directory.path().join("home"));
         Self {
             directory,
             program: kitchen_path(),
@@ -249,22 +247,15 @@ impl Project {
             command.args(words).arg(inner.get_program());
             command.args(inner.get_args());
         }
-        for (name, _) in std::env::vars_os() {
-            if self.only_these || name.to_string_lossy().starts_with("KITCHEN_") {
+        if self.only_these {
+            for (name, _) in std::env::vars_os() {
                 command.env_remove(name);
             }
         }
+        isolate(&mut command, &self.path().join("home"));
         command
             .args(shell_words::split(arguments).expect("arguments"))
             .current_dir(self.path())
-            .env("HOME", self.path().join("home"))
-            .env_remove("CI")
-            .env_remove("GITHUB_ACTIONS")
-            .env_remove("GITHUB_STEP_SUMMARY")
-            .env_remove("GITHUB_WORKSPACE")
-            .env_remove("GITLAB_CI")
-            .env_remove("TF_BUILD")
-            .env_remove("TEAMCITY_VERSION")
             .envs(self.environment.iter().map(|(k, v)| (k, v)));
         command
     }

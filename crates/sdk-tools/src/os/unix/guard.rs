@@ -101,6 +101,9 @@ mod tests {
 
     #[test]
     fn descendants_in_other_groups_are_killed_without_proc() {
+        if !banquet_sdk_testing::requires("pgrep", crate::tool::needs("pgrep", "").map(drop)) {
+            return;
+        }
         let mut command = Command::new("perl")
             .args([
                 "-e",

@@ -100,6 +100,9 @@ mod tests {
 
     #[test]
     fn both_sources_find_descendants_and_marked_processes() {
+        if !banquet_sdk_testing::requires("ps", crate::tool::needs("ps", "").map(drop)) {
+            return;
+        }
         let value = format!("/my tests/ü {}", std::process::id());
         let mut shell = Command::new("sh")
             .args(["-c", "sh -c 'echo $$; read line'; :", "--wanted"])

@@ -2,9 +2,13 @@
 //! `tests/releases/COMMIT`; `src/cli/args/released.rs` checks the command lines.
 #![cfg(target_os = "linux")]
 
+mod stores;
+mod upgrade;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use banquet_test_kit::releases::restore_files;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -61,23 +65,7 @@ impl Release {
     /// Its project, with the `.kitchen` that it wrote.
     fn stored_project(&self) -> Project {
         let project = self.new_project();
-        let root = project.path().to_string_lossy().into_owned();
-        let mut open = vec![self.path.join(".kitchen")];
-        while let Some(path) = open.pop() {
-            if path.is_dir() {
-                let entries = std::fs::read_dir(&path).expect("a directory");
-                open.extend(entries.map(|it| it.expect("an entry").path()));
-            } else {
-                let text = std::fs::read_to_string(&path).expect("a stored file");
-                let relative = path
-                    .strip_prefix(&self.path)
-                    .expect("a path of the release");
-                project.write(
-                    &relative.to_string_lossy(),
-                    &text.replace("@PROJECT@", &root),
-                );
-            }
-        }
+        restore_files(&self.path.join(".kitchen"), &project, ".kitchen");
         project
     }
 
@@ -201,8 +189,17 @@ fn stored_runs_are_reported_in_every_format() {
         }
         for (run, has_failed) in [(&good, false), (&bad, true), (&solo, true)] {
             let junit = project.kitchen(&format!("report {run} --format junit")).out;
-            is_junit(&junit);
             assert_eq!(junit.contains("<failure"), has_failed, "{junit}");
+        }
+    }
+}
+
+#[test]
+fn junit_reports_of_stored_runs_match_the_schema() {
+    for release in releases() {
+        let project = release.stored_project();
+        for run in release.runs() {
+            is_junit(&project.kitchen(&format!("report {run} --format junit")).out);
         }
     }
 }

@@ -1,0 +1,82 @@
+//! This build takes over clusters that the program of a release created, while they run.
+
+use std::path::PathBuf;
+
+use banquet_test_kit::kitchen_path;
+use banquet_test_kit::stand_ins::lab::Lab;
+
+use super::stores::with_variables;
+use crate::support::{Project, labelled, needs};
+
+/// `.ci/run releases` builds them.
+fn released_programs() -> Vec<PathBuf> {
+    let find = || std::env::var_os("BANQUET_RELEASES").ok_or("BANQUET_RELEASES is not set");
+    let Some(folder) = banquet_sdk_testing::requires_with("released-kitchen", find) else {
+        return Vec::new();
+    };
+    let releases = std::fs::read_dir(folder).unwrap();
+    let programs: Vec<_> = releases
+        .map(|it| it.unwrap().path().join("kitchen"))
+        .collect();
+    assert!(!programs.is_empty());
+    programs
+}
+
+fn new_project(name: &str) -> Project {
+    with_variables(Project::copy_of(&format!("tests/releases/stores/{name}")))
+}
+
+#[track_caller]
+fn run_step(project: &Project, step: &str) {
+    project.kitchen(&format!("step pair-p '{step}'")).succeeds();
+}
+
+fn take_over(project: Project, released: PathBuf) -> Project {
+    let project = project.program(released);
+    project.kitchen("converge").succeeds();
+    run_step(&project, "{step: exec a, command: touch /before}");
+    run_step(&project, "kill b");
+
+    let project = project.program(kitchen_path());
+    run_step(&project, "start b");
+    run_step(&project, "{step: exec a, command: test -e /before}");
+    run_step(&project, "{step: wait a, command: ping -c 1 b}");
+    project.kitchen("destroy").succeeds();
+    project
+}
+
+#[test]
+fn compose_cluster_is_taken_over() {
+    for released in released_programs().into_iter().filter(|_| needs("compose")) {
+        let project = take_over(new_project("compose"), released);
+        assert_eq!(labelled(&project), Vec::<String>::new());
+    }
+}
+
+#[test]
+fn qemu_cluster_is_taken_over() {
+    for released in released_programs().into_iter().filter(|_| needs("qemu")) {
+        crate::qemu::assert_nothing_is_left(&take_over(new_project("qemu"), released));
+    }
+}
+
+#[test]
+fn metal_cluster_is_taken_over() {
+    for released in released_programs().into_iter().filter(|_| needs("metal")) {
+        let lab = Lab::start("--light 2");
+        let _project = take_over(lab.enter(new_project("metal")), released);
+        assert_eq!(lab.lease_count(), 0);
+    }
+}
+
+#[test]
+fn a_release_respects_the_leases_of_this_build() {
+    for released in released_programs() {
+        let holder = new_project("pool");
+        holder.kitchen("create").succeeds();
+        let state = holder.path().join("home/.local/state");
+        let other = new_project("pool").env("XDG_STATE_HOME", &state.to_string_lossy());
+        let refused = other.program(released).kitchen("create");
+        refused.exits(20).complains("by a-p of");
+    }
+}
