@@ -44,7 +44,6 @@ install_common() {
     local packages=(perl curl openssl util-linux mmdebstrap iproute2 nftables procps openssh-client git python3 python3-venv)
     command -v dockerd >/dev/null || packages+=(docker.io containerd iptables)
     install_debian_packages "${packages[@]}"
-    mkdir -p "$tools/bin"
     install_conda_package cargo-nextest cargo-nextest
     start_docker
 }
@@ -61,24 +60,58 @@ install_compose() {
     ln -sf "$program" "$tools/bin/"
 }
 
-# Each of the following functions installs the needs of one suite, and adds to the array `images`.
-
-install_for_first_level() {
-    install_debian_packages openssh-server ruby rake make libxml2-utils chromium bats ruby-serverspec \
-        tcsh csh fish ansible-core sshpass r10k librarian-puppet shellcheck nginx uidmap socat \
-        docker-registry podman netavark aardvark-dns catatonit strace
-    install_testinfra
+install_linters() {
+    install_debian_packages shellcheck libperl-critic-perl
     install_python_packages linters 'ruff==0.14.*' 'mypy==1.18.*'
     ln -sf "$tools"/linters/bin/{ruff,mypy} "$tools/bin/"
-    install_python_packages schemathesis 'schemathesis==4.*'
-    ln -sf "$tools/schemathesis/bin/schemathesis" "$tools/bin/"
     install_conda_package cargo-deny cargo-deny
-    install_compose
-    images+=(busybox debian-{redis,haproxy,etcd,stores,ssh,links,packages,tests,systemd,ansible,puppet,salt})
 }
 
-install_for_openstack() {
-    images+=(debian-ssh debian-openstack)
+# Neither Debian nor conda-forge has it. Optimising it would take longer than it saves.
+install_semver_checks() {
+    env -u CARGO_TARGET_DIR CARGO_PROFILE_DEV_DEBUG=false CARGO_PROFILE_DEV_DEBUG_ASSERTIONS=false \
+        cargo install --locked --debug --root "$tools" cargo-semver-checks@0.51.0
+}
+
+# Installs one of the `needs` of a suite, or adds its images to the array `images`.
+install_requirement() {
+    case $1 in
+    curl | git | ip | nextest | nftables | openssl | pgrep | ps | python3 | ssh-keygen) ;; # see install_common
+    kitchen | released-kitchen | route) ;;
+    bats | chromium | csh | fish | librarian-puppet | make | nginx | r10k | rake | ruby | sshpass | strace | tcsh | uidmap)
+        install_debian_packages "$1"
+        ;;
+    ansible) install_debian_packages ansible-core ;;
+    podman) install_debian_packages podman netavark aardvark-dns catatonit ;;
+    registry) install_debian_packages docker-registry ;;
+    remote-engine) install_debian_packages openssh-server socat ;;
+    serverspec) install_debian_packages ruby-serverspec ;;
+    sshd) install_debian_packages openssh-server ;;
+    xmllint) install_debian_packages libxml2-utils ;;
+    testinfra) install_testinfra ;;
+    semver-checks) install_semver_checks ;;
+    schemathesis)
+        install_python_packages schemathesis 'schemathesis==4.*'
+        ln -sf "$tools/schemathesis/bin/schemathesis" "$tools/bin/"
+        ;;
+    compose)
+        install_compose
+        images+=(busybox)
+        ;;
+    docker) images+=(busybox) ;;
+    docker-debian) images+=(debian) ;;
+    docker-*) images+=("debian-${1#docker-}") ;;
+    openstack) images+=(debian-ssh debian-openstack) ;;
+    corpus) [ -n "${BANQUET_CORPUS:-}" ] || BANQUET_SKIP+=,$1 ;;
+    compose-corpus) [ -n "${BANQUET_COMPOSE_CORPUS:-}" ] || BANQUET_SKIP+=,$1 ;;
+    moto) install_for_ec2 ;;
+    winrm) install_for_windows ;;
+    hosts | kubernetes | metal | packages | qemu | vagrant) "install_for_$1" ;;
+    *)
+        echo "A suite needs $1. Add it to install_requirement in .ci/install.sh." >&2
+        return 1
+        ;;
+    esac
 }
 
 install_for_kubernetes() {
@@ -196,15 +229,4 @@ install_for_packages() {
     install_conda_package mdbook mdbook
     install_conda_package actionlint actionlint
     images+=(debian)
-}
-
-install_for_benches() {
-    install_debian_packages chromium
-    install_for_openstack
-    install_for_kubernetes
-    install_for_windows
-    install_for_qemu
-    install_for_metal
-    install_compose
-    images+=(debian-{redis,haproxy})
 }

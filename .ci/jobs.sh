@@ -8,8 +8,18 @@ stage_times=()
 stage_name=
 stage_start=0
 
-stage() {
+end_stage() {
     [ -z "$stage_name" ] || stage_times+=("$(printf '%6d s  %s' $((SECONDS - stage_start)) "$stage_name")")
+}
+
+print_stage_times() {
+    end_stage
+    printf '\nStages, the slowest first:\n'
+    printf '%s\n' "${stage_times[@]}" | sort -rn
+}
+
+stage() {
+    end_stage
     stage_name=$1 stage_start=$SECONDS
     printf '\n=== %s (%ss)\n' "$1" "$SECONDS"
 }

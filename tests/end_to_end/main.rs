@@ -20,5 +20,6 @@ mod serve;
 mod steps;
 mod stored_data;
 mod support;
+mod tooling;
 mod verdicts;
 mod windows;

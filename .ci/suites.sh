@@ -1,0 +1,197 @@
+# shellcheck shell=bash
+# Functions of .ci/run that run the gate and the suites. A suite needs a function run_NAME only if it is
+# more than the tests in tests/suites/NAME.
+: "${scratch:?}"
+
+install_suite() {
+    local need
+    images=()
+    install_common
+    for need in $(read_suite "$1" needs); do
+        install_requirement "$need"
+    done
+    [ ${#images[@]} -gt 0 ] || return 0
+    start_job images fixtures/images/build "${images[@]}"
+    finish_job images quiet
+}
+
+prepare_suite() {
+    stage "$1: installation, and beside it the build"
+    start_job build cargo build --locked
+    install_suite "$1"
+    finish_job build quiet
+}
+
+test_suite() {
+    await_services
+    stage "$1: tests"
+    run_client tests/run --suite "$1"
+}
+
+# usage: check_pages DIRECTORY_OF_KITCHEN PAGE…. Runs their commands in a copy of the checkout.
+check_pages() {
+    local page copy
+    local -x BANQUET_KITCHEN=$1/kitchen PATH=$1:$PATH
+    local -x BASE=banquet/debian:1 # for the image of the tutorial
+    copy=$(mktemp -d -p "$scratch")
+    git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$copy"
+    for page in "${@:2}"; do
+        stage "commands of $page"
+        run_client "$copy/.ci/readme-commands" "$page"
+    done
+}
+
+# usage: check_readme [OPTION_OF_MINIMAL…]. The suite `packages` runs the README's `cargo install`.
+check_readme() {
+    .ci/minimal "$@" env EXCEPT='^cargo install ' .ci/readme-commands README.md
+}
+
+run_quick() {
+    stage "installation, and beside it clippy"
+    start_job clippy cargo clippy --quiet --features kubernetes --all-targets --locked -- -D warnings
+    install_suite smoke
+    install_linters
+    start_job images fixtures/images/build debian-minimal
+
+    stage "format and scripts"
+    cargo fmt --all --check
+    # A macro declares these modules, so cargo does not find them.
+    rustfmt --check --edition 2024 crates/core/src/matrix/action/*.rs
+    .ci/lint-scripts
+
+    stage "dependencies: features, licences, bans, sources, advisories"
+    .ci/features
+    cargo deny --locked --log-level error check licenses bans sources
+    .ci/advisories
+
+    stage "the rest of clippy"
+    finish_job clippy
+    finish_job images quiet
+
+    stage "the README's first command and tests/run, on a minimal Debian"
+    check_readme
+    test_suite smoke
+}
+
+run_unprivileged() {
+    prepare_suite unprivileged
+    stage "unprivileged: the first level without namespaces"
+    BANQUET_REQUIRE='' .ci/minimal --no-namespaces tests/run
+    stage "unprivileged: the README as an ordinary user, with nextest"
+    BANQUET_REQUIRE=sandbox,user-sandbox check_readme --user --nextest
+}
+
+run_pages() {
+    local pages
+    prepare_suite pages
+    test_suite pages
+    # The gate and the suites `windows` and `packages` run the other three.
+    mapfile -t pages < <(git grep -l '^```sh$' -- '*.md' :!{,fixtures/windows-cluster/,packaging/}README.md)
+    check_pages "$CARGO_TARGET_DIR/debug" "${pages[@]}"
+}
+
+run_rustdoc() {
+    stage "documentation of the libraries"
+    RUSTDOCFLAGS="-D warnings" cargo doc --quiet --workspace --exclude banquet-ec2 --lib --no-deps --locked
+}
+
+# Compares with each release that has `stores`. Types gained fields after the older ones.
+run_releases() {
+    local stores commit built library status=0
+    prepare_suite releases
+    stage "releases: today's API"
+    tests/releases/rustdoc-json . "$scratch/api"
+    export BANQUET_RELEASES=$scratch/releases
+    mkdir "$BANQUET_RELEASES"
+    for stores in tests/releases/*/stores; do
+        commit=$(basename "${stores%/*}")
+        stage "releases: build of $commit"
+        built=$(tests/releases/build "$commit")
+        ln -s "$built" "$BANQUET_RELEASES/$commit"
+        stage "releases: cargo-semver-checks against $commit"
+        for library in "$built"/api/*.json; do
+            basename "$library" .json
+            cargo semver-checks --release-type minor \
+                --baseline-rustdoc "$library" --current-rustdoc "$scratch/api/${library##*/}" || status=1
+        done
+    done
+    test_suite releases
+    [ "$status" = 0 ] || echo "cargo-semver-checks has failed; see above." >&2
+    return "$status"
+}
+
+run_openstack() {
+    prepare_suite openstack
+    start_service BANQUET_OPENSTACK fixtures/openstack-cluster/cloud
+    test_suite openstack
+}
+
+run_kubernetes() {
+    prepare_suite kubernetes
+    stage "kubernetes: clippy and build"
+    cargo clippy --quiet -p banquet-kubernetes --all-targets --locked -- -D warnings
+    cargo test --quiet --locked -p banquet -p banquet-kubernetes --no-run
+    start_service BANQUET_KUBERNETES fixtures/kubernetes/cluster serve
+    test_suite kubernetes
+}
+
+run_windows() {
+    prepare_suite windows
+    test_suite windows
+    check_pages "$CARGO_TARGET_DIR/debug" fixtures/windows-cluster/README.md
+}
+
+run_benches() {
+    prepare_suite benches
+    start_service BANQUET_OPENSTACK fixtures/openstack-cluster/cloud
+    start_service BANQUET_KUBERNETES fixtures/kubernetes/cluster serve
+    await_services
+    stage "benches"
+    run_client cargo test --locked -p banquet -p banquet-kubernetes --bench kitchen --bench pods -- --smoke
+}
+
+run_ec2() {
+    prepare_suite ec2
+    stage "ec2: clippy and build"
+    cargo clippy --quiet --workspace --features ec2,kubernetes --all-targets --locked -- -D warnings
+    cargo test --quiet --locked -p banquet-ec2 --no-run
+    start_service BANQUET_EC2 "$BANQUET_MOTO" plugins/ec2/tests/moto/cloud.py
+    test_suite ec2
+}
+
+run_hosts() {
+    local system
+    prepare_suite hosts
+    for system in windows macos; do
+        stage "hosts: clippy and build for $system"
+        .ci/hosts/cargo "$system" clippy --quiet -p banquet -p banquet-host-tests --lib --bins --test hosts -- -D warnings
+        .ci/hosts/cargo "$system" build --quiet -p banquet
+    done
+    stage "hosts: tests under Wine"
+    packaging/helper "$CARGO_TARGET_DIR/hosts/x86_64-pc-windows-gnu/debug" x86_64
+    start_service BANQUET_HOSTS_DOCKER .ci/hosts/engine
+    await_services
+    # These two tests expect the reset of a connection, which Wine 8 turns into an orderly close.
+    # Wine has neither Ruby nor OpenSSH.
+    BANQUET_SKIP=ruby,ssh-keygen run_client .ci/hosts/cargo windows test --quiet -p banquet-core -p banquet-sdk-tools --lib -- \
+        --skip failed_dial_resets_the_connection --skip broken_transport_counts_only_if_a_client_comes
+    # Wine 8 forgets that an access list inherits nothing.
+    run_client .ci/hosts/cargo windows test --quiet -p banquet-host-tests -- --skip a_private_file_stays_private
+    test_suite hosts
+}
+
+run_packages() {
+    local install
+    stage "packages: installation"
+    install_suite packages
+    stage "packages: release build"
+    actionlint
+    # The README's command, for the last commit and with every driver. It installs into a directory
+    # of this run, and leaves the contributor's `kitchen` alone.
+    # shellcheck disable=SC2016 # expanded by the shell that runs it
+    install=$(sed -n 's|^\(cargo install .*\) --path \. .*|\1 --git "file://$0" --features ec2,kubernetes banquet|p' README.md)
+    CARGO_INSTALL_ROOT=$scratch/installed bash -ec "$install" "$PWD"
+    git archive HEAD:fixtures hello-db | tar -x -C "$scratch"
+    "$scratch/installed/bin/kitchen" -C "$scratch/hello-db" test --require-tests
+    check_pages "$scratch/installed/bin" packaging/README.md
+}
