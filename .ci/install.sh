@@ -44,6 +44,10 @@ install_common() {
     local packages=(perl curl openssl util-linux mmdebstrap iproute2 nftables procps openssh-client git python3 python3-venv)
     command -v dockerd >/dev/null || packages+=(docker.io containerd iptables)
     install_debian_packages "${packages[@]}"
+    if ! command -v micromamba >/dev/null; then
+        echo "Install micromamba first: some tools of the gate come from conda-forge." >&2
+        return 1
+    fi
     install_conda_package cargo-nextest cargo-nextest
     start_docker
 }

@@ -86,13 +86,15 @@ run_pages() {
     prepare_suite pages
     test_suite pages
     # The gate and the suites `windows` and `packages` run the other three.
-    mapfile -t pages < <(git grep -l '^```sh$' -- '*.md' :!{,fixtures/windows-cluster/,packaging/}README.md)
+    mapfile -t pages < <(git grep --untracked -l '^```sh$' -- '*.md' :!{,fixtures/windows-cluster/,packaging/}README.md)
     check_pages "$CARGO_TARGET_DIR/debug" "${pages[@]}"
 }
 
 run_rustdoc() {
     stage "documentation of the libraries"
     RUSTDOCFLAGS="-D warnings" cargo doc --quiet --workspace --exclude banquet-ec2 --lib --no-deps --locked
+    stage "examples in the documentation"
+    cargo test --quiet --doc --locked
 }
 
 # Compares with each release that has `stores`. Types gained fields after the older ones.

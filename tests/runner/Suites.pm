@@ -11,7 +11,7 @@ use Exporter       qw(import);
 use File::Basename qw(dirname);
 use List::Util     qw(any);
 
-our @EXPORT_OK = qw(compile_glob load_suites read_lines suites_of_test);
+our @EXPORT_OK = qw(compile_glob is_selected load_suites read_lines);
 
 my $DIRECTORY = dirname( dirname( abs_path(__FILE__) ) ) . '/suites';
 
@@ -60,10 +60,11 @@ sub parse_suite {
     return \%suite;
 }
 
-# The names of the suites that have this test. A test of the first level is in none.
-sub suites_of_test {
-    my ( $suites, $program, $test ) = @_;
-    return grep { has_test( $suites->{$_}, $program, $test ) } keys %{$suites};
+# Whether the suite $name has this test. The empty name is the first level, which has the tests of no suite.
+sub is_selected {
+    my ( $suites, $name, $program, $test ) = @_;
+    return has_test( $suites->{$name}, $program, $test ) if $name;
+    return !any { has_test( $_, $program, $test ) } values %{$suites};
 }
 
 sub has_test {

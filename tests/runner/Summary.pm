@@ -7,7 +7,8 @@ use warnings;
 
 use Exporter   qw(import);
 use List::Util qw(any uniq);
-use Suites     qw(read_lines suites_of_test);
+use Suites     qw(read_lines);
+use Text::Wrap qw(wrap);
 
 our @EXPORT_OK = qw(find_stale_patterns print_skipped print_slowest print_suites_left_out);
 
@@ -51,25 +52,23 @@ sub print_skipped {
     return;
 }
 
-# Each of @listed is [PROGRAM, TEST].
 sub print_suites_left_out {
-    my ( $suites, @listed ) = @_;
-    my %counts;
-    $counts{$_}++ for map { suites_of_test( $suites, @{$_} ) } @listed;
-    print "\nSuites that were left out, with their share of these tests. `.ci/run SUITE` runs one:\n";
-    printf "  %-13s %4s  %s\n", $_, $counts{$_} // '', "@{ $suites->{$_}{about} }" for sort keys %{$suites};
+    my ($suites) = @_;
+    print "\nSuites that were left out; `.ci/run --help` describes them:\n";
+    print wrap( '  ', '  ', sort keys %{$suites} ), "\n";
     return;
 }
 
-# A message for each pattern that matches none of @listed, such as the old name of a test. Packages that
-# were not built are not checked.
+# A message for each pattern that matches no test, such as an old name. Each of @listed is [PROGRAM, TEST].
+# Packages that exist but were not built are not checked.
 sub find_stale_patterns {
     my ( $suites, @listed ) = @_;
     my ( %tests, @messages );
     push @{ $tests{ $_->[0] } }, $_->[1] for @listed;
-    my %is_built = map { s{/.*}{}r => 1 } keys %tests;
+    my %is_left_out = map { /\Aname = "(.+)"/ ? ( $1 => 1 ) : () } read_lines('Cargo.lock');
+    delete @is_left_out{ map { s{/.*}{}r } keys %tests };
     for my $suite ( @{$suites}{ sort keys %{$suites} } ) {
-        for my $program ( grep { $is_built{s{/.*}{}r} } sort keys %{ $suite->{tests} } ) {
+        for my $program ( grep { !$is_left_out{s{/.*}{}r} } sort keys %{ $suite->{tests} } ) {
             for my $pattern ( @{ $suite->{tests}{$program} } ) {
                 next if any { $_ =~ $pattern->{regex} } @{ $tests{$program} // [] };
                 push @messages, "$pattern->{place}: $program has no test $pattern->{glob}\n";

@@ -31,8 +31,8 @@ fn a_file_selects_the_suites_that_use_it() {
         directory.write(file, "");
         affected_suites(&directory, "HEAD")
     };
-    assert_eq!(select("LICENSE"), ["quick", "packages"]);
-    assert_eq!(select("plugins/qemu/src/a note.md"), ["quick", "pages"]);
+    assert_eq!(select("LICENSE"), ["packages"]);
+    assert_eq!(select("plugins/qemu/src/a note.md"), ["pages"]);
     for (file, affected, unaffected) in [
         ("plugins/qemu/src/lib.rs", "qemu", "vagrant"),
         ("plugins/ssh/src/lib.rs", "vagrant", "compose"),
@@ -54,7 +54,7 @@ fn a_file_selects_the_suites_that_use_it() {
         "plugins/shell/src/lib.rs",
         "unknown",
     ] {
-        assert_eq!(select(file).len(), suites + 1, "{file}");
+        assert_eq!(select(file).len(), suites, "{file}");
     }
 }
 

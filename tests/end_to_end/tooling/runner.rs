@@ -59,7 +59,7 @@ fn assert_selection(package: &Directory) -> String {
         output.contains("1 needs sandbox") && output.contains("sysctl"),
         "{output}"
     );
-    assert!(output.ends_with(" 2  real machines\n"), "{output}");
+    assert!(output.ends_with("\n  machines\n"), "{output}");
 
     run(package, "tests/run --suite machines", 0);
     assert!(package.read("ran/boot").contains("qemu"));
@@ -68,7 +68,9 @@ fn assert_selection(package: &Directory) -> String {
     run(package, "tests/run boot", 0);
     assert_eq!(take_marks(package), "boot_settings");
     assert!(run(package, "! FAIL=1 tests/run", 0).contains("The first level FAILED"));
-    run(package, "! tests/run real", 0);
+    for name in ["real", "misspelt"] {
+        assert!(run(package, &format!("! tests/run {name}"), 0).contains("No test matches"));
+    }
     output
 }
 
@@ -96,12 +98,29 @@ fn mistakes_in_a_suite_are_errors() {
             "    renamed",
             "machines:7: banquet/banquet has no test renamed",
         ),
+        ("tests typo/all\n  *", "machines:8: typo/all has no test"),
         ("test banquet", "machines:7: expected"),
     ] {
         package.write("tests/suites/machines", &format!("{SUITE}{line}"));
         let output = run(&package, "! tests/run", 0);
         assert!(output.contains(message), "{output}");
     }
+}
+
+#[test]
+fn a_signal_ends_the_tests_and_runs_their_cleanup() {
+    let package = new_package();
+    let test = r#"#[test] fn hangs() {
+        let run = std::env::var("BANQUET_RUN_DIRECTORY").unwrap();
+        std::fs::write(run + "/a.cleanup", "touch ran/cleanup").unwrap();
+        std::fs::write("started", "").unwrap();
+        std::thread::sleep(std::time::Duration::from_secs(120));
+        std::fs::write("ran/end", "").unwrap();
+    }"#;
+    package.write("src/lib.rs", test);
+    let line = "tests/run & timeout 120 sh -c 'until test -e started; do sleep 0.1; done'; kill $!; wait $!";
+    run(&package, line, 130);
+    assert_eq!(take_marks(&package), "cleanup");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //! When a project is dropped, it destroys the machines that a failed test has left.
 #![allow(clippy::wrong_self_convention, reason = "assertions are chained")]
 
+mod cleanup;
 mod project;
 mod ran;
 mod running;

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use assert_cmd::assert::OutputAssertExt;
 
-use super::{Ran, Running};
+use super::{Ran, Running, cleanup};
 use crate::environment::{ORDINARY, create_home, isolate};
 use crate::process::is_root;
 use crate::{Directory, repository};
@@ -222,6 +222,16 @@ impl Project {
 
     /// The command, for what the rest does not offer.
     pub fn command(&self, arguments: &str) -> Command {
+        // The kitchen of a killed test may still be ending its run.
+        cleanup::register(self.path(), self.destroy_command().arg("--wait"));
+        self.build_command(arguments)
+    }
+
+    fn destroy_command(&self) -> Command {
+        self.build_command(&format!("destroy all --snapshots {}", self.cleanup_options))
+    }
+
+    fn build_command(&self, arguments: &str) -> Command {
         let mut command = match &self.copy {
             None => Command::new(&self.program),
             Some(copy) => {
@@ -274,10 +284,11 @@ impl Drop for Project {
         if self.has(".kitchen") {
             // What is left of a failed test; of a passed one nothing is.
             let _ = self
-                .command(&format!("destroy all --snapshots {}", self.cleanup_options))
+                .destroy_command()
                 .stdout(Stdio::null())
                 .stderr(Stdio::null())
                 .status();
         }
+        cleanup::unregister(self.path());
     }
 }
