@@ -12,7 +12,7 @@ for word; do
     case $word in up | build) cp "$file" isolated.json; exit 1 ;; esac
     before=$word
 done
-PATH=${PATH#*:} exec $COMPOSE_WORDS "$@"
+PATH=$ORIGINAL_PATH exec $COMPOSE_WORDS "$@"
 "#;
 
 /// False if Compose itself refuses the file.
@@ -27,16 +27,16 @@ fn check(text: &str) -> bool {
     project.kitchen("validate").succeeds();
     project.kitchen("plan").succeeds();
 
-    let path = format!(
-        "{}/bin:{}",
-        project.path().display(),
-        std::env::var("PATH").unwrap()
-    );
+    let original_path = std::env::var("PATH").unwrap();
+    let path = format!("{}/bin:{original_path}", project.path().display());
     let words = banquet_test_kit::compose_command().unwrap().join(" ");
     let project = project
         .script("bin/docker", "#!/bin/sh\nexit 1\n")
         .script("bin/docker-compose", INTERCEPT);
-    let project = project.env("PATH", &path).env("COMPOSE_WORDS", &words);
+    let project = project
+        .env("PATH", &path)
+        .env("ORIGINAL_PATH", &original_path)
+        .env("COMPOSE_WORDS", &words);
     project.kitchen("create").exits(20);
     let copy = compose(
         &project,

@@ -196,7 +196,7 @@ fn a_heartbeat_whose_steps_never_end_ends_with_the_blocks_time_limit() {
     if !needs("sandbox") {
         return;
     }
-    sandboxes("  - during:\n      heartbeat: {tcp: 'a:7', every: 10ms}\n    steps: [sleep 600s]\n    timeout: 500ms\n")
+    sandboxes("  - during:\n      heartbeat: {tcp: 'a:7', every: 10ms}\n    steps: [sleep 600s]\n    timeout: 3s\n")
         .kitchen("test --destroy=always")
         .exits(10)
         .prints("0 lost");

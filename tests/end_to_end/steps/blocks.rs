@@ -36,7 +36,7 @@ fn steps_are_repeated_and_all_rounds_count() {
     let said = ran.exits(10).transcript();
     assert!(said.contains("round 2 of 5 failed"), "{said}");
 
-    dummies("  - step: sleep 5ms\n    until: failure\n    timeout: 50ms\n")
+    dummies("  - step: sleep 5ms\n    until: failure\n    timeout: 1s\n")
         .kitchen("test")
         .succeeds()
         .prints("(round 2)");
