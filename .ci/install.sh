@@ -71,10 +71,10 @@ install_linters() {
     install_conda_package cargo-deny cargo-deny
 }
 
-# Neither Debian nor conda-forge has it. Optimising it would take longer than it saves.
+# Its manifest optimises all dependencies, which takes many minutes and saves only seconds of checking.
 install_semver_checks() {
-    env -u CARGO_TARGET_DIR CARGO_PROFILE_DEV_DEBUG=false CARGO_PROFILE_DEV_DEBUG_ASSERTIONS=false \
-        cargo install --locked --debug --root "$tools" cargo-semver-checks@0.51.0
+    env -u CARGO_TARGET_DIR cargo install --locked --debug --root "$tools" cargo-semver-checks@0.51.0 \
+        --config 'profile.dev.debug = false' --config 'profile.dev.package."*".opt-level = 0'
 }
 
 # Installs one of the `needs` of a suite, or adds its images to the array `images`.
