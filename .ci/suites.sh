@@ -81,6 +81,12 @@ run_unprivileged() {
     BANQUET_REQUIRE=sandbox,user-sandbox check_readme --user --nextest
 }
 
+run_plain() {
+    prepare_suite plain
+    stage "plain: cargo test"
+    BANQUET_REQUIRE=sandbox .ci/minimal cargo test --locked --no-fail-fast
+}
+
 run_pages() {
     local pages
     prepare_suite pages

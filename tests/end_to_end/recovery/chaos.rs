@@ -28,7 +28,7 @@ fn survives(driver: Driver, counts: &[(Kind, u32)]) {
 
 #[test]
 fn sandboxes_survive_kills_signals_full_disks_and_changes() {
-    if needs("sandbox") {
+    if needs("sandbox") && needs("nftables") {
         survives(
             Driver::Sandbox,
             &[
