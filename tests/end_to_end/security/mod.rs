@@ -2,8 +2,8 @@
 //! tries, and what comes of it. Each did harm once. They run as whoever runs the tests, those that
 //! say so as an ordinary user too.
 
-#[cfg(unix)]
 mod address;
+#[cfg(unix)]
 mod advisories;
 #[cfg(target_os = "linux")]
 mod archives;
