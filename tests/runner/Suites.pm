@@ -11,9 +11,16 @@ use Exporter       qw(import);
 use File::Basename qw(dirname);
 use List::Util     qw(any);
 
-our @EXPORT_OK = qw(compile_glob is_selected load_suites read_lines);
+our @EXPORT_OK = qw(compile_glob is_selected load_suites read_lines refuse);
 
 my $DIRECTORY = dirname( dirname( abs_path(__FILE__) ) ) . '/suites';
+
+# Ends the script because of a wrong argument.
+sub refuse {
+    my ($message) = @_;
+    print {*STDERR} "$message\n";
+    exit 2;
+}
 
 sub read_lines {
     my ($path) = @_;

@@ -11,20 +11,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::encoding::escape;
-use crate::files;
+use crate::{files, versioned};
 
 const ATTEMPTS: usize = 100;
 
-/// The version of a lease's file. A file without one has format 1.
+/// The version of a lease's file. Releases without one ignore the key, so they can share the directory.
 const FORMAT: u64 = 1;
-
-/// A lease as it is stored. Releases without the key `format` ignore it, so they can share the directory.
-#[derive(Serialize)]
-struct VersionedLease<'a> {
-    format: u64,
-    #[serde(flatten)]
-    lease: &'a Lease,
-}
 
 /// A host in somebody's hands.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -85,14 +77,10 @@ impl Leases {
     /// Takes the host unless somebody has it; then gives that lease. Ours is taken already.
     pub fn take(&self, lease: &Lease) -> Result<Option<Lease>> {
         let file = self.file(&lease.host);
-        let versioned = VersionedLease {
-            format: FORMAT,
-            lease,
-        };
         // The holder may give the host back between the two calls. It is then not ours yet.
         for _ in 0..ATTEMPTS {
             let taken = fs::create_dir_all(&self.0)
-                .and_then(|()| files::create_new(&file, &serde_json::to_vec(&versioned)?));
+                .and_then(|()| files::create_new(&file, &versioned::to_json(FORMAT, lease)?));
             if taken.map_err(|error| during("write", &file, &error))? {
                 return Ok(None);
             }
@@ -159,13 +147,7 @@ fn read(file: &Path) -> Result<Option<Lease>> {
     let Some(json) = files::if_exists(parsed).map_err(failed)? else {
         return Ok(None);
     };
-    if let Some(format) = json["format"].as_u64().filter(|it| *it > FORMAT) {
-        let reason = format!(
-            "it has format {format}, and the newest format that this kitchen knows is {FORMAT}"
-        );
-        return Err(failed(io::Error::other(reason))
-            .hint("A newer version of the kitchen wrote this file. Use that version."));
-    }
+    versioned::check_format(file, &json, FORMAT)?;
     let lease = serde_json::from_value(json).map_err(|error| failed(error.into()))?;
     Ok(Some(lease))
 }

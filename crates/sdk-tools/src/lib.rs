@@ -48,6 +48,7 @@ pub mod skeleton;
 pub mod systemd;
 pub mod text;
 pub mod tool;
+pub mod versioned;
 pub mod weaker;
 
 pub use owner::Owner;

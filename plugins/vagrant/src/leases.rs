@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result};
-use banquet_sdk_tools::files;
+use banquet_sdk_tools::{files, versioned};
 use serde::{Deserialize, Serialize};
 
 use crate::environment::Environment;
@@ -27,14 +27,6 @@ const ABANDONED_LIMIT: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// The version of a lease's file. A file without one has format 1.
 const FORMAT: u64 = 1;
-
-/// A lease as it is stored.
-#[derive(Serialize)]
-struct VersionedLease<'a> {
-    format: u64,
-    #[serde(flatten)]
-    lease: &'a Lease,
-}
 
 /// The addresses of one cluster.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -98,14 +90,11 @@ impl Leases {
     pub fn save(&self, name: &str, lease: &Lease) -> Result<()> {
         let path = file(&self.directory, name);
         let temporary = path.with_extension("new");
-        serde_json::to_vec(&VersionedLease {
-            format: FORMAT,
-            lease,
-        })
-        .map_err(io::Error::other)
-        .and_then(|bytes| fs::write(&temporary, bytes))
-        .and_then(|()| fs::rename(&temporary, &path))
-        .map_err(|error| failure(&self.directory, &error))
+        versioned::to_json(FORMAT, lease)
+            .map_err(io::Error::other)
+            .and_then(|bytes| fs::write(&temporary, bytes))
+            .and_then(|()| fs::rename(&temporary, &path))
+            .map_err(|error| failure(&self.directory, &error))
     }
 
     fn read(&self, path: &Path) -> Result<Option<Lease>> {
@@ -120,14 +109,8 @@ impl Leases {
 /// None if the file is damaged. Fails if its format is newer, because its addresses may be in use.
 fn parse(path: &Path, bytes: &[u8]) -> Result<Option<Lease>> {
     let json: serde_json::Value = serde_json::from_slice(bytes).unwrap_or_default();
-    match json["format"].as_u64().filter(|it| *it > FORMAT) {
-        Some(format) => Err(Error::machine(format!(
-            "read {}: it has format {format}, and the newest format that this kitchen knows is {FORMAT}",
-            path.display()
-        ))
-        .hint("A newer version of the kitchen wrote this file. Use that version.")),
-        None => Ok(serde_json::from_value(json).ok()),
-    }
+    versioned::check_format(path, &json, FORMAT)?;
+    Ok(serde_json::from_value(json).ok())
 }
 
 /// Frees the addresses of a network whose machines are gone.

@@ -41,16 +41,10 @@ fn project_of_first_release() -> Project {
 
 /// The content of each file below `directory`.
 fn files_below(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
-    let mut files = BTreeMap::new();
-    for entry in fs::read_dir(directory).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() {
-            files.extend(files_below(&path));
-        } else {
-            files.insert(path.clone(), fs::read(path).unwrap());
-        }
-    }
-    files
+    let paths = banquet_test_kit::releases::files_below(directory).into_iter();
+    paths
+        .map(|path| (path.clone(), fs::read(path).unwrap()))
+        .collect()
 }
 
 /// The path, from the project on, of the only file of this name in `.kitchen`.
