@@ -5,7 +5,9 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::{Duration, Instant};
 
+use banquet_sdk::ExitStatus;
 use tokio_util::task::TaskTracker;
 
 use crate::scratch::held::Held;
@@ -28,6 +30,8 @@ struct Belongings {
     left: TaskTracker,
     /// The directory for temporary files, while anything uses it.
     held: Mutex<Weak<Held>>,
+    /// When SIGTERM last ended a command.
+    terminated_at: Mutex<Option<Instant>>,
 }
 
 impl Owner {
@@ -39,6 +43,7 @@ impl Owner {
             programs,
             left: TaskTracker::new(),
             held: Mutex::default(),
+            terminated_at: Mutex::default(),
         }))
     }
 
@@ -66,6 +71,23 @@ impl Owner {
                 None => work.await,
             }
         }
+    }
+
+    /// Tells the current run how one of its processes on the workstation has ended.
+    pub fn record_exit(status: ExitStatus) {
+        const BY_SIGTERM: ExitStatus = ExitStatus(128 + 15);
+        if status == BY_SIGTERM
+            && let Some(owner) = Self::current()
+        {
+            let slot = owner.0.terminated_at.lock();
+            *slot.unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        }
+    }
+
+    /// Whether SIGTERM has ended a process of the current run `within` this time.
+    pub fn was_command_terminated(within: Duration) -> bool {
+        let last = Self::current().and_then(|it| *it.0.terminated_at.lock().ok()?);
+        last.is_some_and(|it| it.elapsed() < within)
     }
 
     /// What dropped calls still do.

@@ -1,7 +1,7 @@
 //! Reads what `ansible-playbook` prints: tasks that changed something, failures, the recap.
 
 use banquet_sdk::{Changes, Error, ErrorKind};
-use banquet_sdk_tools::tool::{exit_error, indent_lines, shorten_line};
+use banquet_sdk_tools::tool::{indent_lines, shorten_line, tool_exit_error};
 
 /// Lines kept of an error that is no task's: a syntax error has its excerpt below it.
 const LINES_OF_ERROR: usize = 14;
@@ -81,11 +81,14 @@ impl Recap {
     /// The error of a run that ended with `code`, with Ansible's own lines.
     pub fn error(&self, what: &str, code: i32) -> Error {
         let lines = indent_lines(&self.failures);
-        let mut error = exit_error(what, code, &lines);
+        let mut error = tool_exit_error(what, code, &lines);
         if lines.contains("UNREACHABLE!") {
             error.kind = ErrorKind::Machine;
         }
         if lines.contains("sshpass") {
+            if lines.contains("install the sshpass") {
+                error.kind = ErrorKind::Unsupported;
+            }
             return error.hint("Install sshpass on the workstation, or use a key.");
         }
         match code {
@@ -184,7 +187,9 @@ web                        : ok=1    changed=0    unreachable=0    failed=0    s
         let text = "TASK [Gathering Facts] **\nfatal: [db]: UNREACHABLE! => {\"msg\": \"to use the 'ssh' \
                     connection type with passwords, you must install the sshpass program\"}";
         let error = seen(text).error("site.yml", 4);
-        assert_eq!(error.kind, banquet_sdk::ErrorKind::Machine);
+        assert_eq!(error.kind, banquet_sdk::ErrorKind::Unsupported);
         assert!(error.hints[0].contains("sshpass"));
+        let refused = seen("fatal: [db]: UNREACHABLE! => {}").error("site.yml", 4);
+        assert_eq!(refused.kind, banquet_sdk::ErrorKind::Machine);
     }
 }

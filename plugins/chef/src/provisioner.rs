@@ -6,7 +6,7 @@ use banquet_sdk::{
     Changes, Connection, Context, Converged, Error, ExitStatus, Finding, PluginInfo, Provisioner,
     Result, Retry, Shell, State, async_trait,
 };
-use banquet_sdk_tools::tool::{Guest, Watch, exit_error};
+use banquet_sdk_tools::tool::{Guest, Watch, tool_exit_error};
 
 use crate::changes::{self, Seen};
 use crate::cookbooks::Source;
@@ -214,7 +214,7 @@ impl Run<'_> {
 }
 
 fn failed(program: &str, key: &str, status: ExitStatus) -> Error {
-    let error = exit_error(program, status.0, "");
+    let error = tool_exit_error(program, status.0, "");
     match status.0 {
         127 => error.hint(format!(
             "Exit code 127: a program was not found. `product_name` and `install_strategy` say what \

@@ -80,7 +80,7 @@ impl ToolVerifier for Goss {
             let status = bench.run(&code).await?;
             let results = report::cases(&bench.report(&path).await?).map_err(|mut error| {
                 if !status.success() {
-                    return tool::exit_error(&format!("goss validate {test}"), status.0, "");
+                    return tool::tool_exit_error(&format!("goss validate {test}"), status.0, "");
                 }
                 error.exit_code = Some(0);
                 error

@@ -207,7 +207,7 @@ fn wrapper(stage: &Stage, depends: &[Map<String, Value>]) -> Result<String> {
 fn results(program: &str, status: ExitStatus, report: Result<String>) -> Result<Vec<TestCase>> {
     let finished = [0, FAILED, SKIPPED, PROFILE_NOT_LOADED].contains(&status.0);
     if !finished || report.is_err() {
-        let error = tool::exit_error(&format!("{program} exec"), status.0, "");
+        let error = tool::tool_exit_error(&format!("{program} exec"), status.0, "");
         let hint = licence::hint(status.0);
         let hint = hint.unwrap_or("It ended before it had a result; what it said is above.");
         return Err(error.hint(hint));

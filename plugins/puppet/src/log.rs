@@ -1,7 +1,7 @@
 //! Reads what `puppet apply` prints: resources that were changed, errors.
 
 use banquet_sdk::{Changes, Error};
-use banquet_sdk_tools::tool::{exit_error, indent_lines};
+use banquet_sdk_tools::tool::{indent_lines, tool_exit_error};
 
 /// Lines of errors that go into the kitchen's.
 const ERRORS: usize = 10;
@@ -43,7 +43,7 @@ impl Log {
 
     /// The error of a run that ended with `code`, with Puppet's own lines.
     pub fn error(&self, code: i32) -> Error {
-        let error = exit_error("puppet apply", code, &indent_lines(&self.errors));
+        let error = tool_exit_error("puppet apply", code, &indent_lines(&self.errors));
         match code {
             2 => error.hint(
                 "Exit code 2: resources were changed. With `puppet_detailed_exitcodes: true` that \

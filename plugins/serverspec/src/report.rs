@@ -122,7 +122,7 @@ pub(crate) fn results(
             }])
         }
         (Err(error), None) if status.success() => Err(error),
-        (Err(_), None) => Err(tool::exit_error("rspec", status.0, "")
+        (Err(_), None) => Err(tool::tool_exit_error("rspec", status.0, "")
             .hint("It ended before it wrote a report; what it said is above.")),
     }
 }

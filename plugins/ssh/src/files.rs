@@ -182,6 +182,7 @@ fn check(status: ExitStatus, what: &str, complaints: &Text) -> Result<()> {
     let said = said.trim();
     let mut error = Error::machine(format!("{what}: exit code {}: {said}", status.0));
     if status.0 == 127 {
+        error.kind = banquet_sdk::ErrorKind::Unsupported;
         error = error.hint("Install tar on the machine.");
     }
     if said.contains("Permission denied") || said.contains("Operation not permitted") {

@@ -71,6 +71,7 @@ impl ProxyCommand {
         // The shell's codes for a program that is missing or not executable.
         if matches!(status.code(), Some(126 | 127)) {
             failure.retry = Retry::Never;
+            failure.error.kind = banquet_sdk::ErrorKind::Unsupported;
         }
         failure
     }

@@ -34,7 +34,7 @@ pub(crate) fn results(
         Ok(text) if status.0 != USAGE => text,
         Err(error) if status.success() => return Err(error),
         _ => {
-            let error = tool::exit_error("pytest", status.0, "");
+            let error = tool::tool_exit_error("pytest", status.0, "");
             return Err(match status.0 {
                 USAGE => error
                     .hint("It did not understand its arguments; where it names --hosts, its plugin is missing.")

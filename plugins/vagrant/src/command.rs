@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Output, Result, Stdin};
 use banquet_sdk_tools::files::expand_home;
-use banquet_sdk_tools::{os, process};
+use banquet_sdk_tools::{os, process, tool};
 use tokio::process::Command;
 
 use crate::errors;
@@ -162,6 +162,19 @@ pub fn new(settings: &Settings) -> Command {
         command.env_remove(name);
     }
     command
+}
+
+/// Fails if Vagrant is missing. A relative path starts in the environment, which may not exist yet.
+pub fn check_installed(settings: &Settings) -> Result<()> {
+    let command = new(settings);
+    let name = command.as_std().get_program().to_string_lossy();
+    let is_relative_path =
+        name.contains(std::path::is_separator) && Path::new(&*name).is_relative();
+    if is_relative_path || tool::on_path(&name).is_some() {
+        return Ok(());
+    }
+    let error = Error::unsupported(format!("start {name}: it is not installed"));
+    Err(errors::not_started(program(settings), error))
 }
 
 /// What `program` answers. One that says nothing is named once the time of the call is over.

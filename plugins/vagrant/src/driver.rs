@@ -69,6 +69,7 @@ impl Driver for Vagrant {
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
         let settings = Settings::of(cx)?;
+        command::check_installed(&settings)?;
         let made = up::create(cx, &settings, state);
         cx.bounded("creating the machine", made).await
     }

@@ -125,6 +125,7 @@ fn explained(what: &str, class: &str, text: &str) -> Error {
     let advice = advice.map(|(_, advice)| *advice);
     let kind = match advice {
         Some(BOOT) => ErrorKind::Timeout,
+        Some(PROVIDER) => ErrorKind::Unsupported,
         _ => ErrorKind::Machine,
     };
     let error = Error::new(kind, format!("{what}: {}", text.trim()));

@@ -31,12 +31,15 @@ pub fn login(login: &args::Named) -> Result<Exit, CliError> {
     let mut command = runtime()?
         .block_on(transport.login(&context, &machine.state))
         .map_err(|error| machine.name_in(error))?;
-    let failed = |error| {
-        CliError::failed(
-            Exit::Infrastructure,
-            format!("log in to {}", instance.name),
-            error,
-        )
+    let program = command.0.get_program().display().to_string();
+    let failed = |error: std::io::Error| {
+        let doing = format!("log in to {}", instance.name);
+        match error.kind() {
+            std::io::ErrorKind::NotFound => {
+                CliError::failed(Exit::Config, format!("{doing}: start {program}"), error)
+            }
+            _ => CliError::failed(Exit::Infrastructure, doing, error),
+        }
     };
     let code = loaded.change_by_hand(instance, || hand_over(&mut command.0).map_err(failed))?;
     loaded.session.registry().end_processes();

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::Stdio;
 
-use banquet_sdk::{Error, ExitStatus, Result, Stream, async_trait};
+use banquet_sdk::{ExitStatus, Result, Stream, async_trait};
 use tokio::io::{AsyncRead, AsyncWriteExt};
 
 use super::{Input, Launcher, Printed, arguments};
@@ -22,7 +22,7 @@ impl Launcher for Local {
         command.args(arguments("").split(' ')).stdin(Stdio::piped());
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut started = process::start(command, Ends::Family)
-            .map_err(|error| Error::machine(format!("start {program}: {error}")))?;
+            .map_err(|error| process::start_error(program, &error))?;
         let child = &mut started.child;
         let mut stdin = child.stdin().take();
         let (out, err) = (child.stdout().take(), child.stderr().take());

@@ -5,6 +5,7 @@ mod output;
 mod start;
 mod utf16;
 
+use std::io;
 use std::path::Path;
 use std::pin::pin;
 use std::process::{ExitStatus as StdExitStatus, Stdio};
@@ -64,7 +65,7 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
             "start {name}: no directory {}",
             directory.display()
         )),
-        _ => Error::machine(format!("start {name}: {error}")),
+        _ => start_error(&name, &error),
     })?;
     let child = &mut started.child;
     let (input, out, err) = (
@@ -93,6 +94,15 @@ pub async fn run(mut command: Command, stdin: &Stdin, output: &dyn Output) -> Re
     Ok(exit_status(status))
 }
 
+/// A program that is missing or not executable stays so, and a second run cannot help.
+pub(crate) fn start_error(program: &str, error: &io::Error) -> Error {
+    let message = format!("start {program}: {error}");
+    match error.kind() {
+        io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied => Error::unsupported(message),
+        _ => Error::machine(message),
+    }
+}
+
 /// Waits for a command while `working` serves its pipes, but not for processes that outlive it.
 pub(crate) async fn finish(
     Started { mut child, bond }: Started,
@@ -106,6 +116,7 @@ pub(crate) async fn finish(
         pumped = working.as_mut() => (child.wait().await?, Some(pumped)),
     };
     group.ended();
+    crate::Owner::record_exit(exit_status(status));
     match pumped {
         Some(pumped) => pumped?,
         None => tokio::select! {

@@ -1,6 +1,6 @@
 //! The error of a tool that failed.
 
-use banquet_sdk::Error;
+use banquet_sdk::{Error, ErrorKind};
 
 /// The longest line of a tool's output in an error, in characters.
 const LONGEST_LINE: usize = 1500;
@@ -9,6 +9,16 @@ const LONGEST_LINE: usize = 1500;
 pub fn exit_error(what: &str, code: i32, details: &str) -> Error {
     let mut error = Error::action(format!("{what}: exit code {code}{details}"));
     error.exit_code = Some(code);
+    error
+}
+
+/// As [`exit_error`], for a plugin's own tool and not the user's script. The shell's code for a
+/// command that it cannot find then means that the tool is not installed.
+pub fn tool_exit_error(what: &str, code: i32, details: &str) -> Error {
+    let mut error = exit_error(what, code, details);
+    if code == 127 {
+        error.kind = ErrorKind::Unsupported;
+    }
     error
 }
 

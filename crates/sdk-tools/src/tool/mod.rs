@@ -13,7 +13,7 @@ mod watch;
 mod workstation;
 
 pub use environment::{text_variables, variables};
-pub use failure::{exit_error, indent_lines, shorten_line};
+pub use failure::{exit_error, indent_lines, shorten_line, tool_exit_error};
 pub use guest::{Guest, PACKAGES};
 pub use paths::{
     doctor, is_executable, lookup, needs, on_given_path, on_path, optional_directory, required,

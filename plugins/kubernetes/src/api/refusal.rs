@@ -12,6 +12,8 @@ pub enum Refusal {
     Silence(String),
     /// The credentials could not be had.
     Login(String),
+    /// The program in the `exec` of the kubeconfig's user is not installed.
+    NoLoginProgram,
 }
 
 /// Advice for an answer with a status (0: any) and these words. The first row that fits counts.
@@ -130,6 +132,10 @@ impl Refusal {
             }
             Self::Silence(cause) => Error::machine(format!("no answer from {server}: {cause}"))
                 .hint("Try `kubectl get pods`, and check `kubeconfig` and `context`."),
+            Self::NoLoginProgram => Error::unsupported(format!(
+                "log in to {server}: the login program is not installed"
+            ))
+            .hint("Install the `exec.command` of the user in the kubeconfig."),
             Self::Login(cause) => Error::machine(format!("log in to {server}: {cause}"))
                 .hint("Check the user in the kubeconfig, then try `kubectl get pods`."),
         }
@@ -143,6 +149,9 @@ impl From<kube::Error> for Refusal {
             AuthError::AuthExecRun { cmd, out } => {
                 let said = String::from_utf8_lossy(&out.stderr);
                 Self::Login(format!("{cmd} ended with {}: {}", out.status, said.trim()))
+            }
+            AuthError::AuthExecStart(error) if error.kind() == std::io::ErrorKind::NotFound => {
+                Self::NoLoginProgram
             }
             other => Self::Login(first_line(other)),
         };

@@ -170,7 +170,9 @@ impl Connection for ToPod {
         match self.run_code(&guarded(&listens), &Discard).await? {
             ExitStatus(0) => {}
             ExitStatus(127) => {
-                return Err(Error::machine(format!("{doing}: the image has no `grep`")));
+                return Err(Error::unsupported(format!(
+                    "{doing}: the image has no `grep`"
+                )));
             }
             _ => return Err(Error::machine(format!("{doing}: nothing listens there"))),
         }

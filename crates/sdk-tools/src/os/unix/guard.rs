@@ -3,7 +3,7 @@
 
 use std::io::{self, PipeWriter, Write};
 use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
@@ -22,7 +22,6 @@ struct Guard {
     input: PipeWriter,
     /// With a reader left, whoever writes to a guard that was killed gets an error and no signal.
     _reader: io::PipeReader,
-    _shell: Child,
 }
 
 impl Guard {
@@ -30,7 +29,7 @@ impl Guard {
         let (reader, input) = io::pipe()?;
         // No command waits for a guard that does not read.
         rustix::io::ioctl_fionbio(&input, true)?;
-        let shell = Command::new("sh")
+        let mut shell = Command::new("sh")
             .args(["-c", include_str!("guard.sh"), "kitchen-guard"])
             .stdin(reader.try_clone()?)
             .stdout(Stdio::null())
@@ -38,10 +37,11 @@ impl Guard {
             // What reaches the kitchen's group does not reach it.
             .process_group(0)
             .spawn()?;
+        // To a build server that waits for its end, a zombie would look alive.
+        std::thread::Builder::new().spawn(move || shell.wait())?;
         Ok(Self {
             input,
             _reader: reader,
-            _shell: shell,
         })
     }
 

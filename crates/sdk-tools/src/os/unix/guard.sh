@@ -18,14 +18,32 @@ below() {
   done
 }
 
+end_commands() {
+  while [ "$last" -gt 0 ]; do
+    eval "group=\$group_$last alone=\$alone_$last"
+    # shellcheck disable=SC2046 # one word for each process
+    [ -z "$group" ] || kill -s KILL -- "-$group" $([ -n "$alone" ] || below "$group")
+    last=$((last - 1))
+  done
+}
+
+# A build server waits for each process that it signals, and the kitchen needs that time to clean up.
+# So after SIGTERM this process ends, and a copy of it goes on.
+watch() {
+  signalled=
+  trap 'signalled=1' TERM
+  while [ -z "$signalled" ] && read -r number group alone <&3; do
+    eval "group_$number=$group alone_$number=$alone"
+    [ "$number" -le "$last" ] || last=$number
+  done
+  trap '' TERM
+  if [ -n "$signalled" ]; then
+    watch &
+  else
+    end_commands
+  fi
+}
+
 last=0
-while read -r number group alone; do
-  eval "group_$number=$group alone_$number=$alone"
-  [ "$number" -le "$last" ] || last=$number
-done
-while [ "$last" -gt 0 ]; do
-  eval "group=\$group_$last alone=\$alone_$last"
-  # shellcheck disable=SC2046 # one word for each process
-  [ -z "$group" ] || kill -s KILL -- "-$group" $([ -n "$alone" ] || below "$group")
-  last=$((last - 1))
-done
+exec 3<&0
+watch
