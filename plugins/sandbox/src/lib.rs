@@ -7,6 +7,8 @@
 //! `archive` how files travel, `raw` the system calls that need `unsafe`.
 
 #[cfg(target_os = "linux")]
+mod apparmor;
+#[cfg(target_os = "linux")]
 mod archive;
 mod config;
 #[cfg(not(target_os = "linux"))]
@@ -24,6 +26,8 @@ mod store;
 #[cfg(target_os = "linux")]
 mod wire;
 
+#[cfg(target_os = "linux")]
+pub use apparmor::apparmor_profile;
 pub use banquet_sdk_tools::internet::{Destination, Internet};
 pub use config::{Config, TransportConfig};
 #[cfg(not(target_os = "linux"))]

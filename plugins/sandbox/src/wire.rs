@@ -46,6 +46,8 @@ pub struct Target {
 /// What a helper is to do.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Request {
+    /// Finds out whether the system allows sandboxes.
+    Probe,
     /// Make the group's namespaces and stay.
     Keep {
         /// Address of the bridge.

@@ -1,6 +1,7 @@
 //! `kitchen doctor`: whether everything is there that the plugins need.
 
 use std::io::{self, Write};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,12 +28,18 @@ pub struct Doctor {
     /// Longest time for a plugin to answer
     #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "2m")]
     pub timeout: Duration,
+    /// Only print the AppArmor profile that the sandbox needs on Ubuntu, for this program or the one at PATH
+    #[arg(long, value_name = "PATH")]
+    pub apparmor_profile: Option<Option<PathBuf>>,
     #[command(flatten)]
     pub common: Common,
 }
 
 /// Asks the plugins of the first cluster or instance, or of all, and looks at their state.
 pub fn doctor(doctor: &Doctor) -> Result<Exit, CliError> {
+    if let Some(program) = &doctor.apparmor_profile {
+        return print_apparmor_profile(program.as_deref());
+    }
     let loaded = Loaded::read(&doctor.common)?;
     let mut selection = loaded.choose(&doctor.names)?;
     let selected = selection.members().len();
@@ -67,6 +74,23 @@ pub fn doctor(doctor: &Doctor) -> Result<Exit, CliError> {
         return Ok(Exit::Success);
     }
     Ok(Exit::Problem)
+}
+
+#[cfg(all(target_os = "linux", feature = "sandbox"))]
+fn print_apparmor_profile(program: Option<&Path>) -> Result<Exit, CliError> {
+    // AppArmor sees the target of a link. The program of a package may not be installed yet.
+    let resolve = |path: &Path| path.canonicalize().or_else(|_| std::path::absolute(path));
+    let program = program.map_or_else(std::env::current_exe, resolve)?;
+    let profile = banquet_sandbox::apparmor_profile(&program);
+    crate::cli::terminal::streams::stdout().write_all(profile.as_bytes())?;
+    Ok(Exit::Success)
+}
+
+#[cfg(not(all(target_os = "linux", feature = "sandbox")))]
+fn print_apparmor_profile(_program: Option<&Path>) -> Result<Exit, CliError> {
+    Err(CliError::invalid(
+        "this build has no sandbox, so it needs no AppArmor profile",
+    ))
 }
 
 /// Says which instances are checked, and how to check the rest of the `selected` ones.

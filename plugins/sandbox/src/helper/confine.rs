@@ -74,8 +74,9 @@ const DENIED_HERE: &[libc::c_long] = &[
     libc::SYS_kexec_file_load,
     libc::SYS_uselib,
 ];
+/// `kexec_file_load`, which the crate `libc` does not name for musl on this processor.
 #[cfg(target_arch = "aarch64")]
-const DENIED_HERE: &[libc::c_long] = &[libc::SYS_kexec_file_load];
+const DENIED_HERE: &[libc::c_long] = &[294];
 #[cfg(not(any(target_arch = "x86_64", target_arch = "aarch64")))]
 const DENIED_HERE: &[libc::c_long] = &[];
 

@@ -96,7 +96,7 @@ pub fn own_process(proc: &str) -> Result<Process> {
 }
 
 /// Puts a root of its own below the keeper: a store in memory, and the workstation's root in it.
-fn make_store() -> Result<()> {
+pub fn make_store() -> Result<()> {
     let private = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
     mount_change("/", private).doing("make mounts private")?;
     // Any directory that every workstation has will do: the store moves away from it at once.

@@ -20,6 +20,7 @@ mod nat;
 mod netlink;
 mod owners;
 mod permit;
+mod probe;
 mod rootfs;
 mod run;
 mod shell;
@@ -93,6 +94,7 @@ fn dispatch(socket: &OwnedFd, request: Request) -> Result<()> {
             name_server,
             permits,
         } => gate::open(socket, keeper, (gateway, prefix), name_server, permits),
+        Request::Probe => probe::probe(socket),
         Request::Boot(boot) => boot::boot(socket, &boot),
         Request::Run(run) => run::run(socket, &run),
         Request::Unpack { target, into } => copy::unpack(socket, target, &into),

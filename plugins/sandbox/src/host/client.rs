@@ -11,7 +11,6 @@ use tokio::net::UnixStream;
 use tokio::net::unix::ReadHalf;
 use tokio::process::{Child, Command};
 
-use super::doctor;
 use super::subids::{self, Users};
 use crate::HELPER;
 use crate::labels::Labels;
@@ -111,6 +110,14 @@ impl Call {
 
 /// The next answer on `socket`, with the files that come along. A failure is an error.
 pub async fn answer(socket: &mut ReadHalf<'_>) -> Result<(Answer, Vec<OwnedFd>)> {
+    match receive(socket).await? {
+        (Answer::Failed { message, .. }, _) => Err(explain(&message)),
+        received => Ok(received),
+    }
+}
+
+/// The next answer on `socket`, which may be a failure.
+pub async fn receive(socket: &mut ReadHalf<'_>) -> Result<(Answer, Vec<OwnedFd>)> {
     let mut head = [0; 4];
     let mut files = Vec::new();
     let mut got = 0;
@@ -133,8 +140,15 @@ pub async fn answer(socket: &mut ReadHalf<'_>) -> Result<(Answer, Vec<OwnedFd>)>
     }
     let mut body = vec![0; wire::frame_length(head)?];
     socket.read_exact(&mut body).await?;
-    match serde_json::from_slice(&body).map_err(io::Error::from)? {
-        Answer::Failed { message, errno } => Err(doctor::explain(&message, errno)),
-        answer => Ok((answer, files)),
+    let answer = serde_json::from_slice(&body).map_err(io::Error::from)?;
+    Ok((answer, files))
+}
+
+/// An error of a helper, with what to do about it where that can be known.
+pub fn explain(message: &str) -> Error {
+    let error = Error::machine(message);
+    if message.contains("nf_tables") {
+        return error.hint("`internet: true` needs a kernel with nf_tables and its NAT.");
     }
+    error
 }

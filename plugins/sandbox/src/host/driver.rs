@@ -19,7 +19,7 @@ use super::group::{Group, Keeper, PREFIX};
 use super::limits::{self, Limits};
 use super::state::{check_version, keeper_of, layer_of, live_init, placed, running};
 use super::subids::Users;
-use super::{doctor, hosts, image, keys, names, owners, processes};
+use super::{doctor, hosts, image, keys, names, owners, processes, restriction};
 use crate::Config;
 use crate::labels::{self, Labels, new_id};
 use crate::wire::{Boot, Request, Target, Transfer};
@@ -258,9 +258,14 @@ impl Driver for SandboxDriver {
             return in_network_of(cx, init);
         }
         let left = || Residue::Resources(vec![format!("sandbox {}", cx.identity.instance)]);
-        cx.bounded("making the sandbox", self.boot(cx, state, None))
-            .await
-            .map_err(|error| error.residue(left()))
+        let booting = cx.bounded("making the sandbox", self.boot(cx, state, None));
+        let Err(error) = booting.await else {
+            return Ok(());
+        };
+        Err(match restriction::explain(&self.helper, cx).await {
+            Some(refusal) if keeper_of(state).is_none() => refusal,
+            refusal => refusal.unwrap_or(error).residue(left()),
+        })
     }
 
     async fn late_gossip(&self, _cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
@@ -409,7 +414,7 @@ impl Driver for SandboxDriver {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        doctor::diagnose(self, cx).await
+        doctor::diagnose(self, &self.helper, cx).await
     }
 
     async fn orphans(&self, _cx: &Context) -> Result<Vec<Orphan>> {

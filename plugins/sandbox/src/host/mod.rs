@@ -1,6 +1,6 @@
 //! The kitchen's side: `driver` and `transport` are the plugin, `client` starts helpers and talks
 //! to them, `group` is what the members of a cluster share, `image` unpacks root directories,
-//! `hosts` and `names` give instances the names of others, `doctor` explains what the kernel
+//! `hosts` and `names` give instances the names of others, `restriction` explains what the kernel
 //! forbids, `processes` ends, stops and finds processes. For an ordinary user, `subids` maps
 //! subordinate ids, `owners` finds the files of other users, and `limits` explains failures.
 //! `state` reads the keys of an instance's state.
@@ -15,6 +15,7 @@ mod limits;
 mod names;
 mod owners;
 mod processes;
+mod restriction;
 mod state;
 mod subids;
 mod transport;

@@ -18,8 +18,7 @@ use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
 
-use super::client::{Call, Helper, UNEXPECTED, answer};
-use super::doctor;
+use super::client::{Call, Helper, UNEXPECTED, answer, explain};
 use super::limits::{Limits, Observer};
 use super::state::running;
 use crate::labels::Labels;
@@ -146,6 +145,7 @@ impl Sandbox {
             forward(err, Stream::Err, output, watch)
         );
         let status = answer?;
+        banquet_sdk_tools::Owner::record_exit(status);
         out?;
         err?;
         Ok(status)
@@ -240,7 +240,7 @@ async fn stream(
     let answer = done.map_err(io::Error::other)?;
     match answer.map_err(|error| Error::machine(archive::explain(&error)))? {
         Some(Answer::Done) => Ok(()),
-        Some(Answer::Failed { message, errno }) => Err(doctor::explain(&message, errno)),
+        Some(Answer::Failed { message, .. }) => Err(explain(&message)),
         _ => Err(Error::machine("the helper process ended early")),
     }
 }

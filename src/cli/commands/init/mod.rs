@@ -3,6 +3,7 @@
 //! changes nothing.
 
 mod compose;
+mod driver;
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -18,7 +19,7 @@ use crate::cli::terminal::streams;
 #[derive(Args, Clone, Debug)]
 pub struct Init {
     /// The driver, with or without `kitchen-` in front. Of several, the first is used [default:
-    /// kitchen-vagrant; with --cluster, sandbox on Linux and docker elsewhere]
+    /// kitchen-vagrant; with --cluster, sandbox if it works here, otherwise docker]
     #[arg(short = 'D', long, value_name = "NAME", num_args = 1..)]
     pub driver: Vec<String>,
     /// Write a cluster of two machines whose test passes at once
@@ -92,7 +93,13 @@ pub fn init(init: &Init) -> Result<Exit, CliError> {
         root: PathBuf::from("."),
         report: Vec::new(),
     };
-    let done = generator.run(init);
+    let (mut init, mut notes) = (init.clone(), Vec::new());
+    if init.cluster && init.driver.is_empty() && !KITCHEN.iter().any(|it| generator.has(it)) {
+        let choice = driver::choose()?;
+        init.driver.push(choice.driver.into());
+        notes = choice.notes;
+    }
+    let done = generator.run(&init);
     for (status, path) in &generator.report {
         let label = match (colours, *status) {
             (false, _) => format!("{status:>12}"),
@@ -100,6 +107,9 @@ pub fn init(init: &Init) -> Result<Exit, CliError> {
             (true, _) => format!("\u{1b}[1;34m{status:>12}\u{1b}[0m"),
         };
         writeln!(streams::stdout(), "{label}  {path}")?;
+    }
+    for note in notes {
+        writeln!(streams::stdout(), "{note}")?;
     }
     let is_new = |(status, path): &(_, String)| *status == "create" && path == "kitchen.yml";
     let next = init.compose.as_ref().map(|_| compose::NEXT);
@@ -206,12 +216,7 @@ impl Generator {
                 compose::kitchen_yml(files, &self.root)?
             ));
         }
-        let usual = match (init.cluster, banquet_sdk_tools::os::IS_LINUX) {
-            (true, true) => "sandbox",
-            (true, false) => "docker",
-            (false, _) => "vagrant",
-        };
-        let driver = init.driver.first().map_or(usual, String::as_str);
+        let driver = init.driver.first().map_or("vagrant", String::as_str);
         let driver = driver.strip_prefix("kitchen-").unwrap_or(driver);
         let platforms: String = platforms(driver)
             .iter()
