@@ -77,6 +77,9 @@ impl Hardware {
         let machine = escape(self.machine_type.as_deref().unwrap_or(machine));
         let (accelerator, cpu) = if is_emulated {
             ("tcg,tb-size=256", emulated_cpu)
+        } else if (self.accelerator, self.architecture) == (Accelerator::Hvf, Architecture::X86) {
+            // Guests on Intel Macs are unstable with these features, so Lima turns them off too.
+            (self.accelerator.name(), "host,-pdpe1gb,-avx512vl")
         } else {
             (self.accelerator.name(), "host")
         };
