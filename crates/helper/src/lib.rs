@@ -11,3 +11,15 @@ pub mod response;
 
 /// The program for the processor of this build. Empty if the build could not make it.
 pub static PROGRAM: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/banquet-helper"));
+
+static OTHER_PROGRAM: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/banquet-helper-other"));
+
+/// The program for a processor such as `x86_64` or `aarch64`, if the build could make it.
+pub fn program_for(processor: &str) -> Option<&'static [u8]> {
+    let program = match processor {
+        std::env::consts::ARCH => PROGRAM,
+        env!("BANQUET_OTHER_PROCESSOR") => OTHER_PROGRAM,
+        _ => return None,
+    };
+    (!program.is_empty()).then_some(program)
+}
