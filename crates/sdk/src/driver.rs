@@ -266,6 +266,12 @@ pub trait Driver: Send + Sync {
         Ok(None)
     }
 
+    /// Fails with [`Error::unsupported`] if the kitchen will be unable to connect to ports of the
+    /// machine. It is called before a cluster is created, and must create nothing.
+    async fn check_port_access(&self, _cx: &Context) -> Result<()> {
+        Ok(())
+    }
+
     /// A relay that sends requests from `place`. None if the kitchen gets there by itself, or if
     /// the driver has no relay.
     async fn relay(

@@ -257,6 +257,14 @@ impl Driver for Docker {
         member.is_direct().await.map(Some)
     }
 
+    async fn check_port_access(&self, cx: &Context) -> Result<()> {
+        // An engine that does not answer says nothing about ports. The creation reports it.
+        let engine = self.connect(cx, &State::in_memory()).await;
+        let engine = engine.map_err(|error| Error::machine(error.message))?;
+        let traits = self.shared.images.pulls.traits(&engine).await?;
+        helper::check_for_engine(&traits.platform.architecture)
+    }
+
     async fn relay(
         &self,
         cx: &Context,

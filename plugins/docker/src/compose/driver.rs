@@ -229,6 +229,10 @@ impl Driver for Compose {
         self.docker.has_route(&docker_context(cx), state).await
     }
 
+    async fn check_port_access(&self, cx: &Context) -> Result<()> {
+        self.docker.check_port_access(&docker_context(cx)).await
+    }
+
     async fn relay(
         &self,
         cx: &Context,

@@ -56,7 +56,8 @@ pub struct Settings {
     pub remove_images: bool,
 
     /// Platform of the image (`linux/arm64`), or kitchen-docker's family of systems (`rhel`),
-    /// which decides the default of `prepare`.
+    /// which decides the default of `prepare`. Without a platform of the image,
+    /// `DOCKER_DEFAULT_PLATFORM` applies, except for `dokken`.
     pub platform: Option<String>,
     /// Platform of the image (`linux/arm64`).
     pub docker_platform: Option<String>,

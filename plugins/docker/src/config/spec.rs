@@ -114,6 +114,11 @@ impl Spec {
     }
 
     fn complete(&mut self, cx: &Context, section: &Section) -> Result<()> {
+        // kitchen-dokken calls the engine's API, and only the command `docker` reads this variable.
+        if self.platform().is_none() && self.flavor != Flavor::Dokken {
+            let default = std::env::var("DOCKER_DEFAULT_PLATFORM").ok();
+            self.settings.docker_platform = default.filter(|it| !it.is_empty());
+        }
         self.keys = section.parse()?;
         if self.keys.prepare == Some(true) {
             prepare::check_user(self.username())?;

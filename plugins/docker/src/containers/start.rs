@@ -90,6 +90,9 @@ impl Starter<'_> {
             let connecting = self.transport.connect_plainly(self.cx, state);
             boot::wait(self.engine, self.cx, spec, id, connecting).await?;
         }
+        if let Some(note) = super::systemd::missing_mounts(&found).filter(|_| spec.keys.systemd) {
+            self.cx.note(note).await;
+        }
         if Login::of(state).is_none() {
             return Ok(());
         }

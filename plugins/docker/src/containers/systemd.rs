@@ -2,8 +2,8 @@
 
 use bollard::errors::Error;
 use bollard::models::{
-    ContainerCreateBody, HostConfig, HostConfigCgroupnsModeEnum, SystemInfo,
-    SystemInfoCgroupVersionEnum, SystemVersion,
+    ContainerCreateBody, ContainerInspectResponse, HostConfig, HostConfigCgroupnsModeEnum,
+    SystemInfo, SystemInfoCgroupVersionEnum, SystemVersion,
 };
 
 use crate::config::settings::Settings;
@@ -65,6 +65,19 @@ pub async fn configure(
     let host = body.host_config.get_or_insert_default();
     grant(host, access, has_security_option(&info, "apparmor"));
     Ok(())
+}
+
+/// A warning for a container whose systemd cannot mount. Older engines need that right for systemd
+/// itself, so a unit that starts there can fail here.
+pub fn missing_mounts(container: &ContainerInspectResponse) -> Option<&'static str> {
+    let host = container.host_config.as_ref()?;
+    let mut added = host.cap_add.iter().flatten().map(|it| it.to_uppercase());
+    let can_mount =
+        host.privileged == Some(true) || added.any(|it| it == "ALL" || it.ends_with("SYS_ADMIN"));
+    (!can_mount).then_some(
+        "systemd cannot mount on this engine, so units with DynamicUser, PrivateTmp or ProtectSystem can fail \
+         with status 226. For them, add `cap_add: SYS_ADMIN` and `security_opt: apparmor=unconfined` to the driver.",
+    )
 }
 
 fn choose_access(info: &SystemInfo, version: &SystemVersion, settings: &Settings) -> CgroupAccess {

@@ -114,7 +114,7 @@ impl Link {
         };
         // Another version than the engine's own would be refused or misread.
         let negotiation = client.map_err(explain)?.negotiate_version();
-        let client = negotiation.await.map_err(explain)?;
+        let client = super::requests::modified(&negotiation.await.map_err(explain)?, |it| it);
         let monitor = Monitor::new(client.clone(), endpoint.clone(), self.tunnel.clone());
         let monitor = Arc::new(monitor);
         Ok(Connected {

@@ -62,7 +62,7 @@ pub async fn all(cx: &Context) -> HashMap<String, DockerCredentials> {
 /// A client for requests with credentials. bollard encodes them with the standard Base64 alphabet,
 /// but engines decode the URL-safe one, and Docker drops without an error what it cannot decode.
 pub fn client(docker: &Docker) -> Docker {
-    docker.clone().with_request_modifier(|mut request| {
+    super::requests::modified(docker, |mut request| {
         for name in ["X-Registry-Auth", "X-Registry-Config"] {
             if let Some(value) = request.headers_mut().get_mut(name)
                 && let Ok(standard) = value.to_str()

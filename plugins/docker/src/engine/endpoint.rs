@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Error, Result};
-use banquet_sdk_tools::os;
+use banquet_sdk_tools::{os, tool};
 use serde::Deserialize;
 
 use crate::engine::client_config;
@@ -173,10 +173,17 @@ impl Endpoint {
             .iter()
             .map(|path| path.display().to_string())
             .collect();
-        Err(Error::machine(format!(
-            "find a container engine: no socket at {}",
-            tried.join(", ")
-        ))
+        let message = format!("find a container engine: no socket at {}", tried.join(", "));
+        let is_installed = |name| tool::on_given_path(name, (around.variable)("PATH")).is_some();
+        if !["docker", "dockerd", "podman"]
+            .into_iter()
+            .any(is_installed)
+        {
+            return Err(Error::unsupported(message)
+                .hint("Neither Docker nor Podman is on the PATH. Install one, and start it.")
+                .hint("If the engine is elsewhere, set DOCKER_HOST or the driver's key socket."));
+        }
+        Err(Error::machine(message)
         .hint(if os::IS_LINUX {
             "Start Docker (dockerd, or systemctl start docker) or Podman (podman system service)."
         } else {
@@ -345,6 +352,11 @@ mod tests {
         assert_eq!(one.host, format!("unix://{podman}"));
         let error = find(None, &variables, &[]).unwrap_err();
         assert!(error.message.contains(podman), "{error}");
+        assert_eq!(error.kind, banquet_sdk::ErrorKind::Unsupported);
+        let programs = banquet_test_kit::Directory::with_prefix("programs");
+        programs.write_script("docker", "");
+        let error = find(None, &[("PATH", programs.path().to_str().unwrap())], &[]).unwrap_err();
+        assert_eq!(error.kind, banquet_sdk::ErrorKind::Machine);
         assert!(error.hints[0].contains("dockerd"));
     }
 

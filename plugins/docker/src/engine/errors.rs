@@ -234,11 +234,13 @@ const RULES: &[Rule] = &[
         signs: &[
             "no matching manifest",
             "does not match the specified platform",
+            "does not provide the specified platform",
+            "no match for platform",
             "exec format error",
             "unknown operating system or architecture",
         ],
         hints: &[
-            "The image is not made for this platform: the key platform (os/arch) chooses one; a foreign one needs an emulator (binfmt) on the engine's machine.",
+            "The image is not made for this platform: the key platform (os/arch) or DOCKER_DEFAULT_PLATFORM chooses one; a foreign one needs an emulator (binfmt) on the engine's machine.",
         ],
         key: Some("/platform"),
     },
@@ -272,6 +274,12 @@ const RULES: &[Rule] = &[
             "The engine does not reach the registry: check its network and proxy, or load the image (docker load) and set pull: never.",
         ],
         key: None,
+    },
+    // The containerd image store begins the errors of the rules above with these words too.
+    Rule {
+        signs: &["failed to resolve reference"],
+        hints: &["Check the image's name and tag, and whether its registry works."],
+        key: Some("/image"),
     },
     Rule {
         signs: &["unable to apply caps"],

@@ -7,6 +7,7 @@ pub(crate) mod endpoint;
 pub(crate) mod errors;
 pub(crate) mod monitor;
 pub(crate) mod proxies;
+pub(crate) mod requests;
 pub(crate) mod ssh;
 pub(crate) mod tls;
 pub(crate) mod tls_client;

@@ -15,5 +15,5 @@ pub use cleanup::{remove_all, remove_for_instance, remove_for_owner};
 pub use image::{KIND as IMAGE_KIND, exists as has_image, orphans as orphaned_images};
 pub use launch::Site;
 pub use pool::Helpers;
-pub use program::missing as missing_program;
+pub use program::{check_for_engine, missing as missing_program};
 pub use session::Session;

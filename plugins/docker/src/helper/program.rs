@@ -1,6 +1,7 @@
 //! Finds the helper program for the processor of an engine.
 
 use std::borrow::Cow;
+use std::env::consts::ARCH;
 use std::path::PathBuf;
 
 use banquet_sdk::{Error, Result};
@@ -9,13 +10,9 @@ const DIRECTORY_VARIABLE: &str = "BANQUET_HELPER_DIR";
 
 /// The program for an engine that reports `architecture`, such as `amd64`.
 pub fn load(architecture: &str) -> Result<Cow<'static, [u8]>> {
-    let processor = match architecture {
-        "amd64" => "x86_64",
-        "arm64" => "aarch64",
-        other => other,
-    };
-    if processor == std::env::consts::ARCH && !banquet_helper::PROGRAM.is_empty() {
-        return Ok(Cow::Borrowed(banquet_helper::PROGRAM));
+    let processor = processor_name(architecture);
+    if let Some(program) = banquet_helper::program_for(processor) {
+        return Ok(Cow::Borrowed(program));
     }
     let file = installed(processor).ok_or_else(|| not_found(processor))?;
     let read = std::fs::read(&file).map_err(|error| Error::from(error).while_doing(file.display()));
@@ -24,10 +21,31 @@ pub fn load(architecture: &str) -> Result<Cow<'static, [u8]>> {
 
 /// The error of a kitchen that has the program for no engine.
 pub fn missing() -> Option<Error> {
-    let is_installed = |processor| installed(processor).is_some();
-    let has_one =
-        !banquet_helper::PROGRAM.is_empty() || is_installed("x86_64") || is_installed("aarch64");
-    (!has_one).then(|| not_found(std::env::consts::ARCH))
+    let has_one = [ARCH, "x86_64", "aarch64"].into_iter().any(is_available);
+    (!has_one).then(|| not_found(ARCH))
+}
+
+/// Fails if the containers of such an engine can only be reached through a helper that is missing.
+/// Only an engine on the workstation's own kernel can do without one.
+pub fn check_for_engine(architecture: &str) -> Result<()> {
+    let processor = processor_name(architecture);
+    if is_available(processor) || (banquet_sdk_tools::os::IS_LINUX && processor == ARCH) {
+        Ok(())
+    } else {
+        Err(not_found(processor))
+    }
+}
+
+fn processor_name(architecture: &str) -> &str {
+    match architecture {
+        "amd64" => "x86_64",
+        "arm64" => "aarch64",
+        other => other,
+    }
+}
+
+fn is_available(processor: &str) -> bool {
+    banquet_helper::program_for(processor).is_some() || installed(processor).is_some()
 }
 
 fn installed(processor: &str) -> Option<PathBuf> {
@@ -46,16 +64,23 @@ fn installed(processor: &str) -> Option<PathBuf> {
 }
 
 fn not_found(processor: &str) -> Error {
-    Error::unsupported(format!(
+    let error = Error::unsupported(format!(
         "this build of the kitchen has no helper program for an engine on {processor}"
-    ))
-    .hint(format!(
-        "Copy lib/banquet/banquet-helper-{processor} from any package of this version into the \
-         directory of `kitchen`, or into a directory that {DIRECTORY_VARIABLE} names."
-    ))
-    .hint(format!(
-        "In the source, `packaging/helper DIRECTORY {processor}` builds it."
-    ))
+    ));
+    let place =
+        format!("into the directory of `kitchen`, or into one that {DIRECTORY_VARIABLE} names");
+    if !["x86_64", "aarch64"].contains(&processor) {
+        return error.hint(format!(
+            "Build crates/helper of the source as a static program, and put it as banquet-helper-{processor} {place}."
+        ));
+    }
+    error
+        .hint(format!(
+            "Run `rustup target add {processor}-unknown-linux-musl`. Then repeat your `cargo install` with `--force`."
+        ))
+        .hint(format!(
+            "Without rustup, install a wheel, or copy lib/banquet/banquet-helper-{processor} from an archive of this version {place}."
+        ))
 }
 
 #[cfg(test)]

@@ -68,6 +68,8 @@ pub struct EngineTraits {
     pub version: String,
     /// Whether its BuildKit knows heredocs and `COPY --link` by itself: Docker 23, or API 1.42.
     pub has_current_frontend: bool,
+    /// Whether containerd stores its images, as by default in Docker 29 and Docker Desktop.
+    pub has_containerd_store: bool,
 }
 
 impl EngineTraits {
@@ -77,13 +79,27 @@ impl EngineTraits {
         let platform = [answer.os, answer.arch].map(Option::unwrap_or_default);
         let mut components = answer.components.iter().flatten();
         let api = engine.asked.client_version();
+        let has_current_frontend = (api.major_version, api.minor_version) >= (1, 42);
         Ok(Self {
             platform: Platform::parse(&platform.join("/")),
             is_podman: components.any(|it| it.name.contains("Podman")),
             version: answer.version.unwrap_or_default(),
-            has_current_frontend: (api.major_version, api.minor_version) >= (1, 42),
+            has_current_frontend,
+            has_containerd_store: has_current_frontend && has_containerd_store(engine).await,
         })
     }
+}
+
+/// False if the engine does not say, because a proxy in front of it may forbid the question.
+async fn has_containerd_store(engine: &Engine) -> bool {
+    let status = engine
+        .asked
+        .info()
+        .await
+        .ok()
+        .and_then(|it| it.driver_status);
+    let mut words = status.iter().flatten().flatten();
+    words.any(|it| it.starts_with("io.containerd.snapshotter"))
 }
 
 #[cfg(test)]

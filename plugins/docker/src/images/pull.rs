@@ -166,9 +166,11 @@ async fn replace(
     let result = if policy == Pull::Never {
         let (name, actual) = (&image.name, Platform::of_image(found));
         let message = format!("the image {name} is for {actual}, not {wanted}, and pull is never");
-        Err(Error::config("/platform", message).hint(format!(
-            "Pull it (docker pull --platform {wanted} {name}), or set pull: missing."
-        )))
+        Err(Error::config("/platform", message)
+            .hint(format!(
+                "Pull it (docker pull --platform {wanted} {name}), or set pull: missing."
+            ))
+            .hint("The key `platform` chooses the platform, or else DOCKER_DEFAULT_PLATFORM."))
     } else {
         pull(engine, cx, image).await
     };

@@ -37,6 +37,7 @@ pub struct Tunnel {
 impl Tunnel {
     /// Creates the socket. Nothing is sent to the server yet.
     pub fn open(address: Address, kitchen_dir: &Path) -> Result<Self> {
+        banquet_sdk_tools::tool::needs("ssh", "Install the client of OpenSSH.")?;
         let runtime = tokio::runtime::Handle::try_current();
         let runtime = runtime.map_err(|error| Error::machine(error.to_string()))?;
         let directory = Scratch::for_sockets(kitchen_dir, LONGEST_SOCKET_NAME)?;

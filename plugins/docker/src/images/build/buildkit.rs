@@ -28,7 +28,7 @@ pub fn build(
 ) -> impl Stream<Item = Result<String, Error>> + use<> {
     options.version = BuilderVersion::BuilderBuildKit;
     let (query, archive) = (query(&options), Mutex::new(Some(archive)));
-    let client = docker.clone().with_request_modifier(move |mut request| {
+    let client = crate::engine::requests::modified(docker, move |mut request| {
         let uri = request.uri().to_string();
         let uri = uri.replace("/images/-/get", &format!("/build?{query}"));
         let archive = lock(&archive).take();

@@ -1,7 +1,8 @@
 //! Chooses between Docker's classic builder and BuildKit, by what a Dockerfile uses.
 //!
 //! The classic builder is kept for files that both build alike: its layers have our labels, so
-//! `gc` and `remove_images` can remove them, and it can use any network.
+//! `gc` and `remove_images` can remove them, and it can use any network. With the containerd image
+//! store it is slow and ignores platforms, so BuildKit is preferred there.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +10,10 @@ use banquet_sdk::{Error, Result};
 
 use super::instructions::{self, Instruction};
 use super::stages::Stages;
-use crate::images::platform::EngineTraits;
+use crate::images::platform::{EngineTraits, Platform};
+use crate::images::pull::Reference;
 
+const NETWORK_HINT: &str = "Set `build_network` to `default`, `host` or `none`.";
 const PLATFORM_ARGUMENTS: [&str; 5] = ["PLATFORM", "OS", "OSVERSION", "ARCH", "VARIANT"];
 
 #[derive(Debug, Default)]
@@ -46,14 +49,14 @@ impl Features {
 
     /// Whether to ask this engine for BuildKit. Fails if no builder of it can build the file.
     pub fn choose_buildkit(&self, engine: &EngineTraits, network: Option<&str>) -> Result<bool> {
-        if engine.is_podman || !self.suggest_buildkit() {
+        if engine.is_podman || !(self.suggest_buildkit() || engine.has_containerd_store) {
             return Ok(false);
         }
         let obstacle = match network.filter(|it| !["default", "host", "none"].contains(it)) {
             Some(network) => Some((
                 "/build_network",
                 format!("cannot use the network {network}"),
-                "Set `build_network` to `default`, `host` or `none`.",
+                NETWORK_HINT,
             )),
             None if engine.platform.os == "windows" => Some((
                 "/dockerfile",
@@ -80,6 +83,18 @@ impl Features {
             _ => Ok(true),
         }
     }
+}
+
+/// With the containerd image store, the classic builder would silently use the engine's own platform.
+pub fn require_native_bases(engine: &EngineTraits, bases: &[Reference]) -> Result<()> {
+    let mut platforms = bases.iter().filter_map(|it| it.platform.as_deref());
+    let Some(foreign) = platforms.find(|it| !Platform::parse(it).matches(&engine.platform)) else {
+        return Ok(());
+    };
+    let message = format!(
+        "build the image: on this engine the platform {foreign} needs BuildKit, which cannot use `build_network`"
+    );
+    Err(Error::config("/build_network", message).hint(NETWORK_HINT))
 }
 
 fn required_feature(

@@ -151,7 +151,11 @@ impl Plan {
     /// Whether this engine builds it with BuildKit. Fails if the engine cannot build it correctly.
     pub fn uses_buildkit(&self, engine: &EngineTraits, settings: &Spec) -> Result<bool> {
         let network = settings.build_network.as_deref();
-        self.features.choose_buildkit(engine, network)
+        let uses_buildkit = self.features.choose_buildkit(engine, network)?;
+        if !uses_buildkit && engine.has_containerd_store {
+            features::require_native_bases(engine, &self.bases(engine, settings))?;
+        }
+        Ok(uses_buildkit)
     }
 
     /// The images that the Dockerfile uses, each name once, in the order of their keys.
