@@ -157,6 +157,8 @@ impl Run {
             seed: pace.seed.unwrap_or(run.options.seed),
         };
         run.control.id = Some(RunId::parse(id).map_err(|it| CliError::invalid(it.to_string()))?);
+        run.control.is_stopped_by_signals = true;
+        run.control.is_signalled_last = super::runtime::is_signalled_last();
         let is_live = run.report.style == Style::Live;
         run.control.approver = approval::choose(&run.plan, pace, run.inbox(), is_live)?;
         Ok(run)

@@ -1,5 +1,6 @@
 //! The asynchronous runtime of the commands that wait.
 
+use std::io::IsTerminal;
 use std::ops::Deref;
 
 use banquet_core::run::Stop;
@@ -9,6 +10,20 @@ use banquet_sdk_tools::outside::file::INSTANT;
 
 use super::error::CliError;
 use super::exit::Exit;
+
+const JENKINS: &[&str] = &["JENKINS_SERVER_COOKIE", "JENKINS_URL"];
+const GITLAB: &[&str] = &["GITLAB_CI"];
+
+/// Whether a build server would signal the kitchen's commands seconds before the kitchen.
+pub(super) fn is_signalled_last() -> bool {
+    is_job_of(JENKINS) || is_job_of(GITLAB)
+}
+
+/// A developer may have set these variables too, but a job has no terminal.
+fn is_job_of(server_variables: &[&str]) -> bool {
+    let is_set = |name: &&str| std::env::var_os(name).is_some_and(|it| !it.is_empty());
+    server_variables.iter().any(is_set) && !std::io::stdin().is_terminal()
+}
 
 /// A runtime whose end waits at most [`INSTANT`] for calls that block: a file system that a hostile
 /// machine serves may never answer them.
@@ -30,8 +45,11 @@ impl Runtime {
             if let Ok(mut signals) = signals {
                 signals.next().await;
                 stop.soon.cancel();
-                signals.next().await;
-                stop.now.cancel();
+                // Jenkins repeats its signal for each ancestor of the kitchen.
+                if !is_job_of(JENKINS) {
+                    signals.next().await;
+                    stop.now.cancel();
+                }
             }
             std::future::pending().await
         };

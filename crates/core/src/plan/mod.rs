@@ -50,7 +50,7 @@ pub use mutation::Mutation;
 pub use obstacle::Obstacle;
 pub(crate) use obstacle::no_machine;
 pub(crate) use ports::{
-    MemberPort, NamedPorts, owners, port_variable, section_texts, suite_variable,
+    MemberPort, NamedPorts, owners, port_variable, probed_suite, section_texts, suite_variable,
 };
 pub use render::render;
 pub use shrink::{Suspect, fewest};

@@ -25,11 +25,7 @@ pub struct NamedPorts(pub BTreeSet<MemberPort>);
 
 impl NamedPorts {
     pub fn find(cluster: &Cluster) -> Self {
-        let mut search = Search {
-            cluster,
-            in_expressions: BTreeSet::new(),
-            others: BTreeSet::new(),
-        };
+        let mut search = Search::new(cluster);
         for member in &cluster.members {
             search.scan_member(member);
         }
@@ -86,6 +82,30 @@ impl NamedPorts {
     }
 }
 
+/// The suite to whose port the kitchen itself connects in `step`, if that is certain.
+pub fn probed_suite(cluster: &Cluster, step: &Step) -> Option<String> {
+    let url = match &step.action {
+        Action::Wait {
+            condition: Condition::Port(_),
+            ..
+        } => return step.suite.clone(),
+        // A URL with a host may lead to a published port, or be requested from the member.
+        Action::Wait {
+            condition: Condition::Http { url, .. },
+            ..
+        } if url.starts_with([':', '/']) => return step.suite.clone(),
+        Action::Heartbeat(beat) if step.suite.is_none() => match &beat.probe {
+            Probe::Http { url, .. } | Probe::Tcp(url) => url,
+            Probe::Exec(_) => return None,
+        },
+        _ => return None,
+    };
+    let mut search = Search::new(cluster);
+    search.scan_text(url, None);
+    let target = search.in_expressions.pop_first();
+    Some(target.or_else(|| search.url_target(url, None))?.0)
+}
+
 pub fn port_variable(suite: &str, port: u16) -> String {
     suite_variable(suite, &format!("PORT_{port}"))
 }
@@ -122,7 +142,15 @@ struct Search<'a> {
     others: BTreeSet<MemberPort>,
 }
 
-impl Search<'_> {
+impl<'a> Search<'a> {
+    fn new(cluster: &'a Cluster) -> Self {
+        Self {
+            cluster,
+            in_expressions: BTreeSet::new(),
+            others: BTreeSet::new(),
+        }
+    }
+
     fn scan_member(&mut self, member: &Instance) {
         let sections: [&Section; 3] = [
             &member.provisioner.section,

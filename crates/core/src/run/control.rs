@@ -17,6 +17,11 @@ pub struct Control {
     pub approver: Option<Arc<dyn Approver>>,
     /// Set if the run is one of several that share a selection.
     pub shard: Option<Shard>,
+    /// Whether signals stop the run. They can reach its commands first, so its first failure then
+    /// waits a moment, and counts as an interruption if the run is stopped meanwhile.
+    pub is_stopped_by_signals: bool,
+    /// Whether the signal can come seconds after those for the commands, as on Jenkins and GitLab.
+    pub is_signalled_last: bool,
 }
 
 /// A way to ask a person.

@@ -138,5 +138,7 @@ pub(super) struct Run<'a> {
     /// The number of approvals that were asked for.
     pub approval_count: AtomicU32,
     pub stop: &'a Stop,
+    /// Until when failures wait for a signal. The first failure sets it.
+    pub signal_deadline: std::sync::OnceLock<tokio::time::Instant>,
     pub sink: Sink,
 }

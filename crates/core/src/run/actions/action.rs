@@ -12,6 +12,7 @@ use super::hooks;
 use super::verify::{rebase_state, run_tests};
 use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::Action;
+use crate::run::engine::cancellation::blame_cancellation;
 use crate::run::engine::infrastructure::{blame_infrastructure, until_hypervisor_fails};
 use crate::run::engine::job::{BESIDE, Job};
 use crate::run::engine::scope::Scope;
@@ -60,7 +61,15 @@ async fn with_events(
         session: attempt.session.clone(),
     })
     .await;
-    let work = hooked(job, member, work, &attempt, scope).boxed();
+    let work = async {
+        let ended = hooked(job, member, work, &attempt, scope).await;
+        match work.action {
+            // Machines remain after it, which no interruption may hide.
+            Action::Destroy => ended,
+            _ => blame_cancellation(job, scope, ended).await,
+        }
+    };
+    let work = work.boxed();
     job.report_action(place, action, work, |failure| job.failed(failure))
         .await
 }

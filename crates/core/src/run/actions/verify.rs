@@ -9,6 +9,7 @@ use futures::FutureExt;
 use super::batch::verify_in_batch;
 use crate::event::{Cause, EventKind, Failure, NO_TEST};
 use crate::matrix::{Action, Kind, TimeLimit};
+use crate::run::engine::cancellation::blame_cancellation;
 use crate::run::engine::context::{TESTS_NAME, context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -68,7 +69,14 @@ pub(crate) async fn run_tests(
         Ok((cases.map_err(|error| failed(error, &cx))?, has_batch_tests))
     };
     let (cases, has_batch_tests) = scope.limit("the tests", verifying).await?;
-    for case in &cases {
+    let result = blame_cancellation(job, scope, check_cases(&cases)).await;
+    let is_cancelled = result
+        .as_ref()
+        .is_err_and(|it| it.cause == Cause::Interrupted);
+    for case in cases
+        .iter()
+        .filter(|it| !is_cancelled || it.status != CaseStatus::Failed)
+    {
         job.send(EventKind::TestFinished {
             place: job.place(&work.instance, scope),
             case: case.clone(),
@@ -85,7 +93,7 @@ pub(crate) async fn run_tests(
     scope.check_scripts()?;
     job.tested();
     capture_failures(&cases, scope);
-    check_cases(&cases)
+    result
 }
 
 /// The member's current state with the changes that a verifier has made to its copy of `initial`.

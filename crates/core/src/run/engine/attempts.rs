@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 use tokio::time::Instant;
 
 use super::block::run_block;
+use super::cancellation::blame_cancellation;
 use super::group::run_group;
 use super::infrastructure::blame_infrastructure;
 use super::job::Job;
@@ -260,6 +261,9 @@ impl<'a> Tries<'a> {
     /// One attempt, with `expect_failure` applied to its result.
     async fn attempt(&self, scope: &Scope) -> Result<(), Failure> {
         let mut scope = scope.within(self.limit_of_attempt());
+        scope.may_fail |= self.options.expect_failure
+            || self.options.allow_failure
+            || self.attempts.load(Ordering::Relaxed) <= self.options.retries;
         let outer_output = scope.captured.clone();
         if self.options.expect_failure || scope.mistake.is_some() {
             scope.mistake = Some(LineWatcher::new(|line| is_mistake(line).then_some(line)));
@@ -430,6 +434,7 @@ impl<'a> Tries<'a> {
         match self.node {
             StepNode::Step(step) => {
                 let result = perform(self.job, step, scope).await;
+                let result = blame_cancellation(self.job, scope, result).await;
                 blame_infrastructure(self.job, self.job.member_of(self.node), result).await
             }
             StepNode::Block(block) => match &block.options.group {

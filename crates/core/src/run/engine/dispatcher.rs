@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use banquet_sdk::names::RunId;
@@ -104,6 +104,7 @@ async fn run(
             options,
             control,
             approval_count: 0.into(),
+            signal_deadline: OnceLock::new(),
             stop,
             sink: Sink::new(events, secrets(plan, kitchen), options.log_debug),
         },

@@ -9,6 +9,7 @@ use tokio::time::Instant;
 use super::infrastructure::{blame_infrastructure, check_infrastructure};
 use super::job::Job;
 use super::node::RunNode;
+use super::port_access::check_port_access;
 use super::scope::Scope;
 use super::step::action_with_requests;
 use super::work::Work;
@@ -282,7 +283,10 @@ impl<'a> Executor<'a> {
                 self.job.services.start();
             }
             match item {
-                Item::Gossip(members) => gossip(&self.job, members, scope).await?,
+                Item::Gossip(members) => {
+                    check_port_access(&self.job).boxed().await?;
+                    gossip(&self.job, members, scope).await?;
+                }
                 Item::All { action, members } => all(&self.job, action, members, scope).await?,
                 Item::LateGossip => {
                     late_gossip(&self.job, scope).await?;

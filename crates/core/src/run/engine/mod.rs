@@ -2,6 +2,7 @@
 
 pub(crate) mod attempts;
 pub(crate) mod block;
+pub(crate) mod cancellation;
 pub(crate) mod context;
 pub(crate) mod dispatcher;
 pub(crate) mod executor;
@@ -10,6 +11,7 @@ pub(crate) mod group;
 pub(crate) mod infrastructure;
 pub(crate) mod job;
 pub(crate) mod node;
+mod port_access;
 pub(crate) mod rollout;
 pub(crate) mod scope;
 pub(crate) mod seat;

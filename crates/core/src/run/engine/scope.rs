@@ -36,6 +36,8 @@ pub(crate) struct Scope {
     pub mistake: Option<LineWatcher>,
     /// Where it must fail, or is in a block that must: keeps its output and its exit code.
     pub captured: Option<Captured>,
+    /// Whether the test goes on after a failure, so that nothing may delay it.
+    pub may_fail: bool,
     /// Set in a check: looks at its output for a script that the shell has misread.
     pub misread: Option<LineWatcher>,
     /// Set if it is one member's part of a step with several members.
@@ -68,6 +70,7 @@ impl Scope {
             in_force: None,
             mistake: None,
             captured: None,
+            may_fail: false,
             misread: None,
             seat: None,
             forwarded: None,
