@@ -19,6 +19,7 @@ mod run;
 mod runtime;
 mod snapshots;
 mod spelling;
+mod suggestions;
 mod terminal;
 mod trace;
 
@@ -50,6 +51,7 @@ fn call(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     let arguments = match Arguments::try_parse_from(spelling::rewrite(arguments)) {
         Ok(arguments) => arguments,
         Err(error) => {
+            let error = suggestions::correct(error);
             let text = error.render();
             let is_coloured = io::stderr().is_terminal() && !terminal::streams::no_colour();
             let text = if is_coloured {

@@ -134,6 +134,7 @@ pub fn builtin() -> Registry {
         registry.add_driver(super::unavailable::QEMU);
         registry.add_driver(super::unavailable::METAL);
     }
+    super::optional::add_advice(&mut registry);
     let busser = busser(&registry);
     registry.add_verifier(busser);
     registry

@@ -2,6 +2,7 @@
 
 mod builtin;
 mod deprecated;
+mod optional;
 #[cfg(test)]
 mod tests;
 mod unavailable;

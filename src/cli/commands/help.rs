@@ -1,4 +1,4 @@
-//! `kitchen help`: explains a command, a plugin, the steps or the exit codes.
+//! `kitchen help`: explains a command, a plugin, a step, a warning or the exit codes.
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use crate::cli::terminal::streams;
 
 #[derive(Args, Clone, Debug, Default)]
 pub struct Help {
-    /// A command, a plugin, `steps` or `exit-codes`
+    /// A command, a plugin, a step, a warning code, `steps` or `exit-codes`
     pub topic: Option<String>,
     /// Write the pages of all plugins and of steps below DIR instead
     #[arg(long, value_name = "DIR", hide = true, conflicts_with = "topic")]
@@ -35,13 +35,17 @@ pub fn help(help: &Help, mut command: clap::Command) -> Result<Exit, CliError> {
         Some("steps") => return plain(&reference::steps()),
         Some(topic) => match command.find_subcommand_mut(topic) {
             Some(command) => command.render_long_help(),
-            None => return plugin(topic, &command),
+            None => return other_topic(topic, &command),
         },
     };
     if streams::colours(None) {
         write!(streams::stdout(), "{}", text.ansi())?;
     } else {
         write!(streams::stdout(), "{text}")?;
+    }
+    // `verify` and others are both a command and a step.
+    if let Some(step) = help.topic.as_deref().and_then(reference::step) {
+        write!(streams::stdout(), "\n{step}")?;
     }
     Ok(Exit::Success)
 }
@@ -51,15 +55,23 @@ fn plain(text: &str) -> Result<Exit, CliError> {
     Ok(Exit::Success)
 }
 
-/// The page of the plugin `topic`; where there is none, what was perhaps meant.
-fn plugin(topic: &str, command: &clap::Command) -> Result<Exit, CliError> {
+/// The pages of the plugins, the step and the warning with this name.
+fn other_topic(topic: &str, command: &clap::Command) -> Result<Exit, CliError> {
     let registry = crate::registry::of_project(&std::env::current_dir()?);
     let mut broken: Vec<CliError> = Kind::ALL
         .into_iter()
         .filter_map(|kind| registry.outside(kind, topic).err())
         .map(CliError::from)
         .collect();
-    let page = reference::page(&registry, topic);
+    let pages = [
+        reference::page(&registry, topic),
+        reference::step(topic),
+        reference::warning(topic),
+    ];
+    let page = pages
+        .into_iter()
+        .flatten()
+        .reduce(|all, next| format!("{all}\n{next}"));
     // A broken plugin fails the command only if no plugin of another kind has the name.
     let fatal = broken.pop_if(|_| page.is_none());
     for error in broken {
@@ -71,13 +83,21 @@ fn plugin(topic: &str, command: &clap::Command) -> Result<Exit, CliError> {
     if let Some(text) = page {
         return plain(&text);
     }
-    let plugins = reference::names(&registry);
+    if let Some(left_out) = Kind::ALL
+        .into_iter()
+        .find_map(|it| registry.unknown(it, topic)?.broken)
+    {
+        return Err(CliError::usage(left_out.message, left_out.hints));
+    }
+    let mut others = reference::names(&registry);
+    others.extend(reference::forms().map(|it| it.word.to_owned()));
+    others.extend(reference::Excerpts::embedded().warnings.into_keys());
     let names = command.get_subcommands().map(clap::Command::get_name);
-    let names = names.chain(plugins.iter().map(String::as_str));
+    let names = names.chain(others.iter().map(String::as_str));
     let near = banquet_core::config::nearest(topic, names.chain(["steps", "exit-codes"]));
     let hint = near.map(|near| format!("Did you mean `{near}`?"));
     Err(CliError::usage(
-        format!("there is no command or plugin `{topic}`"),
+        format!("there is no command, plugin, step or warning `{topic}`"),
         hint,
     ))
 }

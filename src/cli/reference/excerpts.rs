@@ -47,6 +47,8 @@ pub const TECHNOLOGIES: [&str; 27] = [
 pub struct Excerpts {
     /// The text of docs/exit-codes.md.
     pub exit_codes: String,
+    /// The meaning of each warning code, from docs/verdict.md.
+    pub warnings: BTreeMap<String, String>,
     /// The YAML blocks of each plugin's README, by technology.
     pub examples: BTreeMap<String, Vec<String>>,
 }
@@ -67,9 +69,26 @@ impl Excerpts {
         }
         Ok(Self {
             exit_codes: std::fs::read_to_string(root.join("docs/exit-codes.md"))?,
+            warnings: read_warnings(&std::fs::read_to_string(root.join("docs/verdict.md"))?),
             examples,
         })
     }
+}
+
+/// Reads the list of the section "Warning codes". Each item has codes, a colon and their meaning.
+fn read_warnings(page: &str) -> BTreeMap<String, String> {
+    let section = page
+        .split("\n## ")
+        .find(|it| it.starts_with("Warning codes"));
+    let section = section.unwrap_or_default().replace("\n  ", " ");
+    let items = section
+        .lines()
+        .filter_map(|it| it.strip_prefix("- ")?.split_once(": "));
+    let entries = items.flat_map(|(codes, meaning)| {
+        let codes = codes.split('`').skip(1).step_by(2);
+        codes.map(|code| (code.to_owned(), meaning.to_owned()))
+    });
+    entries.collect()
 }
 
 pub fn readme_path(technology: &str) -> String {

@@ -18,7 +18,8 @@ use key::Key;
 
 pub use excerpts::Excerpts;
 pub use markdown::write;
-pub use text::{plugin as page, steps};
+pub use steps::forms;
+pub use text::{plugin as page, step, steps, warning};
 
 /// A plugin of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -27,6 +27,13 @@ const OWN_KEYS: &str = "`provisioner`, `verifier` and `transport` of a step take
     error that shows the nearest known key. A key of the driver is an error too: the machine already \
     exists when the step runs.";
 
+/// The actions and blocks that a file can have.
+pub fn forms() -> impl Iterator<Item = &'static Form> {
+    ACTIONS
+        .iter()
+        .filter(|form| form.is_line() || form.is_key())
+}
+
 pub fn parts() -> Vec<Part> {
     let with_keys = |form: &Form| (*form, key::keys(&schema::of_form(form)));
     let lines = ACTIONS.iter().filter(|form| form.is_line());

@@ -2,9 +2,12 @@
 
 use std::fmt::Write;
 
+use banquet_core::matrix::actions::Form;
+use banquet_core::matrix::schema;
 use banquet_core::registry::Registry;
 
-use super::key::Key;
+use super::excerpts::Excerpts;
+use super::key::{self, Key};
 use super::steps::{self, Part};
 
 /// Columns of a terminal that any has.
@@ -45,13 +48,7 @@ pub fn steps() -> String {
                 wrapped(&mut text, "", words);
                 text.push('\n');
             }
-            Part::Form(form) => {
-                let _ = writeln!(text, "{}", form.usage);
-                wrapped(&mut text, "   ", form.meaning);
-                text.push('\n');
-                indented(&mut text, form.example);
-                text.push('\n');
-            }
+            Part::Form(form) => usage(&mut text, &form),
             Part::Keys(list) => {
                 keys(&mut text, &list);
                 text.push('\n');
@@ -60,6 +57,51 @@ pub fn steps() -> String {
     }
     // Parts end with an empty line and some begin with one.
     text.trim_start().replace("\n\n\n", "\n\n")
+}
+
+/// The page of one action or block.
+pub fn step(word: &str) -> Option<String> {
+    let form = steps::forms().find(|it| it.word == word)?;
+    let mut text = "A step of a multisuite: ".to_owned();
+    usage(&mut text, form);
+    keys(&mut text, &key::keys(&schema::of_form(form)));
+    text.push('\n');
+    let options = Vec::from_iter(
+        key::keys(&schema::of_options())
+            .into_iter()
+            .map(|it| it.name)
+            .filter(|it| !it.contains('.')),
+    );
+    wrapped(
+        &mut text,
+        "",
+        &format!(
+            "`kitchen help steps` explains the options of every step: {}.",
+            options.join(", ")
+        ),
+    );
+    Some(text.replace("\n\n\n", "\n\n"))
+}
+
+/// The page of one warning code.
+pub fn warning(code: &str) -> Option<String> {
+    let meaning = Excerpts::embedded().warnings.remove(code)?;
+    let mut text = String::new();
+    wrapped(&mut text, "", &format!("{code}, a warning: {meaning}"));
+    text.push('\n');
+    let effect = "A test with this warning fails with --gate. The warning says how to fix the file. \
+        If the file is as you want it, add this key to the step, block or multisuite:";
+    wrapped(&mut text, "", effect);
+    let _ = writeln!(text, "\n    accept_warnings: [{code}]");
+    Some(text)
+}
+
+fn usage(text: &mut String, form: &Form) {
+    let _ = writeln!(text, "{}", form.usage);
+    wrapped(text, "   ", form.meaning);
+    text.push('\n');
+    indented(text, form.example);
+    text.push('\n');
 }
 
 fn keys(text: &mut String, keys: &[Key]) {

@@ -23,6 +23,7 @@ mod secrets;
 mod snippet;
 mod source;
 mod spelling;
+mod suggestion;
 #[cfg(test)]
 mod tests;
 mod texts;
@@ -33,9 +34,11 @@ use std::path::{Path, PathBuf};
 pub use check::{Keys, items, unknown_keys};
 pub use files::Files;
 pub use node::{Entry, Map, Node, Value};
-pub use problem::{Error, Problem, Problems, Severity, nearest};
+pub use problem::{Error, Problem, Problems, Severity};
 pub use report::Report;
 pub use source::{Place, Source, Sources, Span};
+pub use suggestion::nearest;
+pub(crate) use suggestion::resembles_any;
 
 pub(crate) use check::{keys_of, named_item};
 pub use loaded::Config;

@@ -10,6 +10,7 @@ use miette::{Diagnostic, LabeledSpan, MietteError, SourceCode, SourceSpan, SpanC
 pub use miette::Severity;
 
 use super::source::{Place, Source, Sources, Span};
+use super::suggestion::nearest;
 use super::{characters, excerpt};
 
 /// One thing that is wrong.
@@ -121,28 +122,6 @@ pub(super) fn lacks_space(text: &str) -> bool {
     text.trim().split_once(':').is_some_and(|(key, value)| {
         !key.is_empty() && is_key(key) && value.starts_with(|it: char| !it.is_whitespace())
     })
-}
-
-/// Longest text for which a spelling is suggested: the time grows with the square of the length.
-const SUGGESTED_CHARACTERS: usize = 256;
-
-/// The known word that is nearest to `wrong`, if any is near enough to be meant.
-pub fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let length = wrong.chars().count();
-    let limit = (length / 3).max(1);
-    // Both are lower bounds of the distance, which takes far longer to compute.
-    let may_be_near = |word: &&str| {
-        word.chars().count().abs_diff(length) <= limit
-            && word.chars().filter(|it| !wrong.contains(*it)).count() <= limit
-    };
-    known
-        .into_iter()
-        .filter(|_| length <= SUGGESTED_CHARACTERS)
-        .filter(may_be_near)
-        .map(|word| (strsim::damerau_levenshtein(wrong, word), word))
-        .filter(|(distance, _)| *distance <= limit)
-        .min_by_key(|(distance, _)| *distance)
-        .map(|(_, word)| word)
 }
 
 impl Diagnostic for Problem {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::wrong::Wrong;
-use crate::config::nearest;
+use crate::config::resembles_any;
 use crate::matrix::{Cluster, Instance};
 
 /// The words with which a path begins.
@@ -100,10 +100,10 @@ impl Names {
             // `{{peer.web1.address}}`
             _ => {
                 let member = |name: &String| name == fact_of(rest);
-                return self.members.iter().any(member) && nearest(word, ["peers"]).is_some();
+                return self.members.iter().any(member) && resembles_any(word, ["peers"]);
             }
         };
-        nearest(fact_of(rest), facts.iter().copied()).is_some()
+        resembles_any(fact_of(rest), facts.iter().copied())
     }
 
     /// Whether `inner`, the text after two braces, is a short form without blanks, such as

@@ -9,7 +9,7 @@ use super::duration;
 use super::fields::sentence;
 use super::notation::{self, Quantity};
 use super::step::TimeLimit;
-use crate::config::{Config, Problem, Problems, nearest};
+use crate::config::{Config, Problem, Problems, resembles_any};
 
 const OF_STEPS: &str = "step_timeout";
 const OF_DESTROY: &str = "destroy_timeout";
@@ -29,10 +29,10 @@ pub fn of_steps(config: &Config, problems: &mut Problems) -> Option<TimeLimit> {
         .iter()
         .filter(|(key, _)| !keys.contains(&key.as_str()))
     {
-        if let Some(meant) = nearest(key, keys) {
+        if resembles_any(key, keys) {
             let problem = Problem::warning(format!("unknown key `{key}` of `kitchen`"));
             let problem = problem.at(&config.sources, entry.key, "nothing reads this");
-            problems.push(problem.help(format!("Did you mean `{meant}`?")));
+            problems.push(problem.suggest(key, keys));
         }
     }
     limit(config, OF_STEPS, "no limit", problems)

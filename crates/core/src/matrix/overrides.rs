@@ -239,12 +239,15 @@ impl Keyed<'_> {
                 return Some(self.at(driver_key(key), entry));
             }
             let Some(known) = known else {
-                let Some(near) = nearest(key, self.own()) else {
+                if !crate::config::resembles_any(key, self.own()) {
                     continue;
-                };
+                }
                 let message = format!("`{key}` is taken as a setting of {} {name}", kind.key());
                 let problem = Problem::warning(message);
-                let help = format!("Did you mean the option `{near}`?");
+                let help = match nearest(key, self.own()) {
+                    Some(near) => format!("Did you mean the option `{near}`?"),
+                    None => format!("`kitchen help {word}` lists the options of the step."),
+                };
                 return Some(self.at(problem, entry).help(help));
             };
             let message = format!(

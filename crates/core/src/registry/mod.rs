@@ -33,6 +33,8 @@ pub struct Registry {
     outside: Option<Arc<Outside>>,
     /// Built-in plugins that an executable may replace, and whether one does.
     replaceable: Vec<(Kind, &'static str, OnceLock<bool>)>,
+    /// Plugins that other builds have, each with the way to get it.
+    left_out: Vec<(Kind, &'static str, String)>,
     /// What was made of the types of settings, by kind and name.
     schemas: Arc<Mutex<Schemas>>,
 }
@@ -52,6 +54,11 @@ impl Registry {
     /// searched only when that name is used.
     pub fn prefer_executable(&mut self, kind: Kind, name: &'static str) {
         self.replaceable.push((kind, name, OnceLock::new()));
+    }
+
+    /// Says how to get a plugin that this build may lack. An executable with this name is still used.
+    pub fn add_advice_if_missing(&mut self, kind: Kind, name: &'static str, advice: String) {
+        self.left_out.push((kind, name, advice));
     }
 
     /// The entry of `plugins`, unless an executable replaces it.
@@ -165,12 +172,13 @@ impl Registry {
     /// Nothing has that name.
     fn no(&self, kind: Kind, name: &str) -> Unknown {
         let known = self.names(kind);
-        let nearest = known
-            .iter()
-            .map(|known| (strsim::damerau_levenshtein(known, name), known))
-            .filter(|(distance, known)| *distance * 2 <= known.len())
-            .min()
-            .map(|(_, known)| known.clone());
+        let left_out = self.left_out.iter().find(|it| (it.0, it.1) == (kind, name));
+        let broken = left_out.map(|(_, _, advice)| {
+            let message = format!("there is no {} {name:?} in this build", kind.key());
+            Box::new(banquet_sdk::Error::unsupported(message).hint(advice))
+        });
+        let nearest = crate::config::nearest(name, known.iter().map(String::as_str));
+        let nearest = nearest.filter(|_| broken.is_none()).map(str::to_owned);
         let places = self.outside.as_ref().map(|outside| outside.places());
         Unknown {
             kind,
@@ -178,7 +186,7 @@ impl Registry {
             nearest,
             known,
             places: places.unwrap_or_default(),
-            broken: None,
+            broken,
         }
     }
 

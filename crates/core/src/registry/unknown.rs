@@ -21,7 +21,7 @@ pub struct Unknown {
     pub known: Vec<String>,
     /// Directories in which an executable was looked for: that of the project, then the PATH.
     pub places: Vec<PathBuf>,
-    /// Why the executable that there is cannot be used.
+    /// Why the executable that there is cannot be used, or how to get a plugin that this build lacks.
     pub broken: Option<Box<Error>>,
 }
 

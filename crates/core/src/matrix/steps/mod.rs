@@ -12,6 +12,7 @@ mod fault;
 mod fault_forms;
 mod group;
 mod heartbeat;
+mod inline_keys;
 mod kinds;
 mod lifecycle;
 mod members;
@@ -193,7 +194,9 @@ impl Reader<'_> {
     /// A map that is neither a step nor a block.
     fn no_step(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
         for (key, entry) in map {
-            if let Some(step) = suggested::suggested(key, entry.node.as_str()) {
+            let value = entry.node.as_str();
+            let inline = value.and_then(|it| self.with_keys_moved(&format!("{key} {it}")));
+            if let Some(step) = inline.or_else(|| suggested::suggested(key, value)) {
                 let help = format!("write `{step}`; options stand beside `step`");
                 return self.report("a step without `step`".into(), entry.key, &help);
             }

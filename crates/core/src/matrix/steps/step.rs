@@ -14,7 +14,7 @@ use super::names::{is_pattern, plain, share};
 use super::options::{STEP_KEY, idempotent, options};
 use super::parsed::{Body, Parsed};
 use super::wait::CONDITIONS;
-use super::{Reader, fault, heartbeat, workload};
+use super::{Reader, fault, heartbeat, inline_keys, workload};
 use crate::config::{Map, Node, Severity, Span, Value, nearest, section};
 
 /// Later errors suggest no suite, because each search takes time in proportion to the suites.
@@ -37,12 +37,42 @@ impl Reader<'_> {
         let text = text.as_str();
         let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
         let rest = rest.trim();
-        match Form::named(word) {
+        let before = self.problems.list.len();
+        let parsed = match Form::named(word) {
             Some(form) if matches!(form.line(), Some(Line::Suite(_))) && self.is_group(rest) => {
                 self.group(form, rest, span, (node, map))
             }
             _ => self.single_step(word, rest, span, (node, map), further),
+        };
+        if parsed.is_none()
+            && !map.contains_key("command")
+            && let Some(step) = self.with_keys_moved(text)
+        {
+            self.problems.list.truncate(before);
+            let message =
+                format!("the step `{text}` has more than an action and members in its line");
+            return self.report(message, span, &format!("write `{step}`"));
         }
+        parsed
+    }
+
+    /// The right form of `text`, if it has keys after its members.
+    pub(super) fn with_keys_moved(&self, text: &str) -> Option<String> {
+        let last = text.rsplit(' ').next()?;
+        let may_be_typo =
+            !self.suites.has(last) && last.len() > 2 && last.starts_with(char::is_alphabetic);
+        let suites = self.suites.names.iter().take(MAX_LISTED_SUITES).copied();
+        if may_be_typo && nearest(last, suites).is_some() {
+            return None;
+        }
+        inline_keys::rewrite(text, |word| {
+            let name = word.trim_end_matches(',');
+            let name = share(name).map_or(name, |it| it.1);
+            ["all", "rest", "|", ">"].contains(&name)
+                || is_pattern(name)
+                || self.suites.has(plain(name))
+                || self.roles.contains_key(plain(name))
+        })
     }
 
     /// The step `WORD REST`, which acts on one suite, on none, or on the members of a fault.
@@ -290,6 +320,9 @@ impl Reader<'_> {
                 .into_iter()
                 .chain(self.faults.keys().map(String::as_str)),
         ) {
+            _ if Form::named(word).is_some_and(Form::is_key) => {
+                format!("it is the key of a map: `kitchen help {word}` has an example")
+            }
             Some(near) => format!("did you mean `{near}`?"),
             None => format!("the actions are: {}", words().join(", ")),
         };
@@ -312,6 +345,9 @@ impl Reader<'_> {
         let may_suggest = self.problems.list.len() < MAX_SUGGESTIONS;
         let candidates = self.suites.names.iter().take_while(|_| may_suggest);
         let help = match nearest(name, candidates.copied()) {
+            _ if name == "for" => {
+                format!("`for` does not belong in the line: `kitchen help {action}` shows its keys")
+            }
             Some(near) if !name.is_empty() => format!("did you mean `{near}`?"),
             _ => self.known_suites(),
         };
