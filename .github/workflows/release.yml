@@ -13,29 +13,19 @@ env:
   RUSTUP_TOOLCHAIN: 1.95.0
 
 jobs:
-  helpers:
-    runs-on: ubuntu-22.04
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v4
-      - run: sudo apt-get update && sudo apt-get install -y gcc-aarch64-linux-gnu libc6-dev-arm64-cross
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target aarch64-unknown-linux-gnu
-      - run: packaging/helper helpers
-      - uses: actions/upload-artifact@v4
-        with: {name: helpers, path: helpers}
-
   build:
-    needs: helpers
     runs-on: ${{ matrix.runner }}
+    # The programs would need the glibc of the runner. packaging/install relies on that of Debian 12.
+    container: ${{ contains(matrix.target, 'linux') && 'rust:1.95.0-bookworm' || '' }}
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         include:
-          - {runner: ubuntu-22.04, target: x86_64-unknown-linux-gnu}
-          - {runner: ubuntu-22.04, target: x86_64-unknown-linux-musl}
-          - {runner: ubuntu-22.04-arm, target: aarch64-unknown-linux-gnu}
-          - {runner: ubuntu-22.04-arm, target: aarch64-unknown-linux-musl}
+          - {runner: ubuntu-24.04, target: x86_64-unknown-linux-gnu}
+          - {runner: ubuntu-24.04, target: x86_64-unknown-linux-musl}
+          - {runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu}
+          - {runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl}
           - {runner: macos-15, target: aarch64-apple-darwin}
           - {runner: macos-15-intel, target: x86_64-apple-darwin}
           - {runner: windows-2022, target: x86_64-pc-windows-msvc}
@@ -47,13 +37,18 @@ jobs:
     steps:
       - run: git config --global core.autocrlf false && git config --global core.longpaths true
       - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
-        with: {name: helpers, path: target/helpers}
-      - if: endsWith(matrix.target, 'musl')
-        run: sudo apt-get update && sudo apt-get install -y musl-tools
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
+      - if: runner.os == 'Linux'
+        run: |
+          git config --global --add safe.directory "$PWD"
+          apt-get update && apt-get install -y musl-tools pipx
+      - name: Install Rust, with the targets of the helpers
+        run: >-
+          rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
+          --target "$TARGET,x86_64-unknown-linux-musl,aarch64-unknown-linux-musl"
       - run: packaging/test
-      - run: HELPERS=target/helpers packaging/build packages "$TARGET"
+      - run: packaging/build packages "$TARGET"
+      - run: packaging/wheel packages "$TARGET"
+      - run: pipx run --spec packages/*.whl kitchen version
       - if: ${{ !endsWith(matrix.target, 'musl') }}
         name: Install the archive as the action does
         run: |
@@ -64,7 +59,7 @@ jobs:
 
   publish:
     needs: build
-    runs-on: ubuntu-22.04
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
       contents: write
