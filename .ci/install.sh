@@ -13,6 +13,30 @@ install_debian_packages() {
     apt-get install -qqy --no-install-recommends -o Dpkg::Options::=--force-unsafe-io "${missing[@]}" >/dev/null
 }
 
+# Unpacks packages of another release or processor, without their dependencies. The system's apt is not changed.
+# usage: unpack_debian_packages DIRECTORY RELEASE ARCHITECTURE PACKAGE…
+unpack_debian_packages() (
+    local work mirror package
+    [ ! -d "$1" ] || return 0
+    work=$(mktemp -d -p "$tools")
+    trap 'rm -r "$work"' EXIT
+    cd "$work" || return
+    mkdir -p lists/partial
+    apt-get update -qq
+    # shellcheck disable=SC2016 # a field of apt
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $2 main" >sources.list
+    local apt=(apt-get -qq -o "APT::Architecture=$3" -o "APT::Architectures=$3" -o APT::Sandbox::User=root
+        -o "Dir::Etc::SourceList=$work/sources.list" -o Dir::Etc::SourceParts=- -o Dir::State::status=/dev/null
+        -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work")
+    "${apt[@]}" update
+    "${apt[@]}" --target-release "$2" download "${@:4}"
+    for package in *.deb; do
+        dpkg-deb -x "$package" root
+    done
+    mv root "$1"
+)
+
 # usage: install_python_packages NAME PIP_ARGUMENT…
 install_python_packages() {
     local venv=$tools/$1
@@ -110,7 +134,10 @@ install_requirement() {
     compose-corpus) [ -n "${BANQUET_COMPOSE_CORPUS:-}" ] || BANQUET_SKIP+=,$1 ;;
     moto) install_for_ec2 ;;
     winrm) install_for_windows ;;
-    hosts | kubernetes | metal | packages | qemu | vagrant) "install_for_$1" ;;
+    apparmor) install_apparmor_parser ;;
+    current-engine) install_current_engine ;;
+    maturin) install_wheel_tools ;;
+    hosts | kubernetes | metal | packages | qemu | targets | vagrant) "install_for_$1" ;;
     *)
         echo "A suite needs $1. Add it to install_requirement in .ci/install.sh." >&2
         return 1
@@ -189,48 +216,49 @@ install_for_windows() {
     chmod +x "$tools/bin/pwsh"
 }
 
-# Builds the standard library for a target that conda-forge does not have, and adds it to the compiler in $1.
-# usage: install_standard_library PREFIX TARGET
-install_standard_library() (
-    local libraries=$1/lib/rustlib/$2/lib work name
-    [ ! -d "$libraries" ] || return 0
-    work=$(mktemp -d)
-    trap 'rm -r "$work"' EXIT
-    cd "$work" || return
-    cargo init -q --lib --vcs none --name empty
-    env RUSTC="$1/bin/rustc" RUSTC_BOOTSTRAP=1 CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER=cc \
-        "$1/bin/cargo" build -q --release --target "$2" --target-dir target -Zbuild-std=std,panic_unwind,test
-    mkdir libraries
-    cp "target/$2"/release/deps/*.r{lib,meta} libraries
-    for name in rsbegin rsend; do
-        RUSTC_BOOTSTRAP=1 "$1/bin/rustc" --target "$2" --emit=obj -o "libraries/$name.o" \
-            "$1/lib/rustlib/src/rust/library/rtstartup/$name.rs"
-    done
-    mkdir -p "${libraries%/*}" && mv libraries "$libraries"
-)
-
 install_for_hosts() {
     local prefix=$tools/hosts
     install_debian_packages socat wine wine64 gcc-mingw-w64-x86-64-win32
-    # The standard library for macOS is not packaged for 1.95.
-    [ -x "$prefix/rust/bin/rustc" ] || micromamba create -qy -p "$prefix/rust" -c conda-forge --no-deps \
-        {rust,rust-src,rust-std-x86_64-unknown-linux-gnu,rust-std-aarch64-apple-darwin}=1.96.0 >/dev/null
-    install_standard_library "$prefix/rust" x86_64-pc-windows-gnu
-    install_python_packages ziglang ziglang==0.15.2
-    ln -sfn "$tools"/ziglang/lib/python3*/site-packages/ziglang "$prefix/zig"
+    install_cross_compiler
+    install_windows_library
     [ -d "$prefix/wine" ] || .ci/hosts/wine wineboot
     x86_64-w64-mingw32-gcc -shared .ci/hosts/random.c -ladvapi32 \
         -o "$prefix/wine/drive_c/windows/system32/bcryptprimitives.dll"
     images+=(busybox debian-ssh)
 }
 
+install_for_targets() {
+    install_debian_packages qemu-user
+    install_cross_compiler
+    install_standard_library aarch64-unknown-linux-gnu
+    install_standard_library x86_64-apple-darwin
+}
+
 install_for_packages() {
-    install_debian_packages binutils chromium ruby shellcheck python3-pyte gcc-aarch64-linux-gnu libc6-dev-arm64-cross
-    # The packages have the helper for aarch64 too. conda-forge has the standard library of this version.
-    export HELPER_RUSTC=$tools/rust-cross/bin/rustc
-    [ -x "$HELPER_RUSTC" ] ||
-        micromamba create -qy -p "$tools/rust-cross" -c conda-forge rust=1.94 rust-std-aarch64-unknown-linux-gnu >/dev/null
+    install_debian_packages binutils chromium ruby shellcheck python3-pyte
+    install_cross_compiler
+    export HELPER_RUSTC=$tools/hosts/rust/bin/rustc
     install_conda_package mdbook mdbook
     install_conda_package actionlint actionlint
     images+=(debian)
+}
+
+install_wheel_tools() {
+    install_python_packages wheels 'maturin==1.*' pipx uv
+    ln -sf "$tools"/wheels/bin/{maturin,pipx,uv,uvx} "$tools/bin/"
+}
+
+# Debian 12 has AppArmor 3, which lacks the rule `userns`. Version 4 runs with its own C library.
+install_apparmor_parser() {
+    local prefix=$tools/apparmor libraries=$tools/apparmor/usr/lib/x86_64-linux-gnu
+    unpack_debian_packages "$prefix" trixie amd64 apparmor libc6
+    printf '#!/bin/sh\nexec %q --library-path %q %q --config-file /dev/null --base %q "$@"\n' \
+        "$libraries/ld-linux-x86-64.so.2" "$libraries" "$prefix/usr/sbin/apparmor_parser" "$prefix/etc/apparmor.d" \
+        >"$tools/bin/apparmor_parser"
+    chmod +x "$tools/bin/apparmor_parser"
+}
+
+# The installed runc is used, because that of sid needs a newer C library.
+install_current_engine() {
+    unpack_debian_packages "$tools/current-engine" sid "$(dpkg --print-architecture)" docker.io containerd
 }

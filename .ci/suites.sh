@@ -167,6 +167,67 @@ run_ec2() {
     test_suite ec2
 }
 
+run_docker28() {
+    local suite wanted=()
+    prepare_suite docker28
+    for suite in engines compose; do
+        install_suite "$suite"
+        wanted+=("${images[@]/#/banquet/}")
+    done
+    # There is no route to the registry of crates beside that engine.
+    cargo fetch --quiet --locked
+    stage "docker28: tests"
+    # shellcheck disable=SC2016 # expanded by the shell that runs it
+    IMAGES=${wanted[*]/%/:1} BANQUET_SKIP=podman run_client .ci/current-engine sh -c \
+        'status=0; for suite in docker28 engines compose; do tests/run --suite $suite || status=1; done; exit $status'
+}
+
+# Packs the program that .ci/hosts/cargo has built, and unpacks the archive in $scratch/TARGET.
+# usage: pack_cross_build TARGET FILE_NAME
+pack_cross_build() (
+    local program=$CARGO_TARGET_DIR/hosts/$1/debug/$2 module=tarfile
+    BANQUET_KITCHEN=$CARGO_TARGET_DIR/debug/kitchen PACKED_KITCHEN=$program FEATURES='' \
+        HELPER_RUSTC=${tools:?}/hosts/rust/bin/rustc packaging/build "$scratch/$1" "$1"
+    cd "$scratch/$1" || return
+    [[ $2 != *.exe ]] || module=zipfile
+    python3 -m "$module" --extract banquet-*-"$1".* .
+    cmp "$program" banquet-*/bin/"$2"
+)
+
+run_targets() {
+    local target targets static=x86_64-unknown-linux-musl arm=aarch64-unknown-linux-musl
+    prepare_suite targets
+    mapfile -t targets < <(sed -n 's/.*, target: \(.*\)}$/\1/p' .github/workflows/release.yml)
+    for target in "${targets[@]:?the workflow has no targets}"; do
+        stage "targets: $target"
+        case $target in
+        x86_64-unknown-linux-gnu) ;; # built above, and by the suite `packages`
+        *-musl) .ci/hosts/cargo "$target" build --quiet -p banquet ;;
+        # These two drivers triple the time, so they are checked only for the system that differs most.
+        *-windows-*) .ci/hosts/cargo "$target" check --quiet -p banquet --features ec2,kubernetes ;;
+        *) .ci/hosts/cargo "$target" check --quiet -p banquet ;;
+        esac
+    done
+    stage "targets: the static programs"
+    pack_cross_build $arm kitchen
+    qemu-aarch64 "$scratch/$arm"/banquet-*/bin/kitchen -C fixtures/hello-db validate
+    qemu-aarch64 "$scratch/$arm"/banquet-*/lib/banquet/banquet-helper-aarch64 </dev/null >/dev/null
+    pack_cross_build $static kitchen
+    .ci/hosts/cargo $static exec packaging/wheel "$scratch/wheel" $static --profile dev
+    UV_CACHE_DIR=$scratch/uv uvx --offline --from "$scratch"/wheel/*.whl \
+        kitchen -C "$scratch/$static"/banquet-*/share/doc/banquet/hello-db test --require-tests
+}
+
+run_crates() {
+    stage "crates: cargo package"
+    # Cargo would reuse the crates that it unpacked in an earlier run, unless the directory has a new path.
+    mkdir -p "$CARGO_TARGET_DIR/crates"
+    ln -s "$CARGO_TARGET_DIR/crates" "$scratch/crates"
+    # Without --offline, it updates the index once for each crate.
+    cargo fetch --quiet --locked
+    CARGO_INCREMENTAL=0 cargo package --workspace --locked --offline --allow-dirty --target-dir "$scratch/crates"
+}
+
 run_hosts() {
     local system
     prepare_suite hosts
@@ -175,8 +236,11 @@ run_hosts() {
         .ci/hosts/cargo "$system" clippy --quiet -p banquet -p banquet-host-tests --lib --bins --test hosts -- -D warnings
         .ci/hosts/cargo "$system" build --quiet -p banquet
     done
+    stage "hosts: archives"
+    pack_cross_build aarch64-apple-darwin kitchen
+    pack_cross_build x86_64-pc-windows-gnu kitchen.exe
+    .ci/hosts/wine "$scratch"/x86_64-pc-windows-gnu/banquet-*/bin/kitchen.exe version
     stage "hosts: tests under Wine"
-    packaging/helper "$CARGO_TARGET_DIR/hosts/x86_64-pc-windows-gnu/debug" x86_64
     start_service BANQUET_HOSTS_DOCKER .ci/hosts/engine
     await_services
     # These two tests expect the reset of a connection, which Wine 8 turns into an orderly close.

@@ -6,6 +6,8 @@ mod compose;
 mod configuration;
 mod docker;
 mod faults;
+#[cfg(target_os = "linux")]
+mod first_run;
 mod machines;
 #[cfg(target_os = "linux")]
 mod metal;

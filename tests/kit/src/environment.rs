@@ -7,12 +7,14 @@ use std::process::Command;
 /// User and group id that no machine has an account for.
 pub(crate) const ORDINARY: &str = "54321";
 
-const BUILD_SERVER_VARIABLES: [&str; 7] = [
+const BUILD_SERVER_VARIABLES: [&str; 9] = [
     "CI",
     "GITHUB_ACTIONS",
     "GITHUB_STEP_SUMMARY",
     "GITHUB_WORKSPACE",
     "GITLAB_CI",
+    "JENKINS_SERVER_COOKIE",
+    "JENKINS_URL",
     "TF_BUILD",
     "TEAMCITY_VERSION",
 ];

@@ -62,6 +62,12 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "nextest" => check_command("cargo", &["nextest", "--version"]),
         "sshpass" => check_command("sshpass", &["-V"]),
         "docker" => check_images(&["busybox"]),
+        "current-engine" => check_command(
+            "sh",
+            &["-c", "docker info --format 'v{{.CgroupVersion}} {{.DriverStatus}}' | grep '^v2 .*snapshotter'"],
+        )
+        .and_then(|()| check_images(&["busybox"])),
+        "apparmor" => check_command("sh", &["-c", "apparmor_parser --version | grep 'version [4-9]'"]),
         "docker-debian" => check_images(&["debian"]),
         "compose" => check_images(&["busybox"]).and_then(|()| compose_command().map(drop)),
         "remote-engine" => remote_engine::check_programs(),

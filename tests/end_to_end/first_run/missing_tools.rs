@@ -1,0 +1,65 @@
+//! A tool that is not installed exits with 3, so that a build server does not try again.
+
+use crate::support::{Project, needs};
+
+fn project(settings: &str) -> Project {
+    let text = format!("{settings}\nplatforms: [{{name: host}}]\nsuites: [{{name: a}}]\n");
+    Project::new().file("kitchen.yml", &text)
+}
+
+#[test]
+fn tool_of_a_driver() {
+    for (driver, tool) in [
+        ("{name: vagrant, box: a/b}", "vagrant"),
+        (
+            "{name: vagrant, box: a/b, provider: docker}",
+            "start docker",
+        ),
+        ("{name: qemu, image: disk.img}", "qemu-system"),
+        ("{name: docker, socket: 'ssh://127.0.0.1:1'}", "find ssh"),
+    ] {
+        for cluster in ["", "multisuites: [{name: all-of, steps: [converge a]}]"] {
+            let project = project(&format!(
+                "driver: {driver}\nprovisioner: dummy\nverifier: dummy\n{cluster}"
+            ));
+            let project = project.file("disk.img", "").env("PATH", "/nonexistent");
+            let printed = project.kitchen("test").exits(3).transcript();
+            assert!(
+                printed.contains(tool) && !printed.contains("may remain"),
+                "{printed}"
+            );
+        }
+    }
+}
+
+#[test]
+fn tool_of_a_provisioner_on_the_machine() {
+    if !needs("sandbox") {
+        return;
+    }
+    for provisioner in [
+        "{name: chef_infra, install_strategy: skip, product_name: cinc, chef_client_path: /nonexistent/chef}",
+        "{name: puppet_apply, require_puppet_repo: false, require_puppet_collections: false, puppet_apply_command: /nonexistent/puppet}",
+        "{name: salt_solo, salt_install: none, is_file_root: true, salt_call_command: /nonexistent/salt}",
+        "{name: ansible_playbook, hosts: all, require_ansible_repo: false, ansible_playbook_command: /nonexistent/ansible}",
+    ] {
+        let project = project(&format!("driver: sandbox\nprovisioner: {provisioner}"));
+        let project = project
+            .file("manifests/site.pp", "")
+            .file("default.yml", "- hosts: all")
+            .file("cookbooks/a/metadata.rb", "name 'a'");
+        project
+            .kitchen("converge")
+            .exits(3)
+            .complains("exit code 127");
+    }
+}
+
+#[test]
+fn missing_command_in_the_users_script_fails_the_converge() {
+    if needs("sandbox") {
+        project("driver: sandbox\nprovisioner: {name: shell, command: no-such-command}")
+            .kitchen("converge")
+            .exits(11);
+    }
+}
