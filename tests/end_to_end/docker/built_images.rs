@@ -93,6 +93,7 @@ fn a_kill_in_the_midst_of_a_build_leaves_nothing_that_gc_does_not_find() {
     let created = project.start("create").until("underway");
     created.signal("KILL").wait();
     let deadline = Instant::now() + Duration::from_secs(60);
+    project.kitchen("gc --yes");
     // The engine ends the build once it has seen that nobody listens.
     while !images(&project).is_empty() {
         assert!(Instant::now() < deadline, "{:?}", images(&project));

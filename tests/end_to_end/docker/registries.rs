@@ -68,12 +68,16 @@ fn each_instance_gets_its_own_platform_of_one_tag() {
     let [is_native, is_foreign] = [NATIVE, FOREIGN].map(|it| format!("test $IMAGE_ARCH = {it}"));
     configure(&project, &[(&native, &is_native), (&foreign, &is_foreign)]);
     project.kitchen("test --destroy=always -c 1").succeeds();
-    // The tag now means the foreign image.
-    configure(&project, &[(&format!("{native}, pull: never"), "true")]);
-    project
-        .kitchen("create")
-        .exits(3)
-        .complains("pull is never");
+    // The tag now means the foreign image, unless the engine keeps both.
+    configure(&project, &[(&format!("{native}, pull: never"), &is_native)]);
+    if banquet_test_kit::has_containerd_store() {
+        project.kitchen("test --destroy=always").succeeds();
+    } else {
+        project
+            .kitchen("create")
+            .exits(3)
+            .complains("pull is never");
+    }
     configure(
         &project,
         &[

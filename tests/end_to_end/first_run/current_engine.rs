@@ -138,3 +138,18 @@ fn missing_tag_gets_advice() {
         .exits(20)
         .complains("name and tag");
 }
+
+#[test]
+fn limit_that_the_engine_drops_is_reported() {
+    if !needs("current-engine") {
+        return;
+    }
+    let is_dropped = ask_docker(&["info", "--format", "{{.MemoryLimit}}"]).trim() == "false";
+    let ran = project("image: 'banquet/busybox:1', memory: 64m", "id").kitchen("test");
+    let printed = ran.succeeds().transcript();
+    assert_eq!(
+        printed.contains("Limitation discarded"),
+        is_dropped,
+        "{printed}"
+    );
+}

@@ -108,6 +108,8 @@ impl Registry {
         });
         let list = self.add_manifest("manifest.list", json!({"manifests": manifests}));
         let digest = list["digest"].as_str().expect("a digest");
+        // The id of the image in the containerd store.
+        self.image_ids.push(digest.into());
         self.store(
             "repositories/app/_manifests/tags/1/current/link",
             digest.as_bytes(),

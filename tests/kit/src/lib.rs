@@ -25,4 +25,6 @@ pub use command::{Project, Ran, Running, kitchen_path};
 pub use directory::{Directory, repository};
 pub use plugin::{Container, Fixture, Lines, Machine, answer, identity, merged, run};
 pub use process::{ask_docker, check_command, find_processes, send_signal};
-pub use requirements::{check_images, compose_command, corpus, needs, small_guest};
+pub use requirements::{
+    check_images, compose_command, corpus, has_containerd_store, needs, small_guest,
+};

@@ -141,3 +141,9 @@ pub fn compose_command() -> Result<&'static [&'static str], String> {
     let found = candidates.into_iter().find(works);
     found.ok_or_else(|| "Docker Compose 2 is not installed".into())
 }
+
+/// Whether Docker has the containerd image store. It keeps all platforms of a name, and the kitchen builds with
+/// BuildKit there, which leaves no images of stages or of unfinished builds.
+pub fn has_containerd_store() -> bool {
+    crate::process::ask_docker(&["info", "--format", "{{.DriverStatus}}"]).contains("snapshotter")
+}

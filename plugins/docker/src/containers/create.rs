@@ -211,8 +211,10 @@ async fn request(
     body.labels.get_or_insert_default().extend(own);
     crate::networks::proxy_bypass::add_to_container(engine, cx, &mut body).await;
     let making = engine.docker.create_container(Some(options), body);
-    Ok(engine
-        .patiently(cx, "create the container", making)
-        .await?
-        .id)
+    let created = engine.patiently(cx, "create the container", making).await?;
+    // An engine drops a limit that its kernel lacks, and says so only here.
+    for warning in created.warnings {
+        cx.note(format!("the engine warns: {warning}")).await;
+    }
+    Ok(created.id)
 }

@@ -282,12 +282,21 @@ impl Engine {
         move |error| self.error(doing, error)
     }
 
+    /// With the containerd store, a listing fails if anybody removes an image meanwhile. It is then repeated.
     pub async fn list_images(
         &self,
         filters: &HashMap<String, Vec<String>>,
     ) -> Result<Vec<ImageSummary>, bollard::errors::Error> {
         let options = ListImagesOptionsBuilder::default().filters(filters).build();
-        self.asked.list_images(Some(options)).await
+        let deadline = Instant::now() + self.asked.timeout();
+        loop {
+            match self.asked.list_images(Some(options.clone())).await {
+                Err(error) if errors::is_vanished_content(&error) && Instant::now() < deadline => {
+                    tokio::time::sleep(ASK_AGAIN).await;
+                }
+                result => return result,
+            }
+        }
     }
 }
 

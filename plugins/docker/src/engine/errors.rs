@@ -42,6 +42,11 @@ pub fn cause(error: &Bollard) -> Cause {
     }
 }
 
+/// Whether containerd misses a part of an image, as it does while that image is removed.
+pub fn is_vanished_content(error: &Bollard) -> bool {
+    matches!(error, Bollard::DockerResponseServerError { message, .. } if message.trim_end().ends_with(": not found"))
+}
+
 fn is_name_in_use(message: &str) -> bool {
     message.contains("name") && message.contains("already in use")
 }

@@ -113,10 +113,13 @@ async fn systemd_is_up_when_its_machine_is_made() {
         return;
     };
     let project = Project::new();
+    // With cgroup v2, the capability alone does not let systemd write to its cgroup.
+    let is_v2 =
+        banquet_test_kit::ask_docker(&["info", "--format", "{{.CgroupVersion}}"]).trim() == "2";
     let mut machine = project.machine(
         "web",
         json!({
-            "image": image, "run_command": "/sbin/init", "cap_add": "SYS_ADMIN",
+            "image": image, "run_command": "/sbin/init", "cap_add": "SYS_ADMIN", "systemd": is_v2,
             "tmpfs": ["/run", "/tmp:exec"], "cgroupns": "private", "stop_signal": "SIGRTMIN+3",
         }),
     );
@@ -264,7 +267,9 @@ async fn the_sections_settings_reach_the_container() {
         .await
         .inspect_container(&machine.container(), None)
         .await;
-    assert_eq!(found.unwrap().host_config.unwrap().memory, Some(64 << 20));
+    if support::engine().await.info().await.unwrap().memory_limit == Some(true) {
+        assert_eq!(found.unwrap().host_config.unwrap().memory, Some(64 << 20));
+    }
     machine.destroy().await;
 }
 

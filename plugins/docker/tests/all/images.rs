@@ -252,6 +252,7 @@ async fn what_a_killed_build_leaves_behind_is_found_and_removed() {
         // The engine ends the build once it has seen that nobody listens.
         let found = images(&machine).await;
         match found.as_slice() {
+            [] if banquet_test_kit::has_containerd_store() => break,
             [left] if !left.cache && driver.reclaim(cx, left).await.is_ok() => break,
             _ => assert!(Instant::now() < deadline, "{found:?}"),
         }
@@ -300,7 +301,12 @@ async fn the_stages_of_an_image_go_with_it() {
     machine.create().await.unwrap();
     machine.destroy().await;
     let found = images(&machine).await;
-    assert_eq!(found.len(), 2, "the image and the stage: {found:?}");
+    let stages = usize::from(!banquet_test_kit::has_containerd_store());
+    assert_eq!(
+        found.len(),
+        1 + stages,
+        "the image and the stage: {found:?}"
+    );
     assert!(found.iter().all(|it| it.cache), "{found:?}");
     let section = json!({"dockerfile": "Dockerfile", "remove_images": true});
     project.machine("b", section).destroy().await;
