@@ -95,6 +95,31 @@ fn jenkins_abort_is_no_failure_of_any_kind_of_step() {
 }
 
 #[test]
+fn step_that_may_fail_does_not_hide_the_abort() {
+    if !needs("sandbox") {
+        return;
+    }
+    for step in ["run, expect_failure: true", "run, allow_failure: true"] {
+        let project = project(step, SLOW).env("JENKINS_SERVER_COOKIE", "job");
+        assert_cancelled(
+            &project,
+            cancel_children_first(&project, Duration::from_millis(500)),
+        );
+    }
+}
+
+#[test]
+fn cleanup_that_the_abort_has_broken_is_repeated() {
+    if needs("sandbox") {
+        let hook = format!("lifecycle: {{pre_destroy: [\"if rm tested; then {SLOW}; fi\"]}}");
+        let project = project("run", "touch tested").file("kitchen.local.yml", &hook);
+        let project = project.env("JENKINS_SERVER_COOKIE", "job");
+        cancel_children_first(&project, Duration::ZERO).succeeds();
+        assert_eq!(processes(&project), 0);
+    }
+}
+
+#[test]
 fn gitlab_reaches_the_kitchen_seconds_after_its_command() {
     if needs("sandbox") {
         let project = project("run", &format!("{SLOW} || exit 1")).env("GITLAB_CI", "true");

@@ -62,12 +62,20 @@ async fn with_events(
     })
     .await;
     let work = async {
+        let was_stopped = job.run.stop.soon.is_cancelled();
         let ended = hooked(job, member, work, &attempt, scope).await;
-        match work.action {
-            // Machines remain after it, which no interruption may hide.
-            Action::Destroy => ended,
-            _ => blame_cancellation(job, scope, ended).await,
+        if was_stopped {
+            return ended;
         }
+        let ended = blame_cancellation(job, scope, ended).await;
+        let is_interrupted = ended
+            .as_ref()
+            .is_err_and(|it| it.cause == Cause::Interrupted);
+        // The cleanup outlasts the first signal, which has also ended its command.
+        if is_interrupted && work.action == Action::Destroy && !scope.cancel.is_cancelled() {
+            return hooked(job, member, work, &attempt, scope).await;
+        }
+        ended
     };
     let work = work.boxed();
     job.report_action(place, action, work, |failure| job.failed(failure))

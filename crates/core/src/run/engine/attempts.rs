@@ -261,9 +261,10 @@ impl<'a> Tries<'a> {
     /// One attempt, with `expect_failure` applied to its result.
     async fn attempt(&self, scope: &Scope) -> Result<(), Failure> {
         let mut scope = scope.within(self.limit_of_attempt());
-        scope.may_fail |= self.options.expect_failure
+        let goes_on = scope.may_fail
             || self.options.allow_failure
             || self.attempts.load(Ordering::Relaxed) <= self.options.retries;
+        scope.may_fail = goes_on || self.options.expect_failure;
         let outer_output = scope.captured.clone();
         if self.options.expect_failure || scope.mistake.is_some() {
             scope.mistake = Some(LineWatcher::new(|line| is_mistake(line).then_some(line)));
@@ -299,6 +300,8 @@ impl<'a> Tries<'a> {
         self.record_observation(&scope, began, &ended);
         if self.options.expect_failure {
             ended = self.inverted(ended, reason.as_ref(), &output);
+            scope.may_fail = goes_on;
+            ended = blame_cancellation(self.job, &scope, ended).await;
         }
         if let Some(outer) = outer_output.filter(|_| ended.is_err() && !self.options.allow_failure)
         {

@@ -45,3 +45,17 @@ pub(crate) async fn blame_cancellation(
     }
     Err(failure)
 }
+
+/// Fails if the job is being cancelled, although its steps have passed: a step that may fail also
+/// passes if the build server ends its command.
+pub(crate) async fn confirm_pass(job: &Job<'_>) -> Result<(), Failure> {
+    let is_in_doubt = job.run.control.is_signalled_last && Owner::was_command_terminated(LONG_WAIT);
+    if is_in_doubt
+        && tokio::time::timeout(LONG_WAIT, job.run.stop.soon.cancelled())
+            .await
+            .is_ok()
+    {
+        return Err(Failure::interrupted());
+    }
+    Ok(())
+}

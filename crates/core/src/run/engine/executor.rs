@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures::{FutureExt, StreamExt};
 use tokio::time::Instant;
 
+use super::cancellation::confirm_pass;
 use super::infrastructure::{blame_infrastructure, check_infrastructure};
 use super::job::Job;
 use super::node::RunNode;
@@ -71,6 +72,9 @@ impl<'a> Executor<'a> {
             }
             Err(failure) => Err(failure),
         };
+        if ended.is_ok() {
+            ended = confirm_pass(&self.job).boxed().await;
+        }
         // Steps can pass because a machine is gone, so a pass needs intact infrastructure too.
         ended = match ended {
             _ if run.command == Command::Destroy => ended,
