@@ -32,6 +32,13 @@ pub fn correct(mut error: clap::Error) -> clap::Error {
             error.remove(ContextKind::Usage);
         }
     }
+    if error.kind() == clap::error::ErrorKind::UnknownArgument {
+        // The tip to write `-- --keep` would turn a wrong option into the name of an instance.
+        let tips = error.get(ContextKind::Suggested).map(ToString::to_string);
+        if tips.is_some_and(|it| it.contains("'-- --")) {
+            error.remove(ContextKind::Suggested);
+        }
+    }
     suggest_step(&mut error);
     error
 }

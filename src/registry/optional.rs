@@ -38,7 +38,7 @@ pub fn add_advice(registry: &mut Registry) {
     for (feature, _, kind, names) in FEATURES.iter().filter(|(_, is_built, ..)| !is_built) {
         for name in names.split(' ') {
             let advice = format!(
-                "Repeat your `cargo install` with `--features {feature}`, or install a package, which has all plugins."
+                "Add `--features {feature}` to your `cargo install`, or install a package, which has all plugins."
             );
             registry.add_advice_if_missing(*kind, name, advice);
         }

@@ -4,7 +4,7 @@ mod code;
 mod config;
 mod report;
 
-use banquet_sdk::{Context, PluginInfo, Result, State, TestCase, Tests, async_trait};
+use banquet_sdk::{Context, ErrorKind, PluginInfo, Result, State, TestCase, Tests, async_trait};
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
 use banquet_sdk_tools::tool::{self, Base};
 use banquet_sdk_tools::{cases, impl_verifier, on_machine};
@@ -57,7 +57,15 @@ impl ToolVerifier for Goss {
             return run.bench.install(command).await;
         }
         let fetched = run.bench.must("fetch Goss", &code::fetch(run.config)).await;
-        fetched.map_err(|error| error.hint(INSTALL))
+        fetched.map_err(|mut error| {
+            // No test has run, so this is not a verdict.
+            error.kind = match error.exit_code {
+                Some(127) => ErrorKind::Unsupported,
+                Some(_) => ErrorKind::Machine,
+                None => error.kind,
+            };
+            error.hint(INSTALL)
+        })
     }
 
     async fn before_tests(&self, cx: &Context, config: &Config) -> Result<()> {

@@ -63,6 +63,10 @@ impl Verifier for Pester {
         );
         let ended = run.powershell(code).await?.into_result("install Pester");
         ended.map_err(|error| {
+            if error.exit_code == Some(127) {
+                return Error::unsupported(error.message)
+                    .hint("Install PowerShell (`pwsh`) on the machine.");
+            }
             Error::machine(error.message).hint(
                 "Without the internet, name Pester's directory in `copy_folders` and set \
                  `skip_pester_install: true`.",

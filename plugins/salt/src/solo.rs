@@ -239,7 +239,7 @@ async fn answer(
     let path = quote(&file);
     let there = format!("[ -f {path} ] && as_root chown \"$(id -u)\" {path}");
     let (what, tail) = ("salt-call state.highstate", tail.indented());
-    let failed = |why: &str| tool::tool_exit_error(what, status.0, &format!("{why}{tail}"));
+    let failed = |why: &str| exit_error(what, status.0, &format!("{why}{tail}"));
     if !guest.run(&there, &Discard).await?.success() {
         return Err(failed(", without an answer"));
     }

@@ -36,6 +36,13 @@ fn keys_in_the_line_get_a_form_that_is_valid() {
         ("drop db 30%", "{step: drop db, percent: 30%}"),
         ("wait for db port 5432", "{step: wait db, port: 5432}"),
         ("wait 2s", "sleep 2s"),
+        ("wait: 30", "sleep 30"),
+        ("sleep: 30", "sleep 30"),
+        ("partition: [db, web1]", "partition db | web1"),
+        (
+            "exec db echo Host: x",
+            "{step: exec db, command: \"echo Host: x\"}",
+        ),
         ("converge db retries=3", "{step: converge db, retries: 3}"),
         (
             "exec db echo name $A",
@@ -55,6 +62,8 @@ fn suggestions_keep_the_meaning() {
         ("unpause db", "mean `resume`"),
         ("kill db wbe1", "mean `web1`"),
         ("exec db wbe1", "mean `web1`"),
+        ("exec: uptime", "exec SUITE, command: \"uptime\""),
+        ("{step: verify db, until: success}", "use `retries`"),
         ("reboot db for 2s", "`kitchen help reboot`"),
         (
             "{step: exec db, command: id, expect: {not_contains: a}}",

@@ -22,7 +22,9 @@ fn tool_of_a_driver() {
             let project = project(&format!(
                 "driver: {driver}\nprovisioner: dummy\nverifier: dummy\n{cluster}"
             ));
-            let project = project.file("disk.img", "").env("PATH", "/nonexistent");
+            let project = project
+                .file("disk.img", &"\0".repeat(2 << 20))
+                .env("PATH", "/nonexistent");
             let printed = project.kitchen("test").exits(3).transcript();
             assert!(
                 printed.contains(tool) && !printed.contains("may remain"),
@@ -51,7 +53,7 @@ fn tool_of_a_provisioner_on_the_machine() {
         project
             .kitchen("converge")
             .exits(3)
-            .complains("exit code 127");
+            .complains("Converge failed");
     }
 }
 
@@ -61,5 +63,20 @@ fn missing_command_in_the_users_script_fails_the_converge() {
         project("driver: sandbox\nprovisioner: {name: shell, command: no-such-command}")
             .kitchen("converge")
             .exits(11);
+    }
+}
+
+#[test]
+fn verifier_that_cannot_be_downloaded_is_no_failed_check() {
+    if needs("sandbox") {
+        let project = project(
+            "driver: sandbox\nprovisioner: dummy\nverifier: {name: goss, goss_link: 'http://127.0.0.1:1/'}",
+        );
+        let ran = project
+            .file("test/integration/a/goss/a.yml", "file: {}")
+            .kitchen("verify");
+        // 3 if this machine has nothing to download with.
+        assert!(matches!(ran.code, Some(3 | 20)), "{}", ran.transcript());
+        ran.complains("fetch Goss");
     }
 }

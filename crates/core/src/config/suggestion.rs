@@ -21,6 +21,13 @@ const SYNONYMS: &[(&str, &[&str])] = &[
     ("drop", &["loss"]),
     ("for", &["duration"]),
     ("retries", &["retry"]),
+    ("every", &["interval"]),
+    ("command", &["cmd"]),
+    ("concurrent", &["parallel"]),
+    ("allow_failure", &["ignore_errors", "continue_on_error"]),
+    ("pre", &["before"]),
+    ("post", &["after"]),
+    ("docker", &["podman"]),
 ];
 
 /// Parts that change the meaning of the word that they are added to.
@@ -42,6 +49,8 @@ const OPPOSITES: &[(&str, &str)] = &[
     ("up", "down"),
     ("pre", "post"),
     ("before", "after"),
+    ("before", "post"),
+    ("pre", "after"),
     ("start", "stop"),
     ("first", "last"),
     ("read", "write"),
@@ -59,19 +68,28 @@ const OPPOSITES: &[(&str, &str)] = &[
 
 /// The known word that is nearest to `wrong`, if any is near enough to be meant.
 pub fn nearest<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let synonym = SYNONYMS
-        .iter()
-        .find_map(|(ours, others)| others.contains(&wrong).then_some(*ours));
-    let rank = |word: &str| match (synonym, spelling_distance(wrong, word)) {
-        (Some(synonym), _) if word == synonym => Some(1),
+    // A synonym can also be the first part of a name, as in `after_create`.
+    let (first, rest) = wrong.split_at(wrong.find('_').unwrap_or(wrong.len()));
+    let synonym = our_word_for(wrong);
+    let translated = synonym
+        .map(String::from)
+        .or_else(|| Some(format!("{}{rest}", our_word_for(first)?)));
+    let rank = |word: &str| match spelling_distance(wrong, word) {
+        _ if translated.as_deref() == Some(word) => Some(1),
         // `wrong` is a word of its own, so only a slip of one letter can be another one.
-        (Some(_), Some(2..)) => None,
-        (_, distance) => distance.filter(|_| !is_opposite(wrong, word)),
+        Some(2..) if synonym.is_some() => None,
+        distance => distance.filter(|_| !is_opposite(wrong, word)),
     };
     let ranked = known
         .into_iter()
         .filter_map(|word| Some((rank(word)?, word)));
     ranked.min_by_key(|(rank, _)| *rank).map(|(_, word)| word)
+}
+
+fn our_word_for(word: &str) -> Option<&'static str> {
+    SYNONYMS
+        .iter()
+        .find_map(|(ours, others)| others.contains(&word).then_some(*ours))
 }
 
 /// Whether `wrong` is spelled almost like a known word, whatever it means.
@@ -134,6 +152,7 @@ mod tests {
             ("min_latency", "max_latency"),
             ("includes", "excludes"),
             ("post_create_command", "pre_create_command"),
+            ("after_creat", "pre_create"),
             ("enable_upstart", "disable_upstart"),
             ("unprivileged", "privileged"),
         ] {
@@ -150,6 +169,10 @@ mod tests {
             Some("reboot")
         );
         assert_eq!(nearest("restart", ["start", "restore"]), None);
+        assert_eq!(
+            nearest("after_create", ["pre_create", "post_create"]),
+            Some("post_create")
+        );
         assert_eq!(nearest("deploy", ["delay", "converge"]), Some("converge"));
     }
 

@@ -127,6 +127,8 @@ pub fn lacks(fault: LinkFault) -> Option<Error> {
                     }),
             )
         }
-        Err(error) => Some(Error::unsupported(format!("run unshare: {error}"))),
+        Err(error) => {
+            Some(Error::unsupported(format!("run unshare: {error}")).hint("Install util-linux."))
+        }
     }
 }

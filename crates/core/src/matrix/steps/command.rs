@@ -69,7 +69,7 @@ pub(super) fn run(rest: &str, fields: &mut Fields<'_, '_>) -> Result<Action, Inc
     if !rest.is_empty() {
         return Err(incomplete(
             format!("`run` acts on the workstation, and `{rest}` is no option of it"),
-            "write `- step: run` and `command: …` below it",
+            "write `- step: run` and `command: …` below it. For a command on a member, write `- step: exec SUITE`",
         ));
     }
     Ok(Action::Run {

@@ -18,7 +18,11 @@ pub(super) fn rewrite(text: &str, is_member: impl Fn(&str) -> bool) -> Option<St
     }
     let words = Vec::from_iter(rest.split(' '));
     let (members, tail) = words.split_at(words.iter().position(|it| !is_member(it))?);
-    if members.is_empty() || matches!(form.line()?, Line::Alone(_)) {
+    // In `exec db web: uptime`, the colon follows the last member.
+    if members.is_empty()
+        || tail[0].strip_suffix(':').is_some_and(&is_member)
+        || matches!(form.line()?, Line::Alone(_))
+    {
         return None;
     }
     let mut keys = read_keys(form, tail)?;

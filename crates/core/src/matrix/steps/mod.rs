@@ -194,9 +194,7 @@ impl Reader<'_> {
     /// A map that is neither a step nor a block.
     fn no_step(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
         for (key, entry) in map {
-            let value = entry.node.as_str();
-            let inline = value.and_then(|it| self.with_keys_moved(&format!("{key} {it}")));
-            if let Some(step) = inline.or_else(|| suggested::suggested(key, value)) {
+            if let Some(step) = self.step_of_entry(key, &entry.node) {
                 let help = format!("write `{step}`; options stand beside `step`");
                 return self.report("a step without `step`".into(), entry.key, &help);
             }
@@ -211,6 +209,32 @@ impl Reader<'_> {
             node.span,
             help,
         )
+    }
+
+    /// The step that the author of `key: value` meant.
+    fn step_of_entry(&self, key: &str, value: &Node) -> Option<String> {
+        let text_of = |node: &Node| match node.to_json() {
+            serde_json::Value::Number(number) => Some(number.to_string()),
+            _ => node.as_str().map(String::from),
+        };
+        let separator = if key == "partition" { " | " } else { " " };
+        let value = match value.as_list() {
+            Some(items) => {
+                Option::<Vec<_>>::from_iter(items.iter().map(text_of)).map(|it| it.join(separator))
+            }
+            None => text_of(value),
+        };
+        let Some(value) = value else {
+            return suggested::suggested(key, None);
+        };
+        if key == "exec" && !self.suites.has(value.split(' ').next()?) {
+            return suggested::suggested("exec SUITE", Some(&value));
+        }
+        // After the members, the colon belongs to a key or to a command.
+        let inline = self.with_keys_moved(&format!("{key}: {value}"));
+        inline
+            .or_else(|| self.with_keys_moved(&format!("{key} {value}")))
+            .or_else(|| suggested::suggested(key, Some(&value)))
     }
 
     /// Reports `includes` and `excludes` that name no platform: what has them would be left out,

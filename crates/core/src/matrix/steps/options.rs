@@ -174,7 +174,7 @@ fn repeat(
         })),
         (Some(other), _) => Err(incomplete(
             format!("`until` must be `failure`, and is `{other}`"),
-            "write `until: failure`, or leave it out to do all rounds of `repeat`",
+            "to try again until the step passes, use `retries`. `until: failure` repeats it while it passes",
         )),
         (None, Some(0)) => Err(incomplete(
             "`repeat` must be 1 or more, and is 0",
