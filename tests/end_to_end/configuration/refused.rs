@@ -123,7 +123,7 @@ fn a_key_that_neither_the_action_nor_its_plugin_reads_is_an_error() {
         (
             "run\n    command: x\n    cmd: x",
             "`cmd` has no effect on a `run` step",
-            "`cwd`",
+            "`command`",
         ),
         (
             "wait a\n    port: 80\n    intervall: 1s",

@@ -51,7 +51,7 @@ fn read_keys(form: &Form, words: &[&str]) -> Option<Vec<(&'static str, String)>>
             known.find(|it| **it == name.trim_start_matches("--") && !value.starts_with("//"));
         match (key, keys.last_mut()) {
             (_, Some(("command", text))) | (None, Some((_, text))) => {
-                *text = format!("{text} {word}").trim().into()
+                *text = format!("{text} {word}").trim().into();
             }
             (Some(key), _) => keys.push((key, value.into())),
             (None, None) => keys.push((implied_key(form, word)?, (*word).into())),
