@@ -262,6 +262,8 @@ run_packages() {
     # of this run, and leaves the contributor's `kitchen` alone.
     # shellcheck disable=SC2016 # expanded by the shell that runs it
     install=$(sed -n 's|^\(cargo install .*\) --path \. .*|\1 --git "file://$0" --features ec2,kubernetes banquet|p' README.md)
+    # Cargo does not compare the files of its own checkouts, and would reuse the crates of an earlier commit.
+    rm -rf "$CARGO_TARGET_DIR"/release/.fingerprint/banquet-*
     CARGO_INSTALL_ROOT=$scratch/installed bash -ec "$install" "$PWD"
     git archive HEAD:fixtures hello-db | tar -x -C "$scratch"
     "$scratch/installed/bin/kitchen" -C "$scratch/hello-db" test --require-tests

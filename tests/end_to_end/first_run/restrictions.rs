@@ -38,6 +38,16 @@ fn limit_of_zero_gets_its_command() {
 }
 
 #[test]
+fn network_fault_does_not_hide_the_restriction() {
+    if needs("sandbox") {
+        let cluster = "suites: [{name: a}, {name: b}]\nmultisuites: [{name: pair, steps: [create a b, partition a | b]}]";
+        let project = without_namespaces().file("kitchen.yml", CONFIGURATION);
+        let project = project.file("kitchen.local.yml", cluster);
+        project.kitchen("test").exits(3).complains("sudo sysctl");
+    }
+}
+
+#[test]
 fn init_without_a_working_driver_prints_both_remedies() {
     if needs("sandbox") {
         let project = without_namespaces().env("DOCKER_HOST", "unix:///nonexistent");

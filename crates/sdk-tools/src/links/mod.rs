@@ -108,13 +108,18 @@ pub fn lacks(fault: LinkFault) -> Option<Error> {
             ..Links::default()
         },
     };
-    let script = format!("ip link set lo up 2>/dev/null\n{}", script(&links));
+    let script = format!(
+        "echo started; ip link set lo up 2>/dev/null\n{}",
+        script(&links)
+    );
     let tried = std::process::Command::new("unshare")
         .args(["-rn", "sh", "-c", &script])
         .stdin(std::process::Stdio::null())
         .output();
     match tried {
         Ok(output) if output.status.success() => None,
+        // The system forbids the namespace of this trial, which says nothing about the fault.
+        Ok(output) if output.stdout.is_empty() => None,
         Ok(output) => {
             let said = String::from_utf8_lossy(&output.stderr);
             Some(
