@@ -151,6 +151,14 @@ fn terminated_command_is_a_failure_if_no_signal_follows() {
 }
 
 #[test]
+fn wait_for_a_signal_does_not_turn_a_failure_into_a_timeout() {
+    if needs("sandbox") {
+        let project = project("verify one, timeout: 5s", "exit 7").env("GITLAB_CI", "true");
+        project.kitchen(TEST).exits(10).complains("exit code 7");
+    }
+}
+
+#[test]
 fn github_signals_only_the_shell_of_the_documented_step() {
     if !needs("sandbox") || !needs("bash") {
         return;

@@ -16,6 +16,7 @@ use crate::event::{Cause, Failure};
 const LONG_WAIT: Duration = Duration::from_secs(6);
 /// Enough for a supervisor that goes on as soon as a child has ended.
 const SHORT_WAIT: Duration = Duration::from_millis(200);
+const TIME_TO_REPORT: Duration = Duration::from_secs(1);
 
 /// Replaces a failure by an interruption if the run is stopped just before or after it.
 ///
@@ -37,6 +38,9 @@ pub(crate) async fn blame_cancellation(
         let is_likely = run.control.is_signalled_last || Owner::was_command_terminated(LONG_WAIT);
         Instant::now() + if is_likely { LONG_WAIT } else { SHORT_WAIT }
     });
+    // The step's time limit must not replace the failure while it waits.
+    let limit = scope.deadline.and_then(|it| it.checked_sub(TIME_TO_REPORT));
+    let deadline = limit.map_or(deadline, |it| it.min(deadline));
     // Boxed, because every running step has room for this future.
     let stopped = Box::pin(tokio::time::timeout_at(deadline, run.stop.soon.cancelled()));
     if Instant::now() < deadline && stopped.await.is_ok() {

@@ -183,6 +183,8 @@ impl<'a> Requester<'a> {
     async fn run(&self, node: &StepNode, cancel: &CancellationToken) -> StepReply {
         let output = Captured::default();
         let mut scope = Scope::new(cancel).at_step(&self.next_path());
+        // The test that asks decides what a failure means.
+        scope.may_fail = true;
         scope.captured = Some(output.clone());
         let failure = self.run_in(node, &scope).await.err();
         if let Some(failure) = &failure {
