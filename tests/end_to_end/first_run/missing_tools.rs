@@ -22,9 +22,11 @@ fn tool_of_a_driver() {
             let project = project(&format!(
                 "driver: {driver}\nprovisioner: dummy\nverifier: dummy\n{cluster}"
             ));
-            let project = project
-                .file("disk.img", &"\0".repeat(2 << 20))
-                .env("PATH", "/nonexistent");
+            // A raw disk, with the signature of a partition table.
+            let mut disk = vec![0; 1 << 20];
+            disk[510..512].copy_from_slice(&[0x55, 0xaa]);
+            std::fs::write(project.path().join("disk.img"), disk).unwrap();
+            let project = project.env("PATH", "/nonexistent");
             let printed = project.kitchen("test").exits(3).transcript();
             assert!(
                 printed.contains(tool) && !printed.contains("may remain"),

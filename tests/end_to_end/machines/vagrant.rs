@@ -108,7 +108,7 @@ fn no_vagrant_no_image_and_no_provider_are_reported_with_what_to_do() {
     let unknown = Project::new().file("kitchen.yml", &file);
     unknown
         .kitchen("create")
-        .exits(20)
+        .exits(3)
         .complains("The provider 'libvirtt' could not be found")
         .complains("Install what the provider needs");
     let advice = "vagrant plugin install vagrant-libvirtt";
