@@ -28,10 +28,10 @@ fn tool_of_a_driver() {
             std::fs::write(project.path().join("disk.img"), disk).unwrap();
             let project = project.env("PATH", "/nonexistent");
             let printed = project.kitchen("test").exits(3).transcript();
-            assert!(
-                printed.contains(tool) && !printed.contains("may remain"),
-                "{printed}"
-            );
+            assert!(printed.contains(tool), "{printed}");
+            // A member of a QEMU cluster has reserved its directory by then.
+            let has_directory = tool == "qemu-system" && !cluster.is_empty();
+            assert_eq!(printed.contains("may remain"), has_directory, "{printed}");
         }
     }
 }

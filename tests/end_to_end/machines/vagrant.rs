@@ -89,7 +89,7 @@ fn no_vagrant_no_image_and_no_provider_are_reported_with_what_to_do() {
     let missing = project(&format!("  vagrant_binary: /nowhere/vagrant\n{IMAGE}"), ONE);
     missing
         .kitchen("create")
-        .exits(20)
+        .exits(3)
         .complains("start /nowhere/vagrant")
         .complains("Set `vagrant_binary` to where Vagrant is.");
     missing
