@@ -149,8 +149,10 @@ impl Session {
             Ok(Ok(channel)) => Ok(Box::new(channel.into_stream())),
             Ok(Err(russh::Error::ChannelOpenFailure(
                 ChannelOpenFailure::AdministrativelyProhibited,
-            ))) => Err(Error::machine(format!("{}: the server forbids it", what()))
-                .hint("Set `AllowTcpForwarding yes` in the server's sshd_config.")),
+            ))) => Err(
+                Error::unsupported(format!("{}: the server forbids it", what()))
+                    .hint("Set `AllowTcpForwarding yes` in the server's sshd_config."),
+            ),
             Ok(Err(russh::Error::ChannelOpenFailure(ChannelOpenFailure::ConnectFailed))) => {
                 Err(Error::machine(format!("{}: nobody serves it", what())))
             }

@@ -1,6 +1,7 @@
 //! The kitchen as a library, with plugins that make nothing. One binary, as in every crate of this
 //! workspace.
 
+mod dialer;
 mod inspect;
 mod ports;
 mod runs;

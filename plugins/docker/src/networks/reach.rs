@@ -121,8 +121,14 @@ impl Destination<'_> {
         }
         let target = SocketAddr::new(address(&self.container), port);
         let doing = format!("{doing} at {target}");
-        if !self.is_direct().await? {
-            let connected = self.helper_beside().await?.connect(target, DIAL).await?;
+        // `lost` tells a failure of the helper from a closed port.
+        let mark_lost = |error| Error {
+            lost: true,
+            ..error
+        };
+        if !self.is_direct().await.map_err(mark_lost)? {
+            let helper = self.helper_beside().await.map_err(mark_lost)?;
+            let connected = helper.connect(target, DIAL).await.map_err(mark_lost)?;
             return connected.map_err(|reason| {
                 Error::machine(format!("{doing}: {}", wording::without_os_codes(&reason)))
             });

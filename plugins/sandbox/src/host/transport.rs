@@ -18,7 +18,7 @@ use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
 
-use super::client::{Call, Helper, UNEXPECTED, answer, explain};
+use super::client::{Call, Helper, UNEXPECTED, answer, explain, receive};
 use super::limits::{Limits, Observer};
 use super::state::running;
 use crate::labels::Labels;
@@ -217,10 +217,23 @@ impl Connection for Sandbox {
             address: self.address,
             port,
         };
-        let (_, mut files) = self.ask("dial", &request).await?;
+        let mut labels = self.labels.clone();
+        labels.verb = "dial".into();
+        // `lost` tells a failure of the helper from a closed port.
+        let mark_lost = |error| Error {
+            lost: true,
+            ..error
+        };
+        let call = self.helper.ask(&labels, &request, false).await;
+        let mut call = call.map_err(mark_lost)?;
+        let received = receive(&mut call.socket.split().0).await;
+        let (answer, mut files) = received.map_err(mark_lost)?;
+        if let Answer::Failed { message, .. } = answer {
+            return Err(Error::machine(message));
+        }
         let file = files
             .pop()
-            .ok_or_else(|| Error::machine("the helper sent no connection"))?;
+            .ok_or_else(|| Error::lost("the helper sent no connection"))?;
         let connection = TcpStream::from(file);
         connection.set_nonblocking(true)?;
         Ok(Box::new(tokio::net::TcpStream::from_std(connection)?))

@@ -19,7 +19,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
 use crate::run::events::sink::Printed;
-use crate::run::members::connect::{connect, local_prefix};
+use crate::run::members::connect::connect;
 use crate::run::members::member::Member;
 use crate::run::observers::http::pattern_of_step;
 
@@ -116,7 +116,7 @@ pub(crate) async fn run_step(
     let directory = cwd.map_or_else(|| project.root.clone(), |cwd| project.root.join(cwd));
     let line = Host::workstation(&project.kitchen(), &directory).prepare(&command)?;
     let line = stop_locally_on_error_in_gate(&line, &variables);
-    let mut process = process::shell(&local_prefix(job, scope).await?, &line);
+    let mut process = process::shell(&job.dialer().local_prefix(scope).await?, &line);
     process.current_dir(&directory);
     process.envs(&variables);
     for (name, value) in environment {

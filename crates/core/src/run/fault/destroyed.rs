@@ -9,7 +9,6 @@ use crate::event::Failure;
 use crate::matrix::TimeLimit;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::members::connect::network_of;
 use crate::run::members::member::Member;
 use crate::state::Damage;
 
@@ -29,7 +28,7 @@ pub(in crate::run) async fn unlink(job: &Job<'_>, member: &Member, scope: &Scope
             .silenced(&member.instance.name)
             .filter(|it| it.what == Damage::Frozen);
         if let Some(frozen) = frozen
-            && network_of(job, member, &scope).await?.is_none()
+            && job.dialer().network_prefix(member, &scope).await?.is_none()
         {
             undo_power(job, &frozen, &scope).await?;
         }

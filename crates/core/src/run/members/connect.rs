@@ -1,10 +1,9 @@
-//! Ways to machines: connections, and words that lead commands of the workstation into the members'
-//! network.
+//! Connections to machines.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Exec, Relay, RelayPlace, State};
+use banquet_sdk::{Connection, Exec, State};
 use banquet_sdk_tools::no_proxy;
 
 use super::hypervisor::guest_is_off;
@@ -13,13 +12,12 @@ use super::member::Member;
 use super::rewriting::Rewriting;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Action, Kind};
-use crate::run::engine::context::{context, driver_context};
+use crate::run::engine::context::context;
 use crate::run::engine::infrastructure::until_hypervisor_fails;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
 use crate::run::events::sink::Printed;
-use crate::state::Damage;
 
 /// The connection to a member: the one that is open, or a new one. A step that has settings of its
 /// own for the transport gets one for itself.
@@ -87,64 +85,4 @@ async fn open(
     // Commands that have a proxy must reach the members without it.
     let bypass_proxy = |exec: &Exec| no_proxy::for_machine(exec, &BTreeMap::new()).into_owned();
     Ok(Arc::new(Rewriting(opened.into(), bypass_proxy)))
-}
-
-/// The way into the members' network: that of the first living member which has one.
-pub(crate) async fn local_prefix(job: &Job<'_>, scope: &Scope) -> Result<Vec<String>, Failure> {
-    for member in job.members.living() {
-        let work = Work::of(Action::Verify, &member.instance, job.task);
-        let cx = context(job, &work, Kind::Transport, &member.state(), scope).await?;
-        if !cx.local_prefix.is_empty() {
-            return Ok(cx.local_prefix);
-        }
-    }
-    Ok(Vec::new())
-}
-
-/// Words that lead into the network of a member itself; none where no words do.
-pub(crate) async fn network_of(
-    job: &Job<'_>,
-    member: &Member,
-    scope: &Scope,
-) -> Result<Option<Vec<String>>, Failure> {
-    let driver = job.driver_of(member)?;
-    if member.instance.is_workstation(&*driver) {
-        return Ok(Some(Vec::new()));
-    }
-    let (state, cx) = driver_context(job, member, scope).await?;
-    let found = driver.network_prefix(&cx, &state).await;
-    found.map_err(|error| Failure::driver(error, &cx))
-}
-
-/// The driver's relay at `place` of `member`, if it has one.
-pub(crate) async fn relay_of(
-    job: &Job<'_>,
-    member: &Member,
-    place: RelayPlace,
-    scope: &Scope,
-) -> Result<Option<Arc<dyn Relay>>, Failure> {
-    let (state, cx) = driver_context(job, member, scope).await?;
-    let found = job.driver_of(member)?.relay(&cx, &state, place).await;
-    found.map_err(|error| Failure::driver(error, &cx))
-}
-
-/// The relay by which the workstation reaches `target`. None if it needs none.
-pub(crate) async fn relay_to(
-    job: &Job<'_>,
-    target: &Member,
-    scope: &Scope,
-) -> Result<Option<Arc<dyn Relay>>, Failure> {
-    let is_on = |member: &&Member| {
-        let fault = job.ledger.silenced(&member.instance.name);
-        member.lives()
-            && fault.is_none_or(|it| it.what != Damage::Off)
-            && !job.services.has_ended(&member.instance.suite)
-    };
-    // A member that is off has no network, so another one of its driver stands in for it.
-    let others = job.members.iter();
-    let others = others.filter(|it| it.instance.driver.name == target.instance.driver.name);
-    match std::iter::once(target).chain(others).find(is_on) {
-        Some(member) => relay_of(job, member, RelayPlace::Network, scope).await,
-        None => Ok(None),
-    }
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod connect;
 pub(crate) mod connection;
+pub(crate) mod dialer;
 pub(crate) mod hypervisor;
 pub(crate) mod logged;
 pub(crate) mod member;

@@ -11,7 +11,7 @@ use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 
-use super::connect::{connect, local_prefix};
+use super::connect::connect;
 use super::member::Member;
 use crate::event::Failure;
 use crate::matrix::Action;
@@ -45,7 +45,11 @@ impl Runner {
         scope: &Scope,
     ) -> Result<Self, Failure> {
         let Some(member) = member else {
-            return Ok(Self::local(job, local_prefix(job, scope).await?, scope));
+            return Ok(Self::local(
+                job,
+                job.dialer().local_prefix(scope).await?,
+                scope,
+            ));
         };
         let (work, state) = (
             Work::of(Action::Create, &member.instance, job.task),

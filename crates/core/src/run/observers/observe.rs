@@ -1,11 +1,11 @@
 //! Turns attempts of steps into evidence, and gives a time limit's failure its right cause.
 
-use super::http;
 use crate::event::{Cause, Failure};
 use crate::matrix::actions::Effect;
 use crate::matrix::{Action, Condition, Step};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::members::dialer::parse_target;
 use crate::run::members::member::Member;
 use crate::verdict::rules::{FailureOutput, Observation, Timing, Viewpoint};
 
@@ -76,9 +76,10 @@ fn viewpoint(job: &Job<'_>, step: &Step) -> Viewpoint {
                 .text(url, None)
                 .ok();
             let host = url
-                .and_then(|url| http::target(&url).ok())
+                .and_then(|url| parse_target(&url).ok())
                 .map(|target| target.host);
-            let target = host.and_then(|host| target_member(job, host.as_deref(), Some(member)));
+            let target =
+                host.and_then(|host| job.dialer().find_instance(Some(member), host.as_deref()));
             Viewpoint {
                 observer: own,
                 target,
@@ -97,22 +98,6 @@ fn verifies_from_workstation(member: &Member, step: &Step) -> bool {
     let verifier = member.instance.for_step(step).verifier;
     let remote_exec = verifier.section.values.get("remote_exec");
     verifier.name == "shell" && remote_exec.and_then(banquet_sdk::lenient::as_bool) != Some(true)
-}
-
-/// The instance that `host` means for a request from `observer`.
-pub(crate) fn target_member(
-    job: &Job<'_>,
-    host: Option<&str>,
-    observer: Option<&Member>,
-) -> Option<String> {
-    let member = match host {
-        Some(host) if !http::is_loopback(host) => {
-            let by_other_address = || job.members.named(&job.addresses.owner_of(host)?);
-            job.members.by_host(host).or_else(by_other_address)
-        }
-        _ => observer,
-    };
-    member.map(|member| member.instance.name.clone())
 }
 
 /// Whether a store could lose data by this step, so that a workload must read again after it.

@@ -1,27 +1,25 @@
 //! `wait`: a condition is looked at until it holds or its time is up.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Connection, Exec, ExitStatus, PortStream};
+use banquet_sdk::{Exec, ExitStatus};
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
 use tokio::time::Instant;
 
 use super::heartbeat::{Http, ask_once};
-use super::http::{self, Question, Target};
+use super::http::{self, Question};
 use super::listeners::is_loopback_only;
 use super::probe::{Seen, check_answer, last_line};
 use crate::event::{Cause, Failure};
-use crate::matrix::{Condition, Kind, Step, WarningCode};
-use crate::run::engine::context::{context, on_member};
+use crate::matrix::{Condition, Step, WarningCode};
+use crate::run::engine::context::on_member;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
-use crate::run::members::connect::{connect, connect_member, relay_to};
+use crate::run::members::dialer::{AddressSnapshot, Channel, HostKind, Link, Target, parse_target};
 use crate::run::members::member::Member;
-use crate::run::members::ports::published::check_published;
 use crate::run::services::wait::wait_for_service;
 use crate::verdict::rules::Fact;
 
@@ -46,13 +44,13 @@ pub(crate) async fn wait(
     }
     let member = job.living(step)?;
     let work = Work::step(step, &member.instance, job.task);
+    let addresses = job.dialer().snapshot_addresses();
     let wanted = Wanted::new(job, member, step, condition, &work, scope).await?;
-    let state = member.state();
     let connecting = scope
-        .limit(&step.text, connect(job, member, &work, &state, scope))
+        .limit(&step.text, job.dialer().open_link(member, &work, scope))
         .await;
     // Of a member that a step has switched off, no answer is the answer.
-    let connection = connecting.map_err(|failure| match failure.cause {
+    let link = connecting.map_err(|failure| match failure.cause {
         Cause::Infrastructure | Cause::Timeout
             if job.ledger.silenced(&member.instance.name).is_some() =>
         {
@@ -66,19 +64,22 @@ pub(crate) async fn wait(
     })?;
     if let Wanted::Port(_)
     | Wanted::Http {
-        route: Route::Own, ..
+        host: HostKind::Own,
+        ..
     } = wanted
     {
         // If the driver has no way to the member, that is not a condition to wait for.
-        scope
-            .limit(&step.text, relay_to(job, member, scope))
-            .await?;
+        scope.limit(&step.text, link.check_port_access()).await?;
     }
-    let waiter = Waiter {
+    let mut waiter = Waiter {
         job,
         member,
-        connection,
+        step,
+        condition,
+        work: &work,
+        link,
         wanted,
+        addresses,
         scope,
     };
     waiter.poll(interval, &step.text).await?;
@@ -90,7 +91,7 @@ pub(crate) async fn wait(
 enum Wanted {
     Port(u16),
     Http {
-        route: Route,
+        host: HostKind,
         target: Target,
         status: Option<u16>,
         body: Option<regex::Regex>,
@@ -101,17 +102,6 @@ enum Wanted {
         file: String,
         matches: regex::Regex,
     },
-}
-
-/// How a request gets to the host of a URL.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Route {
-    /// The member itself, through its transport.
-    Own,
-    /// Another member, through the network of the cluster.
-    Peer,
-    /// A host outside of the cluster, or a port that the member publishes on the workstation.
-    Workstation,
 }
 
 impl Wanted {
@@ -134,11 +124,14 @@ impl Wanted {
         Ok(match condition {
             Condition::Port(port) => Self::Port(*port),
             Condition::Http { url, status, body } => {
-                let target = http::target(&text(url)?)
+                let target = parse_target(&text(url)?)
                     .map_err(|it| Failure::of(Cause::Config, it))?
                     .seen_by(&member.peer());
                 Self::Http {
-                    route: choose_route(job, member, work, &target, scope).await?,
+                    host: job
+                        .dialer()
+                        .classify_host(member, work, &target, scope)
+                        .await?,
                     target,
                     status: *status,
                     body: body.as_deref().map(pattern).transpose()?,
@@ -162,32 +155,6 @@ impl Wanted {
     }
 }
 
-async fn choose_route(
-    job: &Job<'_>,
-    member: &Member,
-    work: &Work,
-    target: &Target,
-    scope: &Scope,
-) -> Result<Route, Failure> {
-    let Some(host) = &target.host else {
-        return Ok(Route::Own);
-    };
-    if !http::is_loopback(host) {
-        return Ok(job
-            .members
-            .by_host(host)
-            .map_or(Route::Workstation, |_| Route::Peer));
-    }
-    let state = member.state();
-    let cx = context(job, work, Kind::Driver, &state, scope).await?;
-    let published = job.driver_of(member)?.published_ports(&cx, &state).await?;
-    if !published.contains(&target.port) && !job.is_workstation(&member.instance) {
-        return Ok(Route::Own);
-    }
-    check_published(job, target, scope).await?;
-    Ok(Route::Workstation)
-}
-
 enum Look {
     Holds,
     /// Only lines from before the last restart match.
@@ -204,14 +171,19 @@ impl From<Option<Seen>> for Look {
 struct Waiter<'a> {
     job: &'a Job<'a>,
     member: &'a Member,
-    connection: Arc<dyn Connection>,
+    step: &'a Step,
+    condition: &'a Condition,
+    work: &'a Work,
+    link: Link<'a>,
     wanted: Wanted,
+    /// The addresses with which `wanted` was expanded.
+    addresses: AddressSnapshot,
     scope: &'a Scope,
 }
 
 impl Waiter<'_> {
     /// Looks until it holds, soon again at first, then every `interval`. Fails with what was seen last.
-    async fn poll(&self, interval: Duration, what: &str) -> Result<(), Failure> {
+    async fn poll(&mut self, interval: Duration, what: &str) -> Result<(), Failure> {
         let mut last = Look::Lacks(Seen {
             answered: false,
             ..Seen::no("there was no time to look")
@@ -264,7 +236,11 @@ impl Waiter<'_> {
         }
     }
 
-    async fn look_until_found(&self, interval: Duration, last: &mut Look) -> Result<(), Failure> {
+    async fn look_until_found(
+        &mut self,
+        interval: Duration,
+        last: &mut Look,
+    ) -> Result<(), Failure> {
         let (mut pause, mut patience) = (FIRST_PAUSE.min(interval), LOOK);
         let started = Instant::now();
         loop {
@@ -292,51 +268,60 @@ impl Waiter<'_> {
         }
     }
 
-    async fn look(&self, patience: Duration) -> Result<Look, Failure> {
+    /// Renews the connection, and the addresses in the condition.
+    async fn follow_members(&mut self) {
+        self.link.refresh().await;
+        let mut addresses = self.addresses.clone();
+        if !self.job.dialer().update_snapshot(&mut addresses) {
+            self.addresses = addresses;
+            return;
+        }
+        let wanted = Wanted::new(
+            self.job,
+            self.member,
+            self.step,
+            self.condition,
+            self.work,
+            self.scope,
+        );
+        // Expressions fail while a member that they name is destroyed.
+        if let Ok(wanted) = wanted.await {
+            (self.wanted, self.addresses) = (wanted, addresses);
+        }
+    }
+
+    async fn look(&mut self, patience: Duration) -> Result<Look, Failure> {
+        self.follow_members().await;
         let shell = self.member.instance.shell();
         Ok(match &self.wanted {
             Wanted::Port(port) => self
-                .connection
+                .link
+                .connection()
                 .dial(*port)
                 .await
                 .err()
                 .map(|error| Seen::no(error.message))
                 .into(),
             Wanted::Http {
-                route,
+                host,
                 target,
                 status,
                 body,
             } => {
-                let host = target.host.as_deref().unwrap_or("localhost");
-                let question = Question::get(host, &target.path);
-                let stream: banquet_sdk::Result<Box<dyn PortStream>> = match route {
-                    Route::Own => self.connection.dial(target.port).await,
-                    Route::Workstation => Ok(Box::new(
-                        tokio::net::TcpStream::connect((
-                            host.trim_matches(['[', ']']),
-                            target.port,
-                        ))
-                        .await?,
-                    )),
-                    Route::Peer => {
-                        let peer = self.job.members.by_host(host).filter(|peer| peer.lives());
-                        let Some(peer) = peer else {
-                            return Ok(Look::Lacks(Seen::no(format!("{host} does not exist"))));
-                        };
-                        let body = body.as_ref().map(|it| it.as_str().to_owned());
+                let question = Question::get(target.host_name(), &target.path);
+                let stream = match self.link.open_channel(*host, target).await? {
+                    Channel::Stream(stream) => stream,
+                    Channel::Path(path) => {
                         let http = Http {
                             question: question.clone(),
                             status: *status,
-                            body,
+                            body: body.as_ref().map(|it| it.as_str().to_owned()),
                         };
-                        match ask_once(self.job, self.member, target, http, patience, self.scope)
-                            .await?
-                        {
+                        match ask_once(path, self.member, http, patience).await? {
                             Some(Seen {
                                 exit_code: Some(127),
                                 ..
-                            }) => self.dial_without_curl(peer, target.port).await?,
+                            }) => self.link.dial_without_curl(target).await?,
                             seen => return Ok(seen.into()),
                         }
                     }
@@ -375,31 +360,6 @@ impl Waiter<'_> {
         })
     }
 
-    /// If the member cannot send the request, the peer's own transport gives the same answer, unless
-    /// the network has a fault.
-    async fn dial_without_curl(
-        &self,
-        peer: &Member,
-        port: u16,
-    ) -> Result<banquet_sdk::Result<Box<dyn PortStream>>, Failure> {
-        if let Some(fault) = self
-            .job
-            .ledger
-            .broken()
-            .iter()
-            .find(|it| it.what.is_of_links())
-        {
-            let message = format!(
-                "{} needs curl to ask a peer while `{}` is in force",
-                self.member.instance.name, fault.step
-            );
-            return Err(Failure::new(Cause::Config, message)
-                .hint("Install curl there, or wait for a `command`."));
-        }
-        let connection = connect_member(self.job, peer, self.scope).await?;
-        Ok(connection.dial(port).await)
-    }
-
     async fn look_at_new_lines(&self, file: &str, matches: &regex::Regex) -> Result<Look, Failure> {
         let accepts_old_lines = self
             .job
@@ -426,7 +386,7 @@ impl Waiter<'_> {
         let port = match &self.wanted {
             Wanted::Port(port) => *port,
             Wanted::Http {
-                route: Route::Own,
+                host: HostKind::Own,
                 target,
                 ..
             } => target.port,
@@ -436,7 +396,7 @@ impl Waiter<'_> {
         let has_peers = self.job.task.cluster.is_some() && !self.job.is_workstation(instance);
         if has_peers
             && instance.shell() == banquet_sdk::Shell::Posix
-            && is_loopback_only(&*self.connection, port).await
+            && is_loopback_only(self.link.connection(), port).await
         {
             self.job.recorder.add_fact(
                 &self.scope.step,
@@ -451,7 +411,8 @@ impl Waiter<'_> {
     async fn run(&self, exec: &Exec) -> Result<(ExitStatus, String, String), Failure> {
         let text = Collect::default();
         let status = self
-            .connection
+            .link
+            .connection()
             .exec(exec, &text)
             .await
             .map_err(|error| Failure::of(Cause::Verify, error))?;

@@ -11,12 +11,12 @@ use super::health::{is_service, observe_health, service_driver};
 use crate::event::{Cause, Failure};
 use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
+use crate::run::members::dialer::Target;
 use crate::run::members::member::Member;
-use crate::run::observers::http::Target;
 use crate::state::Damage;
 
 /// Every connection to this port fails.
-const NO_PORT: u16 = 0;
+pub(crate) const NO_PORT: u16 = 0;
 
 /// Adapts `target` for requests `from` a member or the workstation. If it means a service, `meant`
 /// gets that suite, and keeps it for later calls.

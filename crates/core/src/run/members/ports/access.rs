@@ -9,9 +9,8 @@ use futures::future::join_all;
 
 use super::address::{Unreachable, find_unreachable};
 use super::forward::Lease;
-use super::route::route;
 use super::serve::check_transport;
-use super::table::{Forwarded, Route};
+use super::table::Forwarded;
 use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::{Action, Condition, Instance, Probe, Step};
 use crate::plan::{MemberPort, texts};
@@ -160,16 +159,12 @@ async fn lease_ports(
     }
     let mut leases = Vec::new();
     for chunk in candidates.chunks(job.run.options.members.max(1)) {
-        let mut routes = Vec::new();
-        for (_, member) in chunk {
-            routes.push(route(job, member, scope));
+        let mut answers = Vec::new();
+        for (port, member) in chunk {
+            let has_prefix = !command.unprefixed_ports.contains(*port);
+            answers.push(job.dialer().needs_forward(member, has_prefix, scope));
         }
-        for ((port, _), route) in chunk.iter().zip(join_all(routes).await) {
-            let needs_forward = match route {
-                Route::Direct => false,
-                Route::Prefixed => command.unprefixed_ports.contains(*port),
-                Route::Missing | Route::Unknown => true,
-            };
+        for ((port, _), needs_forward) in chunk.iter().zip(join_all(answers).await) {
             if needs_forward {
                 let forward = job.ports.forward(port);
                 let forward = forward.map_err(|error| forward_failed(port, error.into()))?;

@@ -6,7 +6,6 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::route::is_unreachable;
 use crate::expression::{Endpoint, Names, read};
 use crate::matrix::{Cluster, Instance};
 use crate::plan::{owners, port_variable, suite_variable};
@@ -72,7 +71,7 @@ pub(super) async fn find_unreachable(
     }
     for (suite, used) in uses {
         if let Some(member) = job.members.of_suite(suite).filter(|it| it.lives())
-            && is_unreachable(job, member, scope).await
+            && job.dialer().is_unreachable(member, scope).await
         {
             return Some(describe(suite, &used));
         }

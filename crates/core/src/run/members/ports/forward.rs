@@ -19,28 +19,20 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use crate::event::Failure;
+use crate::run::members::dialer::DialError;
 use crate::run::mutex::locked;
 
 /// The pause between probes of a closed port while a command runs.
-pub(super) const TICK: Duration = Duration::from_millis(100);
+const TICK: Duration = Duration::from_millis(100);
 /// The pause between probes of an open port while a command runs.
 const OPEN_PAUSE: Duration = Duration::from_millis(500);
 /// The pause between probes of a closed port between commands, for processes that a command left.
 const IDLE_PAUSE: Duration = Duration::from_secs(1);
 const BACKLOG: u32 = 1024;
 
-/// Why there is no stream to the member's port.
-#[derive(Debug)]
-pub(super) enum DialError {
-    /// The member does not accept connections on the port.
-    Closed,
-    /// The transport or the engine failed, so the state of the port is unknown.
-    Broken(Failure),
-}
-
 /// The member's side of a forward.
 #[async_trait]
-pub(super) trait Dialer: Sync {
+pub(super) trait Upstream: Sync {
     async fn dial(&self) -> Result<Box<dyn PortStream>, DialError>;
     /// Whether the member is destroyed or off.
     fn is_down(&self) -> bool;
@@ -126,13 +118,13 @@ impl Forward {
     }
 
     /// Forwards connections until it is dropped, which ends them.
-    pub(super) async fn serve(&self, dialer: &dyn Dialer) {
+    pub(super) async fn serve(&self, upstream: &dyn Upstream) {
         let probes =
             futures::stream::unfold((false, Duration::ZERO), |(is_open, took)| async move {
-                self.wait_until_probe_is_due(dialer, is_open, took).await;
+                self.wait_until_probe_is_due(upstream, is_open, took).await;
                 let waiters = std::mem::take(&mut *locked(&self.probe_waiters));
                 let started = Instant::now();
-                let result = dialer.probe().await;
+                let result = upstream.probe().await;
                 let state = (result.is_ok(), started.elapsed());
                 Some(((result, waiters), state))
             });
@@ -165,7 +157,7 @@ impl Forward {
                             self.record_failure(failure.clone());
                             reset(client);
                         } else {
-                            dials.push(async move { (client, dialer.dial().await) });
+                            dials.push(async move { (client, upstream.dial().await) });
                         }
                     }
                     Err(error) if error.kind() == io::ErrorKind::ConnectionAborted => {}
@@ -203,7 +195,12 @@ impl Forward {
         broken
     }
 
-    async fn wait_until_probe_is_due(&self, dialer: &dyn Dialer, is_open: bool, took: Duration) {
+    async fn wait_until_probe_is_due(
+        &self,
+        upstream: &dyn Upstream,
+        is_open: bool,
+        took: Duration,
+    ) {
         let started = Instant::now();
         loop {
             tokio::select! {
@@ -211,13 +208,13 @@ impl Forward {
                 () = sleep(TICK) => {}
             }
             let pause = match (self.users.load(Relaxed) > 0, is_open) {
-                (_, true) if dialer.is_down() => return,
+                (_, true) if upstream.is_down() => return,
                 (true, true) => OPEN_PAUSE,
                 (true, false) => TICK,
-                (false, false) if dialer.is_connected() => IDLE_PAUSE,
+                (false, false) if upstream.is_connected() => IDLE_PAUSE,
                 (false, _) => continue,
             };
-            if started.elapsed() >= pause.max(took.min(IDLE_PAUSE)).max(dialer.least_pause()) {
+            if started.elapsed() >= pause.max(took.min(IDLE_PAUSE)).max(upstream.least_pause()) {
                 return;
             }
         }
@@ -274,7 +271,7 @@ mod tests {
     }
 
     #[async_trait]
-    impl Dialer for Echo {
+    impl Upstream for Echo {
         async fn dial(&self) -> Result<Box<dyn PortStream>, DialError> {
             if self.is_broken.load(Relaxed) {
                 let failure = Failure::new(Cause::Infrastructure, "the helper is gone");

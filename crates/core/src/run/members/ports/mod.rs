@@ -1,7 +1,7 @@
 //! How commands of the workstation reach ports of members: `{{peers.web.ports.8080}}` and
 //! `KITCHEN_WEB_PORT_8080`.
 //!
-//! A step or hook opens an `access` before its command runs. That finds the `route` to each member,
+//! A step or hook opens an `access` before its command runs. That asks the dialer for routes,
 //! and adds a `forward` to the job's `table` for each port without one. `serve` runs the forwards
 //! beside the executor. `address` finds commands that use an unreachable address, and `plugins`
 //! knows which provisioners and verifiers run on the workstation.
@@ -10,7 +10,5 @@ pub(crate) mod access;
 mod address;
 pub(crate) mod forward;
 pub(crate) mod plugins;
-pub(crate) mod published;
-mod route;
 pub(crate) mod serve;
 pub(crate) mod table;

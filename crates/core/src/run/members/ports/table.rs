@@ -7,43 +7,22 @@ use std::sync::{Arc, LazyLock, Mutex};
 
 use banquet_sdk::Environment;
 use regex::{Captures, Regex};
-use tokio::sync::{Notify, OnceCell};
+use tokio::sync::Notify;
 
 use super::forward::Forward;
 use crate::plan::{MemberPort, port_variable};
+use crate::run::members::dialer::RouteCache;
 use crate::run::mutex::locked;
-
-/// How the workstation gets to the address of a member.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Route {
-    Direct,
-    /// Only commands behind the driver's `local_prefix` reach it. They do not see the kitchen's loopback.
-    Prefixed,
-    Missing,
-    Unknown,
-}
-
-/// The route to one member and its reachability, each determined once per job.
-#[derive(Default)]
-pub(super) struct Way {
-    pub route: OnceCell<Route>,
-    /// For an unknown route: whether anything answered at the address.
-    pub answers: OnceCell<bool>,
-}
 
 #[derive(Default)]
 pub(in crate::run) struct PortTable {
-    ways: Mutex<HashMap<String, Arc<Way>>>,
+    pub routes: RouteCache,
     forwards: Mutex<HashMap<MemberPort, Arc<Forward>>>,
     unserved: Mutex<Vec<(MemberPort, Arc<Forward>)>>,
     added: Notify,
 }
 
 impl PortTable {
-    pub(super) fn way(&self, suite: &str) -> Arc<Way> {
-        locked(&self.ways).entry(suite.into()).or_default().clone()
-    }
-
     /// The forward of `port`. It keeps its local port until the job ends.
     pub(super) fn forward(&self, port: &MemberPort) -> io::Result<Arc<Forward>> {
         let mut forwards = locked(&self.forwards);

@@ -13,31 +13,19 @@ use super::pace::{self, Reply};
 use super::record::Record;
 
 use crate::event::{Cause, Failure};
-use crate::matrix::{Heartbeat, Probe};
-use crate::run::engine::job::Job;
+use crate::matrix::Heartbeat;
 use crate::run::engine::scope::Scope;
-use crate::run::members::member::Member;
+use crate::run::members::dialer::Target;
 use crate::run::members::runner::Runner;
-use crate::run::observers::http::Target;
 
-/// Runs `line` at fixed moments, however long each takes.
+/// Runs `exec` at fixed moments, however long each takes.
 pub(super) async fn ask_by_command(
-    job: &Job<'_>,
-
+    runner: &Runner,
+    exec: &Exec,
     beat: &Heartbeat,
-    from: Option<&Member>,
-    line: &str,
     record: &mut Record<'_>,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let runner = &Runner::new(job, from, scope).await?;
-    let line = &runner.prepare(line)?;
-    let shell = from.map(|it| it.instance.shell()).unwrap_or_default();
-    let exec = &if matches!(beat.probe, Probe::Exec(_)) {
-        runner.check_command(line, shell)
-    } else {
-        Exec::new(line)
-    };
     let answered = &AtomicBool::new(false);
     let ask = || async move {
         let started = Instant::now();
@@ -131,12 +119,13 @@ fn asking_by_powershell(target: &Target, http: Option<&Http>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::http::{Question, target};
+    use super::super::super::http::Question;
     use super::*;
+    use crate::run::members::dialer::parse_target;
 
     #[test]
     fn questions_become_commands_of_a_member() {
-        let to = target("http://lb:8080/x").unwrap();
+        let to = parse_target("http://lb:8080/x").unwrap();
         let tcp = asking(&to, None, Duration::from_millis(500));
         assert!(tcp.contains("nc -z -w 1 lb 8080"), "{tcp}");
         let http = Http {

@@ -10,13 +10,10 @@ mod relay;
 mod restart;
 
 use std::ffi::OsString;
-use std::net::{IpAddr, SocketAddr};
-use std::path::Path;
 use std::process::Stdio;
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use banquet_sdk::{Exec, Peers, Relay, RelayPlace, wording};
+use banquet_sdk::Exec;
 use banquet_sdk_tools::process;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
@@ -31,28 +28,21 @@ use restart::Period;
 
 pub(in crate::run) use record::{OFTEN, Record};
 
-use super::http::{self, Question, Target};
-use crate::run::engine::expression::living;
+use super::http::{self, Question};
 use crate::run::engine::infrastructure::check_infrastructure;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::{Enough, Scope};
-use crate::run::members::connect::{local_prefix, network_of, relay_of, relay_to};
+use crate::run::members::dialer::{Destination, Dialer, RequestPath, Target, parse_target};
 use crate::run::members::member::Member;
 use crate::run::observers::clock::micros;
 
-use super::observe::{observe, target_member};
+use super::observe::observe;
 use super::probe::Seen;
 use crate::event::{Cause, EventKind, Failure, Sample};
 use crate::matrix::{Heartbeat, Probe, Step};
-use crate::run::members::ports::published::check_published;
-use crate::run::members::runner::Runner;
-use crate::run::services::names::aim_at_service;
 use crate::verdict::rules::heartbeat::{can_still_pass, demands};
 use crate::verdict::rules::statistics::Statistics;
 use crate::verdict::rules::{Fact, Timing, Viewpoint};
-
-/// How long a name may take to resolve.
-const NAME: Duration = Duration::from_secs(5);
 
 /// Asks until all is asked, or the steps beside it have ended and the service has answered after them;
 /// then gives the verdict.
@@ -118,10 +108,10 @@ fn viewpoint(job: &Job<'_>, step: &Step, beat: &Heartbeat, from: Option<&Member>
         Probe::Exec(_) => None,
     };
     let expressions = job.expressions(from.map(|it| &*it.instance), step.rolling);
-    let target = url.and_then(|url| http::target(&expressions.text(&url, None).ok()?).ok());
+    let target = url.and_then(|url| parse_target(&expressions.text(&url, None).ok()?).ok());
     Viewpoint {
         observer: from.map(|member| member.instance.name.clone()),
-        target: target.and_then(|target| target_member(job, target.host.as_deref(), from)),
+        target: target.and_then(|target| job.dialer().find_instance(from, target.host.as_deref())),
         only_connects: matches!(beat.probe, Probe::Tcp(_)),
     }
 }
@@ -182,41 +172,32 @@ async fn ask_until_end(
 }
 
 /// One GET from the network of `from`, for a `wait`. Returns what is wrong with the answer, if anything.
-pub(crate) async fn ask_once(
-    job: &Job<'_>,
+pub(in crate::run) async fn ask_once(
+    path: RequestPath,
     from: &Member,
-    target: &Target,
     http: Http,
     timeout: Duration,
-    scope: &Scope,
 ) -> Result<Option<Seen>, Failure> {
-    let target = &mut target.clone();
-    aim_at_service(job, Some(from), target, &OnceLock::new()).await?;
-    let Some((prefix, program)) = network_of(job, from, scope)
-        .await?
-        .zip(job.run.kitchen.program.as_ref())
-    else {
-        if let Some(relay) = relay_of(job, from, RelayPlace::Machine, scope).await? {
-            let address = resolved(target, Some(from), &job.members.known().peers).await?;
+    let (words, address) = match path {
+        RequestPath::Process { words, address } => (words, address),
+        RequestPath::Relay { relay, address } => {
             let request = RelayedRequest::new(address, Some(http), timeout)?;
             return Ok(request.send(&*relay).await?.error.map(Seen::no));
         }
-        let line = request_command(from.instance.shell(), target, Some(&http), timeout);
-        return Ok(Runner::new(job, Some(from), scope)
-            .await?
-            .ask(Exec::new(line), timeout)
-            .await
-            .err());
+        RequestPath::Command { runner, target } => {
+            let line = request_command(from.instance.shell(), &target, Some(&http), timeout);
+            return Ok(runner.ask(Exec::new(line), timeout).await.err());
+        }
     };
     let task = Task {
-        target: resolved(target, Some(from), &job.members.known().peers).await?,
+        target: address,
         http: Some(http),
         every: timeout,
         count: Some(1),
         concurrency: 1,
         timeout,
     };
-    let (mut child, _bond) = started(&prefix, program)?;
+    let (mut child, _bond) = start_asker(&words)?;
     // The end of its input would end it before it has asked.
     let mut input = child.stdin.take();
     if let Some(input) = &mut input {
@@ -244,39 +225,48 @@ async fn asked(
     scope: &Scope,
 ) -> Result<(), Failure> {
     let mut next = Some(Period::new(beat.clone(), record, scope));
-    let service = OnceLock::new();
+    let dialer = job.dialer();
+    let mut request = expand_probe(job, step, beat, from, scope)?;
+    let destination = match request {
+        Request::Command(_) => Destination::any_member(),
+        Request::Network(..) => Destination::default(),
+    };
     while let Some(period) = next {
-        let moved = job.services.addresses.changed(|| service.get());
         tokio::select! {
             biased;
-            () = period.watch(from, moved) => {}
-            asked = ask_for_period(job, step, &period.beat, (from, &service), record, &period.scope) => asked?,
+            () = period.stop_after(dialer.wait_for_change(from, &destination)) => {}
+            asked = ask_for_period(dialer, from, &destination, &request, &period, record) => asked?,
         }
         next = period.next(record, scope);
+        // Expressions fail while a member that they name is destroyed.
+        request = expand_probe(job, step, beat, from, scope).unwrap_or(request);
     }
     Ok(())
 }
 
-/// `service` gets the suite of the target, if that is a service.
-async fn ask_for_period(
+/// A probe with its expressions replaced.
+enum Request {
+    Command(String),
+    Network(Target, Option<Http>),
+}
+
+fn expand_probe(
     job: &Job<'_>,
     step: &Step,
     beat: &Heartbeat,
-    (from, service): (Option<&Member>, &OnceLock<String>),
-    record: &mut Record<'_>,
+    from: Option<&Member>,
     scope: &Scope,
-) -> Result<(), Failure> {
-    let known = job.members.known();
+) -> Result<Request, Failure> {
     let instance = from.map(|member| &*member.instance);
     let expressions = job.expressions(instance, step.rolling).with_ports(scope);
     let text = |text: &str| expressions.text(text, step.origin.as_ref());
-    let (mut target, http) = match &beat.probe {
+    let (target, http) = match &beat.probe {
         Probe::Exec(line) => {
             let line = expressions.command(line, step.origin.as_ref())?;
-            return ask_by_command(job, beat, from, &line, record, scope).await;
+            return Ok(Request::Command(line));
         }
         Probe::Tcp(target) => (
-            http::target(&format!("http://{}", text(target)?))
+            parse_target(&format!("http://{}", text(target)?))
                 .map_err(|error| Failure::of(Cause::Config, error))?,
             None,
         ),
@@ -287,10 +277,10 @@ async fn ask_for_period(
             body,
         } => {
             let target =
-                http::target(&text(url)?).map_err(|error| Failure::of(Cause::Config, error))?;
+                parse_target(&text(url)?).map_err(|error| Failure::of(Cause::Config, error))?;
             let question = Question {
                 method: method.clone(),
-                host: target.host.clone().unwrap_or_else(|| "localhost".into()),
+                host: target.host_name().into(),
                 path: target.path.clone(),
             };
             let body = body.as_deref().map(text).transpose()?;
@@ -305,74 +295,53 @@ async fn ask_for_period(
             (target, Some(http))
         }
     };
-    if from.is_none() {
-        check_published(job, &target, scope).await?;
-    }
-    aim_at_service(job, from, &mut target, service).await?;
-    let prefix = match from {
-        None => Some(local_prefix(job, scope).await?),
-        Some(member) => network_of(job, member, scope).await?,
+    Ok(Request::Network(target, http))
+}
+
+async fn ask_for_period<'a>(
+    dialer: Dialer<'a>,
+    from: Option<&Member>,
+    destination: &Destination<'a>,
+    request: &Request,
+    period: &Period,
+    record: &mut Record<'_>,
+) -> Result<(), Failure> {
+    let (beat, scope) = (&period.beat, &period.scope);
+    let shell = from.map(|it| it.instance.shell()).unwrap_or_default();
+    let (target, http) = match request {
+        Request::Command(line) => {
+            let runner = dialer.open_runner(from, scope).await?;
+            let exec = runner.check_command(&runner.prepare(line)?, shell);
+            return ask_by_command(&runner, &exec, beat, record, scope).await;
+        }
+        Request::Network(target, http) => (target, http.clone()),
     };
-    if let Some((relay, address)) = find_relay(job, &target, from, prefix.is_some(), scope).await? {
-        let request = RelayedRequest::new(address, http, beat.timeout)?;
-        return request.repeat(relay, beat, record, scope).await;
-    }
-    match prefix {
-        Some(prefix) => {
+    match dialer.find_path(from, target, destination, scope).await? {
+        RequestPath::Process { words, address } => {
             let task = Task {
-                target: resolved(&target, from, &known.peers).await?,
+                target: address,
                 http,
                 every: beat.every,
                 count: beat.count,
                 concurrency: beat.concurrency,
                 timeout: beat.timeout,
             };
-            ask_over_network(job, &prefix, &task, beat, record, scope).await
+            ask_over_network(&words, &task, beat, record, scope).await
         }
-        None => {
-            let shell = from.map(|it| it.instance.shell()).unwrap_or_default();
+        RequestPath::Relay { relay, address } => {
+            let request = RelayedRequest::new(address, http, beat.timeout)?;
+            request.repeat(relay, beat, record, scope).await
+        }
+        RequestPath::Command { runner, target } => {
             let line = request_command(shell, &target, http.as_ref(), beat.timeout);
-            ask_by_command(job, beat, from, &line, record, scope).await
+            let exec = Exec::new(runner.prepare(&line)?);
+            ask_by_command(&runner, &exec, beat, record, scope).await
         }
     }
 }
 
-/// The relay and the address for requests that no process of the workstation can send.
-async fn find_relay(
-    job: &Job<'_>,
-    target: &Target,
-    from: Option<&Member>,
-    has_prefix: bool,
-    scope: &Scope,
-) -> Result<Option<(Arc<dyn Relay>, SocketAddr)>, Failure> {
-    let host = target.host.as_deref().map(|it| it.trim_matches(['[', ']']));
-    let member = host.and_then(|host| job.members.by_host(host));
-    let relay = match (from, member) {
-        (Some(from), _) if !has_prefix => {
-            // Only the member's own resolver knows names such as its aliases.
-            let is_known = host.is_none_or(|host| {
-                member.is_some() || host.parse::<IpAddr>().is_ok() || http::is_loopback(host)
-            });
-            if !is_known {
-                return Ok(None);
-            }
-            relay_of(job, from, RelayPlace::Machine, scope).await?
-        }
-        (None, Some(member)) if !host.is_some_and(http::is_loopback) => {
-            relay_to(job, member, scope).await?
-        }
-        _ => None,
-    };
-    let Some(relay) = relay else {
-        return Ok(None);
-    };
-    let address = resolved(target, from, &job.members.known().peers).await?;
-    Ok(Some((relay, address)))
-}
-
 async fn ask_over_network(
-    job: &Job<'_>,
-    prefix: &[String],
+    words: &[OsString],
     task: &Task,
     beat: &Heartbeat,
     record: &mut Record<'_>,
@@ -381,11 +350,9 @@ async fn ask_over_network(
     let failed = |what: &str, error: &dyn std::fmt::Display| {
         Failure::new(Cause::Infrastructure, format!("heartbeat: {what}: {error}"))
     };
-    let Some(program) = &job.run.kitchen.program else {
-        return Err(failed("start a process", &"there is no program that asks"));
-    };
+    let clock = record.job.clock;
     let (mut child, _bond) =
-        started(prefix, program).map_err(|error| failed("start a process", &error))?;
+        start_asker(words).map_err(|error| failed("start a process", &error))?;
     let (Some(mut input), Some(output), Some(mut errors)) =
         (child.stdin.take(), child.stdout.take(), child.stderr.take())
     else {
@@ -399,14 +366,14 @@ async fn ask_over_network(
     let mut lines = BufReader::new(output).lines();
     let mut often = tokio::time::interval(OFTEN);
     let enough = scope.enough.clone().unwrap_or_default();
-    let (first_number, clock_offset) = (record.statistics.sent(), job.clock.offset_from_system());
+    let (first_number, clock_offset) = (record.statistics.sent(), clock.offset_from_system());
     loop {
         let going = input.is_some();
         tokio::select! {
             biased;
             () = enough.failed.cancelled(), if going => input = None,
             () = enough.over.cancelled(), if record.over.is_none() => {
-                record.over = Some(job.clock.now());
+                record.over = Some(clock.now());
                 if let Some(input) = &mut input {
                     // One that has ended already says why.
                     let _ = input.write_all(b"\n").await;
@@ -436,10 +403,8 @@ async fn ask_over_network(
     }
 }
 
-/// A process of `program` that asks, behind `prefix`.
-fn started(prefix: &[String], program: &Path) -> std::io::Result<(Child, process::Bond)> {
-    let prefix = prefix.iter().map(OsString::from);
-    let mut words = prefix.chain([program.into()]);
+fn start_asker(words: &[OsString]) -> std::io::Result<(Child, process::Bond)> {
+    let mut words = words.iter().cloned();
     let mut command = Command::new(words.next().unwrap_or_default());
     command
         .args(words)
@@ -448,44 +413,4 @@ fn started(prefix: &[String], program: &Path) -> std::io::Result<(Child, process
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
     process::spawn(command)
-}
-
-/// Where questions go: a member by any of its names, else whatever the workstation's names say.
-async fn resolved(
-    target: &Target,
-    from: Option<&Member>,
-    peers: &Peers,
-) -> Result<SocketAddr, Failure> {
-    let Some(host) = target.host.clone().or_else(|| from?.peer().address) else {
-        return Err(Failure::new(
-            Cause::Config,
-            format!("heartbeat: {} has no host", target.path),
-        )
-        .hint("Write `http://{{peers.SUITE.address}}/`."));
-    };
-    let named = peers
-        .0
-        .iter()
-        .find(|peer| peer.names().contains(&host.as_str()));
-    let address = named
-        .and_then(|peer| peer.address.clone())
-        .unwrap_or_else(|| host.clone());
-    let found = tokio::time::timeout(
-        NAME,
-        tokio::net::lookup_host((address.trim_matches(['[', ']']), target.port)),
-    );
-    let error = match found.await {
-        Ok(Ok(mut found)) => match found.next() {
-            Some(found) => return Ok(found),
-            None => "it has no address".into(),
-        },
-        Ok(Err(error)) => error.to_string(),
-        Err(_) => format!("no answer within {}", wording::time(NAME)),
-    };
-    let members: Vec<&str> = peers.0.iter().map(|peer| peer.suite.as_str()).collect();
-    Err(Failure::new(
-        Cause::Config,
-        format!("heartbeat: the name `{host}` does not resolve: {error}"),
-    )
-    .hint(living(&members)))
 }

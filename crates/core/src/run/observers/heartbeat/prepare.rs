@@ -1,12 +1,9 @@
 //! Starts the relays of heartbeats before their block, because a relay needs a moment. Otherwise a
 //! short fault at the start of the block could be over before the first request.
 
-use banquet_sdk::RelayPlace;
-
 use crate::matrix::{Action, Block, Probe, Shape, Step, StepNode};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::members::connect::{network_of, relay_of, relay_to};
 
 /// Failures are left to the heartbeats, which meet them again.
 pub(in crate::run) async fn prepare_relays(job: &Job<'_>, block: &Block, scope: &Scope) {
@@ -29,15 +26,8 @@ fn uses_network(step: &Step) -> bool {
 
 async fn prepare(job: &Job<'_>, step: &Step, scope: &Scope) {
     let starting = async {
-        if step.suite.is_some() {
-            let from = job.living(step)?;
-            if network_of(job, from, scope).await?.is_none() {
-                relay_of(job, from, RelayPlace::Machine, scope).await?;
-            }
-        } else if let Some(member) = job.members.living().next() {
-            relay_to(job, member, scope).await?;
-        }
-        Ok(())
+        let from = step.suite.as_ref().map(|_| job.living(step)).transpose()?;
+        job.dialer().start_relay(from, scope).await
     };
     let _ = scope.limit(&step.text, starting).await;
 }

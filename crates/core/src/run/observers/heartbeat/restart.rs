@@ -1,12 +1,11 @@
 //! A member has a new network stack after a restart, so requests `from` it must start again there.
-//! They also start again if their target is a service whose address has changed.
+//! They also start again if their target has another address.
 
 use super::record::Record;
 use crate::matrix::Heartbeat;
 use crate::run::engine::scope::{Enough, Scope};
-use crate::run::members::member::Member;
 
-/// One period of a heartbeat, which ends when its member has restarted.
+/// One period of a heartbeat, which ends when its path is outdated.
 pub(super) struct Period {
     /// The heartbeat with the requests that remain.
     pub beat: Heartbeat,
@@ -35,18 +34,9 @@ impl Period {
         }
     }
 
-    /// Stops new requests when `member` has restarted or the target has `moved`. Never returns.
-    pub async fn watch(&self, member: Option<&Member>, moved: impl Future<Output = ()>) {
-        let restarted = async {
-            match member {
-                Some(member) => member.restarted.notified().await,
-                None => std::future::pending().await,
-            }
-        };
-        tokio::select! {
-            () = restarted => {}
-            () = moved => {}
-        }
+    /// Stops new requests after `change`. Never returns.
+    pub async fn stop_after(&self, change: impl Future<Output = ()>) {
+        change.await;
         self.inner.failed.cancel();
         std::future::pending::<()>().await;
     }

@@ -21,7 +21,6 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::events::sink::Printed;
 use crate::run::members::ports::access::{Access, LocalCommand};
-use crate::run::members::runner::Runner;
 use crate::verdict::rules::{Fact, Timing, Viewpoint};
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use reader::{Reader, WAITING};
@@ -53,7 +52,7 @@ pub(crate) async fn workload(
     };
     let (command, runner) = (
         line(&workload.command, scope)?,
-        Runner::new(job, from, scope).await?,
+        job.dialer().open_runner(from, scope).await?,
     );
     let command = runner.prepare(&command)?;
     let mut reader = Reader::new(job, job.place_of_member(from, scope))?;
@@ -195,7 +194,7 @@ async fn by_command(
             "the history has a secret, so your check would not see its true values",
         ));
     }
-    let runner = Runner::new(job, None, scope).await?;
+    let runner = job.dialer().open_runner(None, scope).await?;
     let mut exec = Exec::new(format!(
         "cut -d ' ' -f 2- \"$KITCHEN_HISTORY\" | sh -c {}",
         shell_words::quote(&stop_on_error_in_gate(

@@ -6,19 +6,19 @@ use std::time::Duration;
 use tokio::net::TcpStream;
 
 use super::route::route;
-use super::table::Route;
+use super::route_cache::Route;
+use super::target::{Target, is_loopback};
 use crate::event::{Cause, Failure};
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::observers::http::{Target, is_loopback};
 use crate::run::services::ports::refuse_unpublished_ports;
 
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
 /// Fails if `target` is a port that a member publishes on another machine, as in a job container. An
 /// engine accepts connections on such a port even if the member does not.
-pub(in crate::run) async fn check_published(
+pub(super) async fn check_published(
     job: &Job<'_>,
     target: &Target,
     scope: &Scope,

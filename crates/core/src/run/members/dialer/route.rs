@@ -8,7 +8,8 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use tokio::net::TcpStream;
 
-use super::table::Route;
+use super::handle::Dialer;
+use super::route_cache::Route;
 use crate::event::Failure;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
@@ -19,12 +20,44 @@ use crate::run::members::member::Member;
 const MEASURE_LIMIT: Duration = Duration::from_secs(4);
 const SSH_PORT: u16 = 22;
 
+impl Dialer<'_> {
+    /// Whether a local command needs a forward to reach the member's ports. `has_prefix` says that it
+    /// runs behind the driver's `local_prefix`.
+    pub async fn needs_forward(self, member: &Member, has_prefix: bool, scope: &Scope) -> bool {
+        match route(self.job, member, scope).await {
+            Route::Direct => false,
+            Route::Prefixed => !has_prefix,
+            Route::Missing | Route::Unknown => true,
+        }
+    }
+
+    /// Whether the workstation is known not to reach the member's address. If the driver does not know,
+    /// this is measured. An answer does not make the route direct: a firewall may admit only that port.
+    pub async fn is_unreachable(self, member: &Member, scope: &Scope) -> bool {
+        let job = self.job;
+        match route(job, member, scope).await {
+            Route::Direct | Route::Prefixed => false,
+            Route::Missing => true,
+            // The address of a dummy is made up.
+            Route::Unknown if member.instance.transport.name == "dummy" => false,
+            Route::Unknown => {
+                let cached = job.ports.routes.entry(member.peer());
+                let answers = cached
+                    .answers
+                    .get_or_try_init(|| measure(job, member))
+                    .await;
+                answers.is_ok_and(|answers| !answers)
+            }
+        }
+    }
+}
+
 /// If the driver fails to answer, the route is unknown for now. A forward then reports the failure,
 /// but only to a command that needs the member.
 pub(super) async fn route(job: &Job<'_>, member: &Member, scope: &Scope) -> Route {
-    let way = job.ports.way(&member.instance.suite);
+    let cached = job.ports.routes.entry(member.peer());
     let ask = || Box::pin(ask_driver(job, member, scope));
-    let route = way.route.get_or_try_init(ask).await;
+    let route = cached.route.get_or_try_init(ask).await;
     route.map_or(Route::Unknown, |route| *route)
 }
 
@@ -41,22 +74,6 @@ async fn ask_driver(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<Rou
     } else {
         Route::Unknown
     })
-}
-
-/// Whether the workstation is known not to reach the member's address. If the driver does not know,
-/// this is measured. An answer does not make the route direct: a firewall may admit only that port.
-pub(super) async fn is_unreachable(job: &Job<'_>, member: &Member, scope: &Scope) -> bool {
-    match route(job, member, scope).await {
-        Route::Direct | Route::Prefixed => false,
-        Route::Missing => true,
-        // The address of a dummy is made up.
-        Route::Unknown if member.instance.transport.name == "dummy" => false,
-        Route::Unknown => {
-            let way = job.ports.way(&member.instance.suite);
-            let answers = way.answers.get_or_try_init(|| measure(job, member)).await;
-            answers.is_ok_and(|answers| !answers)
-        }
-    }
 }
 
 /// Fails if a fault may be the reason for silence.

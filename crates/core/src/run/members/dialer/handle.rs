@@ -1,0 +1,65 @@
+//! The dialer of a job, and the state of members as it sees them.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use super::target::is_loopback;
+use crate::run::engine::job::Job;
+use crate::run::members::member::Member;
+use crate::state::Damage;
+
+/// How soon the dialer notices that a member is down, back, or at another address.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// In its methods, `from` is the member that asks. `None` means the workstation.
+#[derive(Clone, Copy)]
+pub(crate) struct Dialer<'a> {
+    pub(super) job: &'a Job<'a>,
+}
+
+impl Job<'_> {
+    pub fn dialer(&self) -> Dialer<'_> {
+        Dialer { job: self }
+    }
+}
+
+impl Dialer<'_> {
+    /// Whether the member is destroyed or off.
+    pub fn is_down(self, member: &Member) -> bool {
+        self.has_damage(member, &Damage::Off)
+            || !member.lives()
+            || member.is_being_destroyed.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn is_paused(self, member: &Member) -> bool {
+        self.has_damage(member, &Damage::Frozen)
+    }
+
+    pub(super) fn is_running(self, member: &Member) -> bool {
+        !self.is_down(member) && !self.is_paused(member)
+    }
+
+    fn has_damage(self, member: &Member, damage: &Damage) -> bool {
+        let silences = self.job.ledger.silences(&member.instance.name);
+        silences.iter().any(|it| it.what == *damage)
+    }
+
+    /// The name of the instance that `host` means in a request.
+    pub fn find_instance(self, from: Option<&Member>, host: Option<&str>) -> Option<String> {
+        let job = self.job;
+        let member = match host {
+            Some(host) if !is_loopback(host) => {
+                let by_other_address = || job.members.named(&job.addresses.owner_of(host)?);
+                job.members.by_host(host).or_else(by_other_address)
+            }
+            _ => from,
+        };
+        member.map(|member| member.instance.name.clone())
+    }
+}
+
+pub(super) async fn wait_until(condition: impl Fn() -> bool) {
+    while !condition() {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
