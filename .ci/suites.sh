@@ -54,9 +54,7 @@ run_quick() {
     start_job images fixtures/images/build debian-minimal
 
     stage "format and scripts"
-    cargo fmt --all --check
-    # A macro declares these modules, so cargo does not find them.
-    rustfmt --check --edition 2024 crates/core/src/matrix/action/*.rs
+    .ci/format --check
     .ci/lint-scripts
 
     stage "dependencies: features, licences, bans, sources, advisories"

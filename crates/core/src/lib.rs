@@ -4,6 +4,7 @@
 //! without being meant to. A [`Session`] leads through all of it, and [`inspect`] answers
 //! questions about it outside of a run.
 
+mod compat;
 pub mod config;
 pub mod event;
 pub mod expression;
@@ -21,6 +22,9 @@ pub mod run;
 mod session;
 pub mod snapshots;
 pub mod state;
+mod step;
+mod steps;
+mod timeline;
 pub mod verdict;
 
 pub use banquet_erb::Environment;

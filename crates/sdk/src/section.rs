@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::coercion::Coercing;
-use crate::{Error, LocalPath, Result, wording};
+use crate::{Error, LocalPath, Placement, Result, wording};
 
 /// Where a value was written. Lines and columns count from 1.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -138,6 +138,13 @@ pub struct PluginInfo {
     pub paths: Vec<LocalPath>,
     /// Pairs of settings of which one replaces the other.
     pub alternatives: &'static [Alternative],
+    /// Where it runs the user's code with these settings.
+    pub placement: fn(&Section) -> Placement,
+    /// For a driver: the networks of a machine with these settings, beginning with the one that has its
+    /// address. The empty name is the network of the cluster. `None` if the settings do not tell.
+    pub networks: fn(&Section) -> Option<Vec<&str>>,
+    /// Whether it only pretends to work, so that its addresses and results are made up.
+    pub is_simulated: bool,
 }
 
 /// Two settings of which the plugin uses only `winner` if both are set. A step that sets `loser`
@@ -195,6 +202,27 @@ impl PluginInfo {
         Self { weaker, ..self }
     }
 
+    /// Declares where it runs the user's code.
+    #[must_use]
+    pub fn placement(self, placement: fn(&Section) -> Placement) -> Self {
+        Self { placement, ..self }
+    }
+
+    /// Declares how the settings of a driver choose networks.
+    #[must_use]
+    pub fn networks(self, networks: fn(&Section) -> Option<Vec<&str>>) -> Self {
+        Self { networks, ..self }
+    }
+
+    /// Declares that it only pretends to work.
+    #[must_use]
+    pub fn simulated(self) -> Self {
+        Self {
+            is_simulated: true,
+            ..self
+        }
+    }
+
     /// Declares the settings that replace each other.
     #[must_use]
     pub fn alternatives(self, alternatives: &'static [Alternative]) -> Self {
@@ -248,6 +276,9 @@ impl PluginInfo {
             private_keys: &[],
             paths: Vec::new(),
             alternatives: &[],
+            placement: |_| Placement::Member,
+            networks: |_| None,
+            is_simulated: false,
         }
     }
 

@@ -1,8 +1,8 @@
 //! The provisioner, under both of its names.
 
 use banquet_sdk::{
-    Alternative, Changes, Context, Error, Finding, LocalPath, PluginInfo, Result, WeakSetting,
-    async_trait,
+    Alternative, Changes, Context, Error, Finding, LocalPath, Placement, PluginInfo, Result,
+    WeakSetting, async_trait,
 };
 use banquet_sdk_tools::skeleton::{ToolProvisioner, run_steps};
 use banquet_sdk_tools::tool::{Base, Guest};
@@ -76,6 +76,7 @@ impl ToolProvisioner for Ansible {
     fn describe(&self) -> PluginInfo {
         let info = if self.push {
             PluginInfo::of::<Config>("ansible_push", "an Ansible playbook, from here")
+                .placement(|_| Placement::LocalController)
         } else {
             PluginInfo::of::<Config>("ansible_playbook", "an Ansible playbook")
         };

@@ -28,6 +28,7 @@ use crate::engine::client::Engine;
 use crate::engine::endpoint::Surroundings;
 use crate::engine::tls;
 use crate::images::{package, prepare, snapshot};
+use crate::networks::planned::container_networks;
 use crate::networks::reach::Destination;
 use crate::networks::{
     addresses, links, namespace, network, project_network, shared_network, subnet,
@@ -50,8 +51,9 @@ impl Driver for Docker {
             Flavor::Dokken => "the same with Chef from an image",
             Flavor::Cli => "containers, with the keys of kitchen-docker_cli",
         };
-        let info =
-            PluginInfo::of::<EachKey<Settings>>(self.flavor.name(), summary).with::<MoreKeys>();
+        let info = PluginInfo::of::<EachKey<Settings>>(self.flavor.name(), summary)
+            .with::<MoreKeys>()
+            .networks(container_networks);
         let info = match self.flavor {
             Flavor::Docker => info.with::<Unneeded>(),
             Flavor::Dokken => info.with::<dokken::Keys>(),

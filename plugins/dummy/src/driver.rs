@@ -72,7 +72,7 @@ pub struct Dummy;
 #[async_trait]
 impl Driver for Dummy {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>("dummy", "machines that are not there")
+        PluginInfo::of::<Config>("dummy", "machines that are not there").simulated()
     }
 
     fn is_volatile(&self) -> bool {

@@ -52,7 +52,7 @@ pub struct Dummy;
 #[async_trait]
 impl Provisioner for Dummy {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>("dummy", "converges that change nothing")
+        PluginInfo::of::<Config>("dummy", "converges that change nothing").simulated()
     }
 
     fn reports_changes(&self, cx: &Context) -> Result<()> {

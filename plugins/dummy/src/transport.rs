@@ -55,7 +55,7 @@ pub struct Dummy;
 #[async_trait]
 impl Transport for Dummy {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>("dummy", "connections to nowhere")
+        PluginInfo::of::<Config>("dummy", "connections to nowhere").simulated()
     }
 
     async fn connect(&self, cx: &Context, _state: &State) -> Result<Box<dyn Connection>> {

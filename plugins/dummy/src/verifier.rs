@@ -79,7 +79,7 @@ pub struct Dummy;
 #[async_trait]
 impl Verifier for Dummy {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<Config>("dummy", "tests of nothing")
+        PluginInfo::of::<Config>("dummy", "tests of nothing").simulated()
     }
 
     fn inputs(&self, _cx: &Context) -> Result<Option<Vec<PathBuf>>> {

@@ -1,8 +1,8 @@
 //! The driver and the transport `exec` under the name and with the keys of kitchen-localhost.
 
 use banquet_sdk::{
-    Capabilities, Connection, Context, Driver, Error, LoginCommand, PluginInfo, Result, State,
-    Status, Target, Transport, async_trait,
+    Capabilities, Connection, Context, Driver, Error, LoginCommand, Placement, PluginInfo, Result,
+    State, Status, Target, Transport, async_trait,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -74,6 +74,7 @@ pub struct LocalhostTransport;
 impl Transport for LocalhostTransport {
     fn info(&self) -> PluginInfo {
         PluginInfo::of::<transport::Config>("localhost", "another name of `exec`")
+            .placement(|_| Placement::LocalCommand)
     }
 
     fn check(&self, cx: &Context) -> Result<()> {

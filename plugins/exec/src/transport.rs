@@ -5,8 +5,8 @@ use std::process::Command;
 
 use banquet_sdk::Shell;
 use banquet_sdk::{
-    Connection, Context, Error, Exec as Request, ExitStatus, LoginCommand, Output, PluginInfo,
-    PortStream, Result, State, Target, Transport, async_trait,
+    Connection, Context, Error, Exec as Request, ExitStatus, LoginCommand, Output, Placement,
+    PluginInfo, PortStream, Result, State, Target, Transport, async_trait,
 };
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::{os, powershell};
@@ -28,6 +28,7 @@ pub struct Exec;
 impl Transport for Exec {
     fn info(&self) -> PluginInfo {
         PluginInfo::of::<Config>("exec", "processes and files of the workstation")
+            .placement(|_| Placement::LocalCommand)
     }
 
     fn check(&self, cx: &Context) -> Result<()> {

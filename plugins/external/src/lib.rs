@@ -10,8 +10,8 @@ mod provider;
 mod request;
 
 use banquet_sdk::{
-    Changes, Connection, Context, Converged, Error, Finding, LocalPath, PluginInfo, Provisioner,
-    Result, State, async_trait,
+    Changes, Connection, Context, Converged, Error, Finding, LocalPath, Placement, PluginInfo,
+    Provisioner, Result, State, async_trait,
 };
 use serde_json::Value;
 
@@ -29,6 +29,7 @@ impl Provisioner for External {
             "external",
             "a program of your own, by the external provider protocol 1.0",
         )
+        .placement(|_| Placement::LocalTool)
         .paths([LocalPath::command("/command")])
     }
 

@@ -11,8 +11,8 @@ mod reporters;
 mod target;
 
 use banquet_sdk::{
-    Connection, Context, Error, ExitStatus, Finding, LocalPath, PluginInfo, Result, State, Stdin,
-    TestCase, Tests, Verifier, async_trait,
+    Connection, Context, Error, ExitStatus, Finding, LocalPath, Placement, PluginInfo, Result,
+    State, Stdin, TestCase, Tests, Verifier, async_trait,
 };
 use banquet_sdk_tools::on_machine::base;
 use banquet_sdk_tools::tool::{self, Base, Stage};
@@ -72,6 +72,7 @@ impl Inspec {
 impl Verifier for Inspec {
     fn info(&self) -> PluginInfo {
         PluginInfo::of::<Config>(self.name, "InSpec or Cinc Auditor against the instance")
+            .placement(|_| Placement::LocalController)
             .with::<licence::Acceptance>()
             .with::<config::SuiteName>()
             .with::<Base>()

@@ -9,8 +9,8 @@ mod report;
 use std::path::PathBuf;
 
 use banquet_sdk::{
-    Alternative, Context, Finding, LocalPath, PluginInfo, Result, State, TestCase, Tests,
-    async_trait,
+    Alternative, Context, Finding, LocalPath, Placement, PluginInfo, Result, State, TestCase,
+    Tests, async_trait,
 };
 use banquet_sdk_tools::impl_verifier;
 use banquet_sdk_tools::on_machine::base;
@@ -64,6 +64,7 @@ impl ToolVerifier for Serverspec {
     fn describe(&self) -> PluginInfo {
         let summary = "Serverspec on the instance, or from the workstation";
         verifier_info::<Config>("serverspec", summary)
+            .placement(|it| Placement::LocalTool.unless_remote(it.values.get("remote_exec"), true))
             .alternatives(ALTERNATIVES)
             .paths([LocalPath::file("/gemfile").when("/remote_exec", true, true)])
             .paths(COMMANDS.map(|at| LocalPath::command(at).when("/remote_exec", false, true)))

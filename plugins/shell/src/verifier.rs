@@ -7,7 +7,7 @@ use std::time::Instant;
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{
     CaseStatus, Connection, Context, Environment, Error, Exec, ExitStatus, LocalPath, Output,
-    PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
+    Placement, PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
 };
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
@@ -73,6 +73,7 @@ impl Verifier for Shell {
             "shell",
             "a command of your own, whose exit code is the result",
         )
+        .placement(|it| Placement::LocalCommand.unless_remote(it.values.get("remote_exec"), false))
         .paths([
             LocalPath::directory(cwd).when(here.0, here.1, here.2),
             LocalPath::command("/command")

@@ -8,7 +8,8 @@ mod remote;
 mod report;
 
 use banquet_sdk::{
-    Context, Error, Finding, LocalPath, PluginInfo, Result, State, TestCase, Tests, async_trait,
+    Context, Error, Finding, LocalPath, Placement, PluginInfo, Result, State, TestCase, Tests,
+    async_trait,
 };
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
 use banquet_sdk_tools::{impl_verifier, tool};
@@ -29,6 +30,7 @@ impl ToolVerifier for Testinfra {
         let summary = "pytest with Testinfra, against the machines or on them";
         let command = |at| LocalPath::command(at).when("/remote_exec", false, false);
         verifier_info::<Config>(TESTINFRA, summary)
+            .placement(|it| Placement::LocalTool.unless_remote(it.values.get("remote_exec"), false))
             .paths(["/pytest", "/install_command"].map(command))
     }
 

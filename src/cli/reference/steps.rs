@@ -1,6 +1,6 @@
 //! The reference of steps: its parts in order, for every form in which it is shown.
 
-use banquet_core::matrix::actions::{ACTIONS, Form};
+use banquet_core::matrix::actions::Form;
 use banquet_core::matrix::schema;
 
 use super::key::{self, Key};
@@ -29,16 +29,14 @@ const OWN_KEYS: &str = "`provisioner`, `verifier` and `transport` of a step take
 
 /// The actions and blocks that a file can have.
 pub fn forms() -> impl Iterator<Item = &'static Form> {
-    ACTIONS
-        .iter()
-        .filter(|form| form.is_line() || form.is_key())
+    Form::all().filter(|form| form.is_line() || form.is_key())
 }
 
 pub fn parts() -> Vec<Part> {
     let with_keys = |form: &Form| (*form, key::keys(&schema::of_form(form)));
-    let lines = ACTIONS.iter().filter(|form| form.is_line());
+    let lines = Form::all().filter(|form| form.is_line());
     let mut actions: Vec<_> = lines.map(with_keys).collect();
-    let blocks = ACTIONS.iter().filter(|form| form.is_key());
+    let blocks = Form::all().filter(|form| form.is_key());
     let mut parts = vec![
         Part::Words(FORMS),
         Part::Chapter("Options of every step and block"),

@@ -79,7 +79,8 @@ impl Preflight<'_> {
         };
         let (mut found, mut messages) = (Vec::new(), HashSet::new());
         for task in &plan.tasks {
-            let of_settings = |it: &Obstacle| obstacles || is_about_settings(it);
+            let of_settings =
+                |it: &Obstacle| obstacles || it.at.is_some() || task.refused_settings.contains(it);
             let errors = task.obstacles.iter();
             let errors = errors.filter(|it| it.of_files && of_settings(it));
             let errors = errors.map(|it| (it, Problem::error(&it.message)));
@@ -94,13 +95,6 @@ impl Preflight<'_> {
         }
         found
     }
-}
-
-/// Whether a plugin refuses its settings. Such an obstacle has no place in a file if the key is
-/// absent, or if it is `name`, which means that the plugin cannot work on this instance at all.
-fn is_about_settings(obstacle: &Obstacle) -> bool {
-    let message = &obstacle.message;
-    obstacle.at.is_some() || message.starts_with("provisioner ") || message.contains(": `name`: ")
 }
 
 /// Settings by their address, with the suite or platform that they are used for, and the shell.

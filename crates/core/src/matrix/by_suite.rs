@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use indexmap::IndexSet;
 
 use super::instance::Instance;
-use super::step::{Action, Step, StepNode, each};
+use super::step::{Step, StepNode, each};
 
 /// Made when it is first asked for: members and steps are complete then.
 #[derive(Clone, Debug, Default)]
@@ -40,7 +40,7 @@ impl BySuite {
         let mut verifies = HashSet::new();
         for node in steps {
             each(node, &mut |step| {
-                if step.action == Action::Verify {
+                if step.form().runs_tests {
                     verifies.insert(Arc::as_ptr(step).addr());
                 }
             });
@@ -87,7 +87,9 @@ impl BySuite {
             }
             for node in steps {
                 each(node, &mut |step| {
-                    if let (Action::Verify, Some(suite)) = (&step.action, &step.suite) {
+                    if step.form().runs_tests
+                        && let Some(suite) = &step.suite
+                    {
                         let verifies = found.verifies.entry(suite.clone()).or_default();
                         verifies.push(step.clone());
                     }

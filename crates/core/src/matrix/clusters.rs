@@ -13,7 +13,7 @@ use super::multisuite::{Multisuite, read};
 use super::names::name_span;
 use super::omissions::Omission;
 use super::plugins::Plugins;
-use super::step::{Action, Step};
+use super::step::Step;
 use super::steps::{Reader, Suites};
 use crate::config::{self, Config, Entry, Map, Node, Problem, Problems, Severity, Sources, Span};
 
@@ -291,7 +291,7 @@ fn omits_verifier(cluster: &Cluster, suite: &str, suite_node: &Node) -> bool {
     let runs_it = |step: &Step| {
         let used = member.for_step(step).verifier;
         let command = own.section.values.get("command");
-        step.action == Action::Verify
+        step.form().runs_tests
             && used.name == own.name
             && (command.is_none() || used.section.values.get("command") == command)
     };

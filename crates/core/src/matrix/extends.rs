@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use super::cluster::Cluster;
 use super::fields::Fields;
 use super::settings::append;
-use super::step::{Action, StepNode, each};
+use super::step::{StepNode, each};
 use super::weak_pass::ACCEPT_KEY;
 use crate::config::file_keys::MULTISUITE;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span, merge_entry};
@@ -123,16 +123,16 @@ pub(super) fn merge_settings(mut inherited: Map, own: &Map, sources: &Sources) -
 pub(super) fn inherited_steps(parent: &Cluster) -> &[StepNode] {
     let mut destroyed = HashSet::new();
     for node in &parent.steps {
-        each(node, &mut |step| match (&step.action, &step.suite) {
-            (Action::Destroy, Some(suite)) => drop(destroyed.insert(suite.clone())),
-            (Action::Create, Some(suite)) => drop(destroyed.remove(suite)),
+        each(node, &mut |step| match &step.suite {
+            Some(suite) if step.form().removes_member => drop(destroyed.insert(suite.clone())),
+            Some(suite) if step.form().adds_member => drop(destroyed.remove(suite)),
             _ => {}
         });
     }
     if destroyed.len() < parent.members.len() {
         return &parent.steps;
     }
-    let does_more = |node: &StepNode| node.has(&|step| step.action != Action::Destroy);
+    let does_more = |node: &StepNode| node.has(&|step| !step.form().removes_member);
     let last = parent.steps.iter().rposition(does_more);
     &parent.steps[..last.map_or(0, |index| index + 1)]
 }

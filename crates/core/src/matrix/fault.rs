@@ -120,16 +120,6 @@ impl Share {
     }
 }
 
-impl Fault {
-    /// Whether it leaves something broken that can be undone.
-    pub fn lasts(&self) -> bool {
-        !matches!(
-            self,
-            Self::Power(Power::Start | Power::Reboot | Power::Resume)
-        )
-    }
-}
-
 /// Faults by chance; the seed decides all of it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Chaos {

@@ -17,7 +17,7 @@ pub mod duration;
 mod extends;
 mod extensions;
 mod fault;
-mod fields;
+pub(crate) mod fields;
 mod heartbeat;
 mod instance;
 mod keeping;
@@ -39,7 +39,7 @@ mod settings;
 mod single_step;
 mod size;
 mod step;
-mod steps;
+pub(crate) mod steps;
 #[cfg(test)]
 pub(crate) mod tests;
 mod time_limit;
@@ -49,7 +49,8 @@ mod weak_pass;
 mod window;
 mod workload;
 
-pub(crate) use action::definition::Runner;
+pub use action::ActionKind;
+pub(crate) use action::Settings as ReinstallSettings;
 pub use by_suite::BySuite;
 pub use cluster::{Cluster, Matrix};
 pub use fault::{Chaos, Choice, Fault, Inside, OwnFault, Packets, Share};
@@ -70,8 +71,15 @@ pub use step::{
     Action, Block, Condition, Expect, FailureReason, Part, Repeat, Rollout, Shape, Step, StepGroup,
     StepNode, StepOptions, TimeLimit, each,
 };
-pub use steps::actions::{self, ActionKind};
+
 pub use steps::{OPTIONS, VERDICT_OPTIONS};
 pub use weak_pass::{WarningCode, WeakPass};
 pub use window::Window;
 pub use workload::{Checker, Workload};
+
+/// The declarations of the steps.
+pub mod actions {
+    pub use crate::compat::ACTIONS;
+    pub use crate::matrix::ActionKind;
+    pub use crate::matrix::steps::form::{Effect, Form};
+}

@@ -6,8 +6,9 @@ use serde_json::Value as Json;
 
 use super::step::Step;
 use super::steps::OPTIONS;
-use super::steps::actions::Form;
+use super::steps::form::Form;
 use super::{Instance, Kind, PluginUse, Plugins, misread};
+use crate::compat::CARRIER;
 use crate::config::{Entry, Map, Node, Problem, Sources, escaped, nearest};
 
 /// Keys of a step that hold settings of one kind of plugin: as everywhere in the file, and as the
@@ -35,9 +36,9 @@ impl Instance {
     #[must_use]
     pub fn for_step(&self, step: &Step) -> Self {
         let mut instance = self.clone();
-        let kinds = step.action.kind().form().plugins;
+        let kinds = step.form().plugins;
         for (at, kind) in kinds.iter().enumerate() {
-            let over = overrides_of(*kind, at == 0, &step.overrides);
+            let over = overrides_of(*kind, at == 0, &step.plugin_settings());
             if over.values.is_empty() {
                 continue;
             }
@@ -142,6 +143,10 @@ impl Keyed<'_> {
         let mut found = Vec::new();
         for (key, entry) in self.settings {
             match config_of(key) {
+                None if key == CARRIER => found.push(self.at(
+                    Problem::error(format!("the key `{key}` is reserved")),
+                    entry,
+                )),
                 // An option that was not read, since another is wrong.
                 None if self.own().any(|own| own == key) => {}
                 None => found.extend(self.key(key, entry)),

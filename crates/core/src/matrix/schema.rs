@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::steps::actions::{ACTIONS, Effect, Form};
+use super::steps::form::{Effect, Form};
 use super::steps::{OPTION_KEYS, STEP_KEY};
 use crate::config::key::{Key, Type};
 use crate::config::{Keys, Report};
@@ -21,7 +21,7 @@ pub fn of_file() -> Map<String, Value> {
         defs.0.insert(name.into(), schema);
     }
 
-    let block_keys = ACTIONS.iter().flat_map(|form| form.block_keys).copied();
+    let block_keys = Form::all().flat_map(|form| form.block_keys).copied();
     let common = [STEP_KEY].into_iter().chain(block_keys);
     let common: Vec<Key> = common.chain(OPTION_KEYS.iter().copied()).collect();
     let mut step = defs.object(&common);
@@ -82,7 +82,7 @@ impl Definitions {
     /// same name, it accepts the values of all of them, and its description has a line for each.
     fn add_keys_of_actions(&mut self, schema: &mut Value, is_selected: fn(&Form) -> bool) {
         let mut uses: Vec<(&Key, Vec<&str>)> = Vec::new();
-        for form in ACTIONS.iter().filter(|form| is_selected(form)) {
+        for form in Form::all().filter(|form| is_selected(form)) {
             for key in form.declared_keys {
                 match uses.iter_mut().find(|(known, _)| *known == key) {
                     Some((_, actions)) => actions.push(form.word),

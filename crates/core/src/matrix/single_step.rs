@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::cluster::Cluster;
 use super::limits;
 use super::plugins::Plugins;
-use super::step::{Action, Step, StepNode};
+use super::step::{Step, StepNode};
 use super::steps::{Cast, Reader, Suites};
 use crate::config::{Config, Error, Problem, Problems};
 
@@ -29,7 +29,7 @@ pub(crate) fn read_single_step(
     let roles = role_commands(cluster);
     let suites = cluster.members.iter().map(|it| it.suite.as_str()).collect();
     let suites = Suites::new(suites, &cluster.members);
-    let changes_members = |step: &Step| matches!(step.action, Action::Create | Action::Destroy);
+    let changes_members = |step: &Step| step.form().changes_members();
     let mut reader = Reader {
         sources: &sources,
         suites: &suites,

@@ -8,6 +8,7 @@ use banquet_sdk::{Origin, Section};
 pub use super::action::{Action, Condition, Expect};
 use super::fault::Choice;
 use super::kind::Kind;
+use super::steps::form::Effect;
 pub use super::time_limit::TimeLimit;
 use super::weak_pass::WarningCode;
 
@@ -55,6 +56,11 @@ impl StepNode {
                 .chain(block.shape.children().flat_map(Self::all_options))
                 .collect(),
         }
+    }
+
+    /// Whether the end of it, or of a step in it, says whether something holds.
+    pub fn checks(&self) -> bool {
+        self.has(&Step::checks)
     }
 
     /// Whether it is a step that is `wanted`, or has one at any depth.
@@ -228,9 +234,19 @@ impl Step {
         }
     }
 
-    /// Whether it is this action on this suite.
-    pub(crate) fn does(&self, action: &Action, suite: &str) -> bool {
-        self.action == *action && self.suite.as_deref() == Some(suite)
+    /// Whether it acts on the member of `suite` alone.
+    pub(crate) fn is_on(&self, suite: &str) -> bool {
+        self.suite.as_deref() == Some(suite)
+    }
+
+    /// Whether its end says whether something holds.
+    pub fn checks(&self) -> bool {
+        self.form().effect == Effect::Checks || self.options.idempotent
+    }
+
+    /// Whether it breaks something, or mends it.
+    pub fn is_fault(&self) -> bool {
+        self.form().effect == Effect::Breaks
     }
 
     /// Whether the run decides which of its suites take part.

@@ -3,7 +3,7 @@
 use super::obstacle::Obstacle;
 use super::request::Command;
 use super::task::{Item, Task, is_approval};
-use crate::matrix::{Action, Shape, Step, StepNode};
+use crate::matrix::{Step, StepNode};
 
 pub(super) fn check(task: &mut Task, command: Command, found: &mut Vec<Obstacle>) {
     for item in &task.items {
@@ -30,10 +30,7 @@ fn refuse_ineffective(node: &StepNode, reason: Option<&str>, found: &mut Vec<Obs
         }
         (StepNode::Step(_), _) => {}
         (StepNode::Block(block), _) => {
-            let beside = match &block.shape {
-                Shape::During { beside, .. } => beside.len(),
-                _ => 0,
-            };
+            let beside = block.shape.behavior().background().map_or(0, <[_]>::len);
             for (index, child) in block.shape.children().enumerate() {
                 let cut_off = (index < beside).then_some("`during` would end it without an answer");
                 refuse_ineffective(child, reason.or(cut_off), found);
@@ -55,11 +52,12 @@ fn left_out(task: &Task) -> Option<String> {
         let follows = |item: &Item| match item {
             Item::Step { number: own, .. } => *own >= number,
             // One member by itself has actions in place of steps.
-            Item::All {
-                action: action @ (Action::Converge | Action::Verify),
-                members,
-            } => {
-                let does = |step: &Step| members.iter().any(|it| step.does(action, &it.suite));
+            Item::All { action, members }
+                if action.form().provisions || action.form().runs_tests =>
+            {
+                let does = |step: &Step| {
+                    step.action == *action && members.iter().any(|it| step.is_on(&it.suite))
+                };
                 steps[*index..].iter().any(|it| it.has(&does))
             }
             _ => false,

@@ -1,12 +1,11 @@
 //! What keeps a plan from running, checked before anything runs. A new check of the settings of a
 //! single instance also belongs in `screening.rs`.
 
-use std::sync::Arc;
-
 use banquet_sdk::{Context, Error, Power, Section};
 use banquet_sdk_tools::lookup::look_up;
 use banquet_sdk_tools::settings::missing_of;
 
+use super::abilities::Abilities;
 use super::cluster::late;
 use super::context;
 use super::living::absent;
@@ -15,9 +14,11 @@ use super::maker::Maker;
 use super::obstacle::{Obstacle, no_machine};
 use super::planner::Planner;
 use super::request::Command;
+use super::requirements::Requirements;
 use super::task::{Item, Subject, Task};
+use super::uncertain::ignoring_expressions;
 use super::workstation::report_missing_tool;
-use crate::matrix::{Action, Instance, Kind, PluginUse, Shape, Step, StepNode, each};
+use crate::matrix::{Action, Instance, Kind, PluginUse, Step, StepNode, each};
 
 /// What is looked at.
 struct At<'a> {
@@ -33,8 +34,8 @@ impl Planner<'_> {
 
         let forgets = |items: &[Item]| {
             let first = items.first();
-            matches!(first, Some(Item::All { action: Action::Destroy, members })
-                if members.len() == task.subject.members().len())
+            matches!(first, Some(Item::All { action, members })
+                if action.form().removes_member && members.len() == task.subject.members().len())
         };
         if command != Command::Destroy && !forgets(&task.items) {
             let names = task.subject.members().iter().map(|it| it.name.as_str());
@@ -54,7 +55,7 @@ impl Planner<'_> {
                         maker.before(action, Some(member.as_ref()), &mut found);
                         let first = found.len();
                         let at = At { task, step: None };
-                        self.action(&at, action, member, &mut maker, &mut found);
+                        self.action(&at, action, Some(member), &mut maker, &mut found);
                         maker.check(&mut found, first);
                         maker.after(action, Some(member.as_ref()), &mut found);
                     }
@@ -79,6 +80,7 @@ impl Planner<'_> {
             absent(task, &late(cluster), &mut found);
         }
         task.doubts = maker.doubts;
+        task.refused_settings = maker.refused_settings;
         self.hosts(task, &mut found);
         super::approvals::check(task, command, &mut found);
         found.dedup();
@@ -106,87 +108,68 @@ impl Planner<'_> {
                     obstacle.at.clone_from(&step.origin);
                 }
                 maker.check(found, first);
+                maker.beside(step);
                 maker.after(&step.action, member, found);
                 return;
             }
         };
-        if !matches!(block.shape, Shape::Sequence(_)) {
+        if !block.shape.form().is_sequential {
             // What runs at the same time may come first.
-            each(node, &mut |step| maker.beside(&step.action));
+            each(node, &mut |step| maker.beside(step));
         }
         for node in block.shape.children() {
             self.in_order(task, node, maker, found);
         }
     }
 
-    fn step(&self, task: &Task, step: &Arc<Step>, maker: &mut Maker, found: &mut Vec<Obstacle>) {
-        self.fault(task, step, found);
+    fn step(&self, task: &Task, step: &Step, maker: &mut Maker, found: &mut Vec<Obstacle>) {
         self.tests_dir(step, found);
-        if let Some(member) = task.member_of(step) {
-            let member = member.for_step(step);
-            // A verifier may test from the workstation. If it does not, the run refuses it.
-            if member.has_no_machine() && step.checks() && step.action != Action::Verify {
-                let Error { message, hints, .. } = no_machine();
-                found.push(Obstacle::new(message, hints).in_files());
-            }
-            if matches!(&step.action, Action::Wait { condition, .. } if condition.is_of_service()) {
-                found.extend(self.require_service(step, &member));
-            }
-            let step_at = At {
-                task,
-                step: Some(step),
-            };
-            self.action(&step_at, &step.action, &member, maker, found);
+        let member = task.member_of(step).map(|it| it.for_step(step));
+        // A verifier may test from the workstation. If it does not, the run refuses it.
+        if member.as_ref().is_some_and(Instance::has_no_machine)
+            && step.checks()
+            && !step.form().runs_tests
+        {
+            let Error { message, hints, .. } = no_machine();
+            found.push(Obstacle::new(message, hints).in_files());
         }
-        found.extend(maker.run(&step.action, &step.text));
-    }
-
-    fn require_service(&self, step: &Step, member: &Instance) -> Option<Obstacle> {
-        let driver = self.registry.driver(&member.driver.name).ok()?;
-        let message = format!("`{}`: {} is not a Compose service", step.text, member.suite);
-        let hint = "`healthy`, and `log` without `file`, work only for services.".to_owned();
-        let obstacle = Obstacle::new(message, vec![hint]).in_files();
-        driver.as_services().is_none().then_some(obstacle)
+        let at = At {
+            task,
+            step: Some(step),
+        };
+        self.action(&at, &step.action, member.as_ref(), maker, found);
+        found.extend(maker.run(step));
     }
 
     fn action(
         &self,
         at: &At<'_>,
         action: &Action,
-        instance: &Instance,
+        member: Option<&Instance>,
         maker: &mut Maker,
         found: &mut Vec<Obstacle>,
     ) {
-        let in_cluster = matches!(at.task.subject, Subject::Cluster(_));
-        let mut uses = |kind, found: &mut Vec<Obstacle>| self.uses(instance, kind, maker, found);
-        match action {
-            Action::Destroy => self.plugin(instance, Kind::Driver, found),
-            Action::Create => {
-                uses(Kind::Driver, found);
-                // A machine that nobody can reach takes minutes to make.
-                if in_cluster || instance.platform_type.os == "windows" {
-                    uses(Kind::Transport, found);
-                }
+        if let Some(instance) = member {
+            // The transport is last in the form, and its problems come first.
+            for kind in action.form().plugins.iter().rev() {
+                self.uses(instance, *kind, maker, found);
             }
-            _ => {
-                // The way to the member first, then what goes it.
-                for kind in action.kind().form().plugins.iter().rev() {
-                    uses(*kind, found);
-                }
+            match action.form().user_code() {
+                Some(Kind::Provisioner) => self.provisioning(instance, maker, found),
+                Some(_) => self.tests(at, instance, maker, found),
+                None => {}
             }
         }
-        match action.kind().user_code() {
-            Some(Kind::Provisioner) => {
-                self.provisioning(instance, maker, found);
-                match at.step.map(|step| &step.options) {
-                    Some(it) if it.files_except.is_some() => self.lists_files(instance, found),
-                    Some(it) if it.idempotent => self.reports_changes(instance, found),
-                    _ => {}
-                }
-            }
-            Some(_) => self.tests(at, instance, maker, found),
-            None => {}
-        }
+        let At { task, step } = *at;
+        let behavior = step.map_or_else(|| action.behavior(), Step::behavior);
+        behavior.require(&mut Requirements {
+            planner: self,
+            task,
+            maker,
+            found,
+            step,
+            member,
+        });
     }
 
     pub(super) fn plugin(&self, instance: &Instance, kind: Kind, found: &mut Vec<Obstacle>) {
@@ -198,7 +181,13 @@ impl Planner<'_> {
 
     /// Whether the plugin is there, its settings are of its types, and what they name of the
     /// workstation is there.
-    fn uses(&self, instance: &Instance, kind: Kind, maker: &mut Maker, found: &mut Vec<Obstacle>) {
+    pub(super) fn uses(
+        &self,
+        instance: &Instance,
+        kind: Kind,
+        maker: &mut Maker,
+        found: &mut Vec<Obstacle>,
+    ) {
         self.plugin(instance, kind, found);
         let used = instance.plugin(kind);
         let section = &*used.section;
@@ -214,7 +203,10 @@ impl Planner<'_> {
             let cx = context(self.project, instance, section.clone(), "");
             let message = match kind {
                 Kind::Driver => self.registry.driver(&used.name).map(|it| it.check(&cx)),
-                Kind::Transport => self.registry.transport(&used.name).map(|it| it.check(&cx)),
+                Kind::Transport => self
+                    .registry
+                    .transport(&used.name)
+                    .map(|it| ignoring_expressions(&cx, |cx| it.check(cx))),
                 Kind::Provisioner | Kind::Verifier => Ok(Ok(())),
             };
             wrong.extend(message.ok().and_then(Result::err));
@@ -224,7 +216,7 @@ impl Planner<'_> {
         }
         wrong.extend(missing_of(&info.paths, section, &self.project.root));
         for error in wrong {
-            checked(kind, used, error, found);
+            checked(kind, used, error, maker, found);
         }
     }
 
@@ -251,21 +243,22 @@ impl Planner<'_> {
             return;
         };
         let mut cx = context(self.project, instance, used.section.shared(), "");
-        let looked = match task.found_tests(&instance.name, step) {
-            Some(found) => {
-                cx.tests_name.clone_from(&found.name);
-                Ok(())
+        if let Some(tests) = task.found_tests(&instance.name, step) {
+            cx.tests_name.clone_from(&tests.name);
+        } else {
+            cx.tests_names = Sought::of(task, instance, step).names;
+            if look_up(&*verifier, &mut cx).is_err() {
+                let lookup =
+                    ignoring_expressions(&cx, |cx| look_up(&*verifier, &mut cx.clone()).map(drop));
+                return lookup
+                    .unwrap_or_else(|error| checked(Kind::Verifier, used, error, maker, found));
             }
-            None => {
-                cx.tests_names = Sought::of(task, instance, step).names;
-                look_up(&*verifier, &mut cx).map(|_| ())
-            }
-        };
-        if let Err(error) = looked.and_then(|()| verifier.check(&cx)) {
-            return checked(Kind::Verifier, used, error, found);
         }
-        let tools = verifier.check_workstation(&cx);
-        report_missing_tool(tools, Kind::Verifier, instance, maker, found);
+        if let Err(error) = ignoring_expressions(&cx, |cx| verifier.check(cx)) {
+            return checked(Kind::Verifier, used, error, maker, found);
+        }
+        let tools = ignoring_expressions(&cx, |cx| verifier.check_workstation(cx));
+        report_missing_tool(self.registry, tools, Kind::Verifier, instance, maker, found);
     }
 
     fn provisioning(&self, instance: &Instance, maker: &mut Maker, found: &mut Vec<Obstacle>) {
@@ -274,11 +267,18 @@ impl Planner<'_> {
             return;
         };
         let cx = context(self.project, instance, used.section.shared(), "");
-        if let Err(error) = provisioner.check(&cx) {
-            return checked(Kind::Provisioner, used, error, found);
+        if let Err(error) = ignoring_expressions(&cx, |cx| provisioner.check(cx)) {
+            return checked(Kind::Provisioner, used, error, maker, found);
         }
-        let tools = provisioner.check_workstation(&cx);
-        report_missing_tool(tools, Kind::Provisioner, instance, maker, found);
+        let tools = ignoring_expressions(&cx, |cx| provisioner.check_workstation(cx));
+        report_missing_tool(
+            self.registry,
+            tools,
+            Kind::Provisioner,
+            instance,
+            maker,
+            found,
+        );
     }
 
     /// `tests_dir` names a directory that must be there.
@@ -286,35 +286,6 @@ impl Planner<'_> {
         let project = self.project;
         if let Some((message, hint)) = wrong_tests_dir(step, &project.test_dir, &project.root) {
             found.push(Obstacle::new(message, vec![hint]).in_files_at(step.origin.clone()));
-        }
-    }
-
-    fn lists_files(&self, instance: &Instance, found: &mut Vec<Obstacle>) {
-        let name = &instance.driver.name;
-        if self
-            .registry
-            .driver(name)
-            .is_ok_and(|it| !it.capabilities().diff)
-        {
-            let member = &instance.name;
-            let message =
-                format!("`idempotent` on {member}: driver {name} cannot list changed files");
-            let hint = "With `idempotent: true` the provisioner reports its changes.";
-            found.push(Obstacle::new(message, vec![hint.into()]).in_files());
-        }
-    }
-
-    fn reports_changes(&self, instance: &Instance, found: &mut Vec<Obstacle>) {
-        let used = &instance.provisioner;
-        let Ok(provisioner) = self.registry.provisioner(&used.name) else {
-            return;
-        };
-        let cx = context(self.project, instance, used.section.shared(), "");
-        if let Err(error) = provisioner.reports_changes(&cx) {
-            found.push(Obstacle::new(
-                format!("`idempotent` on {}: {}", instance.name, error.message),
-                error.hints,
-            ));
         }
     }
 
@@ -332,31 +303,45 @@ impl Planner<'_> {
             let Ok(driver) = self.registry.driver(&member.driver.name) else {
                 continue;
             };
-            if let Some(mut obstacle) = self.unswitchable(&*driver, member, Power::Reboot) {
-                obstacle.message =
-                    format!("`recover: reboot` of {}: {}", member.name, obstacle.message);
-                found.push(obstacle);
+            let abilities = Abilities {
+                project: self.project,
+                driver: &*driver,
+                member,
+                is_candidate: false,
+            };
+            if let Err(error) = abilities.require_power(Power::Reboot, &[]) {
+                let message = format!("`recover: reboot` of {}: {}", member.name, error.message);
+                found.push(Obstacle::new(message, error.hints));
             }
         }
     }
 }
 
 /// Notes what a plugin says of its settings, unless an expression may become something better.
-fn checked(kind: Kind, used: &PluginUse, error: Error, found: &mut Vec<Obstacle>) {
-    let open = if error.missing {
-        error.message.contains("{{")
-    } else if kind == Kind::Driver {
+fn checked(
+    kind: Kind,
+    used: &PluginUse,
+    error: Error,
+    maker: &mut Maker,
+    found: &mut Vec<Obstacle>,
+) {
+    let open = if error.missing || kind == Kind::Driver {
         // The run gives a driver its settings as they are written.
         false
     } else if kind == Kind::Provisioner && error.key.is_some() {
         // Other keys often hold Jinja for Ansible or Salt, which says nothing about this one.
-        error.message.contains("{{") || has_expression_at_key(&used.section, &error)
+        has_expression_at_key(&used.section, &error)
     } else {
         let mut values = used.section.values.values();
         values.any(|value| value.to_string().contains("{{"))
     };
+    // With the key `name`, the plugin cannot work on this instance at all.
+    let needs_no_place = kind == Kind::Provisioner || error.key.as_deref() == Some("/name");
     let obstacle = Obstacle::of(kind, used, error);
     if !open && !found.contains(&obstacle) {
+        maker
+            .refused_settings
+            .extend(needs_no_place.then(|| obstacle.clone()));
         found.push(obstacle);
     }
 }

@@ -8,7 +8,8 @@ use super::planner::Planner;
 use super::request::{Command, DestroyPolicy, Error, Options};
 use super::task::{Item, Subject, Task};
 use super::title::{legacy_title, title};
-use super::{Obstacle, fault};
+use super::{Obstacle, in_force};
+use crate::compat;
 use crate::matrix::actions::Effect;
 use crate::matrix::{Action, Block, Cluster, Instance, Part, Step, StepNode, each};
 
@@ -27,12 +28,12 @@ impl Planner<'_> {
             Command::Converge => self.converge(cluster, &mut task),
             Command::Setup => {
                 self.must_exist(members.iter(), &mut task);
-                task.items.push(all(Action::Setup, members.clone()));
+                task.items.push(all(compat::SETUP, members.clone()));
             }
             Command::Verify => self.verify(cluster, &mut task),
             Command::Destroy => task
                 .items
-                .push(all(Action::Destroy, self.all_there_is(cluster))),
+                .push(all(compat::DESTROY, self.all_there_is(cluster))),
             Command::Heal => task.items.push(Item::Heal),
             Command::Snapshot => task.items.push(Item::Snapshot(options.snapshot.clone())),
             Command::Restore => task.items.push(Item::Restore(options.snapshot.clone())),
@@ -43,14 +44,14 @@ impl Planner<'_> {
                     self.creation_where_missing(cluster, &mut task);
                 } else {
                     task.items
-                        .push(all(Action::Destroy, self.all_there_is(cluster)));
+                        .push(all(compat::DESTROY, self.all_there_is(cluster)));
                     self.creation(initial(cluster), &mut task);
                 }
                 let (mut from, until) = self.range(cluster, options)?;
                 if options.resume && from <= until {
-                    from = fault::last_healthy(cluster, from);
+                    from = in_force::last_healthy(cluster, from);
                 }
-                task.warnings.extend(fault::missed(cluster, from));
+                task.warnings.extend(in_force::missed(cluster, from));
                 if until < cluster.steps.len() && options.destroy != DestroyPolicy::Never {
                     task.warnings.push(format!("the machines are destroyed after step {until}: add `--destroy=never` to keep them"));
                 }
@@ -76,7 +77,7 @@ impl Planner<'_> {
     fn creation(&self, members: Vec<Arc<Instance>>, task: &mut Task) {
         if !members.is_empty() {
             task.items.push(Item::Gossip(members.clone()));
-            task.items.push(all(Action::Create, members));
+            task.items.push(all(compat::CREATE, members));
         }
         task.items.push(Item::LateGossip);
     }
@@ -104,12 +105,11 @@ impl Planner<'_> {
                 .filter(|member| self.facts.exists(&member.name))
                 .map(|member| member.suite.clone()),
         );
-        let mut steps = numbered(cluster, &mut |step| match (&step.action, &step.suite) {
-            (Action::Converge | Action::Wait { .. } | Action::Approve(_), _) => true,
-            (Action::Create, Some(suite)) => there.insert(suite.clone()),
-            _ => false,
+        let mut steps = numbered(cluster, &mut |step| match (step.form(), &step.suite) {
+            (form, Some(suite)) if form.adds_member => there.insert(suite.clone()),
+            (form, _) => form.provisions || form.polls || form.needs_person,
         });
-        let converges = |step: &Step| step.action == Action::Converge;
+        let converges = |step: &Step| step.form().provisions;
         while steps.last().is_some_and(|item| !contains(item, &converges)) {
             steps.pop();
         }
@@ -126,7 +126,7 @@ impl Planner<'_> {
         };
         let is_kept = |step: &Step| {
             independent.contains(&std::ptr::from_ref(step))
-                && (step.action == Action::Verify || exists(step))
+                && (step.form().runs_tests || exists(step))
         };
         let mut suites = HashSet::new();
         task.items = numbered(cluster, &mut |step| {
@@ -138,7 +138,7 @@ impl Planner<'_> {
             let has_verify = cluster
                 .steps
                 .iter()
-                .any(|node| node.has(&|it| it.action == Action::Verify));
+                .any(|node| node.has(&|it| it.form().runs_tests));
             let kind = if has_verify {
                 " that works without its faults"
             } else {
@@ -185,9 +185,9 @@ impl Planner<'_> {
                 .filter_map(|it| cluster.member(it))
                 .any(|it| self.facts.failed.contains(&it.name))
         };
-        for number in fault::last_healthy(cluster, until)..=until {
+        for number in in_force::last_healthy(cluster, until)..=until {
             let whole = &cluster.steps[number - 1];
-            let only_verifies = !whole.has(&|it| it.action != Action::Verify)
+            let only_verifies = !whole.has(&|it| !it.form().runs_tests)
                 && !whole.all_options().iter().any(|it| it.expect_failure);
             let part =
                 kept(whole, &mut |it| has_failed(it)).filter(|_| only_verifies && number == until);
@@ -274,7 +274,7 @@ impl Planner<'_> {
 /// Whether a cluster whose step is left out is tested less: the step checks, or breaks or removes
 /// what the tests then meet.
 fn matters(step: &Step) -> bool {
-    let effect = step.action.kind().form().effect;
+    let effect = step.form().effect;
     step.checks() || effect != Effect::None
 }
 
@@ -299,7 +299,7 @@ pub(super) fn late(cluster: &Cluster) -> HashSet<String> {
     for node in &cluster.steps {
         each(node, &mut |step| {
             for suite in step.suites().filter(|_| !step.chooses_members()) {
-                if seen.insert(suite.clone()) && step.action == Action::Create {
+                if seen.insert(suite.clone()) && step.form().adds_member {
                     late.insert(suite.clone());
                 }
             }

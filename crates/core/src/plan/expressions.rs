@@ -12,9 +12,7 @@ use super::request::Command;
 use super::task::{Subject, Task};
 use crate::config::for_each_text;
 use crate::expression::{Names, Wrong, exact, read};
-use crate::matrix::{
-    Action, Checker, Cluster, Condition, Instance, Kind, Matrix, Probe, Step, each,
-};
+use crate::matrix::{Cluster, Instance, Kind, Matrix, Step, each};
 
 /// An expression that cannot be used, and where it is written.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -111,14 +109,16 @@ impl Search {
             .failure_reason
             .iter()
             .flat_map(|it| it.contains.iter().chain(&it.matches));
-        for text in texts(&step.action)
+        for text in step
+            .behavior()
+            .expression_texts()
             .into_iter()
             .chain(reason.map(String::as_str))
         {
             self.text(text, &names, step.origin.as_ref());
         }
-        if step.action.kind().user_code().is_some() {
-            self.section(&step.overrides, &names, |_| true);
+        if step.form().user_code().is_some() {
+            self.section(&step.plugin_settings(), &names, |_| true);
         }
     }
 
@@ -150,7 +150,7 @@ fn only_rolling(cluster: &Cluster) -> OnlyRolling {
     let mut found = OnlyRolling::new();
     for node in &cluster.steps {
         each(node, &mut |step| {
-            if let Some(key) = step.suite.clone().zip(step.action.kind().user_code()) {
+            if let Some(key) = step.suite.clone().zip(step.form().user_code()) {
                 *found.entry(key).or_insert(true) &= step.rolling;
             }
         });
@@ -164,43 +164,4 @@ pub(crate) fn mentions_port(text: &str) -> bool {
     static PORT: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\{\{[^}]*\bports[./]").expect("a valid pattern"));
     text.contains("{{") && PORT.is_match(text)
-}
-
-/// The texts of an action that may hold expressions.
-pub(crate) fn texts(action: &Action) -> Vec<&str> {
-    match action {
-        Action::Exec {
-            command,
-            environment,
-            expect,
-        } => {
-            let expected = expect.contains.iter().chain(&expect.matches);
-            with_others(command, environment.values().chain(expected))
-        }
-        Action::Run {
-            command,
-            environment,
-            ..
-        } => with_others(command, environment.values()),
-        Action::Wait { condition, .. } => match condition {
-            Condition::Port(_) => Vec::new(),
-            Condition::Http { url, body, .. } => with_others(url, body),
-            Condition::Command(text) | Condition::File(text) => vec![text],
-            Condition::Log { file, matches } => vec![file, matches],
-        },
-        Action::Workload(workload) => match &workload.check {
-            Checker::Command(check) => vec![&workload.command, check],
-            Checker::BuiltIn(_) => vec![&workload.command],
-        },
-        Action::Heartbeat(beat) => match &beat.probe {
-            Probe::Exec(text) | Probe::Tcp(text) => vec![text],
-            Probe::Http { url, body, .. } => with_others(url, body),
-        },
-        other => other.expression_texts(),
-    }
-}
-
-fn with_others<'a>(first: &'a str, others: impl IntoIterator<Item = &'a String>) -> Vec<&'a str> {
-    let others = others.into_iter().map(String::as_str);
-    std::iter::once(first).chain(others).collect()
 }

@@ -55,14 +55,14 @@ impl Planner<'_> {
         step: Option<&Step>,
         path: &[usize],
     ) -> Vec<Gap> {
-        if !matches!(action, Action::Converge | Action::Verify) {
+        if !action.form().provisions && !action.form().runs_tests {
             return Vec::new();
         }
         let for_step = step
             .filter(|it| !it.overrides.values.is_empty())
             .map(|it| member.for_step(it));
         let member = for_step.as_ref().unwrap_or(member);
-        if *action == Action::Converge {
+        if action.form().provisions {
             return self.ignored_setting(member, path).into_iter().collect();
         }
         let Some((chosen, shadowed)) = task.shadowed_tests(&member.name, step) else {
@@ -155,7 +155,7 @@ impl Planner<'_> {
                 .last_actions
                 .get(&member.name)
                 .map(String::as_str);
-            let converges = |step: &Step| step.does(&Action::Converge, &member.suite);
+            let converges = |step: &Step| step.form().provisions && step.is_on(&member.suite);
             let index = skipped.iter().position(|node| node.has(&converges))?;
             matches!(last_action, None | Some("create" | "destroy")).then(|| Gap::NotConverged {
                 instance: member.name.clone(),
@@ -164,7 +164,7 @@ impl Planner<'_> {
         };
         // A member that a skipped step has destroyed was converged in its time.
         let is_destroyed = |member: &Instance| {
-            let destroys = |step: &Step| step.does(&Action::Destroy, &member.suite);
+            let destroys = |step: &Step| step.form().removes_member && step.is_on(&member.suite);
             skipped.iter().any(|node| node.has(&destroys))
         };
         cluster

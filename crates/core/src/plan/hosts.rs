@@ -7,10 +7,10 @@ use super::obstacle::Obstacle;
 use super::planner::Planner;
 use super::plugin_context;
 use super::task::{Item, Task};
-use crate::matrix::{Action, Instance, Kind, each};
+use crate::matrix::{Instance, Kind, each};
 
 impl Planner<'_> {
-    /// Notes the hosts in `task`, and refuses `reinstall` with other drivers.
+    /// Notes the hosts in `task`.
     pub(super) fn hosts(&self, task: &mut Task, found: &mut Vec<Obstacle>) {
         let installer = |instance: &Instance| {
             self.registry
@@ -20,27 +20,11 @@ impl Planner<'_> {
         let mut installed: Vec<&Arc<Instance>> = Vec::new();
         for item in &task.items {
             match item {
-                Item::All {
-                    action: Action::Create,
-                    members,
-                } => installed.extend(members),
+                Item::All { action, members } if action.form().installs_host => {
+                    installed.extend(members)
+                }
                 Item::Step { node, .. } => each(node, &mut |step| {
-                    let Some(member) = task.member_of(step) else {
-                        return;
-                    };
-                    let is_reinstall = matches!(step.action, Action::Reinstall(_));
-                    installed
-                        .extend((is_reinstall || step.action == Action::Create).then_some(member));
-                    if is_reinstall && installer(member).is_none() {
-                        let message = format!(
-                            "{}: driver {} cannot reinstall",
-                            step.text, member.driver.name
-                        );
-                        let hint = "Use the driver metal, or the steps `destroy` and `create`.";
-                        Obstacle::new(message, vec![hint.into()])
-                            .in_files_at(step.origin.clone())
-                            .add_to(found);
-                    }
+                    installed.extend(task.member_of(step).filter(|_| step.form().installs_host));
                 }),
                 _ => {}
             }

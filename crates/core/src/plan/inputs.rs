@@ -24,7 +24,7 @@ pub fn inputs(node: &StepNode, cluster: &Cluster) -> String {
             step.text, step.action, step.overrides.values
         );
         for member in step.suites().filter_map(|suite| cluster.member(suite)) {
-            for kind in step.action.kind().form().plugins {
+            for kind in step.form().plugins {
                 let plugin = member.plugin(*kind);
                 let _ = writeln!(text, "{} {:?}", plugin.name, plugin.section.values);
             }

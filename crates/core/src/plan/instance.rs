@@ -5,19 +5,12 @@ use std::sync::Arc;
 use super::planner::Planner;
 use super::request::{Command, Error, Options};
 use super::task::{Item, Subject, Task};
+use crate::compat::LIFECYCLE;
 use crate::matrix::{Action, Instance};
 
-static ORDER: [Action; 5] = [
-    Action::Destroy,
-    Action::Create,
-    Action::Converge,
-    Action::Setup,
-    Action::Verify,
-];
-
 fn index(word: &str) -> usize {
-    let mut order = ORDER.iter();
-    let found = order.position(|action| action.kind().word() == word);
+    let mut order = LIFECYCLE.iter();
+    let found = order.position(|action| action.form().word == word);
     found.unwrap_or(0)
 }
 
@@ -25,7 +18,7 @@ fn index(word: &str) -> usize {
 pub(super) fn actions(last: Option<&str>, wanted: &str) -> Vec<Action> {
     let (last, wanted) = (last.map_or(0, index), index(wanted));
     let first = if wanted <= last { wanted } else { last + 1 };
-    ORDER[first..=wanted].to_vec()
+    LIFECYCLE[first..=wanted].to_vec()
 }
 
 impl Planner<'_> {
@@ -55,7 +48,7 @@ impl Planner<'_> {
             Command::Test if options.keeps_machines() => {
                 (all(actions(last, "verify")), Some(options.destroy))
             }
-            Command::Test => (all(ORDER.to_vec()), Some(options.destroy)),
+            Command::Test => (all(LIFECYCLE.to_vec()), Some(options.destroy)),
             Command::Snapshot => (vec![Item::Snapshot(options.snapshot.clone())], None),
             Command::Restore => (vec![Item::Restore(options.snapshot.clone())], None),
             Command::Heal => (vec![Item::Heal], None),

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use banquet_sdk::Origin;
 
 use super::Obstacle;
-use super::expressions::texts;
 use super::task::Task;
 use crate::config::for_each_text;
 use crate::expression::{Names, exact, peers};
-use crate::matrix::{Action, Block, Cluster, Shape, Step, StepNode, each};
+use crate::matrix::actions::Form;
+use crate::matrix::{Block, Cluster, Step, StepNode, each};
 
 /// Why a suite's machine is not there, as a clause.
 type Gone = BTreeMap<String, String>;
@@ -38,11 +38,14 @@ struct Walk<'a> {
 }
 
 /// Suites that steps somewhere in these nodes create, or destroy.
-fn changed<'n>(nodes: impl Iterator<Item = &'n StepNode>, action: &Action) -> Vec<Arc<Step>> {
+fn changed<'n>(
+    nodes: impl Iterator<Item = &'n StepNode>,
+    is_wanted: fn(&Form) -> bool,
+) -> Vec<Arc<Step>> {
     let mut steps = Vec::new();
     for node in nodes {
         each(node, &mut |step| {
-            if step.action == *action {
+            if is_wanted(step.form()) {
                 steps.push(step.clone());
             }
         });
@@ -62,33 +65,32 @@ impl Walk<'_> {
     }
 
     fn block(&mut self, block: &Block) {
-        match &block.shape {
-            Shape::Sequence(steps) => steps.iter().for_each(|node| self.node(node)),
-            shape => {
-                // In another turn than the one that is looked at a member may come to life.
-                for step in changed(shape.children(), &Action::Create) {
-                    self.gone.remove(step.suite.as_deref().unwrap_or_default());
-                }
-                let before = self.gone.clone();
-                let (beside, steps): (Vec<&StepNode>, &[StepNode]) = match shape {
-                    Shape::During { beside, steps } => (beside.iter().collect(), steps),
-                    other => (other.children().collect(), &[]),
-                };
-                for node in beside {
-                    self.gone.clone_from(&before);
-                    self.node(node);
-                }
-                self.gone.clone_from(&before);
-                for node in steps {
-                    self.node(node);
-                }
-                let created = changed(shape.children(), &Action::Create);
-                for step in changed(shape.children(), &Action::Destroy) {
-                    let anew = created.iter().any(|other| other.suite == step.suite);
-                    if !anew {
-                        self.happened(&step);
-                    }
-                }
+        let (shape, behavior) = (&block.shape, block.shape.behavior());
+        if shape.form().is_sequential {
+            return shape.children().for_each(|node| self.node(node));
+        }
+        // In another turn than the one that is looked at a member may come to life.
+        for step in changed(shape.children(), |it| it.adds_member) {
+            self.gone.remove(step.suite.as_deref().unwrap_or_default());
+        }
+        let before = self.gone.clone();
+        let (beside, steps): (Vec<&StepNode>, &[StepNode]) = match behavior.background() {
+            Some(beside) => (beside.iter().collect(), behavior.main_steps()),
+            None => (shape.children().collect(), &[]),
+        };
+        for node in beside {
+            self.gone.clone_from(&before);
+            self.node(node);
+        }
+        self.gone.clone_from(&before);
+        for node in steps {
+            self.node(node);
+        }
+        let created = changed(shape.children(), |it| it.adds_member);
+        for step in changed(shape.children(), |it| it.removes_member) {
+            let anew = created.iter().any(|other| other.suite == step.suite);
+            if !anew {
+                self.happened(&step);
             }
         }
     }
@@ -96,14 +98,12 @@ impl Walk<'_> {
     /// What is there after `step`.
     fn happened(&mut self, step: &Step) {
         let Some(suite) = &step.suite else { return };
-        match step.action {
-            Action::Create => drop(self.gone.remove(suite)),
-            Action::Destroy => {
-                let at = step.origin.as_ref().map(|at| format!(" ({at})"));
-                let why = format!("was destroyed before{}", at.unwrap_or_default());
-                self.gone.insert(suite.clone(), why);
-            }
-            _ => {}
+        if step.form().adds_member {
+            self.gone.remove(suite);
+        } else if step.form().removes_member {
+            let at = step.origin.as_ref().map(|at| format!(" ({at})"));
+            let why = format!("was destroyed before{}", at.unwrap_or_default());
+            self.gone.insert(suite.clone(), why);
         }
     }
 
@@ -112,7 +112,7 @@ impl Walk<'_> {
         if self.gone.is_empty() || (step.options.group.is_some() && step.chooses_members()) {
             return;
         }
-        let acts = !step.action.kind().form().plugins.is_empty();
+        let acts = !step.form().plugins.is_empty();
         let suite = step.suite.as_ref();
         if let Some((suite, why)) = suite.and_then(|it| self.gone.get_key_value(it))
             && acts
@@ -123,10 +123,10 @@ impl Walk<'_> {
         }
         let member = suite.and_then(|suite| self.cluster.member(suite));
         let names = Names::of(Some(self.cluster), member.map(AsRef::as_ref), step.rolling);
-        for text in texts(&step.action) {
+        for text in step.behavior().expression_texts() {
             self.text(step, text, &names, step.origin.as_ref());
         }
-        if let (Some(member), Some(kind)) = (member, step.action.kind().user_code()) {
+        if let (Some(member), Some(kind)) = (member, step.form().user_code()) {
             let member = member.for_step(step);
             let section = &member.plugin(kind).section;
             for_each_text(section, &mut |text, pointer| {

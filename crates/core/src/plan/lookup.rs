@@ -10,7 +10,7 @@ use banquet_sdk_tools::lookup::{HIDDEN, Lookup, RENAME, is_hidden, look_up, show
 use super::context;
 use super::planner::Planner;
 use super::task::{FoundTests, Item, Subject, Task, Verified};
-use crate::matrix::{Action, Instance, Step, each};
+use crate::matrix::{Instance, Step, each};
 
 /// Where the tests of a verify are looked for, and whether there must be any.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,7 +28,7 @@ impl Sought {
     /// For an action on `instance`: that of `step`, or of the instance by itself, whose tests are
     /// where the steps look that verify it.
     pub fn of(task: &Task, instance: &Instance, step: Option<&Step>) -> Self {
-        let own = |step: &&Step| step.action == Action::Verify;
+        let own = |step: &&Step| step.form().runs_tests;
         let steps: Vec<&Step> = match (step.filter(own), &task.cluster) {
             (Some(step), _) => vec![step],
             (None, Some(cluster)) => {
@@ -116,6 +116,17 @@ impl Task {
         self.shadowed.get(&verified(instance, step))
     }
 
+    /// The verifier of `member` and its tests, as lines of `kitchen plan`.
+    pub(crate) fn describe_tests(&self, member: &Instance, step: Option<&Step>) -> Vec<String> {
+        let verifier = format!("{}: verifier {}", member.name, member.verifier.name);
+        let Some(found) = self.found_tests(&member.name, step) else {
+            return vec![verifier];
+        };
+        let mut lines = vec![format!("{verifier}, tests of {}", found.name)];
+        lines.extend(found.lines.iter().map(|line| format!("  {line}")));
+        lines
+    }
+
     /// What there is to run for `step` of `instance`.
     pub fn found_tests(&self, instance: &str, step: Option<&Step>) -> Option<&FoundTests> {
         self.tests.get(&verified(instance, step))
@@ -129,12 +140,11 @@ impl Planner<'_> {
         let mut wanted: Vec<(Arc<Instance>, Option<Arc<Step>>)> = Vec::new();
         for item in &task.items {
             match item {
-                Item::All {
-                    action: Action::Verify,
-                    members,
-                } => wanted.extend(members.iter().map(|it| (it.clone(), None))),
+                Item::All { action, members } if action.form().runs_tests => {
+                    wanted.extend(members.iter().map(|it| (it.clone(), None)))
+                }
                 Item::Step { node, .. } => each(node, &mut |step| {
-                    if step.action == Action::Verify
+                    if step.form().runs_tests
                         && let Some(member) = task.member_of(step)
                     {
                         let member = Arc::new(member.for_step(step));

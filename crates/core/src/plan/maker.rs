@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::Obstacle;
 use super::task::{Subject, Task};
-use crate::matrix::{Action, Filter, Instance, Kind};
+use crate::matrix::{Action, Filter, Instance, Kind, Step};
 
 /// Follows the work of a task in order.
 #[derive(Debug, Default)]
@@ -27,6 +27,8 @@ pub(super) struct Maker {
     seen: HashMap<(Kind, usize), Arc<Section>>,
     /// Paths that are missing so far and stop nothing.
     pub doubts: Vec<Obstacle>,
+    /// See [`Task::refused_settings`].
+    pub refused_settings: Vec<Obstacle>,
 }
 
 impl Maker {
@@ -75,14 +77,13 @@ impl Maker {
 
     /// `action` has ended, and its hooks.
     pub fn after(&mut self, action: &Action, member: Option<&Instance>, found: &mut Vec<Obstacle>) {
-        self.beside(action);
         self.hooks(&["post", "finally"], action, member, found);
     }
 
-    /// `action` goes on beside what follows.
-    pub fn beside(&mut self, action: &Action) {
-        let runs = Local::of(action).is_some_and(|local| local.missing(&self.root).is_none());
-        self.may_have |= runs;
+    /// `step` has run, or runs beside the following steps.
+    pub fn beside(&mut self, step: &Step) {
+        self.may_have |=
+            Local::inspect(step, |local| local.missing(&self.root).is_none()) == Some(true);
     }
 
     fn hooks(
@@ -95,8 +96,8 @@ impl Maker {
         let Some(member) = member.filter(|it| has_hooks(it)) else {
             return;
         };
-        let mut all = keys(timings, action.kind().word());
-        if *action == Action::Verify {
+        let mut all = keys(timings, action.form().word);
+        if action.form().runs_tests {
             // It sets up what is not.
             all.extend(keys(&TIMINGS, "setup"));
         }
@@ -116,8 +117,11 @@ impl Maker {
     }
 
     /// What the command of a `run` step needs and is not there.
-    pub fn run(&self, action: &Action, text: &str) -> Option<Obstacle> {
-        let local = Local::of(action)?;
+    pub fn run(&self, step: &Step) -> Option<Obstacle> {
+        Local::inspect(step, |local| self.check_command(local, &step.text))?
+    }
+
+    fn check_command(&self, local: &Local<'_>, text: &str) -> Option<Obstacle> {
         if let Some(problem) = banquet_sdk_tools::os::find_shell_problem(local.command) {
             return Some(Obstacle::new(format!("`{text}`: {problem}"), Vec::new()).in_files());
         }
@@ -163,17 +167,16 @@ struct Local<'a> {
     at: [String; 2],
 }
 
-impl<'a> Local<'a> {
-    /// That of a `run` step.
-    fn of(action: &'a Action) -> Option<Self> {
-        match action {
-            Action::Run { command, cwd, .. } => Some(Self {
-                command,
-                cwd: cwd.as_deref(),
-                at: ["/command".into(), "/cwd".into()],
-            }),
-            _ => None,
-        }
+impl Local<'_> {
+    /// Calls `inspect` with the command of a step that changes the workstation.
+    fn inspect<T>(step: &Step, inspect: impl FnOnce(&Local<'_>) -> T) -> Option<T> {
+        let behavior = step.form().changes_workstation.then(|| step.behavior())?;
+        let command = behavior.command()?;
+        Some(inspect(&Local {
+            command: command.line,
+            cwd: command.cwd,
+            at: ["/command".into(), "/cwd".into()],
+        }))
     }
 
     /// What is missing below `root`, with the pointer of the setting that names it.

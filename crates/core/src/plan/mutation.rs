@@ -1,14 +1,15 @@
 //! The changes with which `kitchen test --mutate` looks for checks that cannot fail.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use banquet_sdk::Power;
 use serde::Serialize;
 
 use super::request::DestroyPolicy;
 use super::task::{Item, Subject, Task};
-use crate::matrix::{Action, Cluster, Fault, Instance, Step, StepNode};
+use crate::compat;
+use crate::matrix::actions::Form;
+use crate::matrix::{Cluster, Instance, Step, StepNode};
 use crate::registry::Registry;
 
 /// One change to a test. A good test fails with it.
@@ -41,7 +42,7 @@ impl Mutation {
                 .filter_map(|end| cluster.node_at(&path[..end]))
                 .any(|it| it.options().is_exempt_from_mutation);
             if let StepNode::Step(step) = node
-                && step.action == Action::Converge
+                && step.form().provisions
                 && !(is_exempt || step.checks() || step.options.expect_failure)
                 && let Some(member) = step.suite.as_ref().and_then(|suite| cluster.member(suite))
                 && is_eligible(member)
@@ -72,15 +73,9 @@ impl Mutation {
         (task.cleanup, task.reuse) = (Some(DestroyPolicy::Always), false);
         match self {
             Self::SkipConverge { step, .. } => {
-                task.items.retain(|item| {
-                    !matches!(
-                        item,
-                        Item::All {
-                            action: Action::Converge,
-                            ..
-                        }
-                    )
-                });
+                task.items.retain(
+                    |item| !matches!(item, Item::All { action, .. } if action.form().provisions),
+                );
                 for item in &mut task.items {
                     if let Item::Step { number, node } = item
                         && step.first() == Some(number)
@@ -112,12 +107,12 @@ impl Mutation {
 
 /// The first numbered step with a check after the member's first converge, or after its creation.
 fn first_check_after_setup(cluster: &Cluster, suite: &str) -> usize {
-    let position = |action: Action| {
-        let is_it = |step: &Step| step.does(&action, suite);
+    let position = |is_wanted: fn(&Form) -> bool| {
+        let is_it = |step: &Step| step.is_on(suite) && is_wanted(step.form());
         cluster.steps.iter().position(|node| node.has(&is_it))
     };
-    let start = position(Action::Converge)
-        .or_else(|| position(Action::Create))
+    let start = position(|it| it.provisions)
+        .or_else(|| position(|it| it.adds_member))
         .map_or(0, |index| index + 1);
     let check = cluster.steps[start..].iter().position(StepNode::checks);
     check.map_or(cluster.steps.len(), |offset| start + offset) + 1
@@ -133,19 +128,20 @@ fn switch_off_step(task: &Task, suite: &str, registry: &Registry) -> Result<Step
     let power = [Power::Kill, Power::Stop]
         .into_iter()
         .find(|it| supported.contains(it));
-    let fault = Fault::Power(power.ok_or(format!("driver {name} cannot switch machines off"))?);
+    let fault =
+        compat::power_fault(power.ok_or(format!("driver {name} cannot switch machines off"))?);
     let text = format!("{} {suite}", fault.word());
     Ok(StepNode::Step(Arc::new(Step {
         suite: None,
         groups: vec![vec![suite.into()]],
-        ..Step::new(text, Action::Fault { fault, lasts: None }, suite)
+        ..Step::new(text, fault.into_action(None), suite)
     })))
 }
 
 /// Replaces the step at `path` below `node` by one that does nothing, so that all numbers stay.
 fn without_step(node: &StepNode, path: &[usize]) -> StepNode {
     let (StepNode::Block(block), [number, rest @ ..]) = (node, path) else {
-        let nothing = Step::new("converge left out", Action::Sleep(Duration::ZERO), "");
+        let nothing = Step::new("converge left out", compat::NO_ACTION, "");
         return StepNode::Step(Arc::new(Step {
             suite: None,
             ..nothing

@@ -4,15 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use banquet_sdk::Error;
-use serde_json::{Map, Value};
 
 use super::obstacle::Obstacle;
 use super::planner::Planner;
 use super::task::Task;
 use crate::matrix::{Instance, Kind};
-
-/// The drivers whose keys `network` and `networks` name networks of a container engine.
-const CONTAINER_DRIVERS: [&str; 3] = ["docker", "docker_cli", "dokken"];
 
 /// Stands for the network that the driver creates for the cluster.
 const CLUSTER_NETWORK: &str = "";
@@ -21,7 +17,10 @@ impl Planner<'_> {
     pub(super) fn network_warnings(&self, task: &Task) -> Vec<Obstacle> {
         let members = task.cluster.iter().flat_map(|it| &it.members);
         let members: Vec<&Instance> = members.map(AsRef::as_ref).collect();
-        let mut warnings = separate_networks(&members);
+        let mut warnings = separate_networks(&members, |member| {
+            let info = self.registry.builtin_driver(&member.driver.name)?.info();
+            (info.networks)(&member.driver.section)
+        });
         warnings.extend(self.workstation_among_machines(&members));
         warnings.extend(self.hypervisor_among_other_drivers(&members));
         warnings
@@ -33,7 +32,9 @@ impl Planner<'_> {
             driver.is_some_and(|driver| driver.as_hypervisor().is_some())
         })?;
         let (suite, driver) = (&machine.suite, &machine.driver.name);
-        let is_apart = |it: &&&Instance| it.driver.name != *driver && it.driver.name != "dummy";
+        let is_apart = |it: &&&Instance| {
+            it.driver.name != *driver && !self.registry.is_simulated(Kind::Driver, &it.driver)
+        };
         let peer = &members.iter().find(is_apart)?.suite;
         let message =
             format!("{peer} cannot reach {suite}, which is on a network of driver {driver}");
@@ -52,7 +53,8 @@ impl Planner<'_> {
             .find(|it| has_workstation_driver(it) == Some(true))?;
         let machine = members.find(|it| {
             let driver = self.registry.driver(&it.driver.name);
-            it.driver.name != "dummy" && driver.is_ok_and(|driver| !it.is_workstation(&*driver))
+            !self.registry.is_simulated(Kind::Driver, &it.driver)
+                && driver.is_ok_and(|driver| !it.is_workstation(&*driver))
         })?;
         let (suite, peer) = (&local.suite, &machine.suite);
         let message = format!(
@@ -66,12 +68,13 @@ impl Planner<'_> {
 }
 
 /// One warning for each network that has the address of a member, and that another member is not on.
-fn separate_networks(members: &[&Instance]) -> Vec<Obstacle> {
+fn separate_networks(
+    members: &[&Instance],
+    networks_of: impl Fn(&Instance) -> Option<Vec<&str>>,
+) -> Vec<Obstacle> {
     let mut by_networks: BTreeMap<Vec<&str>, &Instance> = BTreeMap::new();
     for member in members {
-        if CONTAINER_DRIVERS.contains(&member.driver.name.as_str())
-            && let Some(networks) = container_networks(&member.driver.section.values)
-        {
+        if let Some(networks) = networks_of(member).filter(|it| !it.is_empty()) {
             by_networks.entry(networks).or_insert(member);
         }
     }
@@ -98,38 +101,6 @@ fn separate_networks(members: &[&Instance]) -> Vec<Obstacle> {
     warnings
 }
 
-/// The networks of a container, beginning with the one that has its address. None if only the
-/// driver can tell, or if the container has no network of its own, which the driver reports.
-fn container_networks(settings: &Map<String, Value>) -> Option<Vec<&str>> {
-    let options = settings.get("run_options").map(Value::to_string);
-    if options.is_some_and(|it| it.contains("net")) {
-        return None;
-    }
-    let text = |key: &str| settings.get(key).and_then(Value::as_str);
-    let first = text("network").or(text("network_mode").filter(|it| *it != "dokken"));
-    let mut networks = vec![first.unwrap_or(CLUSTER_NETWORK)];
-    match settings.get("networks") {
-        Some(Value::Array(list)) => networks.extend(list.iter().filter_map(Value::as_str)),
-        other => networks.extend(other.and_then(Value::as_str)),
-    }
-    let names: Vec<&str> = networks.into_iter().map(network_name).collect();
-    let is_unknown = |name: &&str| ["host", "none"].contains(name) || name.contains([':', '$']);
-    (!names.iter().any(is_unknown)).then_some(names)
-}
-
-/// The name in `NAME` or `name=NAME,ip=…`.
-fn network_name(attachment: &str) -> &str {
-    let mut fields = attachment.split(',');
-    let name = fields.find_map(|field| match field.split_once('=') {
-        Some((key, value)) => (key == "name").then_some(value),
-        None => Some(field),
-    });
-    match name.unwrap_or(attachment) {
-        "default" => "bridge",
-        name => name,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -138,28 +109,33 @@ mod tests {
     fn warnings(a: &str, b: &str) -> Vec<String> {
         let text = format!(
             "driver: {{name: docker}}\nplatforms: [{{name: host}}]\n\
-             suites: [{{name: a, driver: {{{a}}}}}, {{name: b, driver: {{{b}}}}}]\n"
+             suites: [{{name: a, driver: {{nets: '{a}'}}}}, {{name: b, driver: {{nets: '{b}'}}}}]\n"
         );
         let config = crate::matrix::tests::load(&text).unwrap();
         let matrix = Matrix::build(&config, &NoPlugins).unwrap();
         let members: Vec<&Instance> = matrix.instances.iter().map(AsRef::as_ref).collect();
-        let warnings = separate_networks(&members).into_iter();
+        let warnings = separate_networks(&members, |it| {
+            let names = it.driver.section.values["nets"]
+                .as_str()
+                .filter(|it| *it != "?")?;
+            Some(names.split(',').collect())
+        })
+        .into_iter();
         warnings.map(|it| it.message).collect()
     }
 
     #[test]
     fn only_an_address_that_a_member_cannot_reach_is_reported() {
         for (a, b, count) in [
-            ("", "networks: [back]", 0),
-            ("network: lan", "network: 'name=lan,ip=10.0.0.2'", 0),
-            ("network: lan", "run_options: --net lan", 0),
-            ("network: host", "", 0),
-            ("network: lan", "", 2),
-            ("network: front, networks: back", "network: back", 1),
+            ("", ",back", 0),
+            ("lan", "lan", 0),
+            ("lan", "?", 0),
+            ("lan", "", 2),
+            ("front,back", "back", 1),
         ] {
             assert_eq!(warnings(a, b).len(), count, "{a} | {b}");
         }
-        let found = warnings("network: front, networks: back", "network: back");
+        let found = warnings("front,back", "back");
         let expected = "of a lead to the network front, which b is not on";
         assert!(found[0].ends_with(expected), "{found:?}");
     }

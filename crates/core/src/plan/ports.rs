@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_sdk::{Peers, Section};
 use serde_json::Value;
 
-use super::expressions::{mentions_port, texts};
+use super::describe::Request;
+use super::expressions::mentions_port;
 use crate::config::for_each_text;
 use crate::expression::{Endpoint, Names, Owner, host_and_port, parse_port, read};
-use crate::matrix::{Action, Cluster, Condition, Instance, Probe, Step, each};
+use crate::matrix::{Cluster, Instance, Step, each};
 
 /// In a cluster with more ports, only those of expressions count. The size of a process's
 /// environment and the number of sockets are limited.
@@ -84,21 +85,12 @@ impl NamedPorts {
 
 /// The suite to whose port the kitchen itself connects in `step`, if that is certain.
 pub fn probed_suite(cluster: &Cluster, step: &Step) -> Option<String> {
-    let url = match &step.action {
-        Action::Wait {
-            condition: Condition::Port(_),
-            ..
-        } => return step.suite.clone(),
-        // A URL with a host may lead to a published port, or be requested from the member.
-        Action::Wait {
-            condition: Condition::Http { url, .. },
-            ..
-        } if url.starts_with([':', '/']) => return step.suite.clone(),
-        Action::Heartbeat(beat) if step.suite.is_none() => match &beat.probe {
-            Probe::Http { url, .. } | Probe::Tcp(url) => url,
-            Probe::Exec(_) => return None,
-        },
-        _ => return None,
+    let behavior = step.behavior();
+    let url = match behavior.request()? {
+        Request::OwnPort(_) | Request::OwnUrl(_) => return step.suite.clone(),
+        Request::Url(url) if step.suite.is_none() => url,
+        // It may lead to a published port, or be requested from the member.
+        Request::Url(_) => return None,
     };
     let mut search = Search::new(cluster);
     search.scan_text(url, None);
@@ -175,24 +167,18 @@ impl<'a> Search<'a> {
     }
 
     fn scan_step(&mut self, step: &Step, member: Option<&Instance>) {
-        for text in texts(&step.action)
+        let behavior = step.behavior();
+        for text in behavior
+            .expression_texts()
             .into_iter()
-            .chain(section_texts(&step.overrides))
+            .chain(section_texts(&step.plugin_settings()))
         {
             self.scan_text(text, member);
         }
-        let target = match &step.action {
-            Action::Wait { condition, .. } => match condition {
-                Condition::Port(port) => member.map(|it| (it.suite.clone(), *port)),
-                Condition::Http { url, .. } => self.url_target(url, member),
-                _ => None,
-            },
-            Action::Heartbeat(beat) => match &beat.probe {
-                Probe::Http { url, .. } | Probe::Tcp(url) => self.url_target(url, member),
-                Probe::Exec(_) => None,
-            },
-            _ => None,
-        };
+        let target = behavior.request().and_then(|request| match request {
+            Request::OwnPort(port) => member.map(|it| (it.suite.clone(), port)),
+            Request::OwnUrl(url) | Request::Url(url) => self.url_target(url, member),
+        });
         self.others.extend(target);
     }
 

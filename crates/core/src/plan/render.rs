@@ -7,11 +7,12 @@ use banquet_sdk::wording::time;
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::Value;
 
+use super::describe::PlannedStep;
 use super::request::DestroyPolicy;
 use super::task::{Item, Plan, Task};
-use super::title::{condition, title};
+use super::title::title;
 use crate::config::escaped;
-use crate::matrix::{Action, Instance, Kind, Shape, Step, StepNode, StepOptions};
+use crate::matrix::{Instance, Kind, Step, StepNode, StepOptions};
 
 /// Members, phases and steps; what each resolves to; where each configured value was written.
 /// Values of secrets are masked.
@@ -131,11 +132,12 @@ impl Printer<'_> {
             Item::All { action, members } => {
                 self.line(
                     2,
-                    format_args!("{}: {}", action.kind().word(), names(members)),
+                    format_args!("{}: {}", action.form().word, names(members)),
                 );
-                if *action == Action::Verify {
-                    let members = members.iter();
-                    members.for_each(|member| self.verify(4, task, member, None));
+                if action.form().runs_tests {
+                    for line in members.iter().flat_map(|it| task.describe_tests(it, None)) {
+                        self.line(4, line);
+                    }
                 }
             }
             Item::LateGossip => self.line(2, "late_gossip: all living members"),
@@ -158,22 +160,7 @@ impl Printer<'_> {
                 self.step(depth + 2, task, step, number);
             }
             StepNode::Block(block) => {
-                let kind = match &block.shape {
-                    Shape::Concurrent(_) => "concurrent".into(),
-                    Shape::Sequence(_) => "one after another".into(),
-                    Shape::During { beside, .. } => match beside.len() {
-                        1 => "the first beside the others".into(),
-                        many => format!("the first {many} beside the others"),
-                    },
-                    Shape::Rolling { rules, .. } => {
-                        let window = rules.window.iter().map(|it| format!(", within {it}"));
-                        format!(
-                            "rolling, {} at once{}",
-                            rules.max_unavailable,
-                            window.collect::<String>()
-                        )
-                    }
-                };
+                let kind = block.shape.behavior().describe_order();
                 let group_title = block.options.group.as_ref().map(|_| title(node));
                 let name = group_title.as_ref().or(block.options.name.as_ref());
                 let name = name.map_or_else(|| kind.clone(), |name| format!("{name}: {kind}"));
@@ -193,64 +180,19 @@ impl Printer<'_> {
         }
     }
 
-    /// By which verifier, and where it looks for tests.
-    fn verify(&mut self, depth: usize, task: &Task, member: &Instance, step: Option<&Step>) {
-        let verifier = &member.verifier.name;
-        let Some(found) = task.found_tests(&member.name, step) else {
-            return self.line(depth, format_args!("{}: verifier {verifier}", member.name));
-        };
-        let tests = &found.name;
-        self.line(
-            depth,
-            format_args!("{}: verifier {verifier}, tests of {tests}", member.name),
-        );
-        for line in &found.lines {
-            self.line(depth + 1, line);
-        }
-    }
-
-    /// What a step resolves to.
     fn step(&mut self, depth: usize, task: &Task, step: &Step, number: &str) {
-        let cluster = task.cluster.as_ref();
         let member = task.member_of(step).map(|member| member.for_step(step));
-        if step.is_fault() || matches!(step.action, Action::Heartbeat(_) | Action::Workload(_)) {
-            let path: Vec<usize> = number.split('.').filter_map(|it| it.parse().ok()).collect();
-            let lines = super::fault::described(step, cluster.map(AsRef::as_ref), &path);
-            for line in &lines {
-                self.line(depth, line);
-            }
-            return;
-        }
-        let name = member.as_ref().map_or("workstation", |it| &it.name);
-        let detail = match (&step.action, &member) {
-            (Action::Verify, Some(member)) => {
-                self.verify(depth, task, member, Some(step));
-                None
-            }
-            (Action::Converge, Some(member)) => {
-                Some(format!("provisioner {}", member.provisioner.name))
-            }
-            (Action::Exec { command, .. }, Some(_)) | (Action::Run { command, .. }, _) => {
-                Some(command.clone())
-            }
-            (
-                Action::Wait {
-                    condition: it,
-                    interval,
-                },
-                Some(_),
-            ) => Some(format!(
-                "{}, asked every {}",
-                condition(it),
-                time(*interval)
-            )),
-            (_, Some(member)) => Some(format!("driver {}", member.driver.name)),
-            (_, None) => None,
+        let path: Vec<usize> = number.split('.').filter_map(|it| it.parse().ok()).collect();
+        let planned = PlannedStep {
+            task,
+            step,
+            path: &path,
+            member: member.as_ref(),
         };
-        if let Some(detail) = detail {
-            self.line(depth, format_args!("{name}: {detail}"));
+        for line in step.behavior().plan_lines(&planned) {
+            self.line(depth, line);
         }
-        self.section(depth, &step.overrides);
+        self.section(depth, &step.plugin_settings());
     }
 }
 

@@ -6,7 +6,7 @@ use super::context::plugin_context;
 use super::obstacle::Obstacle;
 use super::planner::Planner;
 use super::task::{Item, Task};
-use crate::matrix::{Action, Instance, Kind, Shape, StepNode};
+use crate::matrix::{Instance, Kind, StepNode};
 
 impl Planner<'_> {
     pub(super) fn snapshots(&self, task: &Task, found: &mut Vec<Obstacle>) {
@@ -58,13 +58,13 @@ impl Planner<'_> {
 }
 
 fn has_snapshot(node: &StepNode) -> bool {
-    node.has(&|step| matches!(step.action, Action::Snapshot(_) | Action::Restore(_)))
+    node.has(&|step| step.form().stops_all_members)
 }
 
 fn is_beside_others(node: &StepNode) -> bool {
     match node {
         StepNode::Step(_) => false,
-        StepNode::Block(block) if matches!(block.shape, Shape::Sequence(_)) => {
+        StepNode::Block(block) if block.shape.form().is_sequential => {
             block.shape.children().any(is_beside_others)
         }
         StepNode::Block(_) => has_snapshot(node),

@@ -78,6 +78,8 @@ pub struct Task {
     pub obstacles: Vec<Obstacle>,
     /// Paths that are missing and may be there in time; each is among the warnings as well.
     pub doubts: Vec<Obstacle>,
+    /// The obstacles by which a plugin refuses its settings, although no file may have their key.
+    pub(crate) refused_settings: Vec<Obstacle>,
     /// For each verify, the directory whose tests run and the directories that it hides.
     pub(crate) shadowed: HashMap<Verified, (PathBuf, Vec<PathBuf>)>,
     pub(crate) gaps: Vec<Gap>,
@@ -118,7 +120,7 @@ pub(crate) enum Gap {
 }
 
 pub(super) fn is_approval(step: &Step) -> bool {
-    matches!(step.action, Action::Approve(_))
+    step.form().needs_person
 }
 
 impl Task {
@@ -135,6 +137,7 @@ impl Task {
             warnings: Vec::new(),
             obstacles: Vec::new(),
             doubts: Vec::new(),
+            refused_settings: Vec::new(),
             shadowed: HashMap::new(),
             gaps: Vec::new(),
             hosts: Vec::new(),
@@ -210,7 +213,7 @@ impl Task {
     /// Whether anything in it gives a verdict.
     pub fn checks(&self) -> bool {
         self.items.iter().any(|item| match item {
-            Item::All { action, .. } => *action == Action::Verify,
+            Item::All { action, .. } => action.form().runs_tests,
             Item::Step { node, .. } => node.checks(),
             _ => false,
         })
@@ -228,8 +231,8 @@ impl Task {
             Some(cluster) => cluster.members.len(),
             None => self.subject.members().len(),
         };
-        matches!(self.items.first(), Some(Item::All { action: Action::Destroy, members })
-            if members.len() >= all)
+        matches!(self.items.first(), Some(Item::All { action, members })
+            if action.form().removes_member && members.len() >= all)
     }
 }
 

@@ -2,24 +2,34 @@
 
 use banquet_sdk::wording::commands;
 
-use crate::matrix::{Action, Block, Condition, Probe, Shape, Step, StepNode};
+use crate::matrix::{Block, Step, StepNode};
 
 /// So many steps of a block without a name stand for it.
 pub(super) const SHOWN: usize = 4;
 
-/// So many characters of what a step asks stand for it: for people, and among the cases of reports.
-const TITLE: usize = 40;
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TitleUse {
+    /// A short title for people.
+    Display,
+    /// The name of a case in reports, which must differ between steps that check different things.
+    Case,
+}
 
-const CASE: usize = 200;
+impl TitleUse {
+    /// `text` as one line that fits into such a title.
+    pub fn shorten(self, text: &str) -> String {
+        brief(text, if self == Self::Case { 200 } else { 40 })
+    }
+}
 
 /// What a person calls a step: its name, else its text with what it does, as reports and `--resume`
 /// know it again.
 pub fn title(node: &StepNode) -> String {
     node.options().name.clone().unwrap_or_else(|| match node {
-        StepNode::Step(step) => described(step, TITLE),
+        StepNode::Step(step) => described(step, TitleUse::Display),
         StepNode::Block(block) => match &block.part {
             Some(part) => part.title.clone(),
-            None if block.options.group.is_some() => describe_group(block, TITLE),
+            None if block.options.group.is_some() => describe_group(block, TitleUse::Display),
             None => describe_block(block, title),
         },
     })
@@ -28,7 +38,7 @@ pub fn title(node: &StepNode) -> String {
 /// The title that release 20f5c1f stored for `--resume`.
 pub(super) fn legacy_title(node: &StepNode) -> String {
     match (node, &node.options().name) {
-        (StepNode::Step(step), Some(name)) if step.action == Action::Verify => {
+        (StepNode::Step(step), Some(name)) if step.form().runs_tests => {
             format!("{} ({name})", step.text)
         }
         (_, Some(name)) => name.clone(),
@@ -39,17 +49,12 @@ pub(super) fn legacy_title(node: &StepNode) -> String {
 
 /// A block by its kind and the titles of its first steps.
 fn describe_block(block: &Block, title: fn(&StepNode) -> String) -> String {
-    let (word, steps): (_, Vec<_>) = match &block.shape {
-        Shape::Concurrent(steps) => ("concurrent".into(), steps.iter().collect()),
-        Shape::Sequence(steps) => ("steps".into(), steps.iter().collect()),
-        Shape::During { beside, steps } => {
-            let beside: Vec<_> = beside.iter().map(title).collect();
-            let word = format!("during {}", beside.join(", "));
-            (word, steps.iter().collect())
-        }
-        Shape::Rolling { turns, .. } => ("rolling".into(), turns.iter().collect()),
-    };
-    let first: Vec<_> = steps.iter().take(SHOWN).copied().map(title).collect();
+    let behavior = block.shape.behavior();
+    let (mut word, steps) = (block.shape.form().word.to_owned(), behavior.main_steps());
+    if let Some(beside) = behavior.background() {
+        word += &format!(" {}", Vec::from_iter(beside.iter().map(title)).join(", "));
+    }
+    let first: Vec<_> = steps.iter().take(SHOWN).map(title).collect();
     let others = and_more(steps.len() - first.len());
     format!("{word}: {}{others}", first.join(", "))
 }
@@ -59,39 +64,26 @@ fn describe_block(block: &Block, title: fn(&StepNode) -> String) -> String {
 /// are in it.
 pub fn case(node: &StepNode) -> String {
     node.options().name.clone().unwrap_or_else(|| match node {
-        StepNode::Step(step) => described(step, CASE),
-        StepNode::Block(block) if block.options.group.is_some() => describe_group(block, CASE),
+        StepNode::Step(step) => described(step, TitleUse::Case),
+        StepNode::Block(block) if block.options.group.is_some() => {
+            describe_group(block, TitleUse::Case)
+        }
         StepNode::Block(block) => block.shape.kind().word().into(),
     })
 }
 
 /// A step with several members, described like a single step.
-fn describe_group(block: &Block, most: usize) -> String {
+fn describe_group(block: &Block, purpose: TitleUse) -> String {
     let text = block.options.group.as_ref().map_or("", |group| &group.text);
     match block.shape.children().next() {
-        Some(StepNode::Step(first)) => described(first, most).replacen(&first.text, text, 1),
+        Some(StepNode::Step(first)) => described(first, purpose).replacen(&first.text, text, 1),
         _ => text.to_owned(),
     }
 }
 
-/// The text of a step with what it asks that the text does not say, up to so many characters.
-pub(super) fn described(step: &Step, most: usize) -> String {
-    let asked = match &step.action {
-        Action::Run { command, .. } | Action::Exec { command, .. } => brief(command, most),
-        Action::Wait {
-            condition: Condition::Command(command),
-            ..
-        } if !command.is_empty() => brief(command, most),
-        Action::Wait { condition, .. } => self::condition(condition),
-        Action::Workload(workload) => brief(&workload.command, most),
-        Action::Verify if most == CASE => step.options.tests_dir.clone().unwrap_or_default(),
-        Action::Heartbeat(beat) if most == CASE => match &beat.probe {
-            Probe::Http { url, .. } => url.clone(),
-            Probe::Tcp(target) => target.clone(),
-            Probe::Exec(command) => brief(command, most),
-        },
-        other => brief(&other.title_detail(), most),
-    };
+/// The text of a step with what it asks that the text does not say.
+pub(super) fn described(step: &Step, purpose: TitleUse) -> String {
+    let asked = step.behavior().title_detail(step, purpose);
     if asked.is_empty() {
         step.text.clone()
     } else {
@@ -115,21 +107,6 @@ fn brief(command: &str, most: usize) -> String {
         line
     } else {
         format!("{}…", line[..end].trim_end_matches([' ', ';']))
-    }
-}
-
-/// What a condition asks for.
-pub(crate) fn condition(condition: &Condition) -> String {
-    match condition {
-        Condition::Port(port) => format!("port {port}"),
-        Condition::Http { url, .. } => format!("http {url}"),
-        Condition::Command(command) if command.is_empty() => "until healthy".into(),
-        Condition::Log { file, matches } if file.is_empty() => {
-            format!("a line of its output that matches /{matches}/")
-        }
-        Condition::Command(command) => format!("command `{command}`"),
-        Condition::File(file) => format!("file {file}"),
-        Condition::Log { file, matches } => format!("a line of {file} that matches /{matches}/"),
     }
 }
 

@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use super::fault::ends;
-use crate::matrix::{Action, Cluster, Shape, Step, StepNode};
+use super::in_force::{ends, leaves_fault};
+use crate::matrix::{Cluster, Step, StepNode};
 
 /// The `verify` steps, and the waits after the last converge, that do not depend on a fault or on a
 /// destroyed member. Steps are known by their addresses, because two can be written alike.
@@ -33,7 +33,7 @@ impl Walk {
             StepNode::Step(step) => return self.visit_step(step, is_beside_fault),
             StepNode::Block(block) => block,
         };
-        let is_parallel = matches!(block.shape, Shape::Concurrent(_) | Shape::During { .. });
+        let is_parallel = block.shape.form().is_parallel;
         // A block that must fail may need any of its other steps for that.
         let needs_other_steps =
             block.options.expect_failure && (node.has(&breaks) || !self.in_force.is_empty());
@@ -42,9 +42,9 @@ impl Walk {
         for child in block.shape.children() {
             self.visit(child, is_beside_fault);
         }
-        if let Shape::During { beside, .. } = &block.shape {
+        if let Some(beside) = block.shape.behavior().background() {
             let ends_with_block = |set: &Arc<Step>| {
-                set.action != Action::Destroy
+                !set.form().removes_member
                     && beside
                         .iter()
                         .any(|it| it.has(&|step| std::ptr::eq(step, &**set)))
@@ -55,36 +55,29 @@ impl Walk {
 
     fn visit_step(&mut self, step: &Arc<Step>, is_beside_fault: bool) {
         let recreates = |set: &Step| {
-            set.action == Action::Destroy
-                && step.action == Action::Create
-                && set.suite == step.suite
+            set.form().removes_member && step.form().adds_member && set.suite == step.suite
         };
-        let restores = matches!(step.action, Action::Restore(_));
+        let restores = step.form().resets_cluster;
         self.in_force
             .retain(|set| !restores && !ends(step, set) && !recreates(set));
         let is_independent = !is_beside_fault && self.in_force.is_empty();
         // The RFC asks for the `verify` steps after a `destroy`. Only one that must fail depends on it.
         let follows_only_destroys = !is_beside_fault
             && !step.options.expect_failure
-            && self.in_force.iter().all(|it| it.action == Action::Destroy);
-        match &step.action {
-            Action::Fault { fault, lasts: None } if fault.lasts() => {
-                self.in_force.push(step.clone());
-            }
-            Action::Destroy => self.in_force.push(step.clone()),
-            Action::Converge if !step.options.idempotent => self.waits.clear(),
-            Action::Verify if is_independent || follows_only_destroys => {
-                self.verifies.push(Arc::as_ptr(step));
-            }
-            Action::Wait { .. } if is_independent => self.waits.push(Arc::as_ptr(step)),
-            _ => {}
+            && self.in_force.iter().all(|it| it.form().removes_member);
+        let form = step.form();
+        if form.removes_member || leaves_fault(step) {
+            self.in_force.push(step.clone());
+        } else if form.provisions && !step.options.idempotent {
+            self.waits.clear();
+        } else if form.runs_tests && (is_independent || follows_only_destroys) {
+            self.verifies.push(Arc::as_ptr(step));
+        } else if form.polls && is_independent {
+            self.waits.push(Arc::as_ptr(step));
         }
     }
 }
 
 fn breaks(step: &Step) -> bool {
-    matches!(
-        step.action,
-        Action::Fault { .. } | Action::Chaos(_) | Action::Destroy
-    )
+    step.form().sets_faults || step.form().removes_member
 }

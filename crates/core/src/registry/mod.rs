@@ -11,12 +11,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use banquet_sdk::{
-    Driver, PluginInfo, Provisioner, Reads, Retry, Transport, Verifier, VerifierKeys,
+    Driver, Placement, PluginInfo, Provisioner, Reads, Retry, Transport, Verifier, VerifierKeys,
 };
 use banquet_sdk_wire::Plugin;
 use serde_json::Value;
 
-use crate::matrix::{Kind, Plugins};
+use crate::matrix::{Kind, PluginUse, Plugins};
 use outside::Outside;
 pub use unknown::Unknown;
 
@@ -218,6 +218,28 @@ impl Registry {
                 .with::<VerifierKeys>()
                 .with::<Reads>(),
         })
+    }
+
+    /// Where the plugin runs the user's code with these settings.
+    pub(crate) fn placement(&self, kind: Kind, used: &PluginUse) -> Placement {
+        if self.is_builtin(kind, &used.name) {
+            return self
+                .info(kind, &used.name)
+                .map_or(Placement::Member, |info| (info.placement)(&used.section));
+        }
+        // The protocol has no word for it, and a verifier's program runs on the workstation.
+        if kind == Kind::Verifier && matches!(self.outside(kind, &used.name), Ok(Some(_))) {
+            return Placement::LocalTool
+                .unless_remote(used.section.values.get("remote_exec"), false);
+        }
+        Placement::Member
+    }
+
+    pub(crate) fn is_simulated(&self, kind: Kind, used: &PluginUse) -> bool {
+        self.is_builtin(kind, &used.name)
+            && self
+                .info(kind, &used.name)
+                .is_some_and(|it| it.is_simulated)
     }
 
     /// JSON Schema of the settings of the plugin of this kind and name; made once.

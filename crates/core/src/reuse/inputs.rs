@@ -12,9 +12,7 @@ use serde_json::{Value, json};
 
 use super::files::{Digest, Files, LeftOut, matching};
 use super::stage::Stage;
-use crate::matrix::{
-    Action, Condition, Heartbeat, Instance, Kind, Probe, Shape, Step, StepNode, StepOptions, each,
-};
+use crate::matrix::{Instance, Kind, Step, StepNode, StepOptions, each};
 use crate::plan::{Item, Sought, Task, context, plugin_context, title};
 use crate::snapshots::Store;
 
@@ -207,38 +205,17 @@ impl<'a> Reader<'a> {
 
     fn step(&mut self, step: &Step) {
         let root = &self.store.project.root;
-        if let Some(reason) = step.action.kind().form().never_reused {
+        if let Some(reason) = step.form().never_reused {
             self.refuse(reason);
         }
-        match &step.action {
-            Action::Workload(workload) => self.mentioned(&json!(workload.command), root),
-            Action::Run {
-                command,
-                cwd,
-                environment,
-            } => {
-                if step.options.reads.is_none() {
-                    self.refuse("a `run` step without `reads` can depend on anything");
-                }
-                self.mentioned(
-                    &json!([command, environment]),
-                    &root.join(cwd.as_deref().unwrap_or_default()),
-                );
-            }
-            Action::Exec {
-                command,
-                environment,
-                ..
-            } => self.mentioned(&json!([command, environment]), root),
-            Action::Wait {
-                condition: Condition::Command(command),
-                ..
-            }
-            | Action::Heartbeat(Heartbeat {
-                probe: Probe::Exec(command),
-                ..
-            }) => self.mentioned(&json!(command), root),
-            _ => {}
+        if step.form().changes_workstation && step.options.reads.is_none() {
+            self.refuse("a `run` step without `reads` can depend on anything");
+        }
+        if let Some(command) = step.behavior().command() {
+            let directory = command
+                .cwd
+                .map_or_else(|| root.clone(), |cwd| root.join(cwd));
+            self.mentioned(&json!([command.line, command.environment]), &directory);
         }
         for suite in step.suites() {
             let member = self
@@ -249,11 +226,11 @@ impl<'a> Reader<'a> {
             let Some(member) = member.map(|it| it.for_step(step)) else {
                 continue;
             };
-            for kind in step.action.kind().form().plugins {
+            for kind in step.form().plugins {
                 self.plugin(&member, *kind, Some(step));
             }
-            self.hooks(&member, step.action.kind().word());
-            if step.action == Action::Verify {
+            self.hooks(&member, step.form().word);
+            if step.form().runs_tests {
                 self.hooks(&member, "setup");
             }
             if step.is_fault() {
@@ -462,11 +439,7 @@ fn described(node: &StepNode) -> String {
             )
         ),
         StepNode::Block(it) => {
-            let count = match &it.shape {
-                Shape::Rolling { rules, .. } => rules.max_unavailable,
-                Shape::During { beside, .. } => beside.len(),
-                _ => 0,
-            };
+            let count = it.shape.hashed_count();
             format!(
                 "{:?} [{}]",
                 (title(node), it.shape.kind(), count, plain(&it.options)),

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::matrix::actions::Effect;
-use crate::matrix::{Action, Expect, Step, StepNode};
+use crate::matrix::{Kind, Step, StepNode};
 use crate::plan::{Item, Task, title};
 
 /// The creation, a numbered step, or an action of an instance outside of clusters.
@@ -30,9 +30,7 @@ impl Stage {
     /// Whether machines still count as what they were, after it has `passed` or failed. Tests are
     /// trusted to leave nothing behind, unless they have `reuse: false`.
     pub fn only_looks(&self, passed: bool) -> bool {
-        let looks = |step: &Step| {
-            step.action.kind().form().is_read_only || (step.options.idempotent && passed)
-        };
+        let looks = |step: &Step| step.form().is_read_only || (step.options.idempotent && passed);
         self.node.as_ref().is_some_and(|node| {
             let may_fail = node
                 .all_options()
@@ -55,8 +53,8 @@ pub fn stages(task: &Task) -> Vec<Stage> {
     for (index, item) in task.items.iter().enumerate() {
         let (title, node) = match item {
             Item::Step { number, node } => (format!("{number} {}", title(node)), node.clone()),
-            Item::All { action, members } if action.kind().user_code().is_some() => {
-                let text = action.kind().word();
+            Item::All { action, members } if action.form().user_code().is_some() => {
+                let text = action.form().word;
                 (
                     text.into(),
                     StepNode::Step(Arc::new(Step::new(text, action.clone(), &members[0].suite))),
@@ -84,16 +82,13 @@ pub fn stages(task: &Task) -> Vec<Stage> {
 /// The stage before the first one that tests or breaks. Without one, the commands after the last
 /// converge are the test.
 fn converged(stages: &[Stage]) -> Option<usize> {
-    let tests = |step: &Step| match &step.action {
-        Action::Setup | Action::Verify | Action::Heartbeat(_) | Action::Workload(_) => true,
-        Action::Exec { expect, .. } => *expect != Expect::default(),
-        action => {
-            step.options.idempotent
-                || matches!(
-                    action.kind().form().effect,
-                    Effect::Breaks | Effect::Removes
-                )
-        }
+    let tests = |step: &Step| {
+        let form = step.form();
+        form.user_code() == Some(Kind::Verifier)
+            || form.watches
+            || matches!(form.effect, Effect::Breaks | Effect::Removes)
+            || step.options.idempotent
+            || step.behavior().has_expectation()
     };
     let nodes: Vec<_> = stages.iter().filter_map(|it| it.node.as_ref()).collect();
     let first_test = nodes
@@ -103,7 +98,7 @@ fn converged(stages: &[Stage]) -> Option<usize> {
         Some(
             1 + nodes
                 .iter()
-                .rposition(|node| node.has(&|it| it.action == Action::Converge))?,
+                .rposition(|node| node.has(&|it| it.form().provisions))?,
         )
     })
 }

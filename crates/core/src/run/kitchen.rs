@@ -19,6 +19,7 @@ use crate::registry::Registry;
 use crate::reuse::{Files, Reader};
 use crate::snapshots::Store;
 use crate::state::Project;
+use crate::timeline::Timeline;
 
 /// What a run works with.
 #[derive(Clone, Debug)]
@@ -47,6 +48,13 @@ pub struct Kitchen {
 }
 
 impl Kitchen {
+    /// The directory of the record of a run, if its caller keeps one.
+    pub(super) fn record_directory(&self, id: &RunId, options: &Options) -> Option<PathBuf> {
+        options
+            .is_recorded
+            .then(|| self.project.kitchen().join("runs").join(id.as_str()))
+    }
+
     pub(crate) fn snapshots(&self) -> Store<'_> {
         Store {
             project: &self.project,
@@ -126,7 +134,7 @@ pub struct Stop {
 }
 
 /// What all jobs of a run share.
-pub(super) struct Run<'a> {
+pub(crate) struct Run<'a> {
     /// Unique in the world.
     pub id: RunId,
     pub command: Command,
@@ -141,4 +149,5 @@ pub(super) struct Run<'a> {
     /// Until when failures wait for a signal. The first failure sets it.
     pub signal_deadline: std::sync::OnceLock<tokio::time::Instant>,
     pub sink: Sink,
+    pub timeline: Timeline,
 }

@@ -4,6 +4,7 @@
 //! works with is a `job`: the `members`, the `ledger` of their faults and the `connection` to each.
 
 mod actions;
+pub(crate) mod api;
 mod control;
 mod engine;
 mod events;
@@ -16,6 +17,7 @@ mod requests;
 mod reuse;
 mod services;
 
+pub use crate::compat::asker_main;
 pub use crate::event::{
     Cause, Event, EventKind, Failure, HeartbeatSummary, NO_TEST, Outage, Outcome, Place, Planned,
     RunVerdict, Sample,
@@ -26,5 +28,4 @@ pub(crate) use engine::dispatcher::start_with_config;
 pub use engine::dispatcher::{RunHandle, start};
 pub use events::summary::{StepSummary, SubjectSummary, Summary};
 pub use kitchen::{Kitchen, Options, Stop};
-pub use observers::heartbeat::asker_main;
 pub use requests::protocol::{STEP_SOCKET_VARIABLE, StepReply, request_step};

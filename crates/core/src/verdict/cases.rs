@@ -11,13 +11,7 @@ use super::case::{Case, Kind};
 use super::lasting::lasting;
 use super::part::{Ended, Part, Test};
 use super::text::named;
-
-/// What is done for all members together is one case a cluster, by the actions that are in it.
-const FOLDED: [(&str, &[&str]); 3] = [
-    ("create", &["create", "gossip", "late_gossip"]),
-    ("setup", &["setup"]),
-    ("destroy", &["destroy"]),
-];
+use crate::matrix::actions::Form;
 
 /// The case of all steps that neither check nor converge: faults, pauses, blocks.
 pub const OTHERS: &str = "other steps";
@@ -88,12 +82,10 @@ fn whole(known: &Known<'_>, cases: &[Case]) -> Option<Case> {
 
 /// The name of the case that a part shares with others.
 fn folded(known: &Known<'_>, part: &Part) -> Option<&'static str> {
-    let shared = FOLDED
-        .iter()
-        .find(|(_, actions)| actions.contains(&&*part.action));
-    let own = part.action == "converge" || known.checks(part);
-    match shared {
-        Some((name, _)) => Some(name),
+    let form = Form::named(&part.action);
+    let own = form.is_some_and(|it| it.provisions) || known.checks(part);
+    match form.and_then(|it| it.shared_case) {
+        Some(name) => Some(name),
         // A block that has failed by itself has given a verdict.
         None if part.block && known.own_result(part) == Ended::Failed => None,
         None => (!own).then_some(OTHERS),
@@ -238,7 +230,7 @@ impl<'a> Known<'a> {
     fn checks(&self, part: &Part) -> bool {
         match self.planned.get(&part.step[..]) {
             Some(planned) => planned.checks,
-            None => part.action == "verify",
+            None => Form::named(&part.action).is_some_and(|it| it.runs_tests),
         }
     }
 

@@ -12,6 +12,7 @@ use super::part::{Ended, Part, Test, seconds};
 use super::progress::{self, Done, Progress, Running};
 use super::text::{left_out, reused};
 use super::{Counts, Fault, Heartbeat, Subject, Verdict, blocks, cases};
+use crate::matrix::actions::Form;
 
 impl Verdict {
     /// Of what is known so far.
@@ -145,7 +146,8 @@ fn not_run(subject: &progress::Subject, parts: &[Part]) -> Vec<Part> {
     // The steps of `back` are not missing from a `rolling` that has passed.
     let rolled: Vec<_> = parts
         .iter()
-        .filter(|it| it.action == "rolling" && it.result == Ended::Passed)
+        .filter(|it| it.result == Ended::Passed)
+        .filter(|it| Form::named(&it.action).is_some_and(|form| form.has_optional_steps))
         .collect();
     let rest = subject.planned.iter().filter(|planned| {
         items.contains(planned.step[0].to_string().as_str())

@@ -16,8 +16,8 @@ use std::path::PathBuf;
 
 use banquet_sdk::{
     Batch, BatchProvisioner, BatchVerifier, Connection, Context, Converged, Error, Exec,
-    ExitStatus, Finding, LocalPath, Machines, Output, PluginInfo, Provisioner, Result, Shell,
-    State, TestCase, Verifier, async_trait,
+    ExitStatus, Finding, LocalPath, Machines, Output, Placement, PluginInfo, Provisioner, Result,
+    Shell, State, TestCase, Verifier, async_trait,
 };
 use banquet_sdk_tools::tool;
 
@@ -40,7 +40,9 @@ fn plugin_info(summary: &'static str) -> PluginInfo {
         "/inventory/*",
         "/extra_vars_file/*",
     ];
-    PluginInfo::of::<Settings>("ansible", summary).paths(paths.map(LocalPath::any))
+    PluginInfo::of::<Settings>("ansible", summary)
+        .placement(|_| Placement::LocalController)
+        .paths(paths.map(LocalPath::any))
 }
 
 fn find_playbook(cx: &Context, purpose: Purpose) -> Result<PathBuf> {

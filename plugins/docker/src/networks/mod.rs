@@ -6,6 +6,7 @@ pub(crate) mod attachment;
 pub(crate) mod links;
 pub(crate) mod namespace;
 pub(crate) mod network;
+pub(crate) mod planned;
 pub(crate) mod project_network;
 pub(crate) mod proxy_bypass;
 pub(crate) mod reach;

@@ -6,8 +6,8 @@ use super::group::{Group, into_block};
 use super::names::{is_pattern, meant, plain, share};
 use crate::config::{Problem, Sources, Span};
 use crate::matrix::Instance;
-use crate::matrix::fault::{Choice, Fault};
-use crate::matrix::step::{Action, Step, StepGroup, StepNode};
+use crate::matrix::fault::Choice;
+use crate::matrix::step::{Step, StepGroup, StepNode};
 
 /// Who takes part in a cluster, and what is wrong with whom steps mean.
 pub struct Cast<'a> {
@@ -98,7 +98,7 @@ impl Cast<'_> {
         into_block(&steps, shared, is_batch)
     }
 
-    pub(super) fn all_meant(&mut self, names: &[String], span: Span) -> Vec<String> {
+    pub fn all_meant(&mut self, names: &[String], span: Span) -> Vec<String> {
         let mut seen = HashSet::new();
         let suites = names.iter().flat_map(|name| self.meant(name, span));
         suites.filter(|suite| seen.insert(suite.clone())).collect()
@@ -107,9 +107,7 @@ impl Cast<'_> {
     /// `step` with the suites that its names mean, or with the way to choose them when it runs.
     pub(super) fn step(&mut self, step: &Step, span: Span) -> Step {
         let mut step = step.clone();
-        if matches!(step.action, Action::Chaos(_))
-            || !step.suites().any(|name| self.is_chosen(name))
-        {
+        if step.form().is_key() || !step.suites().any(|name| self.is_chosen(name)) {
             step.groups = self.groups(&step, span);
             return step;
         }
@@ -194,23 +192,7 @@ impl Cast<'_> {
             seen.extend(suites.iter().cloned());
             groups.push(suites);
         }
-        if let Action::Chaos(chaos) = &step.action
-            && chaos.min_in_service >= seen.len()
-        {
-            let message = format!(
-                "`min_in_service` is {}, of {} members: nothing could ever be broken",
-                chaos.min_in_service,
-                seen.len()
-            );
-            self.wrong.push((message, span));
-        }
-        if let Action::Chaos(chaos) = &step.action
-            && chaos.faults.contains(&Fault::Partition)
-            && seen.len() < 2
-        {
-            let message = "`chaos` has nobody to cut a single member off from".into();
-            self.wrong.push((message, span));
-        }
+
         groups
     }
 }

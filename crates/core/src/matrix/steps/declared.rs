@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Reader;
-use super::actions::Form;
+use super::form::Form;
 use crate::config::file_keys::{MULTISUITE, TOP};
 use crate::config::{Config, Map, Node, Problem, Problems};
 use crate::matrix::fault::OwnFault;

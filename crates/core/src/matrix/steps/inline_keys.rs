@@ -2,7 +2,7 @@
 
 use banquet_sdk::values::parse_duration;
 
-use super::actions::{Form, Line};
+use super::form::{Form, Syntax};
 use super::options::OPTIONS;
 
 /// The step as an item of `steps`. None if `text` is not an action and members, followed by keys.
@@ -11,9 +11,9 @@ pub(super) fn rewrite(text: &str, is_member: impl Fn(&str) -> bool) -> Option<St
     let form = Form::named(word)?;
     let rest = rest
         .strip_prefix("for ")
-        .filter(|_| word == "wait")
+        .filter(|_| form.polls)
         .unwrap_or(rest);
-    if word == "wait" && !is_member(rest) && parse_duration(rest).is_ok() {
+    if form.polls && !is_member(rest) && parse_duration(rest).is_ok() {
         return Some(format!("- sleep {rest}"));
     }
     let words = Vec::from_iter(rest.split(' '));
@@ -21,7 +21,8 @@ pub(super) fn rewrite(text: &str, is_member: impl Fn(&str) -> bool) -> Option<St
     // In `exec db web: uptime`, the colon follows the last member.
     if members.is_empty()
         || tail[0].strip_suffix(':').is_some_and(&is_member)
-        || matches!(form.line()?, Line::Alone(_))
+        || !form.is_line()
+        || form.syntax == Syntax::Text
     {
         return None;
     }
@@ -29,7 +30,7 @@ pub(super) fn rewrite(text: &str, is_member: impl Fn(&str) -> bool) -> Option<St
     // A wait needs any one of several keys.
     let needed = form
         .needs
-        .filter(|_| word != "wait")
+        .filter(|_| form.conditions.is_empty())
         .and_then(|it| it.split_once(": "));
     let needed = needed.filter(|(name, _)| !keys.iter().any(|(key, _)| key == name));
     keys.insert(0, ("step", format!("{word} {}", members.join(" "))));
@@ -68,7 +69,7 @@ fn implied_key(form: &Form, value: &str) -> Option<&'static str> {
         &["port", "percent"]
     } else if parse_duration(value).is_ok() {
         &["by", "for"]
-    } else if form.word == "exec" {
+    } else if form.conditions.is_empty() {
         &["command"]
     } else {
         &[]

@@ -3,11 +3,11 @@
 use std::collections::HashSet;
 
 use super::Reader;
-use super::actions::{ActionKind, Form};
-use super::fault::groups;
+use super::form::{Form, Sides, Syntax};
 use super::group::{Candidate, Group};
 use super::names::{meant, plain, share};
 use super::parsed::{Body, Parsed};
+use super::sides::split_groups;
 use crate::config::{Map, Node, Span, nearest};
 use crate::matrix::Instance;
 use crate::matrix::names::filter;
@@ -28,10 +28,9 @@ impl Reader<'_> {
         (node, map): (&Node, &Map),
     ) -> Option<Parsed> {
         let word = form.word;
-        let is = |kind: ActionKind| word == kind.word();
-        let can_choose = !is(ActionKind::Create) && !is(ActionKind::Destroy);
+        let can_choose = !form.changes_members();
         let names = self.member_names(word, members, span, can_choose)?;
-        let adds_members = is(ActionKind::Create) || is(ActionKind::Converge);
+        let adds_members = form.adds_member || form.provisions;
         let instances: Vec<&Instance> = self.suites.instances.iter().map(AsRef::as_ref).collect();
         let (mut suites, mut recruits) = (Vec::new(), Vec::new());
         for name in &names {
@@ -65,7 +64,7 @@ impl Reader<'_> {
     }
 
     /// Splits `members` into names, and reports those that cannot mean a member.
-    pub(super) fn member_names(
+    pub fn member_names(
         &mut self,
         word: &str,
         members: &str,
@@ -75,7 +74,11 @@ impl Reader<'_> {
         if self.suites.known.contains(members) {
             return Some(vec![members.to_owned()]);
         }
-        let names = match groups(word, members) {
+        let sides = match Form::named(word).map(|it| it.syntax) {
+            Some(Syntax::Groups(sides)) => sides,
+            _ => Sides::One,
+        };
+        let names = match split_groups(word, sides, members) {
             Ok(groups) => groups.concat(),
             Err(wrong) => return self.incomplete(&wrong, span),
         };
@@ -114,7 +117,7 @@ impl Reader<'_> {
     }
 
     fn runs_as_batch(&self, step: &Step, suite: &str) -> bool {
-        let Some(kind) = step.action.kind().user_code() else {
+        let Some(kind) = step.form().user_code() else {
             return false;
         };
         let mut instances = self.suites.by_suite.get(suite).into_iter().flatten();
@@ -134,7 +137,7 @@ impl Reader<'_> {
         let earlier = std::mem::take(&mut self.problems.list);
         let parsed = self.single_step(word, suite, span, (node, map), &[]);
         let step = match parsed.map(|it| it.body) {
-            Some(Body::Step(step, _)) => Some(step),
+            Some(Body::Step(step, ..)) => Some(step),
             _ => None,
         };
         Candidate {

@@ -1,31 +1,22 @@
-//! The steps of a multisuite, read from the configuration. `step` reads a single one, `block` those
-//! that belong together, and `parsed` is the result, of which each platform takes its part. `actions`
-//! has the kinds of actions, and the other files declare and read a family of them.
+//! Reads the steps of a multisuite. `step` reads a single one, `block` those that belong together, and
+//! `parsed` is the result, of which each platform takes its part. Each step parses its own keys
+//! through the traits of `declare`.
 
-pub mod actions;
 mod block;
-mod block_forms;
 mod cast;
-mod command;
+pub(crate) mod declare;
 mod declared;
-mod fault;
-mod fault_forms;
+pub(crate) mod form;
 mod group;
-mod heartbeat;
 mod inline_keys;
-mod kinds;
-mod lifecycle;
 mod members;
-mod names;
+pub(crate) mod names;
 mod options;
-mod parsed;
-mod rolling;
+pub(crate) mod parsed;
 mod service;
-mod snapshot;
+mod sides;
 mod step;
 mod suggested;
-mod wait;
-mod workload;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -37,24 +28,13 @@ use super::names::{Filter, strangers};
 use super::plugins::Plugins;
 use super::step::TimeLimit;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span, nearest};
+use form::Form;
 
 pub use cast::Cast;
-pub(super) use options::{OPTION_KEYS, STEP_KEY};
+pub(crate) use options::{OPTION_KEYS, STEP_KEY};
 pub use options::{OPTIONS, VERDICT_OPTIONS};
 pub use parsed::Parsed;
 pub use service::service;
-
-/// Keys that make a map a block, or a step that has no word.
-const MAPS: [&str; 8] = [
-    "step",
-    "concurrent",
-    "during",
-    "steps",
-    "rolling",
-    "chaos",
-    "heartbeat",
-    "workload",
-];
 
 /// Whom steps may name.
 pub struct Suites<'a> {
@@ -62,7 +42,7 @@ pub struct Suites<'a> {
     pub names: Vec<&'a str>,
     known: HashSet<&'a str>,
     roles: HashSet<&'a str>,
-    instances: &'a [Arc<Instance>],
+    pub instances: &'a [Arc<Instance>],
     by_suite: HashMap<&'a str, Vec<&'a Instance>>,
 }
 
@@ -124,7 +104,7 @@ impl Reader<'_> {
         list.iter().filter_map(|node| self.node(node)).collect()
     }
 
-    fn node(&mut self, node: &Node) -> Option<Parsed> {
+    pub fn node(&mut self, node: &Node) -> Option<Parsed> {
         if let Some(text) = node.as_str() {
             return self.step(text, node.span, node, &Map::new(), &[]);
         }
@@ -180,14 +160,9 @@ impl Reader<'_> {
                 }
             };
         }
-        let has = |key: &str| map.contains_key(key);
-        match () {
-            () if has("rolling") => self.rolling(map, node),
-            () if has("concurrent") || has("during") || has("steps") => self.block(map, node),
-            () if has("chaos") => self.chaos(map, node),
-            () if has("heartbeat") => self.heartbeat(map, node),
-            () if has("workload") => self.workload(map, node),
-            () => self.no_step(map, node),
+        match Form::of_map(map) {
+            Some(form) => self.map_step(form, map, node),
+            None => self.no_step(map, node),
         }
     }
 
@@ -198,7 +173,8 @@ impl Reader<'_> {
                 let help = format!("write `{step}`; options stand beside `step`");
                 return self.report("a step without `step`".into(), entry.key, &help);
             }
-            if let Some(near) = nearest(key, MAPS) {
+            let words = Form::all().filter(|it| it.is_key()).map(|it| it.word);
+            if let Some(near) = nearest(key, [STEP_KEY.name].into_iter().chain(words)) {
                 let message = format!("unknown key `{key}` in a step");
                 return self.report(message, entry.key, &format!("did you mean `{near}`?"));
             }
@@ -260,7 +236,7 @@ impl Reader<'_> {
     }
 
     /// Notes an error; `help` becomes a sentence.
-    fn report<T>(&mut self, message: String, span: Span, help: &str) -> Option<T> {
+    pub fn report<T>(&mut self, message: String, span: Span, help: &str) -> Option<T> {
         let mut letters = help.chars();
         let first = letters.next().map(|c| c.to_uppercase().to_string());
         let end = if help.ends_with(['?', '.']) { "" } else { "." };

@@ -7,7 +7,7 @@ use super::super::fault::Share;
 
 /// The suites of `members` that `name` means: the one of that name, else those that match it as a
 /// pattern (`*` any letters, `?` one), else those with that role.
-pub(super) fn meant<'a>(name: &str, members: &[&'a Instance]) -> Vec<&'a str> {
+pub(crate) fn meant<'a>(name: &str, members: &[&'a Instance]) -> Vec<&'a str> {
     let suites = |wanted: &dyn Fn(&Instance) -> bool| -> Vec<&'a str> {
         let mut seen = HashSet::new();
         let suites = members.iter().filter(|member| wanted(member));
@@ -45,7 +45,7 @@ pub(super) fn plain(name: &str) -> &str {
 }
 
 /// Whether the name may mean several suites.
-pub(super) fn is_pattern(name: &str) -> bool {
+pub(crate) fn is_pattern(name: &str) -> bool {
     name.contains(['*', '?'])
 }
 

@@ -118,45 +118,6 @@ fn failure_reason(fields: &mut Fields<'_, '_>) -> Result<Option<FailureReason>, 
     Ok(Some(reason))
 }
 
-/// `idempotent: true`, or `idempotent: {files: true, except: [PATH, …]}`.
-pub(super) fn idempotent(
-    fields: &mut Fields<'_, '_>,
-    options: &mut StepOptions,
-) -> Result<(), Incomplete> {
-    let is_map = fields
-        .take("idempotent")
-        .is_some_and(|it| it.as_map().is_some());
-    options.idempotent = is_map || fields.flag("idempotent");
-    if !is_map {
-        return Ok(());
-    }
-    let Some(mut inner) = fields.inner("idempotent") else {
-        return Ok(());
-    };
-    let (files, except) = (
-        inner.flag("files"),
-        inner.words("except").unwrap_or_default(),
-    );
-    inner.finish("`idempotent`");
-    let is_wrong = |path: &&String| {
-        !path.starts_with('/') || path.trim_matches(['/', '.']).is_empty() || path.contains('*')
-    };
-    if let Some(path) = except.iter().find(is_wrong) {
-        return Err(incomplete(
-            format!("`except` cannot have `{path}`"),
-            "write whole paths of files or directories, such as /var/lib/apt",
-        ));
-    }
-    if !files && !except.is_empty() {
-        return Err(incomplete(
-            "`except` has no effect",
-            "write `files: true` beside it",
-        ));
-    }
-    options.files_except = files.then_some(except);
-    Ok(())
-}
-
 fn repeat(
     fields: &mut Fields<'_, '_>,
     options: &StepOptions,

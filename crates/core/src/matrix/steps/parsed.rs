@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::super::Instance;
 use super::super::names::Filter;
-use super::super::step::{Action, Block, Rollout, Shape, Step, StepNode, StepOptions};
+use super::super::step::{Block, Shape, Step, StepNode, StepOptions};
 use super::cast::Cast;
 use super::group::Group;
 use super::names::{meant, share};
@@ -21,92 +21,91 @@ pub struct Parsed {
 /// What was read.
 pub(super) enum Body {
     /// A step; its groups may hold patterns and roles.
-    Step(Arc<Step>, Span),
+    Step(Arc<Step>, Span, Option<MemberCheck>),
     /// A step for several members.
     Group(Box<Group>),
     /// Steps that belong together.
     Block {
         options: Box<StepOptions>,
         origin: Option<Origin>,
-        kind: Kind,
+        content: Content,
     },
 }
 
-pub(super) enum Kind {
-    Concurrent(Vec<Parsed>),
-    Sequence(Vec<Parsed>),
-    During(Vec<Parsed>, Vec<Parsed>),
-    Rolling {
-        /// What the suites are called.
-        names: Vec<String>,
-        /// A suite that may be meant, and its turn.
-        turns: Vec<(String, Parsed)>,
-        back: Vec<(String, Parsed)>,
-        rules: Rollout,
-        span: Span,
-    },
+/// Returns the problems of a step that acts on this number of members.
+pub(crate) type MemberCheck = Box<dyn Fn(usize) -> Vec<String>>;
+
+type Assemble = Box<dyn Fn(&Content, &mut Cast<'_>) -> Shape>;
+
+/// The steps of a block, before a cluster has taken its part of them.
+pub(crate) struct Content {
+    pub children: Vec<Parsed>,
+    /// If the block has children for each member: the suite of each child.
+    pub suites: Vec<String>,
+    /// The suites, patterns and roles that the block itself names.
+    pub names: Vec<(String, Span)>,
+    assemble: Assemble,
+}
+
+impl Content {
+    pub fn new(
+        children: Vec<Parsed>,
+        assemble: impl Fn(&Self, &mut Cast<'_>) -> Shape + 'static,
+    ) -> Self {
+        Self {
+            children,
+            suites: Vec::new(),
+            names: Vec::new(),
+            assemble: Box::new(assemble),
+        }
+    }
 }
 
 impl Parsed {
+    /// A block that is not written in the file, for all platforms.
+    pub fn named_block(name: String, origin: Option<Origin>, content: Content) -> Self {
+        let options = Box::new(StepOptions {
+            name: Some(name),
+            ..StepOptions::default()
+        });
+        Self {
+            filter: Filter::default(),
+            body: Body::Block {
+                options,
+                origin,
+                content,
+            },
+        }
+    }
+
+    /// The part of `list` that the cluster of `cast` runs.
+    pub fn resolve_all(list: &[Self], cast: &mut Cast<'_>) -> Vec<StepNode> {
+        list.iter().filter_map(|it| it.on(cast)).collect()
+    }
+
     /// What there is to do in the cluster of `cast`.
     pub fn on(&self, cast: &mut Cast<'_>) -> Option<StepNode> {
         if !self.filter.lets(cast.platform) {
             return None;
         }
-        let (options, origin, kind) = match &self.body {
-            Body::Step(step, _) if step.groups.is_empty() => {
+        let (options, origin, content) = match &self.body {
+            Body::Step(step, ..) if step.groups.is_empty() => {
                 return Some(StepNode::Step(step.clone()));
             }
-            Body::Step(step, span) => {
+            Body::Step(step, span, check) => {
                 let step = cast.step(step, *span);
+                let problems = check.iter().flat_map(|check| check(step.suites().count()));
+                cast.wrong.extend(problems.map(|message| (message, *span)));
                 return Some(StepNode::Step(Arc::new(step)));
             }
             Body::Group(group) => return cast.group(group),
             Body::Block {
                 options,
                 origin,
-                kind,
-            } => (options, origin, kind),
+                content,
+            } => (options, origin, content),
         };
-        let mut all = |list: &[Self]| list.iter().filter_map(|it| it.on(cast)).collect();
-        let shape = match kind {
-            Kind::Concurrent(steps) => Shape::Concurrent(all(steps)),
-            Kind::Sequence(steps) => Shape::Sequence(all(steps)),
-            Kind::During(beside, steps) => Shape::During {
-                beside: all(beside),
-                steps: all(steps),
-            },
-            Kind::Rolling {
-                names,
-                turns,
-                back,
-                rules,
-                span,
-            } => {
-                let meant = cast.all_meant(names, *span);
-                if rules.min_in_service >= meant.len().max(1) {
-                    cast.wrong.push((
-                        format!(
-                            "`min_in_service` is {}, of {} members: no turn could begin",
-                            rules.min_in_service,
-                            meant.len()
-                        ),
-                        *span,
-                    ));
-                }
-                let mut of = |all: &[(String, Self)]| {
-                    all.iter()
-                        .filter(|(suite, _)| meant.contains(suite))
-                        .filter_map(|(_, turn)| turn.on(cast))
-                        .collect()
-                };
-                Shape::Rolling {
-                    turns: of(turns),
-                    back: of(back),
-                    rules: rules.clone(),
-                }
-            }
-        };
+        let shape = (content.assemble)(content, cast);
         shape.children().next()?;
         Some(StepNode::Block(Arc::new(Block {
             options: StepOptions::clone(options),
@@ -130,7 +129,7 @@ impl Parsed {
             let name = share(written).map_or(written, |(_, name)| name);
             // These words mean the members, whoever they are. `*` is also the default of `chaos`.
             let means_members =
-                ["all", "rest"].contains(&name) || (name == "*" && self.has_chaos());
+                ["all", "rest"].contains(&name) || (name == "*" && self.has_default_members());
             if !means_members && cluster.member(name).is_none() {
                 found.extend(
                     meant(name, outsiders)
@@ -142,17 +141,12 @@ impl Parsed {
         found
     }
 
-    fn has_chaos(&self) -> bool {
+    /// Whether it has a step that acts on all members unless it names some.
+    fn has_default_members(&self) -> bool {
         match &self.body {
-            Body::Step(step, _) => matches!(step.action, Action::Chaos(_)),
+            Body::Step(_, _, check) => check.is_some(),
             Body::Group(_) => false,
-            Body::Block { kind, .. } => match kind {
-                Kind::Concurrent(steps) | Kind::Sequence(steps) => {
-                    steps.iter().any(Self::has_chaos)
-                }
-                Kind::During(beside, steps) => beside.iter().chain(steps).any(Self::has_chaos),
-                Kind::Rolling { turns, .. } => turns.iter().any(|(_, turn)| turn.has_chaos()),
-            },
+            Body::Block { content, .. } => content.children.iter().any(Self::has_default_members),
         }
     }
 
@@ -169,19 +163,14 @@ impl Parsed {
 
     /// Keeps patterns and roles from adding the suites for which `is_taken` holds.
     pub fn exclude_recruits(&mut self, is_taken: &impl Fn(&str) -> bool) {
-        let children: Vec<&mut Self> = match &mut self.body {
-            Body::Step(..) => return,
-            Body::Group(group) => return group.recruits.retain(|(suite, _)| !is_taken(suite)),
-            Body::Block { kind, .. } => match kind {
-                Kind::Concurrent(steps) | Kind::Sequence(steps) => steps.iter_mut().collect(),
-                Kind::During(beside, steps) => beside.iter_mut().chain(steps).collect(),
-                Kind::Rolling { turns, back, .. } => {
-                    turns.iter_mut().chain(back).map(|(_, turn)| turn).collect()
+        match &mut self.body {
+            Body::Step(..) => {}
+            Body::Group(group) => group.recruits.retain(|(suite, _)| !is_taken(suite)),
+            Body::Block { content, .. } => {
+                for child in &mut content.children {
+                    child.exclude_recruits(is_taken);
                 }
-            },
-        };
-        for child in children {
-            child.exclude_recruits(is_taken);
+            }
         }
     }
 
@@ -194,8 +183,8 @@ impl Parsed {
         if platform.is_some_and(|platform| !self.filter.lets(platform)) {
             return;
         }
-        let kind = match &self.body {
-            Body::Step(step, span) => {
+        let content = match &self.body {
+            Body::Step(step, span, _) => {
                 into.extend(step.suites().map(|name| (name.as_str(), *span)));
                 return;
             }
@@ -207,33 +196,19 @@ impl Parsed {
                 into.extend(names.map(|name| (name.as_str(), group.span)));
                 return;
             }
-            Body::Block { kind, .. } => kind,
+            Body::Block { content, .. } => content,
         };
-        let mut all = |list: &'a [Self]| {
-            for step in list {
-                step.collect_names(platform, with_recruits, into);
-            }
-        };
-        match kind {
-            Kind::Concurrent(steps) | Kind::Sequence(steps) => all(steps),
-            Kind::During(beside, steps) => {
-                all(beside);
-                all(steps);
-            }
-            Kind::Rolling {
-                names,
-                turns,
-                back,
-                span,
-                ..
-            } => {
-                into.extend(names.iter().map(|name| (name.as_str(), *span)));
-                for (own, turn) in turns.iter().chain(back) {
-                    let mut named = Vec::new();
-                    turn.collect_names(platform, with_recruits, &mut named);
-                    into.extend(named.into_iter().filter(|it| it.0 != own));
-                }
-            }
+        into.extend(
+            content
+                .names
+                .iter()
+                .map(|(name, span)| (name.as_str(), *span)),
+        );
+        for (index, child) in content.children.iter().enumerate() {
+            let own = content.suites.get(index).map(String::as_str);
+            let mut named = Vec::new();
+            child.collect_names(platform, with_recruits, &mut named);
+            into.extend(named.into_iter().filter(|it| Some(it.0) != own));
         }
     }
 }

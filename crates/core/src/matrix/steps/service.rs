@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use super::declare::{Draft, Encoded};
 use super::options::OPTION_KEYS;
-use super::wait::{WAIT, wait};
+use crate::compat;
 use crate::config::file_keys::SUITE;
 use crate::config::{Node, Problems, Sources};
 use crate::matrix::fields::Fields;
 use crate::matrix::instance::Service;
-use crate::matrix::step::{Action, Expect, Step, StepOptions, TimeLimit};
+use crate::matrix::step::{Step, StepOptions, TimeLimit};
 
 const READY_WITHIN: Duration = Duration::from_secs(60);
 
@@ -18,21 +19,24 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
     let Some(map) = node.as_map() else {
         return service;
     };
-    let step = |key: &str, action, limit| Step {
+    let step = |key: &str, encoded: Encoded, limit| Step {
         options: StepOptions {
             limit: Some(limit),
             ..StepOptions::default()
         },
         origin: node.get(key).and_then(|it| sources.origin(it.span)),
-        ..Step::new(format!("`{key}` of {suite}"), action, suite)
+        suite: Some(suite.into()),
+        ..encoded.into_step(format!("`{key}` of {suite}"), Default::default())
     };
     let mut fields = Fields::new(map, SUITE, sources, problems);
     let mut limit = TimeLimit::new(READY_WITHIN, "the default of `timeout` in `ready`");
     if let Some((written, mut inner)) = node.get("ready").zip(fields.inner("ready")) {
-        inner.declare(WAIT.declared_keys);
+        let form = compat::ready_form();
+        inner.declare(form.declared_keys);
         inner.declare(OPTION_KEYS);
         limit = inner.limit("timeout").unwrap_or(limit);
-        let action = wait(suite, &mut inner)
+        let action = form
+            .read_step(&mut inner, &mut Draft::default())
             .ok()
             .or_else(|| inner.wrong("ready", written, "one condition, such as `{port: 80}`"));
         inner.finish("`ready`");
@@ -40,11 +44,7 @@ pub fn service(suite: &str, node: &Node, sources: &Sources, problems: &mut Probl
         service.ready_keys = written.as_map().cloned().unwrap_or_default();
     }
     for command in fields.texts("start").unwrap_or_default() {
-        let action = Action::Exec {
-            command,
-            environment: Default::default(),
-            expect: Expect::default(),
-        };
+        let action = compat::start_command(command).into();
         service.start.push(step("start", action, limit.clone()));
     }
     service.process = fields.pattern("process");

@@ -1,20 +1,20 @@
 //! A single step.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use super::super::Instance;
-use super::super::fault::Fault;
 use super::super::fields::{Fields, Incomplete, incomplete};
 use super::super::names::filter;
 use super::super::overrides::Keyed;
-use super::super::step::{Action, Step, StepOptions, TimeLimit};
-use super::actions::{ActionKind, Form, Line, words};
+use super::super::step::{Step, StepOptions, TimeLimit};
+use super::declare::{Draft, Parser};
+use super::form::{Form, Sides, Syntax};
 use super::names::{is_pattern, plain, share};
-use super::options::{STEP_KEY, idempotent, options};
+use super::options::{STEP_KEY, options};
 use super::parsed::{Body, Parsed};
-use super::wait::CONDITIONS;
-use super::{Reader, fault, heartbeat, inline_keys, workload};
+use super::sides::split_groups;
+
+use super::{Reader, inline_keys};
 use crate::config::{Map, Node, Severity, Span, Value, nearest, section};
 
 /// Later errors suggest no suite, because each search takes time in proportion to the suites.
@@ -24,7 +24,7 @@ const MAX_LISTED_SUITES: usize = 50;
 impl Reader<'_> {
     /// A step written as `text`, with the options in `map`, of which `node` is the whole. Keys in
     /// `further` may stand beside the step's own, and are read elsewhere.
-    pub(super) fn step(
+    pub fn step(
         &mut self,
         text: &str,
         span: Span,
@@ -38,8 +38,8 @@ impl Reader<'_> {
         let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
         let rest = rest.trim();
         let before = self.problems.list.len();
-        let parsed = match Form::named(word) {
-            Some(form) if matches!(form.line(), Some(Line::Suite(_))) && self.is_group(rest) => {
+        let parsed = match Form::of_line(word, Some(self.faults)) {
+            Some(form) if form.syntax == Syntax::EachMember && self.is_group(rest) => {
                 self.group(form, rest, span, (node, map))
             }
             _ => self.single_step(word, rest, span, (node, map), further),
@@ -86,23 +86,20 @@ impl Reader<'_> {
     ) -> Option<Parsed> {
         let text = format!("{word} {rest}");
         let text = text.trim_end();
-        let own = self.faults.get(word);
-        let form = Form::named(word)
-            .filter(|it| it.is_line() && !(own.is_some() && it.yields_to_own_fault()));
-        let Some(form) = form.or_else(|| own.map(|_| ActionKind::Fault.form())) else {
+        let Some(form) = Form::of_line(word, Some(self.faults)) else {
             return self.no_action(word, text, span);
         };
         let (mut suite, mut groups) = (None, Vec::new());
-        match form.line() {
-            Some(Line::Suite(_)) => suite = Some(self.suite(word, rest, span)?),
-            Some(Line::Alone(_)) => {}
-            _ => groups = self.groups(word, rest, span)?,
+        match form.syntax {
+            Syntax::EachMember => suite = Some(self.suite(word, rest, span)?),
+            Syntax::Groups(sides) => groups = self.groups(word, sides, rest, span)?,
+            Syntax::Text | Syntax::Map => {}
         }
         let before = self.problems.list.len();
         let filter = filter(node, self.sources, self.problems)?;
         let common = self.limit;
-        let lacks_condition =
-            word == "wait" && !CONDITIONS.iter().any(|key| map.contains_key(*key));
+        let lacks_condition = !form.conditions.is_empty()
+            && !form.conditions.iter().any(|key| map.contains_key(*key));
         let ready = self
             .ready(rest)
             .filter(|_| lacks_condition)
@@ -117,23 +114,17 @@ impl Reader<'_> {
             self.problems,
         );
         fields.skip(STEP_KEY.name);
-        let read = options(&mut fields).and_then(|mut options| {
-            if form.keys.contains(&"idempotent") {
-                idempotent(&mut fields, &mut options)?;
-            }
-            if form.keys.contains(&"tests_dir") {
-                options.tests_dir = fields.text("tests_dir");
-                options.allow_empty = fields.flag("allow_empty");
-            }
-            let action = match form.line() {
-                Some(line) => line.read(rest, &mut fields)?,
-                None => Action::Fault {
-                    fault: Fault::Own(self.faults[word].clone()),
-                    lasts: fields.span("for"),
-                },
+        let read = read_options(&mut fields, common).and_then(|options| {
+            let mut draft = Draft {
+                word,
+                operand: rest,
+                options,
+                is_beside: self.beside,
+                own_faults: Some(self.faults),
+                ..Draft::default()
             };
-            limited(&mut options, &action, common);
-            Ok((options, action))
+            let encoded = form.read_step(&mut fields, &mut draft)?;
+            Ok((draft.options, encoded))
         });
         let settings = fields.rest();
         let acts_on = self.acted_on(suite.as_deref());
@@ -151,149 +142,80 @@ impl Reader<'_> {
             self.problems.push(problem);
         }
         self.problems.list.extend(warnings);
-        let (options, action) = self.complete(read, before, span)?;
-        self.changes_members |= matches!(action, Action::Create | Action::Destroy);
+        let (options, encoded) = self.complete(read, before, span)?;
+        self.changes_members |= form.changes_members();
         let step = Step {
-            text: text.to_owned(),
-            action,
             suite,
             groups,
-            choices: Vec::new(),
             options: StepOptions {
                 replaced_settings,
                 ..options
             },
-            overrides: Arc::new(section(&settings, self.sources)),
             rolling: self.rolling,
             origin: self.sources.origin(span),
+            ..encoded.into_step(text.into(), section(&settings, self.sources))
         };
         Some(Parsed {
             filter,
-            body: Body::Step(Arc::new(step), span),
+            body: Body::Step(Arc::new(step), span, None),
         })
     }
 
-    /// `chaos: {…}` with options beside it.
-    pub(super) fn chaos(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
-        let own = self.faults;
-        let read = self.keyed(ActionKind::Chaos, map, node, |inner, _| {
-            let members = inner.words("members").unwrap_or_default();
-            let fault = |word: &str, keys: &mut Fields<'_, '_>| match Form::named(word)
-                .filter(|it| !(own.contains_key(word) && it.yields_to_own_fault()))
-                .and_then(|it| Some((it.line()?, it.declared_keys)))
-            {
-                Some((Line::Fault(read), declared)) => {
-                    keys.declare(declared);
-                    Some(read(keys))
-                }
-                _ => own.get(word).map(|it| Ok(Fault::Own(it.clone()))),
-            };
-            let action = Action::Chaos(fault::chaos(inner, &fault)?);
-            Ok((action, None, members))
-        })?;
-        let (step, span, mut groups) = read;
-        if groups.is_empty() {
-            groups.push("*".into());
+    /// A block, or a step that is the key of a map, with options beside it.
+    pub(super) fn map_step(&mut self, form: &Form, map: &Map, node: &Node) -> Option<Parsed> {
+        if let Some(Parser::Block(read)) = form.parser() {
+            return read(self, map, node);
         }
-        let known = groups.iter().all(|name| self.is_known(name, "chaos", span));
-        let step = Step {
-            groups: vec![groups],
-            ..step
-        };
-        known.then(|| self.parsed(step, node, span)).flatten()
-    }
-
-    /// `heartbeat: {…}` with options beside it.
-    pub(super) fn heartbeat(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
-        let beside = self.beside;
-        let read = self.keyed(ActionKind::Heartbeat, map, node, |inner, options| {
-            let from = inner.text("from");
-            let beat = heartbeat::heartbeat(inner)?;
-            if beat.count.is_none() && !beside && options.timeout.is_none() {
-                return Err(incomplete(
-                    "a heartbeat by itself that never ends",
-                    "give it a `count`, or put it into `during:` of a block with `steps:`",
-                ));
-            }
-            Ok((Action::Heartbeat(beat), from, Vec::new()))
-        })?;
-        let (step, span, _) = read;
-        if let Some(from) = &step.suite {
-            self.suite("heartbeat from", from, span)?;
-        }
-        self.parsed(step, node, span)
-    }
-
-    /// `workload: {…}` with `check` and options beside it.
-    pub(super) fn workload(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
-        let mut map = map.clone();
-        if let Some(check) = map.shift_remove("check")
-            && let Value::Map(inner) = &mut map["workload"].node.value
-        {
-            inner.insert("check".into(), check);
-        }
-        let (step, span, _) = self.keyed(ActionKind::Workload, &map, node, |inner, _| {
-            Ok((
-                Action::Workload(workload::workload(inner)?),
-                inner.text("from"),
-                Vec::new(),
-            ))
-        })?;
-        if let Some(from) = &step.suite {
-            self.suite("workload from", from, span)?;
-        }
-        self.parsed(step, node, span)
-    }
-
-    /// A step that is the key of a map, with options beside it.
-    #[allow(clippy::type_complexity, reason = "named by its one use")]
-    fn keyed(
-        &mut self,
-        kind: ActionKind,
-        map: &Map,
-        node: &Node,
-        read: impl FnOnce(
-            &mut Fields<'_, '_>,
-            &StepOptions,
-        ) -> Result<(Action, Option<String>, Vec<String>), Incomplete>,
-    ) -> Option<(Step, Span, Vec<String>)> {
-        let word = kind.word();
+        let (word, map) = (form.word, &nest_side_keys(form, map));
         let span = map.get(word).map_or(node.span, |entry| entry.key);
-        let (beside, common) = (self.beside, self.limit);
-        let before = self.problems.list.len();
-        let mut fields = Fields::new(map, kind.form().block_keys, self.sources, self.problems);
-        let options = options(&mut fields);
+        let (before, common) = (self.problems.list.len(), self.limit);
+        let mut draft = Draft {
+            word,
+            is_beside: self.beside,
+            own_faults: Some(self.faults),
+            ..Draft::default()
+        };
+        let mut fields = Fields::new(map, form.block_keys, self.sources, self.problems);
+        let options = read_options(&mut fields, common);
         fields.take(word);
         let read = options.and_then(|options| {
-            let Some(mut inner) = fields.inner(word) else {
-                return Err(incomplete(
+            draft.options = options;
+            let mut inner = fields.inner(word).ok_or_else(|| {
+                incomplete(
                     format!("`{word}` says nothing"),
                     format!("write its settings below `{word}:`"),
-                ));
-            };
-            let read = read(&mut inner, &options)?;
+                )
+            })?;
+            inner.declare(form.block_keys);
+            let encoded = form.read_step(&mut inner, &mut draft)?;
             inner.finish(&format!("`{word}`"));
-            let endless = beside
-                && (word == "workload"
-                    || matches!(&read.0, Action::Heartbeat(it) if it.count.is_none()));
-            let mut options = options;
-            limited(&mut options, &read.0, common.filter(|_| !endless));
-            Ok((options, read))
+            Ok(encoded)
         });
         fields.finish("a step");
-        let (options, (action, suite, names)) = self.complete(read, before, span)?;
+        let encoded = self.complete(read, before, span)?;
+        if let Some(from) = &draft.from {
+            self.suite(&format!("{word} from"), from, span)?;
+        }
+        let (members, check) = draft.members.unzip();
+        if !members
+            .iter()
+            .flatten()
+            .all(|name| self.is_known(name, word, span))
+        {
+            return None;
+        }
+        let text = draft.options.name.clone().unwrap_or_else(|| word.into());
         let step = Step {
-            text: options.name.clone().unwrap_or_else(|| word.into()),
-            action,
-            suite,
-            groups: Vec::new(),
-            choices: Vec::new(),
-            options,
-            overrides: Arc::default(),
-            rolling: false,
+            suite: draft.from,
+            groups: Vec::from_iter(members),
+            options: draft.options,
             origin: self.sources.origin(span),
+            ..encoded.into_step(text, Default::default())
         };
-        Some((step, span, names))
+        Some(Parsed {
+            filter: filter(node, self.sources, self.problems)?,
+            body: Body::Step(Arc::new(step), span, check),
+        })
     }
 
     /// Reports an incomplete step, unless an error after the first `count` problems explains it.
@@ -304,13 +226,6 @@ impl Reader<'_> {
             Err(wrong) if !is_explained => self.incomplete(&wrong, span),
             read => read.ok(),
         }
-    }
-
-    fn parsed(&mut self, step: Step, node: &Node, span: Span) -> Option<Parsed> {
-        Some(Parsed {
-            filter: filter(node, self.sources, self.problems)?,
-            body: Body::Step(Arc::new(step), span),
-        })
     }
 
     fn no_action<T>(&mut self, word: &str, text: &str, span: Span) -> Option<T> {
@@ -355,7 +270,7 @@ impl Reader<'_> {
     }
 
     /// For who names another suite.
-    pub(super) fn known_suites(&self) -> String {
+    pub fn known_suites(&self) -> String {
         match self.suites.names.as_slice() {
             [] => "there are no suites: add `suites:`".into(),
             suites if suites.len() > MAX_LISTED_SUITES => format!(
@@ -367,8 +282,14 @@ impl Reader<'_> {
         }
     }
 
-    fn groups(&mut self, word: &str, rest: &str, span: Span) -> Option<Vec<Vec<String>>> {
-        let groups = match fault::groups(word, rest) {
+    fn groups(
+        &mut self,
+        word: &str,
+        sides: Sides,
+        rest: &str,
+        span: Span,
+    ) -> Option<Vec<Vec<String>>> {
+        let groups = match split_groups(word, sides, rest) {
             Ok(groups) => groups,
             Err(wrong) => return self.incomplete(&wrong, span),
         };
@@ -401,7 +322,7 @@ impl Reader<'_> {
     }
 
     /// The keys of `ready`, if the suite has it.
-    pub(super) fn ready(&self, suite: &str) -> Option<Map> {
+    pub fn ready(&self, suite: &str) -> Option<Map> {
         let service = &self.suites.by_suite.get(suite)?.first()?.service;
         service.ready.is_some().then(|| service.ready_keys.clone())
     }
@@ -415,42 +336,35 @@ impl Reader<'_> {
     }
 }
 
-/// How long a `wait` without `timeout` waits.
-const WAIT: Duration = Duration::from_secs(60);
-
-/// How long an `approve` without `timeout` waits.
-const APPROVAL: Duration = Duration::from_secs(60 * 60);
-
-/// Gives a step without `timeout` the limit of its action, or the `common` one of all steps.
-fn limited(options: &mut StepOptions, action: &Action, common: Option<&TimeLimit>) {
-    if options.timeout.is_some() {
-        return;
+/// A step without `timeout` gets the `common` limit of all steps.
+fn read_options(
+    fields: &mut Fields<'_, '_>,
+    common: Option<&TimeLimit>,
+) -> Result<StepOptions, Incomplete> {
+    let mut options = options(fields)?;
+    if options.timeout.is_none() {
+        options.limit = common.cloned();
     }
-    options.limit = common.cloned();
-    // `step_timeout` is meant for machines, and a person usually takes longer.
-    if matches!(action, Action::Approve(_)) {
-        options.limit = Some(TimeLimit::new(
-            APPROVAL,
-            "that of an `approve` without `timeout`",
-        ));
-    }
-    if matches!(action, Action::Wait { .. }) {
-        options.timeout = Some(WAIT);
-        if common.is_none_or(|common| common.length > WAIT) {
-            options.limit = Some(TimeLimit::new(WAIT, "that of a `wait` without `timeout`"));
-        }
-    }
+    Ok(options)
 }
 
-impl Line {
-    fn read(self, rest: &str, fields: &mut Fields<'_, '_>) -> Result<Action, Incomplete> {
-        match self {
-            Self::Suite(read) | Self::Members(read) | Self::Alone(read) => read(rest, fields),
-            Self::Fault(read) => {
-                let fault = fault::directed(read(fields)?, rest);
-                let lasts = fault.lasts().then(|| fields.span("for")).flatten();
-                Ok(Action::Fault { fault, lasts })
-            }
+/// Moves the keys that stand beside the word of a step into the map below that word.
+fn nest_side_keys(form: &Form, map: &Map) -> Map {
+    let mut map = map.clone();
+    for key in form.block_keys.iter().skip(1) {
+        if let Some(entry) = map.shift_remove(key.name)
+            && let Value::Map(inner) = &mut map[form.word].node.value
+        {
+            inner.insert(key.name.into(), entry);
         }
     }
+    map
+}
+
+/// The words with which a line can begin.
+fn words() -> Vec<&'static str> {
+    Form::all()
+        .filter(|it| it.is_line())
+        .map(|it| it.word)
+        .collect()
 }

@@ -1,6 +1,6 @@
 //! What a hint proposes in place of a step that is written otherwise.
 
-use super::actions::Form;
+use super::form::Form;
 
 /// How a step is written whose author wrote `key: value`: an item that is read as it stands here.
 /// None where the key begins with no action.

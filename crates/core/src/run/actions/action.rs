@@ -1,17 +1,17 @@
 //! One action on one instance: hooks around it, its plugin, what the state says afterwards.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use banquet_sdk::State;
 use futures::FutureExt;
 
-use super::converge::converge;
-use super::create::create;
-use super::destroy::destroy;
 use super::hooks;
-use super::verify::{rebase_state, run_tests};
+use crate::compat;
 use crate::event::{Cause, EventKind, Failure};
-use crate::matrix::Action;
+use crate::matrix::Kind;
+use crate::matrix::actions::Form;
+use crate::run::api::handles::Machine;
 use crate::run::engine::cancellation::blame_cancellation;
 use crate::run::engine::infrastructure::{blame_infrastructure, until_hypervisor_fails};
 use crate::run::engine::job::{BESIDE, Job};
@@ -27,17 +27,17 @@ use crate::state::unique_id;
 pub(crate) async fn action(
     job: &Job<'_>,
     member: &Member,
-    work: &Work,
+    work: &Arc<Work>,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let what = work.action.kind().word();
+    let what = work.action.form().word;
     let busy = scope.limit(what, async { Ok(member.busy.lock().await) });
     let _busy = busy.await?;
-    if work.action == Action::Verify && !is_set_up(member) {
-        let setup = Work {
-            action: Action::Setup,
-            ..work.clone()
-        };
+    if work.action.form().runs_tests && !is_set_up(member) {
+        let setup = Arc::new(Work {
+            action: compat::SETUP,
+            ..Work::clone(work)
+        });
         with_events(job, member, &setup, scope).await?;
     }
     with_events(job, member, work, scope).await
@@ -47,7 +47,7 @@ pub(crate) async fn action(
 async fn with_events(
     job: &Job<'_>,
     member: &Member,
-    work: &Work,
+    work: &Arc<Work>,
     scope: &Scope,
 ) -> Result<(), Failure> {
     let (place, action) = (job.place(&work.instance, scope), work.action.kind());
@@ -72,7 +72,7 @@ async fn with_events(
             .as_ref()
             .is_err_and(|it| it.cause == Cause::Interrupted);
         // The cleanup outlasts the first signal, which has also ended its command.
-        if is_interrupted && work.action == Action::Destroy && !scope.cancel.is_cancelled() {
+        if is_interrupted && work.action.form().removes_member && !scope.cancel.is_cancelled() {
             return hooked(job, member, work, &attempt, scope).await;
         }
         ended
@@ -87,7 +87,7 @@ async fn with_events(
 async fn hooked(
     job: &Job<'_>,
     member: &Member,
-    work: &Work,
+    work: &Arc<Work>,
     attempt: &Attempt,
     scope: &Scope,
 ) -> Result<(), Failure> {
@@ -95,7 +95,7 @@ async fn hooked(
     let initial = scope.step_socket.is_some().then(|| state.clone());
     let mut access = None;
     let mut ended = scope
-        .limit(work.action.kind().word(), async {
+        .limit(work.action.form().word, async {
             hooks::run(job, member, work, "pre", scope).boxed().await?;
             if let Some(opening) =
                 local_tool(job, work).map(|it| Access::open(job, it, scope).boxed())
@@ -103,12 +103,19 @@ async fn hooked(
                 access = Some(Box::new(opening.await?));
             }
             let scope = access.as_ref().map_or(scope, |it| &it.scope);
-            let is_destroy = work.action == Action::Destroy;
+            let is_destroy = work.action.form().removes_member;
             member
                 .is_being_destroyed
                 .store(is_destroy, Ordering::Relaxed);
-            let performing = perform(job, member, work, &mut state, scope).boxed();
-            match work.action.kind().user_code() {
+            let machine = Machine {
+                job,
+                member,
+                work: work.clone(),
+                scope,
+            };
+            let behavior = work.action.behavior();
+            let performing = behavior.perform(&machine, &mut state);
+            match work.action.form().user_code() {
                 Some(_) => until_hypervisor_fails(job, member, performing).await,
                 None => performing.await,
             }
@@ -126,14 +133,14 @@ async fn hooked(
         }
         blame_timeout(failure, &work.action, Some(member))
     });
-    if work.action != Action::Destroy {
+    if !work.action.form().removes_member {
         ended = blame_infrastructure(job, Some(member), ended).await;
     }
     let ended = match ended {
-        Ok(()) if work.action == Action::Destroy => member.forget(),
+        Ok(()) if work.action.form().removes_member => member.forget(),
         ended => note(
             &mut state,
-            work.action.kind().word(),
+            work.action.form().word,
             attempt,
             &job.run.id,
             ended,
@@ -143,7 +150,7 @@ async fn hooked(
     member.is_being_destroyed.store(false, Ordering::Relaxed);
     // In a phase all learn together, at its end.
     let alone = !scope.step.is_empty() || job.task.subject.members().len() == 1;
-    if alone && matches!(work.action, Action::Create | Action::Destroy) {
+    if alone && work.action.form().changes_members() {
         job.look_around();
     }
     let ended = match ended {
@@ -158,30 +165,12 @@ async fn hooked(
     ended.and(last.limit("the hooks", hooks).await)
 }
 
-async fn perform(
-    job: &Job<'_>,
-    member: &Member,
-    work: &Work,
-    state: &mut State,
-    scope: &Scope,
-) -> Result<(), Failure> {
-    match work.action {
-        Action::Create => create(job, member, work, state, scope).boxed().await,
-        Action::Converge => converge(job, member, work, state, scope).boxed().await,
-        Action::Setup | Action::Verify => run_tests(job, member, work, state, scope).boxed().await,
-        Action::Destroy => destroy(job, member, work, state, scope).boxed().await,
-        _ => Err(Failure::new(
-            Cause::Internal,
-            format!("{} is no action of an instance", work.action.kind().word()),
-        )),
-    }
-}
-
 /// Whether the last thing that was done needs no further preparation for tests.
 fn is_set_up(member: &Member) -> bool {
     member
         .last_action()
-        .is_some_and(|last| last == "setup" || last == "verify")
+        .and_then(|last| Form::named(&last))
+        .is_some_and(|form| form.user_code() == Some(Kind::Verifier))
 }
 
 /// Ids of an attempt at an action; the session is the instance's until it is destroyed.
@@ -228,4 +217,21 @@ fn note(
         .checkpoint()
         .map_err(|error| Failure::of(Cause::Infrastructure, error));
     ended.and(saved)
+}
+
+/// The member's current state with the changes that a verifier has made to its copy of `initial`.
+/// A step that the tests requested may have restarted the member meanwhile.
+fn rebase_state(member: &Member, initial: &State, changed: &State) -> State {
+    let mut state = member.state();
+    for (key, value) in changed.values() {
+        if initial.get(key) != Some(value) {
+            state.set(key, value.clone());
+        }
+    }
+    for key in initial.values().keys() {
+        if changed.get(key).is_none() {
+            state.remove(key);
+        }
+    }
+    state
 }

@@ -20,12 +20,10 @@ const LINKED: usize = 20;
 
 /// Makes the directory `below` in the files of this run.
 pub(crate) fn directory(job: &Job<'_>, below: impl AsRef<Path>) -> Result<PathBuf, Failure> {
-    let kitchen = job.run.kitchen.project.kitchen();
-    let run = if job.run.options.is_recorded {
-        kitchen.join("runs").join(job.run.id.as_str())
-    } else {
-        kitchen.join("logs")
-    };
+    let kitchen = job.run.kitchen;
+    let run = kitchen
+        .record_directory(&job.run.id, job.run.options)
+        .unwrap_or_else(|| kitchen.project.kitchen().join("logs"));
     let directory = run.join("files").join(below);
     private::directory(&directory).map_err(|error| {
         Failure::new(

@@ -8,8 +8,9 @@ use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::shell::Commands;
 use futures::StreamExt;
 
+use crate::compat;
 use crate::event::{Cause, Failure, Outcome};
-use crate::matrix::{Action, ActionKind, Instance, Kind};
+use crate::matrix::{ActionKind, Instance, Kind};
 use crate::run::engine::context::{context, driver_context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -45,7 +46,7 @@ pub(crate) async fn gossip(
             }
             state.checkpoint().map_err(error)
         };
-        as_phase(job, ActionKind::Gossip, instance, scope, phase).await?;
+        as_phase(job, compat::GOSSIP, instance, scope, phase).await?;
     }
     // Drivers have recorded aliases and addresses.
     job.look_around();
@@ -128,7 +129,7 @@ async fn inform(
             .await
             .map_err(error)
     };
-    as_phase(job, ActionKind::LateGossip, instance, scope, phase).await
+    as_phase(job, compat::LATE_GOSSIP, instance, scope, phase).await
 }
 
 /// Writes the peers again on a member that was off: a container begins with a new hosts file.
@@ -155,7 +156,7 @@ async fn introduce(
     state: &mut State,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let work = &Work::of(Action::Create, &member.instance, job.task);
+    let work = &Work::plain(&member.instance, job.task);
     // One that this build does not have fails the converge, if there is any.
     let Ok(provisioner) = job.registry().provisioner(&work.instance.provisioner.name) else {
         return Ok(());

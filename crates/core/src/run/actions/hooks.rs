@@ -52,7 +52,7 @@ pub(crate) async fn run(
     if work.instance.lifecycle.values.is_empty() {
         return Ok(());
     }
-    let key = format!("{timing}_{}", work.action.kind().word());
+    let key = format!("{timing}_{}", work.action.form().word);
     for hook in hooks(&work.instance, &key)? {
         if !hook.filter.lets(&work.instance.platform) {
             continue;
@@ -158,7 +158,7 @@ fn text(value: &Value) -> String {
 }
 
 fn is_creating_cluster(job: &Job<'_>, work: &Work, scope: &Scope) -> bool {
-    work.action == Action::Create && scope.step.is_empty() && job.task.cluster.is_some()
+    work.action.form().adds_member && scope.step.is_empty() && job.task.cluster.is_some()
 }
 
 /// Replaces the expressions of a text that names a port. Other texts keep their braces.
@@ -280,7 +280,7 @@ impl HookCall<'_> {
 
 /// A hook's failure counts as its action's.
 fn cause(action: &Action) -> Cause {
-    match action.kind().user_code() {
+    match action.form().user_code() {
         Some(Kind::Provisioner) => Cause::Converge,
         Some(_) => Cause::Verify,
         None => Cause::Infrastructure,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use banquet_sdk::{Connection, Error, Exec, ExitStatus, Machines, Output, Shell, async_trait};
 
-use crate::matrix::{Action, Instance};
+use crate::matrix::Instance;
 use crate::plan::no_machine;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -47,7 +47,7 @@ impl<'a> ClusterMachines<'a> {
         let member = self.reachable_member(suite)?;
         let own = self.own.get(suite);
         let instance = own.map_or(&member.instance, |(instance, _)| instance);
-        let work = Work::of(Action::Converge, instance, self.job.task);
+        let work = Work::plain(instance, self.job.task);
         let state = member.state();
         let opening = connect(self.job, member, &work, &state, self.scope);
         let connection = match own {

@@ -8,8 +8,8 @@ use futures::future::join_all;
 
 use super::destroy::{destroy, dissolve};
 use super::gossip::{as_phase, gossip, late_gossip};
+use crate::compat;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, ActionKind};
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -20,7 +20,7 @@ use crate::run::members::member::{Member, names};
 use crate::run::members::service;
 use crate::run::observers::log_marking::mark_for_snapshot;
 use crate::snapshots::{Knowledge, SavedMember, Snapshot};
-use crate::state::{Damage, Ended, Site};
+use crate::state::{Ended, Site};
 
 /// A snapshot of the same name stays until this one is complete.
 pub(crate) async fn save(job: &Job<'_>, name: &str, scope: &Scope) -> Result<Snapshot, Failure> {
@@ -81,7 +81,11 @@ pub(crate) async fn save(job: &Job<'_>, name: &str, scope: &Scope) -> Result<Sna
 /// A restore would bring such a fault back with the memory, and nothing would undo it.
 fn refuse_faults_in_memory(job: &Job<'_>, living: &[&Member]) -> Result<(), Failure> {
     let mut faults = job.ledger.broken();
-    faults.retain(|it| it.what.site().is_some_and(|site| site != Site::Workstation));
+    faults.retain(|it| {
+        it.impact()
+            .site()
+            .is_some_and(|site| site != Site::Workstation)
+    });
     for member in living.iter().filter(|it| has_hypervisor(job, it)) {
         let name = &member.instance.name;
         if let Some(fault) = faults.iter().find(|it| it.concerns(name)) {
@@ -111,7 +115,7 @@ async fn while_paused(
     }
     let paused = job.ledger.note(
         "snapshot",
-        Damage::Frozen,
+        compat::PAUSED,
         names(std::slice::from_ref(&running)),
     )?;
     let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
@@ -333,7 +337,7 @@ async fn make_room(
         member.connection.forget().await;
         return Ok(());
     }
-    let work = Work::of(Action::Destroy, &made, job.task);
+    let work = Work::of(compat::DESTROY, &made, job.task);
     scope
         .limit(
             "the restore",
@@ -369,9 +373,9 @@ async fn disk(
         return scope.limit("the checkpoint", phase).await;
     }
     let kind = if action == DiskAction::Save {
-        ActionKind::Snapshot
+        compat::SNAPSHOT
     } else {
-        ActionKind::Restore
+        compat::RESTORE
     };
     as_phase(job, kind, &member.instance, scope, phase).await
 }

@@ -16,13 +16,13 @@ use super::job::Job;
 use super::node::RunNode;
 use super::scope::{Enough, Scope, sleep};
 use super::step::perform;
+use super::step::prepare_watchers;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
-use crate::matrix::{Action, FailureReason, Repeat, Shape, StepNode, StepOptions, TimeLimit};
+use crate::matrix::{FailureReason, Repeat, StepNode, StepOptions, TimeLimit};
 use crate::plan::title;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::undo_faults_of;
 use crate::run::observers::expected_failure::Captured;
-use crate::run::observers::heartbeat::prepare_relays;
 use crate::run::observers::line_watcher::LineWatcher;
 use crate::run::observers::mistake::is_mistake;
 use crate::run::observers::observe::observe_check;
@@ -311,11 +311,11 @@ impl<'a> Tries<'a> {
     }
 
     fn limit_of_attempt(&self) -> Option<&TimeLimit> {
-        // A heartbeat takes its own `timeout` as its normal end.
-        let is_heartbeat = matches!(self.node, StepNode::Step(step) if matches!(step.action, Action::Heartbeat(_)));
+        let ends_at_timeout =
+            matches!(self.node, StepNode::Step(step) if step.form().ends_at_timeout);
         let limit = self.options.limit.as_ref();
         limit
-            .filter(|_| !is_heartbeat || self.options.timeout.is_none())
+            .filter(|_| !ends_at_timeout || self.options.timeout.is_none())
             .filter(|_| self.limit_of_all_rounds().is_none())
     }
 
@@ -324,12 +324,12 @@ impl<'a> Tries<'a> {
             return;
         };
         // A converge that must fail is a check of the fault under which it runs.
-        if step.checks() || (step.action == Action::Converge && scope.captured.is_some()) {
+        if step.checks() || (step.form().provisions && scope.captured.is_some()) {
             observe_check(self.job, step, scope, began, result);
         }
         // A verify counts its tests by itself.
         let has_verdict = result.as_ref().map_or_else(|it| it.verdict, |()| true);
-        if step.checks() && step.action != Action::Verify && has_verdict {
+        if step.checks() && !step.form().runs_tests && has_verdict {
             self.job.tested();
         }
     }
@@ -395,20 +395,15 @@ impl<'a> Tries<'a> {
     /// have failed: the first half of them would say nothing.
     async fn beside(&self, mut enough: Enough, scope: &Scope) -> Result<(), Failure> {
         let ends_by_itself = match self.node {
-            StepNode::Step(step) => {
-                matches!(step.action, Action::Heartbeat(_) | Action::Workload(_))
-            }
-            StepNode::Block(block) => matches!(block.shape, Shape::Concurrent(_)),
+            StepNode::Step(step) => step.form().watches,
+            StepNode::Block(block) => block.shape.form().starts_all_at_once(),
         };
         if ends_by_itself {
             return self.once(scope).await;
         }
-        enough.finish |= self.node.has(&|step| {
-            matches!(
-                step.action,
-                Action::Verify | Action::Heartbeat(_) | Action::Workload(_)
-            )
-        });
+        enough.finish |= self
+            .node
+            .has(&|step| step.form().runs_tests || step.form().watches);
         let end = if enough.finish {
             &enough.failed
         } else {
@@ -443,7 +438,7 @@ impl<'a> Tries<'a> {
             StepNode::Block(block) => match &block.options.group {
                 Some(group) => run_group(self.job, block, group, scope).boxed().await,
                 None => {
-                    prepare_relays(self.job, block, scope).boxed().await;
+                    prepare_watchers(self.job, block, scope).boxed().await;
                     run_block(self.job, block, scope).await
                 }
             },

@@ -1,20 +1,16 @@
-//! Blocks: steps at once, in turn, beside each other, member after member.
+//! Starts a block, and runs steps at the same time.
 
 use futures::StreamExt;
-use futures::future::join_all;
 use futures::stream::FuturesOrdered;
-use tokio_util::sync::CancellationToken;
 
 use super::node::RunNode;
-use super::rollout::rolling;
-use super::scope::{Enough, Scope};
-use crate::event::{Cause, Failure, Outcome};
-use crate::matrix::{Action, Block, Shape, Step, StepNode};
-use crate::plan::title;
+use super::scope::Scope;
+use crate::event::{Failure, Outcome};
+use crate::matrix::Block;
 
 /// The steps of a block, each under the number that it has in the block as it is written.
 pub(crate) async fn run_block(
-    run: &impl RunNode,
+    run: &dyn RunNode,
     block: &Block,
     scope: &Scope,
 ) -> Result<(), Failure> {
@@ -22,27 +18,13 @@ pub(crate) async fn run_block(
     let scopes: Vec<Scope> = children
         .map(|(index, _)| scope.at(block.number(index)))
         .collect();
-    match &block.shape {
-        Shape::Concurrent(steps) => {
-            let steps = steps.iter().zip(&scopes);
-            let steps: Vec<_> = steps
-                .map(|(node, scope)| async move { run.node(node, scope).await })
-                .collect();
-            concurrent(run, steps).await
-        }
-        Shape::Sequence(steps) => sequence(run, steps, &scopes, scope).await,
-        Shape::During { beside, steps } => {
-            let (aside, main) = scopes.split_at(beside.len());
-            during(run, (beside, aside), (steps, main), scope).await
-        }
-        Shape::Rolling { turns, back, rules } => rolling(run, turns, back, rules, &scopes).await,
-    }
+    block.shape.behavior().run(run, &scopes, scope).await
 }
 
 /// No step waits for another one. But it begins only when its events have room: thousands of steps
 /// that wait for a slow reader would need memory, and gain nothing.
 pub(crate) async fn concurrent(
-    run: &impl RunNode,
+    run: &dyn RunNode,
     steps: Vec<impl Future<Output = Outcome>>,
 ) -> Result<(), Failure> {
     let (mut running, mut ended) = (FuturesOrdered::new(), Vec::new());
@@ -61,137 +43,7 @@ pub(crate) async fn concurrent(
     first_failure(ended)
 }
 
-/// One after another, each within its own of `scopes`, until `whole` is cancelled.
-async fn sequence(
-    run: &impl RunNode,
-    steps: &[StepNode],
-    scopes: &[Scope],
-    whole: &Scope,
-) -> Result<(), Failure> {
-    for (node, scope) in steps.iter().zip(scopes) {
-        if let Outcome::Failed(failure) = run.node(node, scope).await {
-            return Err(failure);
-        }
-        if whole.cancel.is_cancelled() {
-            return Err(Failure::interrupted());
-        }
-    }
-    Ok(())
-}
-
-/// `beside` runs until the steps have ended; where it fails, they are ended too. The steps begin once
-/// the faults beside them are in force.
-async fn during(
-    run: &impl RunNode,
-    (beside, aside): (&[StepNode], &[Scope]),
-    (steps, scopes): (&[StepNode], &[Scope]),
-    scope: &Scope,
-) -> Result<(), Failure> {
-    let enough = Enough::default();
-    let mut main = scope.clone();
-    main.cancel = scope.cancel.child_token();
-    let stop: &CancellationToken = &main.cancel;
-    let scopes: Vec<Scope> = scopes
-        .iter()
-        .map(|scope| Scope {
-            cancel: stop.clone(),
-            ..scope.clone()
-        })
-        .collect();
-    let sides: Vec<Side<'_>> = beside.iter().map(Side::new).collect();
-    let side_scopes = aside;
-    let aside = sides.iter().zip(aside).map(|(side, scope)| {
-        let inner = Scope {
-            enough: Some(enough.clone()),
-            in_force: Some(side.in_force.clone()),
-            ..scope.clone()
-        };
-        async move {
-            let ended = run.node(side.node, &inner).await;
-            side.in_force.cancel();
-            if matches!(ended, Outcome::Failed(_)) {
-                stop.cancel();
-            }
-            ended
-        }
-    });
-    let aside: Vec<_> = aside.collect();
-    let steps = async {
-        for side in sides.iter().filter(|side| is_awaited(side.node)) {
-            side.in_force.cancelled().await;
-            // This block may run beside steps itself.
-            if side.node.has(&sets_fault) {
-                scope.fault_is_set();
-            }
-        }
-        let ended = sequence(run, steps, &scopes, &main).await;
-        let mut ended = ended.and_then(|()| sides.iter().try_for_each(Side::was_in_time));
-        // Heartbeats and workloads must see the recovery, so the faults end before they do.
-        if ended.is_ok() && beside.iter().any(|node| node.has(&is_watcher)) {
-            ended = run.end_faults(side_scopes, scope).await;
-        }
-        if ended.is_err() {
-            enough.failed.cancel();
-        }
-        enough.over.cancel();
-        ended
-    };
-    let (aside, steps) = tokio::join!(join_all(aside), steps);
-    let undone = run.end_faults(side_scopes, scope).await;
-    match (first_failure(aside), steps) {
-        // The steps were ended because the other side had failed.
-        (Err(failure), Err(ended)) if ended.cause == Cause::Interrupted => Err(failure),
-        (Err(aside), Err(steps)) => Err(steps.or_worse(aside)),
-        (aside, steps) => steps.and(aside).and(undone),
-    }
-}
-
-/// A step or block in `during`.
-struct Side<'a> {
-    node: &'a StepNode,
-    /// Cancelled when its first fault is set, or when it has ended.
-    in_force: CancellationToken,
-}
-
-impl<'a> Side<'a> {
-    fn new(node: &'a StepNode) -> Self {
-        Self {
-            node,
-            in_force: CancellationToken::new(),
-        }
-    }
-
-    /// Fails where it has faults and has set none so far.
-    fn was_in_time(&self) -> Result<(), Failure> {
-        if self.in_force.is_cancelled() || !self.node.has(&sets_fault) {
-            return Ok(());
-        }
-        let message = format!("the steps ended before `{}` set a fault", title(self.node));
-        Err(Failure::new(Cause::Verify, message)
-            .hint("Let the steps take longer, or put the fault first: the steps then wait for it."))
-    }
-}
-
-fn is_watcher(step: &Step) -> bool {
-    matches!(step.action, Action::Heartbeat(_) | Action::Workload(_))
-}
-
-fn sets_fault(step: &Step) -> bool {
-    matches!(step.action, Action::Fault { .. } | Action::Chaos(_))
-}
-
-/// Whether it begins with a fault or a workload.
-fn is_awaited(node: &StepNode) -> bool {
-    match node {
-        StepNode::Step(step) => sets_fault(step) || matches!(step.action, Action::Workload(_)),
-        StepNode::Block(block) => match &block.shape {
-            Shape::Concurrent(steps) => steps.iter().any(is_awaited),
-            shape => shape.children().next().is_some_and(is_awaited),
-        },
-    }
-}
-
-fn first_failure(ended: Vec<Outcome>) -> Result<(), Failure> {
+pub(crate) fn first_failure(ended: Vec<Outcome>) -> Result<(), Failure> {
     let failed = ended.into_iter().filter_map(|outcome| match outcome {
         Outcome::Failed(failure) => Some(failure),
         _ => None,
@@ -206,9 +58,12 @@ mod tests {
     use futures::FutureExt;
 
     use futures::future::BoxFuture;
+    use tokio_util::sync::CancellationToken;
 
     use super::*;
-    use crate::matrix::{Matrix, NoPlugins};
+    use crate::event::Cause;
+    use crate::matrix::{Matrix, NoPlugins, StepNode};
+    use crate::plan::title;
 
     /// Runs steps that do nothing but end: one of them with a failure, one only when it is cancelled,
     /// and those beside others when these have ended.

@@ -11,7 +11,7 @@ use super::job::Job;
 use super::scope::Scope;
 use super::work::Work;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Instance, Kind};
+use crate::matrix::{Instance, Kind};
 use crate::plan::{self, name_peers_file};
 use crate::run::events::sink::Printed;
 use crate::run::members::member::Member;
@@ -102,10 +102,7 @@ pub(crate) async fn driver_context(
     member: &Member,
     scope: &Scope,
 ) -> Result<(State, Context), Failure> {
-    let (work, state) = (
-        Work::of(Action::Create, &member.instance, job.task),
-        member.state(),
-    );
+    let (work, state) = (Work::plain(&member.instance, job.task), member.state());
     let cx = context(job, &work, Kind::Driver, &state, scope).await?;
     Ok((state, cx))
 }

@@ -29,6 +29,7 @@ use crate::run::members::member::Member;
 use crate::run::members::own;
 use crate::run::members::ports::serve::with_forwards;
 use crate::state::{ClusterRecord, Lock, unique_id};
+use crate::timeline::Timeline;
 
 /// A run. Nothing happens before [`RunHandle::run`] is awaited or spawned; dropping that ends it at
 /// once.
@@ -95,9 +96,14 @@ async fn run(
 ) -> Summary {
     let started = Instant::now();
     let new_id = || RunId::parse(unique_id()).expect("a UUID has only digits, letters and hyphens");
+    let (id, secrets) = (
+        control.id.clone().unwrap_or_else(new_id),
+        secrets(plan, kitchen),
+    );
     let dispatcher = Dispatcher {
         run: Run {
-            id: control.id.clone().unwrap_or_else(new_id),
+            timeline: Timeline::new(kitchen.record_directory(&id, options), secrets.clone()),
+            id,
             command: plan.command,
             kitchen,
             config,
@@ -106,7 +112,7 @@ async fn run(
             approval_count: 0.into(),
             signal_deadline: OnceLock::new(),
             stop,
-            sink: Sink::new(events, secrets(plan, kitchen), options.log_debug),
+            sink: Sink::new(events, secrets, options.log_debug),
         },
         tasks: &plan.tasks,
         locks: tokio::sync::Mutex::default(),

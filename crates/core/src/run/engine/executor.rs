@@ -12,14 +12,15 @@ use super::job::Job;
 use super::node::RunNode;
 use super::port_access::check_port_access;
 use super::scope::Scope;
-use super::step::action_with_requests;
 use super::work::Work;
+use crate::compat;
 use crate::event::{Cause, Failure, Outcome};
 use crate::matrix::{Action, Instance, StepNode};
 use crate::plan::{Command, DestroyPolicy, Item, Subject, inputs, title};
 use crate::run::actions::destroy::dissolve;
 use crate::run::actions::gossip::{gossip, late_gossip};
 use crate::run::actions::{collect, snapshot};
+use crate::run::api::handles::Machine;
 use crate::run::events::summary::StepSummary;
 use crate::run::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier, warn_of_held};
 use crate::run::members::hypervisor::with_consoles;
@@ -94,6 +95,11 @@ impl<'a> Executor<'a> {
         }
         self.remember_inputs(&ended).await;
         let ended = self.clean_up(ended, heals).await;
+        if let Some(error) = run.timeline.take_error() {
+            self.job
+                .warn(&format!("the timeline of the run is incomplete: {error}"))
+                .await;
+        }
         let outcome = match ended {
             Ok(()) => Outcome::Passed,
             Err(failure) => Outcome::Failed(failure),
@@ -169,7 +175,7 @@ impl<'a> Executor<'a> {
             .ledger
             .broken()
             .iter()
-            .any(|it| it.what.site().is_some());
+            .any(|it| it.impact().site().is_some());
         if heals && (!destroys(ended.is_ok()) || has_commands || !sources.is_empty()) {
             let undone = undo_all(job).await;
             if let (Err(_), Err(failure)) = (&ended, &undone) {
@@ -184,7 +190,7 @@ impl<'a> Executor<'a> {
             ended = ended.and(
                 all(
                     job,
-                    &Action::Destroy,
+                    &compat::DESTROY,
                     job.task.subject.members(),
                     &Scope::new(&run.stop.now),
                 )
@@ -365,10 +371,10 @@ async fn all(
     members: &[Arc<Instance>],
     scope: &Scope,
 ) -> Result<(), Failure> {
-    if matches!(what, Action::Create | Action::Destroy) {
+    if what.form().changes_members() {
         let noted = job.ledger.set_all_heard(false);
         // What is removed needs no note; a full disk must not keep it.
-        if *what == Action::Create {
+        if what.form().adds_member {
             noted?;
         }
     }
@@ -380,11 +386,17 @@ async fn all(
                 Ok(member) => {
                     // A machine goes as it came.
                     let made = member.as_made(&job.run.kitchen.registry);
-                    let made = made.filter(|_| *what == Action::Destroy);
+                    let made = made.filter(|_| what.form().removes_member);
                     let instance = made.as_ref().unwrap_or(instance);
-                    let work = Work::of(what.clone(), instance, job.task);
+                    let work = Arc::new(Work::of(what.clone(), instance, job.task));
+                    let machine = Machine {
+                        job,
+                        member,
+                        work,
+                        scope,
+                    };
                     // Boxed, so that a member that waits for its turn needs little memory.
-                    Box::pin(action_with_requests(job, member, &work, scope)).await
+                    Box::pin(machine.lifecycle().run_with_hooks()).await
                 }
                 Err(failure) => Err(failure),
             };
@@ -404,7 +416,7 @@ async fn all(
     job.look_around();
     match failures.into_iter().next() {
         Some((_, failure)) => Err(failure),
-        None if *what == Action::Destroy => {
+        None if what.form().removes_member => {
             dissolve(job, scope).await?;
             none_outlives(job, members)
         }

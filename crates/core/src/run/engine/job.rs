@@ -12,7 +12,7 @@ use super::expression::{Expressions, Own};
 use super::scope::Scope;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::expression::Names;
-use crate::matrix::{Action, ActionKind, Instance, Step, StepNode};
+use crate::matrix::{ActionKind, Instance, Step, StepNode};
 use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
 use crate::registry::Registry;
 use crate::reuse::{Files, Marks, Reader};
@@ -30,7 +30,7 @@ use crate::run::observers::log_marks::LogMarks;
 use crate::run::observers::recorder::Recorder;
 use crate::run::reuse::journal::Journal;
 use crate::run::services::table::ServiceTable;
-use crate::state::{ClusterRecord, Damage, Error, Lock, Project};
+use crate::state::{ClusterRecord, Error, Impact, Lock, Project};
 
 /// Why something was ended that did not fail itself.
 pub(crate) const BESIDE: &str = "ended with what ran beside it";
@@ -108,10 +108,7 @@ impl<'a> Job<'a> {
         let project = &run.kitchen.project;
         let destroys = matches!(
             task.items.first(),
-            Some(Item::All {
-                action: Action::Destroy,
-                ..
-            })
+            Some(Item::All { action, .. }) if action.form().removes_member
         );
         check_formats(project, task)?;
         let (all, strays) = everybody(task);
@@ -315,13 +312,13 @@ impl<'a> Job<'a> {
         let member = self.of_step(step)?;
         member.must_live(&step.text)?;
         // What is waited for may be that it is on again.
-        let waits = matches!(step.action, Action::Wait { .. });
+        let waits = step.form().polls;
         let silenced = self.ledger.silenced(&member.instance.name);
         match silenced.filter(|_| !waits) {
             None => Ok(member),
             Some(broken) => {
-                let how = match broken.what {
-                    Damage::Frozen => "paused",
+                let how = match broken.impact() {
+                    Impact::Paused => "paused",
                     _ => "off",
                 };
                 let (name, since) = (&member.instance.name, &broken.step);

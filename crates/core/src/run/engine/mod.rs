@@ -12,7 +12,6 @@ pub(crate) mod infrastructure;
 pub(crate) mod job;
 pub(crate) mod node;
 mod port_access;
-pub(crate) mod rollout;
 pub(crate) mod scope;
 pub(crate) mod seat;
 pub(crate) mod step;

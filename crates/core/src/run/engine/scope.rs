@@ -4,12 +4,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::{Environment, Error, wording};
+use banquet_sdk::{Environment, Error, TestCase, wording};
 use banquet_sdk_tools::cleanup;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::seat::Seat;
+use crate::compat::exit_code_of;
 use crate::event::{Cause, Failure};
 use crate::matrix::TimeLimit;
 use crate::run::members::ports::table::Forwarded;
@@ -112,6 +113,13 @@ impl Scope {
             if !text.is_empty() {
                 captured.add_line(text);
             }
+        }
+    }
+
+    /// Keeps the message and the exit code of a failed test for `expect_failure`.
+    pub fn capture_case(&self, case: &TestCase) {
+        if let Some(message) = &case.message {
+            self.capture(exit_code_of(case), message);
         }
     }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use banquet_sdk::Section;
 
+use crate::compat;
 use crate::matrix::{Action, Instance, Step};
 use crate::plan::{Sought, Task};
 
@@ -37,12 +38,17 @@ impl Work {
         }
     }
 
+    /// For calls of plugins outside of any action.
+    pub fn plain(instance: &Arc<Instance>, task: &Task) -> Self {
+        Self::of(compat::NO_ACTION, instance, task)
+    }
+
     /// The action of a step, with the settings that the step brings.
     pub fn step(step: &Step, instance: &Arc<Instance>, task: &Task) -> Self {
         let mut work = Self::of(step.action.clone(), instance, task);
-        if !step.overrides.values.is_empty() {
+        if !step.plugin_settings().values.is_empty() {
             work.instance = Arc::new(instance.for_step(step));
-            work.overrides = step.overrides.clone();
+            work.overrides = step.plugin_settings();
         }
         work.tests = Sought::of(task, instance, Some(step));
         work.idempotent = step.options.idempotent;

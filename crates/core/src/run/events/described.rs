@@ -2,8 +2,9 @@
 
 use std::collections::HashMap;
 
+use crate::compat;
 use crate::event::{EventKind, Planned};
-use crate::matrix::{ActionKind, Cluster, StepNode};
+use crate::matrix::{Cluster, StepNode};
 use crate::plan::{Item, Subject, Task, case, title};
 
 /// Name of the platform that a subject is on.
@@ -36,12 +37,12 @@ pub(crate) fn subject(task: &Task, command: &str) -> EventKind {
 
 fn item(item: &Item) -> String {
     match item {
-        Item::Gossip(_) => ActionKind::Gossip.word().into(),
-        Item::All { action, .. } => action.kind().word().into(),
-        Item::LateGossip => ActionKind::LateGossip.word().into(),
-        Item::Snapshot(_) => ActionKind::Snapshot.word().into(),
-        Item::Restore(_) => ActionKind::Restore.word().into(),
-        Item::Heal => ActionKind::Heal.word().into(),
+        Item::Gossip(_) => compat::GOSSIP.word().into(),
+        Item::All { action, .. } => action.form().word.into(),
+        Item::LateGossip => compat::LATE_GOSSIP.word().into(),
+        Item::Snapshot(_) => compat::SNAPSHOT.word().into(),
+        Item::Restore(_) => compat::RESTORE.word().into(),
+        Item::Heal => compat::HEAL.word().into(),
         Item::Step { number, .. } => number.to_string(),
     }
 }

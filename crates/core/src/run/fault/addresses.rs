@@ -21,7 +21,7 @@ use crate::run::fault::address_book::Addresses;
 use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 use crate::run::services::faults::lacks_network;
-use crate::state::{Broken, Damage};
+use crate::state::{Broken, Impact};
 
 /// How long a member may take to list its addresses.
 const LIST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -57,7 +57,7 @@ pub(super) fn known_hosts<'a>(job: &'a Job<'_>, faults: &[Broken]) -> Vec<Host<'
 
 fn presence(job: &Job<'_>, member: &Member) -> Presence {
     let silences = job.ledger.silences(&member.instance.name);
-    if silences.iter().any(|it| it.what == Damage::Off) || lacks_network(job, member) {
+    if silences.iter().any(|it| it.impact() == Impact::Off) || lacks_network(job, member) {
         Presence::Off
     } else if silences.is_empty() {
         Presence::Running

@@ -6,7 +6,7 @@ use banquet_sdk::Exec;
 use futures::future::{BoxFuture, join_all};
 
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Choice, Step};
+use crate::matrix::{Choice, Step};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
@@ -122,8 +122,11 @@ impl<'a> Chooser<'a> {
                         (seed(self.job)?, &self.scope.step, round),
                     );
                     all.retain(|it| self.free.iter().any(|free| std::ptr::eq(*it, *free)));
-                    let breaks =
-                        matches!(&self.step.action, Action::Fault { fault, .. } if fault.lasts());
+                    let breaks = self
+                        .step
+                        .behavior()
+                        .fault()
+                        .is_some_and(|(fault, _)| fault.lasts());
                     all.retain(|it| !breaks || self.answers(it));
                     all.sort_by_cached_key(|it| {
                         *blake3::hash(format!("{moment:?} {}", it.instance.suite).as_bytes())

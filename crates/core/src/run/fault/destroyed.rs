@@ -10,7 +10,7 @@ use crate::matrix::TimeLimit;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
-use crate::state::Damage;
+use crate::state::Impact;
 
 /// How long a member that is about to be destroyed may take to mend its links.
 const LAST: Duration = Duration::from_secs(10);
@@ -26,7 +26,7 @@ pub(in crate::run) async fn unlink(job: &Job<'_>, member: &Member, scope: &Scope
         let frozen = job
             .ledger
             .silenced(&member.instance.name)
-            .filter(|it| it.what == Damage::Frozen);
+            .filter(|it| it.impact() == Impact::Paused);
         if let Some(frozen) = frozen
             && job.dialer().network_prefix(member, &scope).await?.is_none()
         {

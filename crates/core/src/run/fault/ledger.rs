@@ -202,7 +202,7 @@ impl Ledger {
     /// All that keeps an instance from answering: it was switched off or frozen.
     pub fn silences(&self, instance: &str) -> Vec<Broken> {
         let mut broken = self.broken();
-        broken.retain(|it| it.what.is_of_power() && it.concerns(instance));
+        broken.retain(|it| it.impact().is_power() && it.concerns(instance));
         broken
     }
 
@@ -246,7 +246,9 @@ impl Ledger {
         self.broken()
             .into_iter()
             .rev()
-            .filter(|it| ids.contains(&it.id) && it.what.site().is_some() && it.concerns(instance))
+            .filter(|it| {
+                ids.contains(&it.id) && it.impact().site().is_some() && it.concerns(instance)
+            })
             .collect()
     }
 
@@ -254,7 +256,7 @@ impl Ledger {
     pub fn is_down(&self, instance: &str) -> bool {
         self.broken().iter().any(|it| {
             it.concerns(instance)
-                && (it.what.is_of_power() || it.what.site() == Some(Site::Processes))
+                && (it.impact().is_power() || it.impact().site() == Some(Site::Processes))
         })
     }
 

@@ -13,18 +13,20 @@ use super::addresses::{is_involved, known_hosts, refresh, refresh_or_warn};
 use super::report::{report_healed, report_set};
 use super::rules::{Network, Rules};
 use crate::event::{Cause, Failure};
+use crate::run::api::handles::{FaultTarget, Machine};
+use crate::run::api::traits::Fault;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::{Member, names};
 use crate::run::services::faults::lacks_network;
-use crate::state::{Broken, Damage};
+use crate::state::{Broken, Impact};
 
 /// Breaks links; gives the number of what is broken by it.
 pub(super) async fn break_links(
     job: &Job<'_>,
     text: &str,
-    damage: Damage,
+    fault: &dyn Fault,
     groups: &[Vec<&Member>],
     scope: &Scope,
 ) -> Result<u64, Failure> {
@@ -32,20 +34,34 @@ pub(super) async fn break_links(
     let planned = Broken {
         id: 0,
         step: text.into(),
-        what: damage,
+        what: fault.to_stored(""),
         groups: names(groups),
         since: jiff::Timestamp::now(),
     };
     let has_changed = check_coverage(job, &planned, scope).await;
     let has_changed = has_changed.map_err(|it| it.prefixed(text))?;
     let broken = job.ledger.note(text, planned.what, planned.groups)?;
-    let mut outdated = if has_changed {
-        link_faults(job)
-    } else {
-        Vec::new()
-    };
-    outdated.push(broken.clone());
-    put_those(job, &outdated, scope).await?;
+    let members = job
+        .members
+        .iter()
+        .filter(|it| broken.concerns(&it.instance.name));
+    let setting = Vec::from_iter(members.map(|member| async move {
+        fault
+            .set(&FaultTarget::new(
+                Machine::new(job, member, scope),
+                text,
+                "",
+            ))
+            .await
+    }));
+    // The rules of other faults may have an outdated address.
+    let others = job
+        .members
+        .iter()
+        .filter(|it| has_changed && !broken.concerns(&it.instance.name) && is_cut_off(job, it));
+    let updating = Vec::from_iter(others.map(|member| put(job, member, scope)));
+    let (set, updated) = tokio::join!(join_all(setting), join_all(updating));
+    set.into_iter().chain(updated).collect::<Result<(), _>>()?;
     report_set(job, &broken, started, scope).await;
     Ok(broken.id)
 }
@@ -68,7 +84,7 @@ async fn check_coverage(job: &Job<'_>, fault: &Broken, scope: &Scope) -> Result<
 /// The network faults in force.
 fn link_faults(job: &Job<'_>) -> Vec<Broken> {
     let mut faults = job.ledger.in_force();
-    faults.retain(|it| it.what.is_of_links());
+    faults.retain(|it| it.impact().is_links());
     faults
 }
 
@@ -88,7 +104,18 @@ pub(super) async fn undo_links(
     let started = Instant::now();
     let ids: Vec<u64> = broken.iter().map(|it| it.id).collect();
     let _undoing = job.ledger.undoing(&ids);
-    put_those(job, broken, scope).await?;
+    // The links of a member are written as a whole, so one call ends all of these faults there.
+    let work = job.members.iter().map(|member| async move {
+        let Some(first) = broken.iter().find(|it| it.concerns(&member.instance.name)) else {
+            return Ok(());
+        };
+        let target = FaultTarget::new(Machine::new(job, member, scope), &first.step, "");
+        first.decode().fault.undo(&target).await
+    });
+    join_all(work)
+        .await
+        .into_iter()
+        .collect::<Result<(), _>>()?;
     job.ledger.strike_off(&ids)?;
     for broken in broken {
         report_healed(job, broken, started, scope).await;
@@ -162,13 +189,17 @@ async fn put_if_affected(job: &Job<'_>, member: &Member, scope: &Scope) -> Resul
 /// Whether the record has faults of the member's links.
 pub(super) fn is_cut_off(job: &Job<'_>, member: &Member) -> bool {
     let name = &member.instance.name;
-    let concerned = |it: &Broken| it.what.is_of_links() && it.concerns(name);
+    let concerned = |it: &Broken| it.impact().is_links() && it.concerns(name);
     job.ledger.broken().iter().any(concerned)
 }
 
 /// Sets a member's links to what the record makes of them. Whoever changes the record does so
 /// before, and waits for its turn: the last one sees all changes.
-async fn put(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
+pub(in crate::run) async fn put(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Result<(), Failure> {
     let _turn = member.links.lock().await;
     let (name, faults) = (&member.instance.name, link_faults(job));
     let rules = if faults.iter().any(|it| it.concerns(name)) {
@@ -199,7 +230,7 @@ pub(super) async fn set_links(
     if driver.as_hypervisor().is_none()
         && let Some(silenced) = job.ledger.silenced(&member.instance.name)
     {
-        let reached = silenced.what == Damage::Frozen
+        let reached = silenced.impact() == Impact::Paused
             && (driver.network_prefix(&cx, &state).await.map_err(error)?.is_some()
                 // Podman starts no helper beside a paused container.
                 || matches!(driver.relay(&cx, &state, RelayPlace::Machine).await, Ok(Some(_))));

@@ -3,94 +3,29 @@
 use banquet_sdk::{Power, SERVICE_ADDRESSES, State, Status};
 use tokio::time::Instant;
 
-use super::command;
 use super::links::{relink, relink_all};
-use super::report::{report_healed, report_set};
-use crate::event::{Cause, Failure};
-use crate::matrix::Fault;
+use super::report::report_healed;
+use super::sites;
+use crate::compat::power_word;
+use crate::event::Failure;
 use crate::run::actions::gossip::{late_gossip, remind};
+use crate::run::api::handles::{FaultTarget, Machine};
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::connect::connect_member;
-use crate::run::members::hypervisor::has_hypervisor;
-use crate::run::members::member::{Member, names};
+use crate::run::members::member::Member;
 use crate::run::members::service;
-use crate::run::observers::log_marking::mark_before_restart;
 use crate::run::services::health::{check_services, is_service};
-use crate::state::{Broken, Damage, Site};
-
-/// Switches a member; gives the number of what is broken by it.
-pub(super) async fn switch(
-    job: &Job<'_>,
-    text: &str,
-    member: &Member,
-    power: Power,
-    scope: &Scope,
-) -> Result<Option<u64>, Failure> {
-    let (started, signalled) = (Instant::now(), command::at(job, member, &[Site::Processes]));
-    match power {
-        Power::Stop | Power::Kill | Power::Reboot => mark_before_restart(job, member, scope).await,
-        Power::Start | Power::Resume => {
-            job.recorder
-                .undo_began(&job.ledger.silences(&member.instance.name));
-            job.recorder.undo_began(&signalled);
-        }
-        Power::Pause => {}
-    }
-    match power {
-        Power::Start | Power::Resume
-            if !signalled.is_empty() && job.ledger.silenced(&member.instance.name).is_none() =>
-        {
-            for broken in &signalled {
-                command::undo(job, broken, true, scope).await?;
-            }
-        }
-        Power::Stop | Power::Kill | Power::Pause => {
-            let damage = match power {
-                Power::Pause => Damage::Frozen,
-                _ => Damage::Off,
-            };
-            let broken = job.ledger.note(text, damage, names(&[vec![member]]))?;
-            powered(job, member, power, scope).await?;
-            report_set(job, &broken, started, scope).await;
-            if power != Power::Pause {
-                ended_with_power(job, member, scope).await?;
-            }
-            return Ok(Some(broken.id));
-        }
-        Power::Reboot => {
-            let broken = job.ledger.note(text, Damage::Off, names(&[vec![member]]))?;
-            job.recorder.fault_set(&broken, &scope.step);
-            on(job, member, Power::Reboot, scope).await?;
-            ended_with_power(job, member, scope).await?;
-            struck(job, &[broken], started, scope).await?;
-        }
-        Power::Start => {
-            on(job, member, Power::Start, scope).await?;
-            let broken = job.ledger.silences(&member.instance.name);
-            struck(job, &broken, started, scope).await?;
-        }
-        Power::Resume => {
-            if status(job, member, scope).await? != Status::Paused {
-                return Err(Failure::new(
-                    Cause::Verify,
-                    format!("{text}: {} is not paused", member.instance.name),
-                )
-                .hint("Only what a step `pause` froze can be resumed."));
-            }
-            powered(job, member, Power::Resume, scope).await?;
-            let mut broken = job.ledger.silences(&member.instance.name);
-            broken.retain(|it| it.what == Damage::Frozen);
-            struck(job, &broken, started, scope).await?;
-        }
-    }
-    service::ready(job, member, scope).await.map(|()| None)
-}
+use crate::state::{Broken, Impact, Site};
 
 /// Faults of processes end with the processes.
-async fn ended_with_power(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
-    for broken in command::at(job, member, &[Site::Processes, Site::Load]) {
+pub(super) async fn ended_with_power(
+    job: &Job<'_>,
+    member: &Member,
+    scope: &Scope,
+) -> Result<(), Failure> {
+    for broken in sites::at(job, member, &[Site::Processes, Site::Load]) {
         job.ledger.strike_off(&[broken.id])?;
         report_healed(job, &broken, Instant::now(), scope).await;
     }
@@ -109,27 +44,23 @@ pub(super) async fn undo_power(
             continue;
         };
         let found = status(job, member, scope).await?;
-        match (&broken.what, found) {
-            (_, Status::Absent) => {
-                let message = format!("{name} is gone: nothing is left to mend");
-                job.warn(&message).await;
-                return Ok(job.ledger.strike_off_instance(name)?);
-            }
-            (Damage::Off, Status::Stopped | Status::Running) => {
-                on(job, member, Power::Start, scope).await?;
-            }
-            (_, Status::Paused) => {
-                powered(job, member, Power::Resume, scope).await?;
-            }
-            (_, Status::Running | Status::Stopped) => {}
+        if found == Status::Absent {
+            let message = format!("{name} is gone: nothing is left to mend");
+            job.warn(&message).await;
+            return Ok(job.ledger.strike_off_instance(name)?);
         }
+        let stored = broken.decode();
+        let mut target =
+            FaultTarget::new(Machine::new(job, member, scope), &broken.step, &stored.tag);
+        target.known_status = Some(found);
+        stored.fault.undo(&target).await?;
     }
     struck(job, std::slice::from_ref(broken), started, scope).await
 }
 
 /// What was undone is struck off the record and reported. Who could not be informed of the others
 /// while it was off hears of them now.
-async fn struck(
+pub(super) async fn struck(
     job: &Job<'_>,
     broken: &[Broken],
     started: Instant,
@@ -147,7 +78,7 @@ async fn struck(
                 Vec::new()
             };
             for fault in waiting {
-                Box::pin(command::undo(job, &fault, true, scope)).await?;
+                Box::pin(sites::undo(job, &fault, true, scope)).await?;
             }
         }
     }
@@ -156,7 +87,7 @@ async fn struck(
     }
     let off = broken
         .iter()
-        .filter(|it| it.what == Damage::Off)
+        .filter(|it| it.impact() == Impact::Off)
         .flat_map(Broken::instances);
     let off: std::collections::BTreeSet<_> = off.collect();
     if !off.is_empty() && !job.ledger.all_heard() {
@@ -164,9 +95,7 @@ async fn struck(
     }
     for member in off.into_iter().filter_map(|name| job.members.named(name)) {
         if job.ledger.silenced(&member.instance.name).is_none() {
-            if has_hypervisor(job, member) {
-                command::repeat_clock_faults(job, member, scope).await?;
-            }
+            sites::notify_of_boot(job, member, scope).await?;
             service::start(job, member, scope).await?;
         }
     }
@@ -174,7 +103,12 @@ async fn struck(
 }
 
 /// On again, reachable, and with the links that it should have. Its address may have changed.
-async fn on(job: &Job<'_>, member: &Member, power: Power, scope: &Scope) -> Result<(), Failure> {
+pub(in crate::run) async fn on(
+    job: &Job<'_>,
+    member: &Member,
+    power: Power,
+    scope: &Scope,
+) -> Result<(), Failure> {
     let before = member.state();
     // What runs on it may change its state until it has ended.
     let _busy = job.exclude_actions(member).await;
@@ -213,7 +147,7 @@ pub(in crate::run) async fn rejoin_after_reinstall(
     member: &Member,
     scope: &Scope,
 ) -> Result<(), Failure> {
-    let lost = command::at(
+    let lost = sites::at(
         job,
         member,
         &[Site::Processes, Site::Load, Site::System, Site::Member],
@@ -265,7 +199,7 @@ pub(in crate::run) async fn powered(
 ) -> Result<(), Failure> {
     let driver = job.driver_of(member)?;
     let (mut state, cx) = driver_context(job, member, scope).await?;
-    let word = Fault::Power(power).kind().word();
+    let word = power_word(power);
     if matches!(power, Power::Stop | Power::Kill | Power::Reboot) && is_service(job, member) {
         job.services.addresses.release(&member.instance.suite);
     }

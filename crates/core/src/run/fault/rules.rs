@@ -3,13 +3,12 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::net::{IpAddr, Ipv4Addr};
-use std::time::Duration;
 
 use banquet_sdk::{Delay, Error, Filter, Links};
 
-use crate::matrix::Packets;
+use super::link_effect::{LinkEffect, PeerSet};
 use crate::run::fault::address_book::Addresses;
-use crate::state::{Broken, Damage};
+use crate::state::Broken;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Presence {
@@ -58,9 +57,12 @@ struct Treatment {
     is_cut: bool,
     /// Whether delays and losses apply.
     is_degraded: bool,
-    /// Each fault that has a filter for this peer, with the groups of the peer and of the member.
-    filters: Vec<(Packets, Option<(usize, usize)>)>,
+    /// The filters for this peer, with a placeholder for its address.
+    filters: Vec<SidedFilter>,
 }
+
+/// With the groups of the peer and of the member, if the fault has sides.
+type SidedFilter = (Filter, Option<(usize, usize)>);
 
 /// All living members, and who has which address.
 pub(super) struct Network<'a> {
@@ -92,10 +94,11 @@ impl<'a> Network<'a> {
             return rules;
         };
         let wanted = wanted(instance, faults);
-        let filters = packet_faults(instance, faults).filter_map(|it| for_all(it.0));
+        let effects = effects_on(instance, faults);
+        let filters = effects.iter().filter_map(|it| it.0.filter);
         rules.links.filters = filters.collect();
         (rules.links.delay, rules.links.drop) = (wanted.delay, wanted.drop);
-        let treat = |peer: &Host<'_>| treatment(instance, peer.name, &wanted, faults);
+        let treat = |peer: &Host<'_>| treatment(instance, peer.name, &wanted, &effects);
         let treatments: Vec<Treatment> = self.hosts.iter().map(treat).collect();
         // An address that is listed twice would lose twice as many packets.
         let mut seen = HashSet::new();
@@ -111,9 +114,14 @@ impl<'a> Network<'a> {
             if !self.hosts[own].addresses.is_pretended {
                 addresses.retain(|address| seen.insert(*address));
             }
-            for (fault, sides) in &treatment.filters {
-                let filters = addresses.iter().map(|it| for_peer(*fault, *it, *sides));
-                rules.links.filters.extend(filters.flatten());
+            for effect in &effects {
+                let filter = |it: &IpAddr| {
+                    Some(peer_filter(effect, instance, self.hosts[peer].name, *it)?.0)
+                };
+                rules
+                    .links
+                    .filters
+                    .extend(addresses.iter().filter_map(filter));
             }
             if treatment.is_cut {
                 rules.links.cut.extend(&addresses);
@@ -189,70 +197,55 @@ impl<'a> Network<'a> {
 
 /// Whether `fault` needs the addresses of `instance`.
 pub(super) fn involves(fault: &Broken, instance: &str) -> bool {
-    match fault.what {
-        Damage::Off | Damage::Frozen | Damage::Command { .. } | Damage::Disk { .. } => false,
-        Damage::Cut
-        | Damage::Packets {
-            fault: Packets::Dns | Packets::OneWay(_) | Packets::Between(_),
-        } => fault.concerns(instance),
-        Damage::Delay { .. } | Damage::Drop { .. } | Damage::Packets { .. } => true,
-    }
+    fault
+        .link_effect()
+        .is_some_and(|it| it.peers == PeerSet::All || fault.concerns(instance))
 }
 
-fn packet_faults<'a>(
-    instance: &'a str,
-    faults: &'a [Broken],
-) -> impl Iterator<Item = (Packets, &'a Broken)> {
-    faults.iter().filter_map(move |it| match it.what {
-        Damage::Packets { fault } if it.concerns(instance) => Some((fault, it)),
-        _ => None,
-    })
+type Effects<'a> = [(LinkEffect, &'a Broken)];
+
+fn effects_on<'a>(instance: &str, faults: &'a [Broken]) -> Box<Effects<'a>> {
+    let own = faults.iter().filter(|it| it.concerns(instance));
+    own.filter_map(|it| Some((it.link_effect()?, it))).collect()
 }
 
-fn treatment(instance: &str, peer: &str, wanted: &Wanted, faults: &[Broken]) -> Treatment {
+/// The filter of one fault on `instance` for an address of `peer`.
+fn peer_filter(
+    (effect, fault): &(LinkEffect, &Broken),
+    instance: &str,
+    peer: &str,
+    address: IpAddr,
+) -> Option<SidedFilter> {
+    let make_filter = effect.peer_filter.as_ref()?;
+    let side = |name: &str| {
+        fault
+            .groups
+            .iter()
+            .position(|group| group.iter().any(|it| it == name))
+    };
+    let sides = || side(peer).zip(side(instance));
+    let sides = match effect.peers {
+        PeerSet::All => None,
+        PeerSet::OtherGroups => Some(sides().filter(|(from, to)| from != to)?),
+        PeerSet::FirstGroup => Some(sides().filter(|it| *it == (0, 1))?),
+        PeerSet::NameServers => return None,
+    };
+    Some((make_filter(address), sides))
+}
+
+fn treatment(instance: &str, peer: &str, wanted: &Wanted, effects: &Effects<'_>) -> Treatment {
     let mut treatment = Treatment::default();
     if peer == instance {
         return treatment;
     }
     treatment.is_cut = wanted.cut.contains(peer);
     treatment.is_degraded = wanted.delay.is_some() || wanted.drop.is_some();
-    for (fault, broken) in packet_faults(instance, faults) {
-        let side = |name: &str| {
-            let mut groups = broken.groups.iter();
-            groups.position(|group| group.iter().any(|it| it == name))
-        };
-        let is_sided = matches!(fault, Packets::OneWay(_) | Packets::Between(_));
-        let sides = is_sided.then(|| side(peer).zip(side(instance))).flatten();
-        if for_peer(fault, Ipv4Addr::UNSPECIFIED.into(), sides).is_some() {
-            treatment.filters.push((fault, sides));
-        }
-        treatment.is_degraded |= for_all(fault).is_some_and(|it| it != Filter::Dns);
+    for effect in effects {
+        let filter = peer_filter(effect, instance, peer, Ipv4Addr::UNSPECIFIED.into());
+        treatment.filters.extend(filter);
+        treatment.is_degraded |= effect.0.filter.is_some() && effect.0.peers == PeerSet::All;
     }
     treatment
-}
-
-/// The filter of a fault that treats all peers alike.
-fn for_all(fault: Packets) -> Option<Filter> {
-    match fault {
-        Packets::Dns => Some(Filter::Dns),
-        Packets::Duplicate(percent) => Some(Filter::Duplicate(percent)),
-        Packets::Reorder(percent) => Some(Filter::Reorder(percent)),
-        Packets::Corrupt(percent) => Some(Filter::Corrupt(percent)),
-        _ => None,
-    }
-}
-
-/// The filter for one peer. `sides` are the groups of the peer and of the member.
-fn for_peer(fault: Packets, peer: IpAddr, sides: Option<(usize, usize)>) -> Option<Filter> {
-    match (fault, sides) {
-        (Packets::OneWay(percent), Some((0, 1))) => Some(Filter::Lose(peer, percent)),
-        (Packets::Between(percent), Some((from, to))) if from != to => {
-            Some(Filter::Lose(peer, percent))
-        }
-        (Packets::Reset, _) => Some(Filter::Reset(peer)),
-        (Packets::Limit(rate), _) => Some(Filter::Limit(peer, rate)),
-        _ => None,
-    }
 }
 
 /// What is wrong with links, members by name.
@@ -266,37 +259,29 @@ struct Wanted {
 /// What all of `broken` makes of the links of `instance`: of several delays and losses the largest.
 fn wanted(instance: &str, broken: &[Broken]) -> Wanted {
     let mut wanted = Wanted::default();
-    for broken in broken.iter().filter(|it| it.concerns(instance)) {
-        match broken.what {
-            Damage::Off
-            | Damage::Frozen
-            | Damage::Command { .. }
-            | Damage::Packets { .. }
-            | Damage::Disk { .. } => {}
-            Damage::Cut => {
-                let others = broken.groups.iter();
-                let others = others.filter(|group| !group.iter().any(|it| it == instance));
-                wanted.cut.extend(others.flatten().cloned());
-            }
-            Damage::Delay { by, jitter } => {
-                let delay = Delay {
-                    by: Duration::from_micros(by),
-                    jitter: Duration::from_micros(jitter),
-                };
-                let longer = wanted.delay.is_none_or(|it| it.by < delay.by);
-                wanted.delay = if longer { Some(delay) } else { wanted.delay };
-            }
-            Damage::Drop { percent } => {
-                wanted.drop = Some(wanted.drop.map_or(percent, |it| it.max(percent)));
-            }
+    for (effect, broken) in effects_on(instance, broken) {
+        if effect.is_cut {
+            let others = broken.groups.iter();
+            let others = others.filter(|group| !group.iter().any(|it| it == instance));
+            wanted.cut.extend(others.flatten().cloned());
         }
+        if let Some(delay) = effect.delay
+            && wanted.delay.is_none_or(|it| it.by < delay.by)
+        {
+            wanted.delay = Some(delay);
+        }
+        wanted.drop = wanted.drop.into_iter().chain(effect.loss).reduce(f64::max);
     }
     wanted
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
+    use crate::matrix::Packets;
+    use crate::state::Damage;
 
     fn broken(what: Damage, groups: &[&[&str]]) -> Broken {
         let group = |group: &&[&str]| group.iter().map(|it| (*it).to_owned()).collect();

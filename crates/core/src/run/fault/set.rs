@@ -1,131 +1,143 @@
-//! Steps that set a fault, for good or for a time.
-
-use std::time::Duration;
+//! Stores a fault, sets it, and reports it.
 
 use futures::future::join_all;
+use tokio::time::Instant;
 
-use super::command::Commands;
 use super::links::break_links;
-use super::power::switch;
-use super::undo::undo;
-use super::{choice, disk};
+use super::power::{ended_with_power, struck};
+use super::report::report_set;
+use super::sites;
 use crate::event::Failure;
-use crate::matrix::{Fault, Inside, Step};
+use crate::plan::Persistence;
+use crate::run::api::handles::{FaultTarget, Machine};
+use crate::run::api::traits::Fault;
 use crate::run::engine::job::Job;
-use crate::run::engine::scope::{Scope, sleep};
+use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
-use crate::run::observers::clock::micros;
-use crate::run::observers::log_marking::mark_before_restart;
+use crate::run::members::member::names;
+use crate::run::members::service;
 use crate::run::services::faults::affected_groups;
-use crate::state::Damage;
+use crate::state::{Broken, Impact, Site};
 
-/// A step that breaks or switches something; one with a duration ends once it is undone.
-pub(in crate::run) async fn fault_step(
-    job: &Job<'_>,
-    step: &Step,
-    fault: &Fault,
-    lasts: Option<Duration>,
-    scope: &Scope,
-) -> Result<(), Failure> {
-    let groups = choice::groups(job, step, scope).await?;
-    match lasts {
-        Some(lasts) => for_a_time(job, &step.text, fault, &groups, lasts, scope).await,
-        None => {
-            let set = set(job, &step.text, fault, &groups, scope);
-            let ids = scope.limit(&step.text, set).await?;
-            job.recorder.add_untimed_faults(&scope.step, &ids);
-            scope.fault_is_set();
-            Ok(())
-        }
-    }
-}
-
-/// Sets a fault and undoes it after `lasts`, whatever comes between.
-pub(super) async fn for_a_time(
+/// Returns the numbers of the entries that stay in the ledger.
+pub(in crate::run) async fn set_fault(
     job: &Job<'_>,
     text: &str,
-    fault: &Fault,
-    groups: &[Vec<&Member>],
-    lasts: Duration,
-    scope: &Scope,
-) -> Result<(), Failure> {
-    let broken = scope
-        .limit(text, set(job, text, fault, groups, scope))
-        .await?;
-    scope.fault_is_set();
-    let waited = scope.limit(text, sleep(lasts)).await;
-    let last = Scope::new(&job.run.stop.now).at_step(&scope.step);
-    undo(job, &broken, &last).await.and(waited)
-}
-
-/// Sets a fault; gives the numbers of what is broken by it.
-pub(super) async fn set(
-    job: &Job<'_>,
-    text: &str,
-    fault: &Fault,
+    fault: &dyn Fault,
     groups: &[Vec<&Member>],
     scope: &Scope,
 ) -> Result<Vec<u64>, Failure> {
     let Some(groups) = &Box::pin(affected_groups(job, text, fault, groups, scope)).await? else {
         return Ok(Vec::new());
     };
-    let damage = match *fault {
-        Fault::Inside(ref inside) => {
-            if matches!(inside, Inside::Signal { signal, .. } if ["KILL", "TERM", "INT"].contains(&signal.as_str()))
-            {
-                join_all(
-                    groups
-                        .iter()
-                        .flatten()
-                        .map(|member| mark_before_restart(job, member, scope)),
-                )
-                .await;
-            }
-            let text = match inside {
-                Inside::Signal { pattern, .. } => {
-                    format!("{text} ({})", pattern.as_deref().unwrap_or("process"))
-                }
-                _ => text.into(),
-            };
-            let commands = |member: &Member| Commands::inside(member, inside);
-            return by_commands(job, &text, groups, &commands, scope).await;
-        }
-        Fault::Own(ref own) => {
-            let commands = |member: &Member| Commands::own(job, member, own);
-            return by_commands(job, text, groups, &commands, scope).await;
-        }
-        Fault::Disk(fault) => {
-            let members = groups.iter().flatten();
-            let work = members.map(|member| disk::set(job, text, member, fault, scope));
-            return join_all(work).await.into_iter().collect();
-        }
-        Fault::Packets(fault) => Damage::Packets { fault },
-        Fault::Power(power) => {
-            let members = groups.iter().flatten();
-            let work = members.map(|member| switch(job, text, member, power, scope));
-            let set: Result<Vec<_>, _> = join_all(work).await.into_iter().collect();
-            return Ok(set?.into_iter().flatten().collect());
-        }
-        Fault::Partition => Damage::Cut,
-        Fault::Delay { by, jitter } => Damage::Delay {
-            by: micros(by),
-            jitter: micros(jitter),
-        },
-        Fault::Drop { percent } => Damage::Drop { percent },
-    };
-    Ok(vec![break_links(job, text, damage, groups, scope).await?])
-}
-
-async fn by_commands(
-    job: &Job<'_>,
-    text: &str,
-    groups: &[Vec<&Member>],
-    commands: &(dyn Fn(&Member) -> Result<Commands, Failure> + Sync),
-    scope: &Scope,
-) -> Result<Vec<u64>, Failure> {
+    let text = &fault.label(text);
+    if fault.impact().is_links() {
+        return Ok(vec![break_links(job, text, fault, groups, scope).await?]);
+    }
     let mut work = Vec::new();
     for member in groups.iter().flatten() {
-        work.push(commands(member)?.set(job, text, member, scope));
+        let machine = Machine::new(job, member, scope);
+        let bound = fault.bind(&machine)?;
+        work.push(async move {
+            let tag = format!("kitchen-fault-{:08x}", rand::random::<u32>());
+            set_on_member(
+                bound.as_deref().unwrap_or(fault),
+                &FaultTarget::new(machine, text, &tag),
+            )
+            .await
+        });
     }
-    join_all(work).await.into_iter().collect()
+    join_all(work)
+        .await
+        .into_iter()
+        .filter_map(Result::transpose)
+        .collect()
+}
+
+async fn set_on_member(
+    fault: &dyn Fault,
+    target: &FaultTarget<'_>,
+) -> Result<Option<u64>, Failure> {
+    let Machine {
+        job, member, scope, ..
+    } = target.machine;
+    let started = Instant::now();
+    fault
+        .prepare(target)
+        .await
+        .map_err(|it| it.prefixed(target.text))?;
+    if fault.persistence() == Persistence::Repair {
+        repair(fault, target, started).await?;
+        return service::ready(job, member, scope).await.map(|()| None);
+    }
+    let broken = job.ledger.note(
+        target.text,
+        fault.to_stored(target.tag),
+        names(&[vec![member]]),
+    )?;
+    if fault.lasts() {
+        set_or_roll_back(fault, target, &broken).await?;
+        report_set(job, &broken, started, scope).await;
+    } else {
+        job.recorder.fault_set(&broken, &scope.step);
+        set_or_roll_back(fault, target, &broken).await?;
+    }
+    if fault.impact() == Impact::Off {
+        ended_with_power(job, member, scope).await?;
+    }
+    if fault.lasts() {
+        return Ok(Some(broken.id));
+    }
+    struck(job, &[broken], started, scope).await?;
+    service::ready(job, member, scope).await.map(|()| None)
+}
+
+async fn set_or_roll_back(
+    fault: &dyn Fault,
+    target: &FaultTarget<'_>,
+    broken: &Broken,
+) -> Result<(), Failure> {
+    let Err(failure) = fault.set(target).await else {
+        return Ok(());
+    };
+    // A service that has failed to take the fault is left as it is, for the user to inspect.
+    let target = FaultTarget {
+        machine: target.machine.clone(),
+        may_restart: false,
+        ..*target
+    };
+    if fault.uses_commands() && fault.undo(&target).await.is_ok() {
+        target.machine.job.ledger.strike_off(&[broken.id])?;
+    }
+    // The failure of a switch already begins with the action and the member.
+    Err(if fault.impact().is_power() {
+        failure
+    } else {
+        failure.prefixed(target.text)
+    })
+}
+
+/// Ends the member's faults of power. If it has none, it ends those of its processes instead.
+async fn repair(
+    fault: &dyn Fault,
+    target: &FaultTarget<'_>,
+    started: Instant,
+) -> Result<(), Failure> {
+    let Machine {
+        job, member, scope, ..
+    } = target.machine;
+    let silences = || job.ledger.silences(&member.instance.name);
+    let signalled = sites::at(job, member, &[Site::Processes]);
+    job.recorder.undo_began(&silences());
+    job.recorder.undo_began(&signalled);
+    if !signalled.is_empty() && silences().is_empty() {
+        for broken in &signalled {
+            sites::undo(job, broken, true, scope).await?;
+        }
+        return Ok(());
+    }
+    fault.set(target).await?;
+    let mut ended = silences();
+    ended.retain(|it| fault.ends_fault(it.impact()));
+    struck(job, &ended, started, scope).await
 }

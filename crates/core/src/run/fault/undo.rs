@@ -7,13 +7,11 @@ use futures::future::join_all;
 use super::links::{list_covered_addresses, undo_links};
 use super::power::undo_power;
 use super::requested::RequestedFaults;
-use super::{choice, command};
+use super::sites;
 use crate::event::Failure;
-use crate::matrix::Step;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::ledger::left;
-use crate::run::members::member::Member;
 use crate::run::members::service::ready;
 use crate::state::{Broken, Site};
 
@@ -23,34 +21,6 @@ impl Failure {
         let steps: Vec<String> = broken.iter().map(|it| format!("`{}`", it.step)).collect();
         self.prefixed(format!("undo {}", steps.join(", ")))
     }
-}
-
-/// `heal`: undoes the faults, but not those of power, of the members that it names, else all.
-/// With `kitchen step` it includes those of power. A test can heal only the faults that it requested.
-pub(in crate::run) async fn heal_step(
-    job: &Job<'_>,
-    step: &Step,
-    scope: &Scope,
-) -> Result<(), Failure> {
-    let named = choice::groups(job, step, scope).await?;
-    let named: Vec<&Member> = named.into_iter().flatten().collect();
-    let requested = RequestedFaults::current().map(|faults| faults.ids());
-    let concerned = |broken: &Broken| {
-        let name = |member: &&Member| broken.concerns(&member.instance.name);
-        let may_heal = match &requested {
-            Some(ids) => ids.contains(&broken.id),
-            None => job.task.is_single_step || !broken.what.is_of_power(),
-        };
-        may_heal && (named.is_empty() || named.iter().any(name))
-    };
-    let broken: Vec<u64> = job
-        .ledger
-        .broken()
-        .into_iter()
-        .filter(concerned)
-        .map(|broken| broken.id)
-        .collect();
-    scope.limit(&step.text, undo(job, &broken, scope)).await
 }
 
 /// Undoes the faults without `for` that these steps have set, at the end of their `during` block.
@@ -87,7 +57,7 @@ pub(in crate::run) async fn undo_requested(
 }
 
 /// Undoes these faults, and waits until the members that were off or paused are `ready`.
-pub(super) async fn undo(job: &Job<'_>, ids: &[u64], scope: &Scope) -> Result<(), Failure> {
+pub(in crate::run) async fn undo(job: &Job<'_>, ids: &[u64], scope: &Scope) -> Result<(), Failure> {
     let mut broken = job.ledger.broken();
     broken.retain(|it| ids.contains(&it.id));
     mend(job, broken.clone(), scope).await?;
@@ -98,7 +68,7 @@ async fn in_service(job: &Job<'_>, mended: &[Broken], scope: &Scope) -> Result<(
     let scope = Scope::new(&job.run.stop.soon).at_step(&scope.step);
     let names = mended
         .iter()
-        .filter(|it| !it.what.is_of_links())
+        .filter(|it| !it.impact().is_links())
         .flat_map(Broken::instances);
     let waits: Vec<_> = names
         .filter_map(|name| job.members.named(name))
@@ -112,11 +82,11 @@ async fn in_service(job: &Job<'_>, mended: &[Broken], scope: &Scope) -> Result<(
 async fn mend(job: &Job<'_>, broken: Vec<Broken>, scope: &Scope) -> Result<(), Failure> {
     job.recorder.undo_began(&broken);
     let (power, others): (Vec<_>, Vec<_>) =
-        broken.into_iter().partition(|it| it.what.is_of_power());
+        broken.into_iter().partition(|it| it.impact().is_power());
     let (links, commands): (Vec<_>, Vec<_>) =
-        others.into_iter().partition(|it| it.what.is_of_links());
+        others.into_iter().partition(|it| it.impact().is_links());
     let must_wait = |it: &Broken| {
-        it.what.site() != Some(Site::Workstation)
+        it.impact().site() != Some(Site::Workstation)
             && it
                 .instances()
                 .any(|name| job.ledger.silenced(name).is_some())
@@ -134,7 +104,7 @@ async fn mend(job: &Job<'_>, broken: Vec<Broken>, scope: &Scope) -> Result<(), F
     ended.push(undone.map_err(|failure| failure.undoing(&links)));
     for broken in commands.iter().rev() {
         ended.push(
-            Box::pin(command::undo(job, broken, true, scope))
+            Box::pin(sites::undo(job, broken, true, scope))
                 .await
                 .map_err(|it| it.undoing(slice::from_ref(broken))),
         );

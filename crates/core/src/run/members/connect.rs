@@ -11,7 +11,7 @@ use super::logged::Logged;
 use super::member::Member;
 use super::rewriting::Rewriting;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Kind};
+use crate::matrix::Kind;
 use crate::run::engine::context::context;
 use crate::run::engine::infrastructure::until_hypervisor_fails;
 use crate::run::engine::job::Job;
@@ -56,7 +56,7 @@ pub(crate) async fn connect_member(
     member: &Member,
     scope: &Scope,
 ) -> Result<Arc<dyn Connection>, Failure> {
-    let work = Work::of(Action::Create, &member.instance, job.task);
+    let work = Work::plain(&member.instance, job.task);
     connect(job, member, &work, &member.state(), scope).await
 }
 

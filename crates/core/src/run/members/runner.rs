@@ -14,7 +14,6 @@ use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use super::connect::connect;
 use super::member::Member;
 use crate::event::Failure;
-use crate::matrix::Action;
 use crate::run::engine::context::{on_member, on_workstation};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -51,10 +50,7 @@ impl Runner {
                 scope,
             ));
         };
-        let (work, state) = (
-            Work::of(Action::Create, &member.instance, job.task),
-            member.state(),
-        );
+        let (work, state) = (Work::plain(&member.instance, job.task), member.state());
         let cx = on_member(job, &work, &state, scope).await?;
         Ok(Self {
             host: Host::instance(&cx),

@@ -5,14 +5,14 @@ use futures::stream::FuturesUnordered;
 
 use super::member::Member;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, ActionKind, Step};
-use crate::run::actions::command::exec;
+use crate::matrix::Step;
+use crate::matrix::actions::Form;
+use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::observers::observe::{blame_timeout, observe};
-use crate::run::observers::wait::wait;
 use crate::run::services::health::is_service;
-use crate::verdict::rules::{Timing, Viewpoint};
+use crate::verdict::rules::Timing;
 
 /// Runs the commands of `start`.
 pub(crate) async fn start(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
@@ -23,45 +23,18 @@ pub(crate) async fn start(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
         .iter()
         .filter(|_| is_installed(job, member))
     {
-        if let Action::Exec {
-            command,
-            environment,
-            expect,
-        } = &step.action
-        {
-            let scope = scope.within(step.options.limit.as_ref());
-            let ran = scope
-                .limit(
-                    &step.text,
-                    Box::pin(exec(
-                        job,
-                        member,
-                        step,
-                        (command, environment),
-                        expect,
-                        &scope,
-                    )),
-                )
-                .await;
-            ran.map_err(|failure| no_recovery(failure, member))?;
-        }
+        let (behavior, scope) = (step.behavior(), &scope.within(step.options.limit.as_ref()));
+        let ran = scope
+            .limit(&step.text, behavior.run(StepContext { job, step, scope }))
+            .await;
+        ran.map_err(|failure| no_recovery(failure, step, member))?;
     }
     Ok(())
 }
 
 /// Waits until `ready` holds, unless the member is off or paused.
 pub(crate) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
-    let Some(
-        step @ Step {
-            action:
-                Action::Wait {
-                    condition,
-                    interval,
-                },
-            ..
-        },
-    ) = &member.instance.service.ready
-    else {
+    let Some(step) = &member.instance.service.ready else {
         return Ok(());
     };
     if !is_installed(job, member) || job.ledger.is_down(&member.instance.name) {
@@ -69,18 +42,17 @@ pub(crate) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
     }
     let scope = scope.within(step.options.limit.as_ref());
     let began = job.clock.now();
-    let waited = Box::pin(wait(job, step, condition, *interval, &scope)).await;
-    waited.map_err(|failure| no_recovery(failure, member))?;
+    let cx = StepContext {
+        job,
+        step,
+        scope: &scope,
+    };
+    let waited = step.behavior().run(cx).await;
+    waited.map_err(|failure| no_recovery(failure, step, member))?;
     observe(
         job,
         &scope,
-        (
-            Viewpoint {
-                observer: Some(member.instance.name.clone()),
-                ..Viewpoint::default()
-            },
-            Timing::Recovery,
-        ),
+        (cx.own_viewpoint(), Timing::Recovery),
         began,
         &Ok(()),
     );
@@ -125,12 +97,13 @@ pub(crate) async fn at_least(
 /// Whether a `reinstall` has removed what the member's converge had installed.
 fn is_wiped(job: &Job<'_>, member: &Member) -> bool {
     let last_attempt = member.state().remove("last_attempted_action");
-    last_attempt.is_some_and(|it| it == ActionKind::Reinstall.word()) && !is_installed(job, member)
+    let form = last_attempt.and_then(|it| Form::named(it.as_str()?));
+    form.is_some_and(|it| it.installs_host && !it.adds_member) && !is_installed(job, member)
 }
 
 /// Before its first converge, a machine has nothing to start.
 fn is_installed(job: &Job<'_>, member: &Member) -> bool {
-    let converges = |step: &Step| step.does(&Action::Converge, &member.instance.suite);
+    let converges = |step: &Step| step.form().provisions && step.is_on(&member.instance.suite);
     let never_converges = || {
         job.task
             .cluster
@@ -142,6 +115,6 @@ fn is_installed(job: &Job<'_>, member: &Member) -> bool {
 }
 
 /// A service that does not come back fails the test, but not in the way that `expect_failure` expects.
-fn no_recovery(failure: Failure, member: &Member) -> Failure {
-    blame_timeout(failure, &Action::Verify, Some(member)).with_verdict(false)
+fn no_recovery(failure: Failure, step: &Step, member: &Member) -> Failure {
+    blame_timeout(failure, &step.action, Some(member)).with_verdict(false)
 }

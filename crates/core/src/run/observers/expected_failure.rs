@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use super::http::pattern;
+use super::probe::pattern;
 use crate::event::{Cause, Failure};
 use crate::matrix::FailureReason;
 use crate::run::mutex::locked;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use banquet_sdk::{Exec, Shell};
 
 use super::log_marks::Marks;
-use crate::matrix::{Action, Condition, Step, each};
+use crate::matrix::{Step, each};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
@@ -55,12 +55,8 @@ async fn describe_logs(job: &Job<'_>, member: &Member, scope: &Scope) -> Marks {
 fn awaited_logs(job: &Job<'_>, member: &Member) -> BTreeSet<String> {
     let mut files = BTreeSet::new();
     let mut add_file = |step: &Step| {
-        if let Action::Wait {
-            condition: Condition::Log { file, .. },
-            ..
-        } = &step.action
-            && !file.is_empty()
-            && step.suite.as_ref() == Some(&member.instance.suite)
+        if step.is_on(&member.instance.suite)
+            && let Some(file) = step.behavior().awaited_log()
         {
             files.extend(
                 job.expressions(Some(&member.instance), step.rolling)

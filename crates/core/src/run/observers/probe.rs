@@ -2,26 +2,7 @@
 
 use banquet_sdk::ExitStatus;
 
-use super::http;
 use super::mistake::is_mistake;
-
-pub(crate) fn check_answer(
-    answer: &http::Answer,
-    status: Option<u16>,
-    body: Option<&regex::Regex>,
-) -> Option<String> {
-    let good = status.map_or(answer.status < 400, |status| status == answer.status);
-    if !good {
-        return Some(format!("status {}", answer.status));
-    }
-    let matched = body.is_none_or(|body| body.is_match(&answer.body));
-    (!matched).then(|| {
-        format!(
-            "a body that begins {:?}",
-            answer.body.chars().take(80).collect::<String>()
-        )
-    })
-}
 
 /// What was there in place of what is asked for.
 pub(crate) struct Seen {
@@ -63,4 +44,9 @@ pub(crate) fn last_line(out: &str, err: &str) -> String {
         .find(|line| !line.is_empty())
         .unwrap_or("no output")
         .into()
+}
+
+/// A regular expression over a body, whose lines have beginnings and ends.
+pub(crate) fn pattern(text: &str) -> Result<regex::Regex, regex::Error> {
+    regex::RegexBuilder::new(text).multi_line(true).build()
 }

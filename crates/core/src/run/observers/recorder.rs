@@ -5,9 +5,9 @@ use std::sync::{Mutex, MutexGuard};
 
 use super::clock::Clock;
 use crate::event::Sample;
-use crate::matrix::Packets;
+use crate::run::fault::link_effect::PeerSet;
 use crate::run::mutex::locked;
-use crate::state::{Broken, Damage};
+use crate::state::Broken;
 use crate::verdict::rules::{Evidence, Fact, FaultClass, FaultSpan, Observation, Timing};
 
 pub(crate) struct Recorder {
@@ -45,12 +45,10 @@ impl Recorder {
     }
 
     pub fn fault_set(&self, broken: &Broken, step: &[usize]) {
-        let class = match &broken.what {
-            Damage::Packets {
-                fault: Packets::Dns,
-            } => FaultClass::Dns,
-            damage if damage.is_of_links() => FaultClass::Network,
-            _ => FaultClass::Machine,
+        let class = match broken.link_effect().map(|it| it.peers) {
+            Some(PeerSet::NameServers) => FaultClass::Dns,
+            Some(_) => FaultClass::Network,
+            None => FaultClass::Machine,
         };
         let index = self.begin_span(step, &broken.step, class, broken.groups.clone());
         self.state().spans.insert(broken.id, index);

@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 use super::protocol::{STEP_SOCKET_VARIABLE, StepReply, StepRequest};
 use crate::config::Config;
 use crate::event::{Cause, EventKind, Failure, Outcome};
-use crate::matrix::{Action, Cluster, Step, StepNode, each, read_single_step};
+use crate::matrix::{Cluster, Step, StepNode, each, read_single_step};
 use crate::plan::{Facts, Planner, title};
 use crate::run::engine::job::Job;
 use crate::run::engine::node::RunNode;
@@ -142,16 +142,10 @@ impl<'a> Requester<'a> {
         };
         let mut conflict = None;
         each(node, &mut |step| {
-            let reason = match step.action {
-                Action::Snapshot(_) | Action::Restore(_) => "it stops all members",
+            let reason = match step.form() {
+                form if form.stops_all_members => "it stops all members",
                 // It would wait for the running action, which may be waiting for this request.
-                Action::Create
-                | Action::Converge
-                | Action::Setup
-                | Action::Verify
-                | Action::Destroy
-                    if is_busy(step) =>
-                {
+                form if form.has_hooks() && is_busy(step) => {
                     "another action is running on that member"
                 }
                 _ => return,
@@ -208,7 +202,7 @@ impl<'a> Requester<'a> {
 
     async fn run_in(&self, node: &StepNode, scope: &Scope) -> Result<(), Failure> {
         // `--reuse` assumes that a verify changes nothing.
-        if node.has(&|step| !step.action.kind().form().is_read_only) {
+        if node.has(&|step| !step.form().is_read_only) {
             self.job.marks().touch()?;
         }
         // Reports show the child's failure as allowed: the result of its parent decides.

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 
 use super::running::running;
 use crate::event::{Cause, EventKind, Failure, Outcome};
-use crate::matrix::{Action, StepNode, TimeLimit};
+use crate::matrix::{StepNode, TimeLimit};
 use crate::plan::title;
 use crate::reuse::{Assessment, Done, Files, Inputs, Marks, Point, Reader, Running, Stage, Start};
 use crate::run::actions::snapshot;
@@ -332,7 +332,7 @@ pub(crate) async fn replay(job: &Job<'_>, node: &StepNode, done: &Done, scope: &
             .await;
             return duration;
         }
-        if (step.checks() && step.action != Action::Verify)
+        if (step.checks() && !step.form().runs_tests)
             || passed
                 .cases
                 .iter()

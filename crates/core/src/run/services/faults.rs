@@ -1,14 +1,16 @@
 //! Adapts the members of a fault to services that have ended, or that share a network stack.
 
-use banquet_sdk::{Discard, ErrorKind, Exec, Power};
+use banquet_sdk::{Discard, ErrorKind, Exec};
 
 use super::health::{check_services, is_service, network_owner};
 use crate::event::{Cause, Failure};
-use crate::matrix::Fault;
+use crate::plan::Persistence;
+use crate::run::api::traits::Fault;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
+use crate::state::{Impact, Site};
 
 type Groups<'a> = Vec<Vec<&'a Member>>;
 
@@ -21,14 +23,14 @@ pub(crate) fn lacks_network(job: &Job<'_>, member: &Member) -> bool {
 pub(crate) async fn affected_groups<'a>(
     job: &'a Job<'_>,
     text: &str,
-    fault: &Fault,
+    fault: &dyn Fault,
     groups: &[Vec<&'a Member>],
     scope: &Scope,
 ) -> Result<Option<Groups<'a>>, Failure> {
     // A kill would hide an earlier exit.
     check_services(job).await?;
     let mut affected = groups.to_vec();
-    if *fault == Fault::Power(Power::Start) {
+    if fault.persistence() == Persistence::Repair && fault.ends_fault(Impact::Off) {
         return Ok(Some(affected));
     }
     for group in affected.iter_mut().filter(|group| !group.is_empty()) {
@@ -40,17 +42,14 @@ pub(crate) async fn affected_groups<'a>(
             return Ok(None);
         }
     }
-    if matches!(fault, Fault::Inside(_)) || matches!(fault, Fault::Own(own) if !own.local) {
+    if fault.uses_commands() && fault.impact() != Impact::At(Site::Workstation) {
         for member in affected.iter().flatten().filter(|it| is_service(job, it)) {
             require_shell(job, member, scope)
                 .await
                 .map_err(|it| it.prefixed(text))?;
         }
     }
-    if matches!(
-        fault,
-        Fault::Power(_) | Fault::Inside(_) | Fault::Own(_) | Fault::Disk(_)
-    ) {
+    if !fault.impact().is_links() {
         return Ok(Some(affected));
     }
     with_network_owners(job, text, &affected).map(Some)

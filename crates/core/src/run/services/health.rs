@@ -49,7 +49,7 @@ pub(super) fn mask_variables(job: &Job<'_>, variables: &serde_json::Value) {
 }
 
 /// Asks the driver for the health of `member`, and records an unexpected exit.
-pub(super) async fn observe_health(job: &Job<'_>, member: &Member) -> Result<Health, Failure> {
+pub(crate) async fn observe_health(job: &Job<'_>, member: &Member) -> Result<Health, Failure> {
     let suite = &member.instance.suite;
     let services = service_driver(job, member).ok_or_else(|| {
         let driver = &member.instance.driver.name;

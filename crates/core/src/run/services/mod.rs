@@ -9,4 +9,3 @@ pub(crate) mod output;
 pub(crate) mod ports;
 pub(crate) mod table;
 pub(crate) mod update;
-pub(crate) mod wait;

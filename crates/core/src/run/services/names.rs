@@ -13,7 +13,7 @@ use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::dialer::Target;
 use crate::run::members::member::Member;
-use crate::state::Damage;
+use crate::state::Impact;
 
 /// Every connection to this port fails.
 pub(crate) const NO_PORT: u16 = 0;
@@ -80,7 +80,7 @@ fn may_have_lost_address(job: &Job<'_>, member: &Member) -> bool {
     let is_off = |it: &Member| {
         job.ledger
             .silenced(&it.instance.name)
-            .is_some_and(|it| it.what == Damage::Off)
+            .is_some_and(|it| it.impact() == Impact::Off)
     };
     let has_its_address = |other: &Member| {
         !is_off(other)

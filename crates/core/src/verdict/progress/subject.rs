@@ -11,9 +11,9 @@ use jiff::Timestamp;
 
 use super::faults::FaultsAndHeartbeats;
 use super::running::{AllRunning, Running};
+use crate::compat::FailureKind;
 use crate::matrix::WeakPass;
 use crate::verdict::approval::{self, Approval};
-use crate::verdict::text::OTHER_REASON;
 use crate::verdict::text::doing;
 
 /// A cluster, or an instance by itself.
@@ -285,7 +285,7 @@ impl Subject {
     /// Whether the step at `path` can have children that its tests have requested.
     pub(crate) fn can_request_steps(&self, path: &[usize]) -> bool {
         let planned = self.by_path.get(path).map(|index| &self.planned[*index]);
-        let is_test = planned.is_some_and(|it| ["verify", "run"].contains(&it.action.word()));
+        let is_test = planned.is_some_and(|it| it.action.form().accepts_requests);
         is_test && !self.by_path.contains_key(&[path, &[1]].concat())
     }
 
@@ -361,7 +361,7 @@ impl Subject {
                 known.failure.cause = failure.cause;
             }
             // The failure in it was expected, but not for this reason.
-            Some(_) if expects_failure && failure.message.contains(OTHER_REASON) => {
+            Some(_) if expects_failure && failure.kind() == FailureKind::OtherReason => {
                 self.failures
                     .retain(|failed| !failed.place.step.starts_with(&place.step));
                 self.fail(place, title, failure);

@@ -7,9 +7,7 @@ use regex::Regex;
 
 use super::evidence::{Evidence, FailureOutput, FaultClass, Observation};
 use crate::expression::ROOTS;
-use crate::matrix::{
-    Action, Cluster, Condition, Probe, Shape, Step, StepNode, WarningCode, WeakPass,
-};
+use crate::matrix::{Cluster, Step, StepNode, WarningCode, WeakPass};
 use crate::plan::{and_more, title};
 
 /// What common tools print if a name does not resolve.
@@ -57,7 +55,7 @@ pub(super) fn doubtful_failures(cluster: &Cluster, evidence: &Evidence) -> Vec<W
         }
         if let StepNode::Block(block) = node {
             let unreached = unreached_warning(path, node, &inside);
-            let is_per_member = matches!(block.shape, Shape::Concurrent(_) | Shape::Rolling { .. });
+            let is_per_member = block.shape.form().has_equal_branches;
             warnings.extend(
                 unreached.or_else(|| partial_warning(path, &inside).filter(|_| is_per_member)),
             );
@@ -136,25 +134,9 @@ fn mistake_warning(
 
 /// The command or URL of a check, as written.
 pub(super) fn command_of(cluster: &Cluster, step: &Step) -> String {
-    match &step.action {
-        Action::Exec { command, .. } | Action::Run { command, .. } => command.clone(),
-        Action::Wait {
-            condition: Condition::Command(text) | Condition::Http { url: text, .. },
-            ..
-        } => text.clone(),
-        Action::Heartbeat(beat) => match &beat.probe {
-            Probe::Http { url: text, .. } | Probe::Tcp(text) | Probe::Exec(text) => text.clone(),
-        },
-        Action::Verify => {
-            let member = step.suite.as_ref().and_then(|suite| cluster.member(suite));
-            let verifier = member.map(|member| member.for_step(step).verifier);
-            let command = verifier
-                .as_ref()
-                .and_then(|it| it.section.values.get("command")?.as_str());
-            command.unwrap_or_default().to_owned()
-        }
-        _ => String::new(),
-    }
+    let member = step.suite.as_ref().and_then(|suite| cluster.member(suite));
+    step.behavior()
+        .question(member.map(|it| it.for_step(step)).as_ref())
 }
 
 /// Braces with an unknown first word stay in the command as text, for the sake of other tools.
@@ -205,8 +187,7 @@ fn unknown_name(
     // The name of a member stops resolving while it is destroyed, and on some engines while it is off.
     let may_be_absent = cluster.members.iter().filter(|member| {
         let is_removed = |step: &Step| {
-            matches!(step.action, Action::Create | Action::Destroy)
-                && step.suite.as_ref() == Some(&member.suite)
+            step.form().changes_members() && step.suite.as_ref() == Some(&member.suite)
         };
         let is_switched = |span: &super::FaultSpan| {
             span.class == FaultClass::Machine && span.groups.concat().contains(&member.name)

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use banquet_sdk::Power;
-
 use super::evidence::{Evidence, FaultClass, FaultSpan, Observation, Timing, Viewpoint};
 use super::expected_failure::{command_of, has_word};
-use crate::matrix::{Action, Cluster, Fault, Shape, StepNode, WarningCode, WeakPass};
+use crate::matrix::{Cluster, StepNode, WarningCode, WeakPass};
+use crate::plan::Persistence;
 
 /// A converge that takes fewer microseconds may fall between two requests.
 const SHORT_CONVERGE: u64 = 250_000;
@@ -112,14 +111,10 @@ fn checks_recovery(cluster: &Cluster, span: &FaultSpan, observation: &Observatio
         _ => None,
     };
     // A reboot ends with its step, so it can only be meant as a test of the recovery.
-    let is_reboot = step_at(&span.step).is_some_and(|step| {
-        matches!(
-            step.action,
-            Action::Fault {
-                fault: Fault::Power(Power::Reboot),
-                ..
-            }
-        )
+    let is_momentary = step_at(&span.step).is_some_and(|step| {
+        step.behavior()
+            .fault()
+            .is_some_and(|(fault, _)| fault.persistence() == Persistence::Momentary)
     });
     let command = step_at(&observation.step)
         .map(|step| command_of(cluster, step))
@@ -128,7 +123,7 @@ fn checks_recovery(cluster: &Cluster, span: &FaultSpan, observation: &Observatio
     let Viewpoint {
         observer, target, ..
     } = &observation.viewpoint;
-    is_reboot
+    is_momentary
         || names.is_empty()
         || [observer, target]
             .into_iter()
@@ -200,11 +195,8 @@ fn run_side_by_side(cluster: &Cluster, first: &[usize], second: &[usize]) -> boo
     let Some(StepNode::Block(block)) = cluster.node_at(&first[..depth]) else {
         return false;
     };
-    match &block.shape {
-        Shape::Concurrent(_) => true,
-        Shape::During { beside, .. } => *a.min(b) <= beside.len(),
-        Shape::Sequence(_) | Shape::Rolling { .. } => false,
-    }
+    let behavior = block.shape.behavior();
+    block.shape.form().is_parallel && behavior.background().is_none_or(|it| *a.min(b) <= it.len())
 }
 
 fn best_contact(observations: &[&Observation], spans: &Spans<'_>) -> Contact {

@@ -18,11 +18,10 @@ pub use evidence::{
 pub use plan::review_plan;
 
 use super::text::count_of;
+use crate::compat::{FailureKind, GATE_REFUSAL};
 use crate::event::{Cause, Failure};
-use crate::matrix::{Action, Expect, Shape, StepNode, WarningCode, WeakPass};
+use crate::matrix::{StepNode, WarningCode, WeakPass};
 use crate::plan::Task;
-
-const GATE_REFUSAL: &str = "a gate allows no weak or flaky pass, and this one has";
 
 /// The result of a task whose steps have all passed.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -70,16 +69,16 @@ fn is_unfinished_check(task: &Task, evidence: &Evidence, path: &[usize]) -> bool
     let Some(StepNode::Step(step)) = task.cluster.as_ref().and_then(|it| it.node_at(path)) else {
         return false;
     };
-    let may_be_job = match &step.action {
-        Action::Exec { expect, .. } => *expect == Expect::default(),
-        action => matches!(action, Action::Run { .. }),
+    let may_be_job = {
+        let (form, behavior) = (step.form(), step.behavior());
+        !form.polls && !form.watches && behavior.command().is_some() && !behavior.has_expectation()
     };
     let is_during = |length: &usize| {
         let node = task
             .cluster
             .as_ref()
             .and_then(|it| it.node_at(&path[..*length]));
-        matches!(node, Some(StepNode::Block(block)) if matches!(block.shape, Shape::During { .. }))
+        matches!(node, Some(StepNode::Block(block)) if block.shape.behavior().background().is_some())
     };
     let block = &path[..(1..path.len()).rfind(is_during).unwrap_or(path.len())];
     !evidence.observations.iter().any(|it| {
@@ -89,7 +88,7 @@ fn is_unfinished_check(task: &Task, evidence: &Evidence, path: &[usize]) -> bool
 
 /// Whether all steps passed, and only the gate failed the task.
 pub fn is_weak_pass(failure: &Failure) -> bool {
-    failure.message.starts_with(GATE_REFUSAL)
+    failure.kind() == FailureKind::WeakPass
 }
 
 fn warning_for_fact(step: &[usize], fact: &Fact) -> WeakPass {

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use crate::matrix::{Action, Cluster, Expect, Matrix, Omission, StepNode, WarningCode, WeakPass};
+use crate::matrix::{Cluster, Matrix, Omission, StepNode, WarningCode, WeakPass};
 use crate::plan::{Command, Gap, Item, Subject, Task};
 
 /// The weak passes of `task` that need no observation, without those that the file accepts.
@@ -97,25 +97,8 @@ fn step_warnings(task: &Task) -> Vec<WeakPass> {
             continue;
         };
         node.visit(&mut vec![*number], &mut |path, node| {
-            let StepNode::Step(step) = node else { return };
-            let expects_any_failure = step.options.expect_failure && step.options.failure_reason.is_none();
-            match &step.action {
-                Action::Exec { expect, .. } if expects_any_failure && *expect != Expect::default() => {
-                    warnings.push(WeakPass::new(
-                        WarningCode::IgnoredExpect,
-                        path,
-                        "`expect` beside `expect_failure: true` is not the reason of the failure: any failure passes".into(),
-                        "Write the reason as `expect_failure: {exit_code: …, contains: …}`, and remove `expect`.",
-                    ));
-                }
-                Action::Snapshot(name) => drop(saved.insert(name.clone())),
-                Action::Restore(name) if !saved.contains(name) => warnings.push(WeakPass::new(
-                    WarningCode::StaleSnapshot,
-                    path,
-                    format!("no earlier step of this run saves the snapshot {name}, so it has the disks of another run"),
-                    format!("Add the step `snapshot {name}` before it, or correct the name."),
-                )),
-                _ => {}
+            if let StepNode::Step(step) = node {
+                warnings.extend(step.behavior().review(step, path, &mut saved));
             }
         });
     }
@@ -163,7 +146,7 @@ fn unused_shared_verifier(cluster: &Cluster, known: &[WeakPass]) -> Option<WeakP
     let has_verify = cluster
         .steps
         .iter()
-        .any(|node| node.has(&|step| step.action == Action::Verify));
+        .any(|node| node.has(&|step| step.form().runs_tests));
     let member = cluster
         .members
         .iter()

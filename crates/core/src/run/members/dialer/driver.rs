@@ -6,18 +6,18 @@ use banquet_sdk::{Relay, RelayPlace};
 
 use super::handle::Dialer;
 use crate::event::Failure;
-use crate::matrix::{Action, Kind};
+use crate::matrix::Kind;
 use crate::run::engine::context::{context, driver_context};
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
 use crate::run::members::member::Member;
-use crate::state::Damage;
+use crate::state::Impact;
 
 impl Dialer<'_> {
     /// The prefix with which a local command reaches the members. The first member with one decides.
     pub async fn local_prefix(self, scope: &Scope) -> Result<Vec<String>, Failure> {
         for member in self.job.members.living() {
-            let work = Work::of(Action::Verify, &member.instance, self.job.task);
+            let work = Work::plain(&member.instance, self.job.task);
             let cx = context(self.job, &work, Kind::Transport, &member.state(), scope).await?;
             if !cx.local_prefix.is_empty() {
                 return Ok(cx.local_prefix);
@@ -62,7 +62,7 @@ impl Dialer<'_> {
         let is_on = |member: &&Member| {
             let fault = self.job.ledger.silenced(&member.instance.name);
             member.lives()
-                && fault.is_none_or(|it| it.what != Damage::Off)
+                && fault.is_none_or(|it| it.impact() != Impact::Off)
                 && !self.job.services.has_ended(&member.instance.suite)
         };
         // A member that is off has no network, so another one of its driver stands in for it.

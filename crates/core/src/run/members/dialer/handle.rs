@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::target::is_loopback;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
-use crate::state::Damage;
+use crate::state::Impact;
 
 /// How soon the dialer notices that a member is down, back, or at another address.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -26,22 +26,22 @@ impl Job<'_> {
 impl Dialer<'_> {
     /// Whether the member is destroyed or off.
     pub fn is_down(self, member: &Member) -> bool {
-        self.has_damage(member, &Damage::Off)
+        self.has_fault(member, Impact::Off)
             || !member.lives()
             || member.is_being_destroyed.load(Ordering::Relaxed)
     }
 
     pub(super) fn is_paused(self, member: &Member) -> bool {
-        self.has_damage(member, &Damage::Frozen)
+        self.has_fault(member, Impact::Paused)
     }
 
     pub(super) fn is_running(self, member: &Member) -> bool {
         !self.is_down(member) && !self.is_paused(member)
     }
 
-    fn has_damage(self, member: &Member, damage: &Damage) -> bool {
+    fn has_fault(self, member: &Member, impact: Impact) -> bool {
         let silences = self.job.ledger.silences(&member.instance.name);
-        silences.iter().any(|it| it.what == *damage)
+        silences.iter().any(|it| it.impact() == impact)
     }
 
     /// The name of the instance that `host` means in a request.

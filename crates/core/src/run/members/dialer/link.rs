@@ -165,7 +165,7 @@ impl Link<'_> {
         target: &Target,
     ) -> Result<banquet_sdk::Result<Box<dyn PortStream>>, Failure> {
         let job = self.dialer.job;
-        if let Some(fault) = job.ledger.broken().iter().find(|it| it.what.is_of_links()) {
+        if let Some(fault) = job.ledger.broken().iter().find(|it| it.impact().is_links()) {
             let message = format!(
                 "{} needs curl to ask a peer while `{}` is in force",
                 self.member.instance.name, fault.step

@@ -11,6 +11,7 @@ use tokio::net::TcpStream;
 use super::handle::Dialer;
 use super::route_cache::Route;
 use crate::event::Failure;
+use crate::matrix::Kind;
 use crate::run::engine::context::driver_context;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -39,7 +40,13 @@ impl Dialer<'_> {
             Route::Direct | Route::Prefixed => false,
             Route::Missing => true,
             // The address of a dummy is made up.
-            Route::Unknown if member.instance.transport.name == "dummy" => false,
+            Route::Unknown
+                if job
+                    .registry()
+                    .is_simulated(Kind::Transport, &member.instance.transport) =>
+            {
+                false
+            }
             Route::Unknown => {
                 let cached = job.ports.routes.entry(member.peer());
                 let answers = cached

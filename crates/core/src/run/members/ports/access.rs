@@ -12,8 +12,8 @@ use super::forward::Lease;
 use super::serve::check_transport;
 use super::table::Forwarded;
 use crate::event::{Cause, EventKind, Failure};
-use crate::matrix::{Action, Condition, Instance, Probe, Step};
-use crate::plan::{MemberPort, texts};
+use crate::matrix::{Instance, Step};
+use crate::plan::{MemberPort, UserCommand};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::services::ports::refuse_unpublished_ports;
@@ -39,21 +39,9 @@ pub(in crate::run) struct LocalCommand<'a> {
 impl<'a> LocalCommand<'a> {
     /// The command of `step`, if it runs on the workstation. The kitchen's own requests are none:
     /// they go to the member itself.
-    pub fn of_step(job: &'a Job<'_>, step: &'a Step) -> Option<Self> {
+    pub fn of_step(job: &'a Job<'_>, step: &Step, command: &UserCommand<'a>) -> Option<Self> {
         let own = job.of_step(step).ok().map(|member| &*member.instance);
-        let (texts, cwd) = match &step.action {
-            Action::Run { cwd, .. } => (texts(&step.action), cwd.as_deref()),
-            Action::Workload(workload) => (vec![workload.command.as_str()], None),
-            Action::Heartbeat(beat) if matches!(beat.probe, Probe::Exec(_)) => {
-                (texts(&step.action), None)
-            }
-            Action::Exec { .. }
-            | Action::Wait {
-                condition: Condition::Command(_),
-                ..
-            } => (texts(&step.action), None),
-            _ => return None,
-        };
+        let (texts, cwd) = (command.texts(), command.cwd);
         own.is_none_or(|it| job.is_workstation(it)).then(|| Self {
             texts,
             own,

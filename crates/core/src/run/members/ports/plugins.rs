@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Exec};
+use banquet_sdk::{Connection, Exec, Placement};
 
 use super::access::LocalCommand;
-use crate::matrix::Kind;
 use crate::plan::{port_variable, section_texts};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
@@ -14,30 +13,19 @@ use crate::run::members::rewriting::Rewriting;
 
 /// The provisioner or verifier of `work`, if it runs on the workstation.
 pub(in crate::run) fn local_tool<'a>(job: &Job<'_>, work: &'a Work) -> Option<LocalCommand<'a>> {
-    let kind = work.action.kind().user_code()?;
+    let kind = work.action.form().user_code()?;
     let plugin = work.instance.plugin(kind);
-    let remote_exec = plugin.section.values.get("remote_exec");
-    let remote_exec = remote_exec.and_then(banquet_sdk::lenient::as_bool);
-    let is_local = remote_exec != Some(true);
+
     let mut command = LocalCommand {
         own: Some(&work.instance),
         ..LocalCommand::default()
     };
-    let is_executable = || {
-        let found = job.registry().outside(kind, &plugin.name);
-        found.is_ok_and(|it| it.is_some())
-    };
-    match (kind, plugin.name.as_str()) {
+    match job.registry().placement(kind, plugin) {
         // The other tools may pass an address to a member, where it works.
-        (Kind::Verifier, "shell") if is_local => command.texts = section_texts(&plugin.section),
+        Placement::LocalCommand => command.texts = section_texts(&plugin.section),
         _ if job.is_workstation(&work.instance) => {}
-        (Kind::Verifier, "testinfra") if is_local => {}
-        (Kind::Verifier, "serverspec") if remote_exec == Some(false) => {}
-        (Kind::Provisioner, "external") => {}
-        (_, "ansible" | "ansible_push" | "inspec" | "cinc_auditor" | "cinc-auditor") => {
-            command.is_for_variables_only = true;
-        }
-        (Kind::Verifier, _) if is_local && is_executable() => {}
+        Placement::LocalTool => {}
+        Placement::LocalController => command.is_for_variables_only = true,
         _ => return None,
     }
     Some(command)

@@ -15,7 +15,7 @@ use crate::run::members::dialer::RouteCache;
 use crate::run::mutex::locked;
 
 #[derive(Default)]
-pub(in crate::run) struct PortTable {
+pub(crate) struct PortTable {
     pub routes: RouteCache,
     forwards: Mutex<HashMap<MemberPort, Arc<Forward>>>,
     unserved: Mutex<Vec<(MemberPort, Arc<Forward>)>>,
@@ -49,7 +49,7 @@ impl PortTable {
 
 /// The local addresses that replace ports of members for one command of the workstation.
 #[derive(Debug, Default)]
-pub(in crate::run) struct Forwarded {
+pub(crate) struct Forwarded {
     pub addresses: BTreeMap<MemberPort, SocketAddr>,
     /// Whether only variables have them, because members use the values of expressions.
     pub is_for_variables_only: bool,

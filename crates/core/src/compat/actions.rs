@@ -1,0 +1,93 @@
+//! Converts between the released `Action` and `Shape`, and the steps.
+
+use super::carrier::{CARRIER, Placeholder};
+use crate::matrix::steps::declare::Encoded;
+use crate::matrix::{Action, ReinstallSettings, Shape, Step};
+use crate::step::entry::EncodeStep;
+use crate::step::{Execute, ExecuteBlock};
+use crate::steps::blocks::{chaos, concurrent, during, rolling, sequence};
+use crate::steps::checks::{exec, heartbeat, run, wait, workload};
+use crate::steps::faults::heal;
+use crate::steps::faults::step::FaultStep;
+use crate::steps::lifecycle::{
+    approve, converge, create, destroy, fetch, reinstall, restore, setup, sleep, snapshot, verify,
+};
+use crate::steps::table;
+
+/// Makes both directions from lines `STEP = [ACTION];`.
+macro_rules! conversions {
+    ($($module:ident::$type:ident $({ $($field:ident),* })? = [$($action:tt)*];)*) => {
+        $(impl EncodeStep for $module::$type {
+            fn encode(self) -> Encoded {
+                $(let Self { $($field),* } = self;)?
+                Encoded::from($($action)*)
+            }
+        })*
+
+        fn decode(action: Action) -> Box<dyn Execute> {
+            match action {
+                $($($action)* => Box::new($module::$type $({ $($field),* })?),)*
+                Action::Fault { fault, lasts } => Box::new(FaultStep { fault: fault.decode(), lasts }),
+            }
+        }
+    };
+}
+
+conversions! {
+    create::Create = [Action::Create];
+    converge::Converge = [Action::Converge];
+    setup::Setup = [Action::Setup];
+    verify::Verify = [Action::Verify];
+    destroy::Destroy = [Action::Destroy];
+    reinstall::Reinstall = [Action::Reinstall(ReinstallSettings)];
+    snapshot::Snapshot { name } = [Action::Snapshot(name)];
+    restore::Restore { name } = [Action::Restore(name)];
+    fetch::Fetch { paths } = [Action::Fetch(paths)];
+    sleep::Sleep { length } = [Action::Sleep(length)];
+    approve::Approve { question } = [Action::Approve(question)];
+    exec::Exec { command, environment, expect } = [Action::Exec { command, environment, expect }];
+    run::Run { command, cwd, environment } = [Action::Run { command, cwd, environment }];
+    wait::Wait { condition, interval } = [Action::Wait { condition, interval }];
+    heartbeat::HeartbeatStep { beat } = [Action::Heartbeat(beat)];
+    workload::WorkloadStep { workload } = [Action::Workload(workload)];
+    heal::Heal = [Action::Heal];
+    chaos::ChaosStep { chaos } = [Action::Chaos(chaos)];
+}
+
+impl Action {
+    /// For an action without a step, which has no further keys.
+    pub(crate) fn behavior(&self) -> Box<dyn Execute> {
+        decode(self.clone())
+    }
+}
+
+impl Step {
+    pub(crate) fn behavior(&self) -> Box<dyn Execute> {
+        let carried = self.overrides.values.get(CARRIER).and_then(|keys| {
+            (table::find(&Placeholder::of_action(&self.action)?.word)?.decode_step)(keys)
+        });
+        carried.unwrap_or_else(|| self.action.behavior())
+    }
+}
+
+impl Shape {
+    pub(crate) fn behavior(&self) -> Box<dyn ExecuteBlock + '_> {
+        match self {
+            Self::Concurrent(steps) => Box::new(concurrent::Concurrent { steps }),
+            Self::Sequence(steps) => Box::new(sequence::Sequence { steps }),
+            Self::During { beside, steps } => Box::new(during::During { beside, steps }),
+            Self::Rolling { turns, back, rules } => {
+                Box::new(rolling::Rolling { turns, back, rules })
+            }
+        }
+    }
+
+    /// The one number of a block that the stored hashes of `--reuse` include.
+    pub(crate) fn hashed_count(&self) -> usize {
+        match self {
+            Self::Rolling { rules, .. } => rules.max_unavailable,
+            Self::During { beside, .. } => beside.len(),
+            Self::Concurrent(_) | Self::Sequence(_) => 0,
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! Carries new steps, new faults and new keys inside of the released types.
+//!
+//! - The keys of a step for which its `Action` has no place are in [`CARRIER`] of `Step::overrides`.
+//! - A new step is an `Action::Exec`, or without a member an `Action::Run`, with a [`Placeholder`].
+//! - A new fault is a `Fault::Own` in a plan and a `Damage::Command` on disk, both with a [`Placeholder`].
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::Section;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::matrix::steps::declare::Encoded;
+use crate::matrix::{self, Action, OwnFault, Step};
+use crate::state::{Damage, Impact, Site};
+use crate::step::entry::EncodeStep;
+use crate::step::{Declare, DescribeFault, EncodeFault, Fault, Syntax};
+use crate::steps::table;
+
+/// The reserved entry of `Step::overrides`. Plugins do not get it, and files cannot set it.
+pub(crate) const CARRIER: &str = "kitchen/keys";
+
+/// States have this text, so it must not change.
+const PREFIX: &str = "echo 'this needs a newer version of the kitchen' >&2; exit 1 # ";
+const PLACEHOLDER_LIMIT: Duration = Duration::from_secs(60);
+
+/// A command that names a step in a comment. It fails in a version that does not know the step.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Placeholder {
+    pub word: String,
+    pub tag: String,
+    keys: Value,
+}
+
+impl Placeholder {
+    pub fn parse(command: &str) -> Option<Self> {
+        serde_json::from_str(command.strip_prefix(PREFIX)?).ok()
+    }
+
+    fn command(word: &str, tag: &str, keys: Value) -> String {
+        let (word, tag) = (word.into(), tag.into());
+        format!("{PREFIX}{}", json!(Self { word, tag, keys }))
+    }
+
+    pub fn of_action(action: &Action) -> Option<Self> {
+        match action {
+            Action::Exec { command, .. } | Action::Run { command, .. } => Self::parse(command),
+            Action::Fault {
+                fault: matrix::Fault::Own(own),
+                ..
+            } => Self::parse(&own.set),
+            _ => None,
+        }
+    }
+
+    pub fn fault(&self) -> Option<Box<dyn Fault>> {
+        (table::find(&self.word)?.decode_fault)(&self.keys)
+    }
+}
+
+impl<T: Declare + Serialize + DeserializeOwned> EncodeStep for T {
+    fn encode(self) -> Encoded {
+        let (command, environment) = (
+            Placeholder::command(T::FORM.word, "", Value::Null),
+            Default::default(),
+        );
+        let action = if T::FORM.syntax == Syntax::EachMember {
+            Action::Exec {
+                command,
+                environment,
+                expect: Default::default(),
+            }
+        } else {
+            Action::Run {
+                command,
+                environment,
+                cwd: None,
+            }
+        };
+        Encoded {
+            action,
+            keys: Some(json!(self)),
+        }
+    }
+
+    fn from_keys(keys: &Value) -> Option<Self> {
+        T::deserialize(keys).ok()
+    }
+}
+
+impl<T: Declare + DescribeFault + Serialize + DeserializeOwned> EncodeFault for T {
+    fn to_planned(&self) -> matrix::Fault {
+        let command = Placeholder::command(T::FORM.word, "", json!(self));
+        matrix::Fault::Own(Arc::new(OwnFault {
+            name: T::FORM.word.into(),
+            set: command.clone(),
+            undo: command,
+            check: None,
+            needs: None,
+            local: self.impact() == Impact::At(Site::Workstation),
+            timeout: PLACEHOLDER_LIMIT,
+        }))
+    }
+
+    fn to_stored(&self, tag: &str) -> Damage {
+        Damage::Command {
+            undo: Placeholder::command(T::FORM.word, tag, json!(self)),
+            seconds: PLACEHOLDER_LIMIT.as_secs_f64(),
+            site: self.impact().site().unwrap_or(Site::Member),
+        }
+    }
+
+    fn from_keys(keys: &Value) -> Option<Self> {
+        T::deserialize(keys).ok()
+    }
+}
+
+impl Encoded {
+    /// A step without members and options, which gives `settings` to its plugins.
+    pub fn into_step(self, text: String, mut settings: Section) -> Step {
+        settings
+            .values
+            .extend(self.keys.map(|keys| (CARRIER.into(), keys)));
+        Step {
+            suite: None,
+            overrides: Arc::new(settings),
+            ..Step::new(text, self.action, "")
+        }
+    }
+}
+
+impl Step {
+    /// The part of `overrides` that is meant for plugins.
+    pub(crate) fn plugin_settings(&self) -> Arc<Section> {
+        let mut settings = self.overrides.clone();
+        if settings.values.contains_key(CARRIER) {
+            Arc::make_mut(&mut settings).values.shift_remove(CARRIER);
+        }
+        settings
+    }
+}

@@ -1,0 +1,36 @@
+//! The kinds for which a released `Failure` or `TestCase` has no field. Records and the plugin
+//! protocol carry them in the message, so these texts are a format and must not change.
+
+use banquet_sdk::TestCase;
+
+use crate::event::Failure;
+use crate::verdict::text::OTHER_REASON;
+
+pub(crate) const GATE_REFUSAL: &str = "a gate allows no weak or flaky pass, and this one has";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FailureKind {
+    /// All steps have passed, and only the gate has failed.
+    WeakPass,
+    /// A step has failed, but not as its `expect_failure` says.
+    OtherReason,
+    Ordinary,
+}
+
+impl Failure {
+    pub(crate) fn kind(&self) -> FailureKind {
+        if self.message.starts_with(GATE_REFUSAL) {
+            FailureKind::WeakPass
+        } else if self.message.contains(OTHER_REASON) {
+            FailureKind::OtherReason
+        } else {
+            FailureKind::Ordinary
+        }
+    }
+}
+
+/// The exit code of a test that was a single command.
+pub(crate) fn exit_code_of(case: &TestCase) -> Option<i32> {
+    let line = case.message.as_deref()?.lines().next()?;
+    line.strip_prefix("exit code ")?.parse().ok()
+}

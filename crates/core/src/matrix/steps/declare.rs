@@ -1,0 +1,99 @@
+//! The traits by which a step declares and parses itself.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde_json::Value;
+
+use super::Reader;
+use super::form::Form;
+use super::parsed::{MemberCheck, Parsed};
+use crate::config::{Map, Node};
+use crate::matrix::fault::{Fault, OwnFault};
+use crate::matrix::fields::{Fields, Incomplete, incomplete};
+use crate::matrix::step::{Action, StepOptions};
+
+/// A step that a file can have. `Output` differs from `Self` if keys choose among several faults.
+pub(crate) trait Declare<Output = Self> {
+    const FORM: Form;
+
+    /// Takes the declared keys. The remaining ones are settings of the form's first plugin.
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Output, Incomplete>;
+}
+
+/// Like [`Declare`], for a block. It gets the reader, because it contains other steps.
+pub(crate) trait DeclareBlock {
+    const FORM: Form;
+
+    /// `map` is the content of `node`. Returns `None` after it has reported a problem.
+    fn read(reader: &mut Reader<'_>, map: &Map, node: &Node) -> Option<Parsed>;
+}
+
+/// The parts of a step besides its keys. Its parser may read and change them.
+#[derive(Default)]
+pub(crate) struct Draft<'a> {
+    pub word: &'a str,
+    /// The text after the word.
+    pub operand: &'a str,
+    pub options: StepOptions,
+    /// Whether it runs beside other steps, and ends with them.
+    pub is_beside: bool,
+    pub own_faults: Option<&'a BTreeMap<String, Arc<OwnFault>>>,
+    /// For a step that is a map: the suite that runs it.
+    pub from: Option<String>,
+    /// For a step that is a map: the suites, patterns and roles that it acts on.
+    pub members: Option<(Vec<String>, MemberCheck)>,
+}
+
+impl Draft<'_> {
+    /// Exempts a step that ends with the steps beside it from `step_timeout`.
+    pub fn remove_common_limit(&mut self) {
+        if self.is_beside && self.options.timeout.is_none() {
+            self.options.limit = None;
+        }
+    }
+}
+
+/// A step in the form in which a plan holds it.
+pub(crate) struct Encoded {
+    pub action: Action,
+    /// The keys that the released `action` has no place for.
+    pub keys: Option<Value>,
+}
+
+type Read<T> = fn(&mut Fields<'_, '_>, &mut Draft<'_>) -> Result<T, Incomplete>;
+
+/// The `read` of a step, without its type.
+#[derive(Clone, Copy)]
+pub(crate) enum Parser {
+    Step(Read<Encoded>),
+    Fault(Read<Fault>),
+    Block(fn(&mut Reader<'_>, &Map, &Node) -> Option<Parsed>),
+}
+
+impl Form {
+    pub(super) fn read_step(
+        &self,
+        fields: &mut Fields<'_, '_>,
+        draft: &mut Draft<'_>,
+    ) -> Result<Encoded, Incomplete> {
+        match self.parser() {
+            Some(Parser::Step(read)) => read(fields, draft),
+            Some(Parser::Fault(read)) => {
+                let fault = read(fields, draft)?;
+                let lasts = fault.lasts().then(|| fields.span("for")).flatten();
+                Ok(fault.into_action(lasts).into())
+            }
+            Some(Parser::Block(_)) | None => Err(incomplete(
+                format!("`{}` is not a single step", self.word),
+                "see `kitchen help steps`",
+            )),
+        }
+    }
+}
+
+impl From<Action> for Encoded {
+    fn from(action: Action) -> Self {
+        Self { action, keys: None }
+    }
+}

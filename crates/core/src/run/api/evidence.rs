@@ -1,0 +1,60 @@
+//! Takes the observations of a step for the verdict, and tells it what else has happened.
+
+use std::collections::BTreeSet;
+
+use crate::event::Failure;
+use crate::event::Sample;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::observers::clock::Clock;
+use crate::run::observers::observe::observe;
+use crate::verdict::rules::statistics::Begun;
+use crate::verdict::rules::{Fact, Timing, Viewpoint};
+
+/// Its times are those of its [`Clock`].
+#[derive(Clone, Copy)]
+pub(crate) struct EvidenceService<'a> {
+    pub(super) job: &'a Job<'a>,
+    pub(super) scope: &'a Scope,
+}
+
+impl EvidenceService<'_> {
+    pub fn clock(self) -> Clock {
+        self.job.clock
+    }
+
+    pub fn add_fact(self, fact: Fact) {
+        self.job.recorder.add_fact(&self.scope.step, fact);
+    }
+
+    /// Records the result of a step that watches. The engine records those of other checks.
+    pub fn observe(self, check: (Viewpoint, Timing), began: u64, result: &Result<(), Failure>) {
+        observe(self.job, self.scope, check, began, result);
+    }
+
+    /// For a step that counts its own test cases: at least one has run.
+    pub fn mark_tested(self) {
+        self.job.tested();
+    }
+
+    /// Adds to `met` the indices of the faults that were in force during one of `samples`.
+    pub fn find_overlapping_faults(self, samples: &[Sample], met: &mut BTreeSet<usize>) {
+        self.job.recorder.find_overlapping_faults(samples, met);
+    }
+
+    /// The steps that have disturbed the cluster so far.
+    pub fn disturbances(self) -> Vec<Begun> {
+        self.job.ledger.begun()
+    }
+
+    /// The names of the faults that were in force at `moment`.
+    pub fn faults_at(self, moment: u64) -> Vec<String> {
+        self.job.ledger.at(moment)
+    }
+
+    /// The time and the text of the last step by which a store could have lost data.
+    pub fn last_change(self) -> Option<(u64, String)> {
+        let last_fault = self.disturbances().pop().map(|it| (it.at, it.what));
+        last_fault.max(self.job.recorder.last_change())
+    }
+}

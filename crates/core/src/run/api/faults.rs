@@ -1,0 +1,56 @@
+//! Sets and undoes faults for a step.
+
+use std::time::Duration;
+
+use super::handles::StepContext;
+use super::traits::Fault;
+use crate::event::Failure;
+use crate::run::engine::scope::Scope;
+use crate::run::engine::scope::sleep;
+use crate::run::fault::requested::RequestedFaults;
+use crate::run::fault::{set_fault, undo};
+use crate::run::members::member::Member;
+use crate::state::Broken;
+
+#[derive(Clone, Copy)]
+pub(crate) struct FaultService<'a>(pub(super) StepContext<'a>);
+
+impl FaultService<'_> {
+    /// Sets `fault` under the name `text`. With `lasts`, it returns when the fault is undone, even if
+    /// the step is cancelled meanwhile.
+    pub async fn set(
+        self,
+        text: &str,
+        fault: &dyn Fault,
+        groups: &[Vec<&Member>],
+        lasts: Option<Duration>,
+    ) -> Result<(), Failure> {
+        let StepContext { job, scope, .. } = self.0;
+        let ids = scope
+            .limit(text, set_fault(job, text, fault, groups, scope))
+            .await?;
+        scope.fault_is_set();
+        let Some(lasts) = lasts else {
+            job.recorder.add_untimed_faults(&scope.step, &ids);
+            return Ok(());
+        };
+        let waited = scope.limit(text, sleep(lasts)).await;
+        let unlimited = Scope::new(&job.run.stop.now).at_step(&scope.step);
+        undo(job, &ids, &unlimited).await.and(waited)
+    }
+
+    /// Whether the step comes from `kitchen step`, and not from the file.
+    pub fn is_requested(self) -> bool {
+        self.0.job.task.is_single_step || RequestedFaults::current().is_some()
+    }
+
+    /// Undoes the selected faults. A running test can undo only those that it has requested.
+    pub async fn undo(self, is_selected: impl Fn(&Broken) -> bool) -> Result<(), Failure> {
+        let StepContext { job, step, scope } = self.0;
+        let requested = RequestedFaults::current().map(|faults| faults.ids());
+        let selected = job.ledger.broken().into_iter().filter(is_selected);
+        let mut ids = Vec::from_iter(selected.map(|it| it.id));
+        ids.retain(|id| requested.as_ref().is_none_or(|own| own.contains(id)));
+        scope.limit(&step.text, undo(job, &ids, scope)).await
+    }
+}

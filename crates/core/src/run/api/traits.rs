@@ -1,0 +1,108 @@
+//! The traits by which the engine runs steps, faults and blocks.
+
+use std::any::Any;
+
+use banquet_sdk::{State, async_trait};
+use serde_json::Value;
+
+use super::handles::{FaultTarget, Machine, StepContext};
+use crate::event::{Cause, Failure};
+use crate::matrix;
+use crate::plan::{Describe, DescribeBlock, DescribeFault};
+use crate::run::engine::node::RunNode;
+use crate::run::engine::scope::Scope;
+use crate::run::fault::link_effect::LinkEffect;
+use crate::state::Damage;
+use crate::verdict::rules::Viewpoint;
+
+#[async_trait]
+pub(crate) trait Execute: Describe {
+    /// Does one attempt. The engine handles retries, rounds and `expect_failure`, and drops the future
+    /// at the time limit. A check that finds a wrong result returns [`Failure::verdict`].
+    async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure>;
+
+    /// For an action of Test Kitchen: the work between its hooks. Commands call it without a step.
+    async fn perform(&self, machine: &Machine<'_>, _state: &mut State) -> Result<(), Failure> {
+        let word = machine.work.action.form().word;
+        Err(Failure::new(
+            Cause::Internal,
+            format!("{word} is not an action of an instance"),
+        ))
+    }
+
+    /// For a step that watches: runs before its block, so that its first sample is not late.
+    async fn prepare(&self, _cx: StepContext<'_>) {}
+
+    /// For a check: where it looks from, and at whom. This decides which faults it can meet.
+    fn viewpoint(&self, cx: StepContext<'_>) -> Viewpoint {
+        cx.own_viewpoint()
+    }
+}
+
+/// A fault on one member. The engine stores the value before it calls `set`, and reads it back to
+/// call `undo`, perhaps in another process.
+#[async_trait]
+pub(crate) trait Fault: DescribeFault + EncodeFault + Any {
+    async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure>;
+
+    /// Must also succeed if `set` has not run, or only in part.
+    async fn undo(&self, target: &FaultTarget<'_>) -> Result<(), Failure>;
+
+    /// The value for this member, if that depends on its suite or on expressions.
+    fn bind(&self, _machine: &Machine<'_>) -> Result<Option<Box<dyn Fault>>, Failure> {
+        Ok(None)
+    }
+
+    /// Runs before the fault is stored, so it must change nothing on the member.
+    async fn prepare(&self, _target: &FaultTarget<'_>) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// Runs if the member has booted while the fault is in force.
+    async fn after_boot(&self, _target: &FaultTarget<'_>) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// Its name in reports, if its step is written as `text`.
+    fn label(&self, text: &str) -> String {
+        text.into()
+    }
+
+    /// Whether commands set it. It then needs a shell, and is undone at once if `set` fails.
+    fn uses_commands(&self) -> bool {
+        self.impact().site().is_some()
+    }
+
+    /// For a fault of links: its part in the rules of its members.
+    fn link_effect(&self) -> Option<LinkEffect> {
+        None
+    }
+}
+
+/// Converts a fault to released types. `compat` implements it for all that derive serde's traits.
+pub(crate) trait EncodeFault {
+    fn to_planned(&self) -> matrix::Fault;
+
+    fn to_stored(&self, tag: &str) -> Damage {
+        self.to_planned().to_stored(tag)
+    }
+
+    fn from_keys(_keys: &Value) -> Option<Self>
+    where
+        Self: Sized,
+    {
+        None
+    }
+}
+
+impl<T: Fault> From<T> for Box<dyn Fault> {
+    fn from(fault: T) -> Self {
+        Box::new(fault)
+    }
+}
+
+#[async_trait]
+pub(crate) trait ExecuteBlock: DescribeBlock {
+    /// `scopes` has one entry for each child, and `scope` is that of the block.
+    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], scope: &Scope) -> Result<(), Failure>;
+}

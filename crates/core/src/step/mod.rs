@@ -1,0 +1,29 @@
+//! The toolkit of a step. A module of `steps` imports all of it, and reaches the run in no other way.
+//!
+//! Each layer defines the trait that it asks: `matrix` parses through [`Declare`], `plan` and
+//! `verdict` ask [`Describe`], and `run` calls [`Execute`]. Faults and blocks have their own three.
+
+pub(crate) mod entry;
+
+pub(crate) use banquet_sdk::{Error, async_trait};
+
+pub(crate) use crate::config::key::{Key, key, key_names, keys};
+pub(crate) use crate::event::{Cause, EventKind, Failure, Outcome};
+pub(crate) use crate::matrix::fields::{Fields, Incomplete, incomplete};
+pub(crate) use crate::matrix::steps::Reader;
+pub(crate) use crate::matrix::steps::declare::{Declare, DeclareBlock, Draft, Parser};
+pub(crate) use crate::matrix::steps::form::{Effect, FOR, Form, Sides, Syntax, TRANSPORT};
+pub(crate) use crate::matrix::steps::parsed::{Content, Parsed};
+pub(crate) use crate::matrix::{Instance, Kind, Step, StepNode, TimeLimit, WarningCode, WeakPass};
+pub(crate) use crate::plan::{
+    Abilities, Describe, DescribeBlock, DescribeFault, Persistence, PlannedStep, Request,
+    Requirements, TitleUse, UserCommand,
+};
+pub(crate) use crate::run::api::handles::{FaultTarget, Machine, StepContext};
+pub(crate) use crate::run::api::traits::{EncodeFault, Execute, ExecuteBlock, Fault};
+pub(crate) use crate::run::api::{
+    Enough, EvidenceService, FileFacts, LinkEffect, Member, PeerSet, ReportService, RunNode,
+    Runner, Scope, TESTS_NAME, clock, concurrent, dialer, first_failure, locked, probe, sleep,
+};
+pub(crate) use crate::state::{Impact, Site};
+pub(crate) use crate::verdict::rules::{Fact, Timing, Viewpoint};

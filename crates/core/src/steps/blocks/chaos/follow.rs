@@ -1,0 +1,93 @@
+//! Follows the schedule of `chaos`.
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use tokio::time::Instant;
+
+use super::schedule::{Strike, needs_other_side, strikes};
+use crate::matrix::Chaos;
+use crate::step::*;
+
+/// Fault after fault. One waits where an earlier one takes longer to undo than planned and too
+/// few members would be left in service.
+pub(crate) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Result<(), Failure> {
+    let StepContext { step, scope, .. } = cx;
+    let groups = cx.cluster().choose_groups().await?;
+    let members: Vec<&Member> = groups.into_iter().flatten().collect();
+    let suites: Vec<String> = members.iter().map(|it| it.instance.suite.clone()).collect();
+    let started = Instant::now();
+    let mut down: Vec<String> = Vec::new();
+    let mut running = FuturesUnordered::new();
+    let mut ended = Ok(());
+    for strike in strikes(chaos, &suites) {
+        let due = started + strike.at;
+        // Earlier faults are undone while this one waits.
+        while ended.is_ok() {
+            let in_service = suites.len() - down.len();
+            let fits = in_service > chaos.min_in_service && !down.contains(&strike.victim);
+            let others: Vec<_> = suites
+                .iter()
+                .filter(|it| **it != strike.victim && !down.contains(it))
+                .cloned()
+                .collect();
+            let wait = async {
+                tokio::time::sleep_until(due).await;
+                cx.cluster()
+                    .wait_until_in_service(&others, chaos.min_in_service)
+                    .await
+            };
+            tokio::select! {
+                biased;
+                Some((victim, struck)) = running.next() => {
+                    down.retain(|it| *it != victim);
+                    ended = struck;
+                }
+                waited = scope.limit(&step.text, wait), if fits => {
+                    ended = waited;
+                    break;
+                }
+            }
+        }
+        if ended.is_err() {
+            break;
+        }
+        down.push(strike.victim.clone());
+        let members = &members;
+        running.push(async move {
+            let struck = carry_out(cx, &strike, members).await;
+            (strike.victim, struck)
+        });
+    }
+    while let Some((_, struck)) = running.next().await {
+        ended = ended.and(struck);
+    }
+    let rest = (started + chaos.lasts).saturating_duration_since(Instant::now());
+    match ended {
+        Ok(()) => scope.limit(&step.text, sleep(rest)).await,
+        failed => failed,
+    }
+}
+
+async fn carry_out(
+    cx: StepContext<'_>,
+    strike: &Strike,
+    members: &[&Member],
+) -> Result<(), Failure> {
+    let (victims, others): (Vec<&Member>, Vec<&Member>) = members
+        .iter()
+        .partition(|member| member.instance.suite == strike.victim);
+    let suites: Vec<String> = members.iter().map(|it| it.instance.suite.clone()).collect();
+    let groups = if needs_other_side(&strike.fault) {
+        vec![victims, others]
+    } else {
+        vec![victims]
+    };
+    let text = strike.text(&suites);
+    cx.faults()
+        .set(&text, &*strike.fault.decode(), &groups, Some(strike.lasts))
+        .await
+        .map_err(|failure| match failure.cause {
+            Cause::Interrupted => failure,
+            _ => failure.prefixed("chaos"),
+        })
+}

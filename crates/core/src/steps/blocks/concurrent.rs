@@ -1,0 +1,72 @@
+//! `concurrent`.
+
+use crate::config::{Map, Node};
+use crate::matrix::Shape;
+use crate::step::*;
+
+pub(crate) struct Concurrent<'a> {
+    pub steps: &'a [StepNode],
+}
+
+impl DeclareBlock for Concurrent<'_> {
+    const FORM: Form = Form {
+        meaning: "Runs all steps at the same time. The block ends when all have ended, and fails \
+                  if one fails.",
+        example: "- name: both\n  timeout: 10m\n  concurrent:\n  - converge web1\n  - converge web2",
+        block_keys: keys! {
+            /// A block: these steps at the same time.
+            concurrent: List(&STEP);
+        },
+        is_parallel: true,
+        has_equal_branches: true,
+        ..Form::new("concurrent: [STEP, …]")
+    };
+
+    fn read(reader: &mut Reader<'_>, map: &Map, node: &Node) -> Option<Parsed> {
+        if map.contains_key("steps") || map.contains_key("during") {
+            return reader.report(
+                "`concurrent` beside `steps` or `during`".into(),
+                map.get("concurrent")?.key,
+                "put the `concurrent` block among the `steps`",
+            );
+        }
+        let steps = reader.steps_at("concurrent", map, node)?;
+        let content = Content::new(steps, |content, cast| {
+            Shape::Concurrent(Parsed::resolve_all(&content.children, cast))
+        });
+        reader.whole(map, node, &["concurrent"], content)
+    }
+}
+
+impl DescribeBlock for Concurrent<'_> {
+    fn main_steps(&self) -> &[StepNode] {
+        self.steps
+    }
+
+    fn describe_order(&self) -> String {
+        "concurrent".into()
+    }
+}
+
+#[async_trait]
+impl ExecuteBlock for Concurrent<'_> {
+    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], _: &Scope) -> Result<(), Failure> {
+        let steps = self.steps.iter().zip(scopes);
+        let steps =
+            Vec::from_iter(steps.map(|(node, scope)| async move { run.node(node, scope).await }));
+        concurrent(run, steps).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_refused;
+
+    #[test]
+    fn cannot_stand_beside_steps() {
+        assert_refused(
+            "{concurrent: [sleep 1s], steps: [sleep 1s]}",
+            "`concurrent` beside `steps`",
+        );
+    }
+}

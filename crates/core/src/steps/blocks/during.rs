@@ -1,0 +1,203 @@
+//! `during`: steps in the background of others. The main steps begin when the faults beside them are
+//! in force, and are cancelled if the background fails.
+
+use futures::future::join_all;
+use tokio_util::sync::CancellationToken;
+
+use super::sequence::Sequence;
+use crate::config::{Map, Node};
+use crate::matrix::Shape;
+use crate::plan::title;
+use crate::step::*;
+
+pub(crate) struct During<'a> {
+    pub beside: &'a [StepNode],
+    pub steps: &'a [StepNode],
+}
+
+impl DeclareBlock for During<'_> {
+    const FORM: Form = Form {
+        meaning: "Runs a step, or a list of steps, while the other steps run, and ends with \
+                  them. The block fails if either side fails.",
+        declared_keys: Sequence::FORM.block_keys,
+        block_keys: keys! {
+            /// A block: steps that run while `steps` run, and end with them.
+            during: Either(&[List(&STEP), STEP]);
+        },
+        example: "- during:\n    heartbeat: {http: \"http://{{peers.web2.address}}/\", every: 50ms}\n  steps:\n  - kill web1\n  - verify web2",
+        is_parallel: true,
+        ..Form::new("during: STEP beside steps: [STEP, …]")
+    };
+
+    fn read(reader: &mut Reader<'_>, map: &Map, node: &Node) -> Option<Parsed> {
+        let entry = map.get("during")?;
+        if !map.contains_key("steps") {
+            return reader.report(
+                "`during` without `steps`".into(),
+                entry.key,
+                "write what happens meanwhile below `steps:`",
+            );
+        }
+        let steps = reader.steps_at("steps", map, node)?;
+        let was_beside = std::mem::replace(&mut reader.beside, true);
+        let beside = if entry.node.as_map().is_some() || entry.node.as_str().is_some() {
+            reader.node(&entry.node).map(|step| vec![step])
+        } else {
+            reader.steps_at("during", map, node)
+        };
+        reader.beside = was_beside;
+        let mut children = beside?;
+        let count = children.len();
+        children.extend(steps);
+        let content = Content::new(children, move |content, cast| Shape::During {
+            beside: Parsed::resolve_all(&content.children[..count], cast),
+            steps: Parsed::resolve_all(&content.children[count..], cast),
+        });
+        reader.whole(map, node, &["during", "steps"], content)
+    }
+}
+
+impl DescribeBlock for During<'_> {
+    fn main_steps(&self) -> &[StepNode] {
+        self.steps
+    }
+
+    fn background(&self) -> Option<&[StepNode]> {
+        Some(self.beside)
+    }
+
+    fn describe_order(&self) -> String {
+        match self.beside.len() {
+            1 => "the first beside the others".into(),
+            count => format!("the first {count} beside the others"),
+        }
+    }
+}
+
+#[async_trait]
+impl ExecuteBlock for During<'_> {
+    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], scope: &Scope) -> Result<(), Failure> {
+        let Self { beside, steps } = *self;
+        let (aside, scopes) = scopes.split_at(beside.len());
+        let enough = Enough::default();
+        let mut main = scope.clone();
+        main.cancel = scope.cancel.child_token();
+        let stop: &CancellationToken = &main.cancel;
+        let scopes: Vec<Scope> = scopes
+            .iter()
+            .map(|scope| Scope {
+                cancel: stop.clone(),
+                ..scope.clone()
+            })
+            .collect();
+        let sides: Vec<Side<'_>> = beside.iter().map(Side::new).collect();
+        let side_scopes = aside;
+        let aside = sides.iter().zip(aside).map(|(side, scope)| {
+            let inner = Scope {
+                enough: Some(enough.clone()),
+                in_force: Some(side.in_force.clone()),
+                ..scope.clone()
+            };
+            async move {
+                let ended = run.node(side.node, &inner).await;
+                side.in_force.cancel();
+                if matches!(ended, Outcome::Failed(_)) {
+                    stop.cancel();
+                }
+                ended
+            }
+        });
+        let aside: Vec<_> = aside.collect();
+        let steps = async {
+            for side in sides.iter().filter(|side| is_awaited(side.node)) {
+                side.in_force.cancelled().await;
+                // This block may run beside steps itself.
+                if side.node.has(&sets_fault) {
+                    scope.fault_is_set();
+                }
+            }
+            let ended = Sequence { steps }.run(run, &scopes, &main).await;
+            let mut ended = ended.and_then(|()| sides.iter().try_for_each(Side::was_in_time));
+            // Heartbeats and workloads must see the recovery, so the faults end before they do.
+            if ended.is_ok()
+                && beside
+                    .iter()
+                    .any(|node| node.has(&|step| step.form().watches))
+            {
+                ended = run.end_faults(side_scopes, scope).await;
+            }
+            if ended.is_err() {
+                enough.failed.cancel();
+            }
+            enough.over.cancel();
+            ended
+        };
+        let (aside, steps) = tokio::join!(join_all(aside), steps);
+        let undone = run.end_faults(side_scopes, scope).await;
+        match (first_failure(aside), steps) {
+            // The steps were ended because the other side had failed.
+            (Err(failure), Err(ended)) if ended.cause == Cause::Interrupted => Err(failure),
+            (Err(aside), Err(steps)) => Err(steps.or_worse(aside)),
+            (aside, steps) => steps.and(aside).and(undone),
+        }
+    }
+}
+
+/// A step or block in `during`.
+struct Side<'a> {
+    node: &'a StepNode,
+    /// Cancelled when its first fault is set, or when it has ended.
+    in_force: CancellationToken,
+}
+
+impl<'a> Side<'a> {
+    fn new(node: &'a StepNode) -> Self {
+        Self {
+            node,
+            in_force: CancellationToken::new(),
+        }
+    }
+
+    /// Fails where it has faults and has set none so far.
+    fn was_in_time(&self) -> Result<(), Failure> {
+        if self.in_force.is_cancelled() || !self.node.has(&sets_fault) {
+            return Ok(());
+        }
+        let message = format!("the steps ended before `{}` set a fault", title(self.node));
+        Err(Failure::new(Cause::Verify, message)
+            .hint("Let the steps take longer, or put the fault first: the steps then wait for it."))
+    }
+}
+
+fn sets_fault(step: &Step) -> bool {
+    step.form().sets_faults
+}
+
+/// Whether it begins with a step that signals its start.
+fn is_awaited(node: &StepNode) -> bool {
+    match node {
+        StepNode::Step(step) => step.form().signals_start,
+        StepNode::Block(block) if block.shape.form().starts_all_at_once() => {
+            block.shape.children().any(is_awaited)
+        }
+        StepNode::Block(block) => block.shape.children().next().is_some_and(is_awaited),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::{assert_planned, assert_refused};
+
+    #[test]
+    fn needs_main_steps() {
+        assert_refused("{during: sleep 1s}", "`during` without `steps`");
+    }
+
+    #[test]
+    fn background_may_be_a_list() {
+        assert_planned(
+            "{during: [pause a, pause b], steps: [sleep 1s]}",
+            "the first 2 beside the others",
+        );
+    }
+}

@@ -1,0 +1,74 @@
+//! `rolling`: the same steps for one member after another. `parse` makes the turns, and `turns` runs them.
+
+mod parse;
+mod turns;
+
+use crate::config::{Map, Node};
+use crate::matrix::Rollout;
+use crate::step::*;
+
+pub(crate) struct Rolling<'a> {
+    pub turns: &'a [StepNode],
+    /// The steps that undo each turn, the last one first.
+    pub back: &'a [StepNode],
+    pub rules: &'a Rollout,
+}
+
+impl DeclareBlock for Rolling<'_> {
+    const FORM: Form = Form {
+        meaning: "Runs the step for one member after another, and waits for each member before \
+                  the next. The block ends at the first failure. Every other key belongs to the \
+                  step.",
+        example: "- rolling:\n    step: converge web*\n    max_unavailable: 1\n    wait: {port: 8080}",
+        block_keys: keys! {
+            /// A block: a step for several suites, a few members at a time.
+            rolling: Named("Rolling", &OpenObject(parse::ROLLING_KEYS));
+        },
+        has_equal_branches: true,
+        has_optional_steps: true,
+        ..Form::new("rolling: {step: ACTION MEMBERS}")
+    };
+
+    fn read(reader: &mut Reader<'_>, map: &Map, node: &Node) -> Option<Parsed> {
+        reader.rolling(map, node)
+    }
+}
+
+impl DescribeBlock for Rolling<'_> {
+    fn main_steps(&self) -> &[StepNode] {
+        self.turns
+    }
+
+    fn describe_order(&self) -> String {
+        let window = self
+            .rules
+            .window
+            .as_ref()
+            .map(|it| format!(", within {it}"));
+        format!(
+            "rolling, {} at once{}",
+            self.rules.max_unavailable,
+            window.unwrap_or_default()
+        )
+    }
+}
+
+#[async_trait]
+impl ExecuteBlock for Rolling<'_> {
+    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], _: &Scope) -> Result<(), Failure> {
+        turns::rolling(run, self.turns, self.back, self.rules, scopes).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_refused;
+
+    #[test]
+    fn one_member_must_be_free_for_a_turn() {
+        assert_refused(
+            "{rolling: {step: reboot a b, min_in_service: 2}}",
+            "no turn could begin",
+        );
+    }
+}

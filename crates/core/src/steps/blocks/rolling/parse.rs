@@ -1,0 +1,266 @@
+//! The keys of `rolling`, and the steps of each turn.
+
+use std::collections::HashSet;
+use std::sync::LazyLock;
+
+use regex::{Captures, Regex};
+
+use crate::config::{Map, Node, Span, Value};
+use crate::matrix::steps::names::{is_pattern, meant};
+use crate::matrix::{Rollout, Shape};
+use crate::step::*;
+
+/// The first three name the steps, and the others apply to the block.
+pub(super) const ROLLING_KEYS: &[Key] = keys! {
+    /// The step, with a suite, a pattern of suites or a role (`converge web*`).
+    step: Text;
+    /// Instead of `step`: a suite, a pattern or a role.
+    over: Text;
+    /// The steps for each member of `over`, which is `{{member.suite}}` in them.
+    steps: List(&Any);
+    /// Number of members at a time.
+    max_unavailable: U16, default "1";
+    /// The condition before the next member, with the keys of a wait step.
+    wait: ANY_MAP;
+    /// Number of members that must pass before the others begin.
+    canary: U16, default "0";
+    /// Number of other members that must be `ready` when a turn begins.
+    min_in_service: U16, default "0";
+    /// Times of day at which a turn may begin, with an optional zone: `22:00-06:00 Europe/Berlin`.
+    window: Text;
+    /// Steps at the start of each turn.
+    before: List(&Any);
+    /// Steps at the end of each turn, when the member is ready.
+    after: List(&Any);
+    /// `stop`, or `back`.
+    on_failure: Text, default "stop";
+    /// After a failure: steps for each member whose turn has begun, the last one first.
+    back: List(&Any);
+};
+
+/// Keys of `rolling` that are not those of its step.
+const OWN: [&str; ROLLING_KEYS.len() - 3] = key_names(ROLLING_KEYS.split_at(3).1);
+
+impl Reader<'_> {
+    /// A turn for each suite that `step` or `over` may mean.
+    pub(super) fn rolling(&mut self, map: &Map, node: &Node) -> Option<Parsed> {
+        let entry = map.get("rolling")?;
+        let (span, text) = (entry.key, |key| entry.node.get(key).and_then(Node::as_str));
+        let step = text("step").and_then(|it| it.trim().split_once(char::is_whitespace));
+        let over = text("over").filter(|_| entry.node.get("steps").is_some());
+        let (Some(inner), Some(name)) = (entry.node.as_map(), step.map(|it| it.1.trim()).or(over))
+        else {
+            return self.report(
+                "`rolling` names no step".into(),
+                span,
+                "write `rolling: {step: \"converge web*\"}`, or `over` and `steps`",
+            );
+        };
+        let word = step.map(|it| it.0);
+        let names = self.member_names(word.unwrap_or("rolling"), name, span, false)?;
+        let rules = self.rollout(inner, span)?;
+        let instances: Vec<_> = self.suites.instances.iter().map(AsRef::as_ref).collect();
+        let (mut turns, mut back, problems) = (Vec::new(), Vec::new(), self.problems.list.len());
+        let mut seen = HashSet::new();
+        let suites = names.iter().flat_map(|name| meant(name, &instances));
+        for suite in suites.filter(|suite| seen.insert(*suite)) {
+            let steps = self.turn(word, suite, inner, span)?;
+            turns.push((suite.into(), self.named(suite.into(), steps, span)));
+            if inner.contains_key("back") {
+                let steps = self.for_member("back", suite, inner)?;
+                back.insert(
+                    0,
+                    (
+                        suite.into(),
+                        self.named(format!("back {suite}"), steps, span),
+                    ),
+                );
+            }
+            // Each member has the same problems.
+            if word.is_none() && self.problems.list.len() > problems {
+                self.problems.list.dedup_by(|a, b| a.message == b.message);
+            }
+        }
+        if turns.is_empty() && is_pattern(name) {
+            return self.report(
+                format!("`{name}` matches no suite"),
+                span,
+                &self.known_suites(),
+            );
+        }
+        self.whole(
+            map,
+            node,
+            &["rolling"],
+            into_content(names, [turns, back], rules, span),
+        )
+    }
+
+    fn rollout(&mut self, inner: &Map, span: Span) -> Option<Rollout> {
+        let mut fields = Fields::new(inner, ROLLING_KEYS, self.sources, self.problems);
+        let [max_unavailable, canary, min_in_service] =
+            [("max_unavailable", 1), ("canary", 0), ("min_in_service", 0)]
+                .map(|(key, default)| fields.number(key).unwrap_or(default));
+        let goes_back = fields.one_of("on_failure", &["stop", "back"]) == Some("back");
+        let window = fields.text("window");
+        if !inner.contains_key("step") {
+            for key in OWN.into_iter().chain(["over", "steps"]) {
+                fields.take(key);
+            }
+            fields.finish("`rolling`");
+        }
+        if max_unavailable == 0 {
+            return self.report(
+                "`max_unavailable` must be 1 or more".into(),
+                span,
+                "leave it out for one member after the other",
+            );
+        }
+        if goes_back != inner.contains_key("back") {
+            return self.report(
+                "`on_failure: back` and `back` need each other".into(),
+                span,
+                "write both, or neither",
+            );
+        }
+        let window = match window.map(|it| it.parse()).transpose() {
+            Ok(window) => window,
+            Err(message) => {
+                let help = "write `window: 22:00-06:00`, or `window: 9:00-11:00, 14:00-16:00 UTC`";
+                return self.report(format!("`window`: {message}"), span, help);
+            }
+        };
+        Some(Rollout {
+            window,
+            max_unavailable,
+            canary,
+            min_in_service,
+        })
+    }
+
+    /// `before`, the steps for one suite, what is waited for then, and `after`.
+    fn turn(
+        &mut self,
+        word: Option<&str>,
+        suite: &str,
+        inner: &Map,
+        span: Span,
+    ) -> Option<Vec<Parsed>> {
+        let mut steps = self.for_member("before", suite, inner)?;
+        if let Some(word) = word {
+            let mut own = inner.clone();
+            own.retain(|key, _| !OWN.contains(&key.as_str()));
+            let value = &inner.get("step")?.node;
+            steps.push(self.in_turn(|it| {
+                it.step(&format!("{word} {suite}"), value.span, value, &own, &OWN)
+            })?);
+        } else {
+            steps.extend(self.for_member("steps", suite, inner)?);
+        }
+        // Steps that switch a member on wait by themselves.
+        let ready = self
+            .ready(suite)
+            .filter(|_| matches!(word, None | Some("converge" | "exec")));
+        let wait = inner.get("wait").map(|it| (it.node.clone(), it.key));
+        if let Some((wait, key)) = wait.or_else(|| Some((Node::map(ready?, span), span))) {
+            let Some(keys) = wait.as_map() else {
+                return self.report(
+                    format!("`wait` must be a map, and is {}", wait.described()),
+                    key,
+                    "write `wait: {http: \":80/health\"}`",
+                );
+            };
+            steps.push(
+                self.in_turn(|it| it.step(&format!("wait {suite}"), span, &wait, keys, &[]))?,
+            );
+        }
+        steps.extend(self.for_member("after", suite, inner)?);
+        Some(steps)
+    }
+
+    /// Reads a step that acts on the member of the turn.
+    fn in_turn(&mut self, read: impl FnOnce(&mut Self) -> Option<Parsed>) -> Option<Parsed> {
+        self.rolling = true;
+        let step = read(self);
+        self.rolling = false;
+        step
+    }
+
+    /// The steps below `key`, in which `member` is `suite`.
+    fn for_member(&mut self, key: &str, suite: &str, inner: &Map) -> Option<Vec<Parsed>> {
+        let mut own = inner.clone();
+        let Some(entry) = own.get_mut(key) else {
+            return Some(Vec::new());
+        };
+        bind(&mut entry.node, suite);
+        self.steps_at(key, &own, &inner[key].node)
+    }
+
+    fn named(&self, name: String, steps: Vec<Parsed>, span: Span) -> Parsed {
+        let content = Content::new(steps, |content, cast| {
+            Shape::Sequence(Parsed::resolve_all(&content.children, cast))
+        });
+        Parsed::named_block(name, self.sources.origin(span), content)
+    }
+}
+
+/// Writes `suite` for `{{member.suite}}`, and `{{peers.SUITE.FACT}}` for the other facts.
+fn bind(node: &mut Node, suite: &str) {
+    static MEMBER: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"\\?\{\{ *member\.(ports\.[0-9]+|[a-z_]+) *\}\}").expect("a valid pattern")
+    });
+    let fact = |found: &Captures<'_>| match &found[1] {
+        _ if found[0].starts_with('\\') => found[0].to_owned(),
+        "suite" => suite.to_owned(),
+        fact => format!("{{{{peers.{suite}.{fact}}}}}"),
+    };
+    match &mut node.value {
+        Value::Scalar(serde_json::Value::String(text)) => {
+            *text = MEMBER.replace_all(text, fact).into_owned();
+        }
+        Value::Scalar(_) => {}
+        Value::List(list) => list.iter_mut().for_each(|it| bind(it, suite)),
+        Value::Map(map) => map
+            .iter_mut()
+            .filter(|it| it.0 != "rolling")
+            .for_each(|it| bind(&mut it.1.node, suite)),
+    }
+}
+
+/// Each cluster takes the turns of the members that `names` mean there.
+fn into_content(
+    names: Vec<String>,
+    [turns, back]: [Vec<(String, Parsed)>; 2],
+    rules: Rollout,
+    span: Span,
+) -> Content {
+    let (count, written) = (
+        turns.len(),
+        names.iter().map(|it| (it.clone(), span)).collect(),
+    );
+    let (suites, children) = turns.into_iter().chain(back).unzip();
+    let mut content = Content::new(children, move |content, cast| {
+        let members = cast.all_meant(&names, span);
+        if rules.min_in_service >= members.len().max(1) {
+            let message = format!(
+                "`min_in_service` is {}, of {} members: no turn could begin",
+                rules.min_in_service,
+                members.len()
+            );
+            cast.wrong.push((message, span));
+        }
+        let [turns, back] = [0..count, count..content.children.len()].map(|range| {
+            range
+                .filter(|index| members.contains(&content.suites[*index]))
+                .filter_map(|index| content.children[index].on(cast))
+                .collect()
+        });
+        Shape::Rolling {
+            turns,
+            back,
+            rules: rules.clone(),
+        }
+    });
+    (content.suites, content.names) = (suites, written);
+    content
+}

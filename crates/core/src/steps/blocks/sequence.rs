@@ -1,0 +1,66 @@
+//! `steps`.
+
+use crate::config::{Map, Node};
+use crate::matrix::Shape;
+use crate::step::*;
+
+pub(crate) struct Sequence<'a> {
+    pub steps: &'a [StepNode],
+}
+
+impl DeclareBlock for Sequence<'_> {
+    const FORM: Form = Form {
+        meaning: "Runs the steps one after another. The block ends at the first failure.",
+        example: "- repeat: 3\n  steps:\n  - reboot web1\n  - verify web1",
+        block_keys: keys! {
+            /// A block: these steps, one after another.
+            steps: List(&STEP);
+        },
+        is_sequential: true,
+        ..Form::new("steps: [STEP, …]")
+    };
+
+    fn read(reader: &mut Reader<'_>, map: &Map, node: &Node) -> Option<Parsed> {
+        let steps = reader.steps_at("steps", map, node)?;
+        let content = Content::new(steps, |content, cast| {
+            Shape::Sequence(Parsed::resolve_all(&content.children, cast))
+        });
+        // With `during` among the known keys, a misspelling of it gets a hint.
+        reader.whole(map, node, &["during", "steps"], content)
+    }
+}
+
+impl DescribeBlock for Sequence<'_> {
+    fn main_steps(&self) -> &[StepNode] {
+        self.steps
+    }
+
+    fn describe_order(&self) -> String {
+        "one after another".into()
+    }
+}
+
+#[async_trait]
+impl ExecuteBlock for Sequence<'_> {
+    async fn run(&self, run: &dyn RunNode, scopes: &[Scope], scope: &Scope) -> Result<(), Failure> {
+        for (node, inner) in self.steps.iter().zip(scopes) {
+            if let Outcome::Failed(failure) = run.node(node, inner).await {
+                return Err(failure);
+            }
+            if scope.cancel.is_cancelled() {
+                return Err(Failure::interrupted());
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_refused;
+
+    #[test]
+    fn empty_list_is_refused() {
+        assert_refused("{steps: []}", "must be a list of steps, and is empty");
+    }
+}

@@ -1,0 +1,203 @@
+//! `heartbeat`: requests at fixed moments. `send` starts them through `asker`, `relay` or `command`, and
+//! `record` counts the answers for the rules of the verdict.
+
+mod asker;
+mod command;
+mod keys;
+mod pace;
+mod record;
+mod relay;
+mod restart;
+mod send;
+
+pub(super) use asker::Http;
+pub use asker::asker_main;
+pub(super) use record::{OFTEN, Record};
+pub(super) use send::ask_once;
+
+use banquet_sdk::wording::time;
+
+use super::http::find_target;
+use crate::matrix::{Heartbeat, Probe};
+use crate::step::*;
+use crate::verdict::rules::heartbeat::demands;
+use crate::verdict::rules::statistics::Statistics;
+
+pub(crate) struct HeartbeatStep {
+    pub beat: Heartbeat,
+}
+
+impl Declare for HeartbeatStep {
+    const FORM: Form = Form {
+        meaning: "Sends requests at fixed moments, and counts the lost ones. In `during`, it \
+                  ends with the steps; elsewhere it needs a `count` or a `timeout`.",
+        example: "- heartbeat: {tcp: \"{{peers.db.address}}:5432\", every: 100ms, count: 50, max_outage: 1s}",
+        plugins: &[Kind::Transport],
+        group: "heartbeat",
+        block_keys: keys! {
+            /// Sends requests at fixed moments, and counts the lost ones.
+            heartbeat: Named("Heartbeat", &Object(keys::KEYS));
+        },
+        is_read_only: true,
+        limits_itself: true,
+        watches: true,
+        ends_at_timeout: true,
+        outlasts_machines: true,
+        ..Form::check("heartbeat: {…}")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        draft.from = fields.text("from");
+        let beat = keys::read_heartbeat(fields)?;
+        if beat.count.is_none() {
+            if !draft.is_beside && draft.options.timeout.is_none() {
+                return Err(incomplete(
+                    "a heartbeat by itself that never ends",
+                    "give it a `count`, or put it into `during:` of a block with `steps:`",
+                ));
+            }
+            draft.remove_common_limit();
+        }
+        Ok(Self { beat })
+    }
+}
+
+impl Describe for HeartbeatStep {
+    fn title_detail(&self, _: &Step, title: TitleUse) -> String {
+        match &self.beat.probe {
+            _ if title == TitleUse::Display => String::new(),
+            Probe::Http { url, .. } | Probe::Tcp(url) => url.clone(),
+            Probe::Exec(command) => title.shorten(command),
+        }
+    }
+
+    fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
+        let (step, beat) = (planned.step, &self.beat);
+        let request = match &beat.probe {
+            Probe::Http { url, method, .. } => format!("{method} {url}"),
+            Probe::Tcp(target) => format!("tcp {target}"),
+            Probe::Exec(command) => format!("`{command}`"),
+        };
+        let from = step.suite.as_deref().unwrap_or("the workstation");
+        let mut text = format!("{request} from {from}, every {}", time(beat.every));
+        match beat.count {
+            Some(count) => text += &format!(", {count} times"),
+            None => text += ", until the steps end",
+        }
+        match (beat.allow_failures, beat.max_outage) {
+            (None, Some(_)) => {}
+            (allowed, _) => text += &format!(", at most {} lost", allowed.unwrap_or(0)),
+        }
+        if let Some(outage) = beat.max_outage {
+            text += &format!(", no outage above {}", time(outage));
+        }
+        if let Some(latency) = beat.max_latency {
+            text += &format!(", 99% within {}", time(latency));
+        }
+        vec![text]
+    }
+
+    fn expression_texts(&self) -> Vec<&str> {
+        match &self.beat.probe {
+            Probe::Exec(text) | Probe::Tcp(text) => vec![text],
+            Probe::Http { url, body, .. } => {
+                [url.as_str()].into_iter().chain(body.as_deref()).collect()
+            }
+        }
+    }
+
+    fn command(&self) -> Option<UserCommand<'_>> {
+        match &self.beat.probe {
+            Probe::Exec(line) => Some(UserCommand::new(line)),
+            Probe::Http { .. } | Probe::Tcp(_) => None,
+        }
+    }
+
+    fn request(&self) -> Option<Request<'_>> {
+        match &self.beat.probe {
+            Probe::Http { url, .. } | Probe::Tcp(url) => Some(Request::Url(url)),
+            Probe::Exec(_) => None,
+        }
+    }
+}
+
+#[async_trait]
+impl Execute for HeartbeatStep {
+    async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
+        let (beat, scope, evidence) = (&self.beat, cx.scope, cx.evidence());
+        let statistics =
+            Statistics::new(clock::micros(beat.every)).with_max_outage(beat.max_outage);
+        let mut record = Record::new(cx, statistics);
+        let (began, outer) = (
+            evidence.clock().now(),
+            scope.enough.clone().unwrap_or_default(),
+        );
+        let mut sent = scope
+            .limit(&cx.step.text, send::ask_until_end(cx, beat, &mut record))
+            .await;
+        if record.statistics.lost() > 0 {
+            sent = cx.cluster().check_infrastructure().await.and(sent);
+        }
+        record.report().await;
+        // Requests that the infrastructure lost are not an outage of the service.
+        let is_broken = matches!(&sent, Err(it) if it.cause == Cause::Infrastructure);
+        if record.statistics.sent() > 0 && !is_broken {
+            record.report_summary().await;
+        }
+        // If the steps have failed, nobody waited for the service.
+        let is_back = record.has_final_answer
+            || !record.statistics.is_last_lost()
+            || outer.failed.is_cancelled();
+        let result = sent
+            .and_then(|()| demands(beat, &record.statistics, &evidence.disturbances(), is_back));
+        if let Err(failure) = &result {
+            scope.capture(None, &failure.message);
+        } else if scope.enough.is_some() && !outer.over.is_cancelled() {
+            evidence.add_fact(Fact::EndedEarly {
+                observer: Self::FORM.word,
+            });
+        }
+        let timing = Timing::Continuous(record.met_faults);
+        evidence.observe((self.viewpoint(cx), timing), began, &result);
+        result
+    }
+
+    async fn prepare(&self, cx: StepContext<'_>) {
+        if self.request().is_some() {
+            let starting = cx.dialer().start_relay(cx.member(), cx.scope);
+            // The first request meets the same failure, and reports it.
+            let _ = cx.scope.limit(&cx.step.text, starting).await;
+        }
+    }
+
+    fn viewpoint(&self, cx: StepContext<'_>) -> Viewpoint {
+        let target = match &self.beat.probe {
+            Probe::Http { url, .. } => find_target(cx, url),
+            Probe::Tcp(address) => find_target(cx, &format!("http://{address}")),
+            Probe::Exec(_) => None,
+        };
+        Viewpoint {
+            target,
+            only_connects: matches!(self.beat.probe, Probe::Tcp(_)),
+            ..cx.own_viewpoint()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::{assert_planned, assert_refused};
+
+    #[test]
+    fn needs_an_end() {
+        assert_refused("{heartbeat: {tcp: 'a:80'}}", "never ends");
+    }
+
+    #[test]
+    fn plan_shows_its_demands() {
+        assert_planned(
+            "{heartbeat: {tcp: 'a:80', from: b, count: 3}}",
+            "tcp a:80 from b, every 1s, 3 times, at most 0 lost",
+        );
+    }
+}

@@ -1,0 +1,102 @@
+//! Requests that a driver's relay sends. The relay measures the time, so the way to it is not part
+//! of the latency.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::{ExchangeFailure, Relay, wording};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::asker::Http;
+use super::pace::{self, Reply};
+use super::record::Record;
+use crate::matrix::Heartbeat;
+use crate::step::*;
+use crate::steps::checks::http;
+use crate::steps::checks::http::check_answer;
+
+/// A request that can be sent many times.
+pub(super) struct RelayedRequest {
+    target: SocketAddr,
+    http: Option<Http>,
+    body: Option<regex::Regex>,
+    bytes: Vec<u8>,
+    timeout: Duration,
+}
+
+impl RelayedRequest {
+    pub fn new(target: SocketAddr, http: Option<Http>, timeout: Duration) -> Result<Self, Failure> {
+        let body = http
+            .as_ref()
+            .and_then(|it| it.body.as_deref())
+            .map(probe::pattern);
+        let bytes = http.as_ref().map(|it| it.question.to_bytes()).transpose();
+        Ok(Self {
+            target,
+            http,
+            body: body
+                .transpose()
+                .map_err(|error| Failure::new(Cause::Config, error.to_string()))?,
+            bytes: bytes
+                .map_err(|error| Failure::of(Cause::Config, error))?
+                .unwrap_or_default(),
+            timeout,
+        })
+    }
+
+    /// Sends the request at the moments of `beat`, and records the samples.
+    pub async fn repeat(
+        self,
+        relay: Arc<dyn Relay>,
+        beat: &Heartbeat,
+        record: &mut Record<'_>,
+        scope: &Scope,
+    ) -> Result<(), Failure> {
+        let (pacer, collector) = pace::pair(beat, record);
+        let pacing = async move { pacer.run(|| self.send(&*relay)).await };
+        let task = AbortOnDropHandle::new(tokio::spawn(pacing));
+        collector.run(beat, record, scope).await?;
+        task.await
+            .map_err(|error| Failure::new(Cause::Internal, error.to_string()))
+    }
+
+    /// Fails only if the relay does.
+    pub async fn send(&self, relay: &dyn Relay) -> Result<Reply, Failure> {
+        let exchange = relay.exchange(self.target, &self.bytes, self.timeout).await;
+        let exchange = exchange?;
+        let error = match exchange.response {
+            Ok(response) => self.check(response).await,
+            Err(ExchangeFailure::Timeout) => {
+                Some(format!("no answer within {}", wording::time(self.timeout)))
+            }
+            Err(ExchangeFailure::Connect(reason)) => {
+                let reason = wording::without_os_codes(&reason);
+                Some(format!("connect to {}: {reason}", self.target))
+            }
+        };
+        Ok(Reply {
+            took: exchange.took,
+            error,
+        })
+    }
+
+    /// Replays `response` to the HTTP client of the direct path, so that both judge it alike.
+    async fn check(&self, response: Vec<u8>) -> Option<String> {
+        let http = self.http.as_ref()?;
+        let (client, mut server) = tokio::io::duplex(self.bytes.len() + response.len());
+        let replay = async move {
+            // The client takes a response that precedes its request for an error.
+            let _ = server.read_u8().await;
+            let _ = server.write_all(&response).await;
+            let _ = server.shutdown().await;
+            server
+        };
+        let (answer, _server) = tokio::join!(http::ask(Box::new(client), &http.question), replay);
+        match answer {
+            Ok(answer) => check_answer(&answer, http.status, self.body.as_ref()),
+            Err(error) => Some(error.message),
+        }
+    }
+}

@@ -1,0 +1,17 @@
+//! Steps whose result is evidence for the verdict.
+
+mod command;
+mod http;
+
+use crate::step::entry::steps;
+
+steps! {
+    step exec::Exec;
+    step heartbeat::HeartbeatStep;
+    step run::Run;
+    step wait::Wait;
+    step workload::WorkloadStep;
+    // The example in CONTRIBUTING.md.
+    #[cfg(test)]
+    step exists::Exists;
+}

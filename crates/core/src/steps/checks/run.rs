@@ -1,0 +1,133 @@
+//! `run`: a command on the workstation.
+
+use std::collections::BTreeMap;
+
+use banquet_sdk::{ExitStatus, Stdin};
+use banquet_sdk_tools::first_line;
+use banquet_sdk_tools::process;
+use banquet_sdk_tools::script::Host;
+use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
+
+use super::command::{ENVIRONMENT, read_command, read_environment};
+use crate::step::*;
+
+pub(crate) struct Run {
+    pub command: String,
+    pub environment: BTreeMap<String, String>,
+    pub cwd: Option<String>,
+}
+
+impl Declare for Run {
+    const FORM: Form = Form {
+        meaning: "Runs a command on the workstation, which reaches the members. It must exit with 0.",
+        declared_keys: keys! {
+            /// The command, for a shell.
+            command: Text;
+            /// Directory of the command, relative to the project.
+            cwd: Text, default "the project";
+            ENVIRONMENT;
+        },
+        example: "- step: run\n  command: curl --fail http://{{peers.web1.address}}:8080/",
+        needs: Some("command: COMMAND"),
+        limits_itself: true,
+        changes_workstation: true,
+        accepts_requests: true,
+        ..Form::check("run")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let rest = draft.operand;
+        if !rest.is_empty() {
+            return Err(incomplete(
+                format!("`run` acts on the workstation, and `{rest}` is no option of it"),
+                "write `- step: run` and `command: …` below it. For a command on a member, write `- step: exec SUITE`",
+            ));
+        }
+        Ok(Self {
+            command: read_command(draft.word, fields)?,
+            cwd: fields.text("cwd"),
+            environment: read_environment(fields),
+        })
+    }
+}
+
+impl Describe for Run {
+    fn title_detail(&self, _: &Step, title: TitleUse) -> String {
+        title.shorten(&self.command)
+    }
+
+    fn plan_lines(&self, _: &PlannedStep<'_>) -> Vec<String> {
+        vec![format!("workstation: {}", self.command)]
+    }
+
+    fn expression_texts(&self) -> Vec<&str> {
+        self.command().map(|it| it.texts()).unwrap_or_default()
+    }
+
+    fn command(&self) -> Option<UserCommand<'_>> {
+        Some(UserCommand {
+            environment: Some(&self.environment),
+            cwd: self.cwd.as_deref(),
+            ..UserCommand::new(&self.command)
+        })
+    }
+}
+
+#[async_trait]
+impl Execute for Run {
+    async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
+        let run = |scope: Scope| async move {
+            let scope = scope.for_check();
+            scope
+                .limit(&cx.step.text, self.run_command(cx.within(&scope)))
+                .await
+        };
+        cx.workstation().accept_requests(run).await
+    }
+}
+
+impl Run {
+    async fn run_command(&self, cx: StepContext<'_>) -> Result<(), Failure> {
+        let (scope, workstation) = (cx.scope, cx.workstation());
+        workstation.forget_checkpoints()?;
+        let command = cx.expand_command(&self.command)?;
+        let (variables, project) = (workstation.variables(), workstation.project());
+        let directory = self
+            .cwd
+            .as_ref()
+            .map_or_else(|| project.root.clone(), |cwd| project.root.join(cwd));
+        let line = Host::workstation(&project.kitchen(), &directory).prepare(&command)?;
+        let line = stop_locally_on_error_in_gate(&line, &variables);
+        let mut process = process::shell(&cx.dialer().local_prefix(scope).await?, &line);
+        process.current_dir(&directory);
+        process.envs(&variables);
+        for (name, value) in &self.environment {
+            process.env(name, cx.expand(value)?);
+        }
+        let output = cx.report().output();
+        process::run(process, &Stdin::Empty, &output)
+            .await
+            .and_then(|status| {
+                scope.capture(Some(status.0), "");
+                let ended = status.into_result(&format!("`{command}`"));
+                let why = || first_line::of_command(&command, &directory, status);
+                ended.map_err(|error| error.with_hints(why()))
+            })
+            .map_err(|error| {
+                let code = error.exit_code.map(ExitStatus);
+                let ended = code.is_some_and(banquet_sdk::ExitStatus::is_own_code);
+                Failure::of(Cause::Verify, error).with_verdict(ended)
+            })?;
+        scope.check_scripts()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_refused;
+
+    #[test]
+    fn takes_no_member() {
+        assert_refused("{step: run a, command: ls}", "acts on the workstation");
+    }
+}

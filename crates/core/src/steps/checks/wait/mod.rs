@@ -1,0 +1,303 @@
+//! `wait`: its keys and its description. `poll` probes a machine, and `service` a Compose service.
+
+mod listeners;
+mod poll;
+mod service;
+
+use std::time::Duration;
+
+use banquet_sdk::wording::time;
+
+use super::http::{HTTP_BODY, HTTP_STATUS, find_target};
+use crate::matrix::Condition;
+use crate::step::*;
+
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
+
+pub(crate) struct Wait {
+    pub condition: Condition,
+    pub interval: Duration,
+}
+
+impl Declare for Wait {
+    const FORM: Form = Form {
+        meaning: "Waits until one of `port`, `http`, `command`, `file`, `log` and `healthy` holds; \
+                  without one, until the suite is `ready`. Every other key \
+                  is a setting of the transport for this step.",
+        declared_keys: keys! {
+            /// Until this port accepts connections.
+            port: U16;
+            /// Until this URL answers.
+            http: Either(&[Text, Object(keys! {
+                /// The URL, or the member's part of one: `/health` (port 80), `:8080/health`.
+                url: Text, required;
+                HTTP_STATUS; HTTP_BODY;
+            })]);
+            /// Until this shell command exits with 0.
+            command: Text;
+            /// Until this file exists.
+            file: Text;
+            /// Until a line of a file matches.
+            log: Object(keys! {
+                /// The file on the member.
+                file: Text, default "the output of a Compose service since its last start";
+                /// A regular expression that a line of it matches.
+                matches: Text, required;
+            });
+            /// Until a Compose service passes its health check, or has completed if it is a one-shot.
+            healthy: Flag;
+            /// Pause between two checks.
+            interval: DURATION, default "500ms";
+            TRANSPORT;
+        },
+        example: "- step: wait db\n  port: 5432\n  timeout: 30s\n- step: wait web1\n  http: {url: \":8080/health\", status: 200, body: ^ok}\n- step: wait db\n  log: {file: /var/log/db.log, matches: ready to accept}",
+        needs: Some("port: 80"),
+        plugins: &[Kind::Transport],
+        group: "wait",
+        is_read_only: true,
+        limits_itself: true,
+        conditions: &["port", "http", "command", "file", "log", "healthy"],
+        polls: true,
+        outlasts_machines: true,
+        ..Form::check("wait MEMBERS")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let options = &mut draft.options;
+        if options.timeout.is_none() {
+            options.timeout = Some(DEFAULT_TIMEOUT);
+            if options
+                .limit
+                .as_ref()
+                .is_none_or(|common| common.length > DEFAULT_TIMEOUT)
+            {
+                options.limit = Some(TimeLimit::new(
+                    DEFAULT_TIMEOUT,
+                    "that of a `wait` without `timeout`",
+                ));
+            }
+        }
+        Ok(Self {
+            condition: read_condition(draft.operand, fields)?,
+            interval: fields
+                .span("interval")
+                .unwrap_or(Duration::from_millis(500)),
+        })
+    }
+}
+
+impl Describe for Wait {
+    fn title_detail(&self, _: &Step, title: TitleUse) -> String {
+        match &self.condition {
+            Condition::Command(command) if !command.is_empty() => title.shorten(command),
+            condition => describe_condition(condition),
+        }
+    }
+
+    fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
+        let (condition, interval) = (describe_condition(&self.condition), time(self.interval));
+        planned.describe_member(|_| format!("{condition}, asked every {interval}"))
+    }
+
+    fn expression_texts(&self) -> Vec<&str> {
+        match &self.condition {
+            Condition::Port(_) => Vec::new(),
+            Condition::Http { url, body, .. } => {
+                [url.as_str()].into_iter().chain(body.as_deref()).collect()
+            }
+            Condition::Command(text) | Condition::File(text) => vec![text],
+            Condition::Log { file, matches } => vec![file, matches],
+        }
+    }
+
+    fn require(&self, requirements: &mut Requirements<'_>) {
+        if self.condition.is_of_service()
+            && let Some((step, member)) = requirements.step.zip(requirements.member)
+            && let Ok(driver) = requirements.registry().driver(&member.driver.name)
+            && driver.as_services().is_none()
+        {
+            let message = format!("`{}`: {} is not a Compose service", step.text, member.suite);
+            let hint = "`healthy`, and `log` without `file`, work only for services.";
+            requirements.refuse_file(message, hint);
+        }
+    }
+
+    fn command(&self) -> Option<UserCommand<'_>> {
+        match &self.condition {
+            Condition::Command(line) => Some(UserCommand::new(line)),
+            _ => None,
+        }
+    }
+
+    fn request(&self) -> Option<Request<'_>> {
+        match &self.condition {
+            Condition::Port(port) => Some(Request::OwnPort(*port)),
+            Condition::Http { url, .. } if url.starts_with([':', '/']) => {
+                Some(Request::OwnUrl(url))
+            }
+            Condition::Http { url, .. } => Some(Request::Url(url)),
+            _ => None,
+        }
+    }
+
+    fn awaited_log(&self) -> Option<&str> {
+        match &self.condition {
+            Condition::Log { file, .. } if !file.is_empty() => Some(file),
+            _ => None,
+        }
+    }
+}
+
+#[async_trait]
+impl Execute for Wait {
+    async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
+        if self.condition.is_of_service() {
+            Box::pin(service::wait_for_service(
+                cx,
+                &self.condition,
+                self.interval,
+            ))
+            .await
+        } else {
+            poll::wait(cx, &self.condition, self.interval).await
+        }
+    }
+
+    fn viewpoint(&self, cx: StepContext<'_>) -> Viewpoint {
+        let own = cx.own_viewpoint();
+        match &self.condition {
+            Condition::Port(_) => Viewpoint {
+                target: own.observer.clone(),
+                only_connects: true,
+                ..own
+            },
+            Condition::Http { url, .. } => Viewpoint {
+                target: find_target(cx, url),
+                ..own
+            },
+            _ => own,
+        }
+    }
+}
+
+fn describe_condition(condition: &Condition) -> String {
+    match condition {
+        Condition::Port(port) => format!("port {port}"),
+        Condition::Http { url, .. } => format!("http {url}"),
+        Condition::Command(command) if command.is_empty() => "until healthy".into(),
+        Condition::Log { file, matches } if file.is_empty() => {
+            format!("a line of its output that matches /{matches}/")
+        }
+        Condition::Command(command) => format!("command `{command}`"),
+        Condition::File(file) => format!("file {file}"),
+        Condition::Log { file, matches } => format!("a line of {file} that matches /{matches}/"),
+    }
+}
+
+fn read_condition(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Condition, Incomplete> {
+    let given: Vec<_> = Wait::FORM
+        .conditions
+        .iter()
+        .copied()
+        .filter(|key| fields.take(key).is_some())
+        .collect();
+    let [one] = given.as_slice() else {
+        let message = if given.is_empty() {
+            format!("`wait {suite}` needs a condition")
+        } else {
+            format!(
+                "`wait {suite}` has several conditions: {}",
+                given.join(", ")
+            )
+        };
+        return Err(incomplete(
+            message,
+            "give one of `port`, `http`, `command`, `file`, `log`, `healthy`; several conditions are several steps",
+        ));
+    };
+    let condition = match *one {
+        "port" => fields.port("port").map(Condition::Port),
+        "command" => fields.command("command").map(Condition::Command),
+        "file" => fields.text("file").map(Condition::File),
+        "http" => read_http(fields),
+        "healthy" if fields.flag("healthy") => Some(Condition::Command(String::new())),
+        "healthy" => {
+            return Err(incomplete(
+                "`healthy` must be true".to_owned(),
+                "to check that a service is down, add `expect_failure: true`",
+            ));
+        }
+        _ => read_log(fields),
+    };
+    let needed = if *one == "log" {
+        "`matches`, and `file` unless the member is a Compose service"
+    } else {
+        "`url`"
+    };
+    condition.ok_or_else(|| {
+        incomplete(
+            format!("`{one}` is incomplete"),
+            format!("write `{one}: {{…}}` with {needed}"),
+        )
+    })
+}
+
+fn read_http(fields: &mut Fields<'_, '_>) -> Option<Condition> {
+    if fields.take("http")?.as_map().is_none() {
+        return Some(Condition::Http {
+            url: fields.text("http")?,
+            status: None,
+            body: None,
+        });
+    }
+    let mut inner = fields.inner("http")?;
+    let url = inner.text("url");
+    let status = inner.number("status");
+    let body = inner.pattern("body");
+    inner.finish("`http`");
+    Some(Condition::Http {
+        url: url?,
+        status,
+        body,
+    })
+}
+
+fn read_log(fields: &mut Fields<'_, '_>) -> Option<Condition> {
+    let mut inner = fields.inner("log")?;
+    let file = match inner.take("file") {
+        Some(_) => inner.text("file"),
+        None => Some(String::new()),
+    };
+    let matches = inner.pattern("matches");
+    inner.finish("`log`");
+    Some(Condition::Log {
+        file: file?,
+        matches: matches?,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::{assert_planned, assert_refused};
+
+    #[test]
+    fn needs_exactly_one_condition() {
+        assert_refused(
+            "{step: wait a, port: 80, file: /f}",
+            "several conditions: port, file",
+        );
+    }
+
+    #[test]
+    fn health_needs_a_service() {
+        assert_refused(
+            "{step: wait a, healthy: true}",
+            "a is not a Compose service",
+        );
+    }
+
+    #[test]
+    fn has_a_default_timeout() {
+        assert_planned("{step: wait a, port: 80}", "wait a port 80  (timeout 1m");
+    }
+}

@@ -1,0 +1,131 @@
+//! The conditions of `wait` that only services have: their health, and a line of their output.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use banquet_sdk::{Health, Line, Output, OutputPosition, async_trait};
+use banquet_sdk_tools::tool::plain;
+use regex::Regex;
+
+use crate::matrix::Condition;
+use crate::step::*;
+use crate::steps::checks::http::pattern_of_step;
+
+const FIRST_PAUSE: Duration = Duration::from_millis(10);
+
+/// Waits for a `condition` that [is one of services](Condition::is_of_service).
+pub(crate) async fn wait_for_service(
+    cx: StepContext<'_>,
+    condition: &Condition,
+    interval: Duration,
+) -> Result<(), Failure> {
+    let (StepContext { step, scope, .. }, machine) = (cx, &cx.machine()?);
+    let mut search = match condition {
+        Condition::Log { matches, .. } => {
+            let text = cx.expand(matches)?;
+            Some(Search::new(pattern_of_step(&text, step)?))
+        }
+        _ => None,
+    };
+    let mut last_seen = "there was no time to look".to_owned();
+    let polling = async {
+        let mut pause = FIRST_PAUSE.min(interval);
+        loop {
+            let health = machine.service_health().await?;
+            let lack = match &mut search {
+                Some(search) => search.look(machine).await?,
+                None if health == Health::Ready => describe_lack(confirm_health(machine).await?),
+                None => describe_lack(health),
+            };
+            let Some(lack) = lack else { return Ok(()) };
+            last_seen = lack;
+            tokio::time::sleep(pause).await;
+            pause = (pause * 2).min(interval);
+        }
+    };
+    let result = scope.limit(&step.text, polling).await;
+    result.map_err(|mut failure| {
+        if failure.cause == Cause::Timeout {
+            failure.message = format!("{}; last seen: {last_seen}", failure.message);
+            failure.cause = Cause::Verify;
+            // The step's own limit is part of its question, but the limit of all steps is not.
+            failure.verdict = !scope.limit.as_ref().is_some_and(|limit| limit.common);
+            scope.capture(None, &last_seen);
+        }
+        failure
+    })
+}
+
+async fn confirm_health(machine: &Machine<'_>) -> Result<Health, Failure> {
+    match machine.as_service() {
+        Some((services, cx)) => Ok(services
+            .confirm_health(&cx, &machine.member.state())
+            .await?),
+        None => Ok(Health::Ready),
+    }
+}
+
+fn describe_lack(health: Health) -> Option<String> {
+    match health {
+        Health::NotReady(how) | Health::Down(how) | Health::Exited(how) => {
+            Some(format!("it {how}"))
+        }
+        _ => None,
+    }
+}
+
+/// Searches the output since the last start, so a line from before a restart does not count.
+struct Search {
+    matcher: Arc<Matcher>,
+    position: OutputPosition,
+}
+
+struct Matcher {
+    pattern: Regex,
+    /// Whether a line has matched, and the last line.
+    seen: Mutex<(bool, Option<String>)>,
+}
+
+impl Search {
+    fn new(pattern: Regex) -> Self {
+        let seen = Mutex::default();
+        Self {
+            matcher: Arc::new(Matcher { pattern, seen }),
+            position: OutputPosition::LastStart,
+        }
+    }
+
+    /// None if a line has matched.
+    async fn look(&mut self, machine: &Machine<'_>) -> Result<Option<String>, Failure> {
+        // The last start of a service that is off is the one before the fault.
+        if machine.silenced_by().is_some() || machine.is_service_updating() {
+            self.position = OutputPosition::LastStart;
+            return Ok(Some("it is down".into()));
+        }
+        if let Some((services, mut cx)) = machine.as_service() {
+            let state = machine.member.state();
+            cx.output = self.matcher.clone();
+            services
+                .read_output(&cx, &state, &mut self.position, false)
+                .await?;
+        }
+        Ok(match &*locked(&self.matcher.seen) {
+            (true, _) => None,
+            (false, Some(line)) => {
+                let line = machine.report().mask(line);
+                Some(format!("the last line is {line:?}"))
+            }
+            (false, None) => Some("it has printed nothing since its start".into()),
+        })
+    }
+}
+
+#[async_trait]
+impl Output for Matcher {
+    async fn line(&self, line: Line) {
+        let text = plain(&line.text);
+        let mut seen = locked(&self.seen);
+        seen.0 |= self.pattern.is_match(&text);
+        seen.1 = Some(text.into_owned());
+    }
+}

@@ -1,0 +1,244 @@
+//! `workload`: a `client` prints its operations, the `reader` keeps them, and `check` judges them.
+
+mod check;
+mod client;
+mod decoder;
+mod reader;
+
+use std::time::Duration;
+
+use banquet_history::Check;
+use banquet_sdk::Shell;
+use banquet_sdk_tools::os;
+use tokio::sync::mpsc;
+
+use crate::matrix::{Checker, Workload};
+use crate::step::*;
+use reader::{Reader, WAITING};
+
+pub(crate) struct WorkloadStep {
+    pub workload: Workload,
+}
+
+impl Declare for WorkloadStep {
+    const FORM: Form = Form {
+        meaning: "Runs a client that prints its operations, and checks this history with `set`, \
+                  `counter`, `queue`, `register` or `{command: …}`. In `during`, it ends with the steps.",
+        example: "- during:\n    workload: {command: ./writer, from: web1}\n    check: set\n  steps:\n  - reboot db",
+        plugins: &[Kind::Transport],
+        group: "heartbeat",
+        block_keys: keys! {
+            /// Runs a client that prints `invoke|ok|fail|info PROCESS OPERATION KEY VALUE…`.
+            workload: Object(KEYS);
+            /// Checks the history of `workload`: `set`, `counter`, `queue`, `register`, or a command.
+            check: Either(&[Text, Object(keys! {
+                /// A command of the workstation that reads the history, and exits with 1 if it is wrong.
+                command: Text, required;
+            })]);
+        },
+        never_reused: Some("each run has its own history"),
+        watches: true,
+        signals_start: true,
+        keeps_data: true,
+        ..Form::check("workload: {…} beside check: NAME")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let workload = read_workload(fields)?;
+        draft.from = fields.text("from");
+        draft.remove_common_limit();
+        Ok(Self { workload })
+    }
+}
+
+impl Describe for WorkloadStep {
+    fn title_detail(&self, _: &Step, title: TitleUse) -> String {
+        title.shorten(&self.workload.command)
+    }
+
+    fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
+        let check = match &self.workload.check {
+            Checker::BuiltIn(check) => check.name(),
+            Checker::Command(command) => command,
+        };
+        let from = planned.step.suite.as_deref().unwrap_or("the workstation");
+        vec![format!(
+            "`{}` from {from}, checked by `{check}`",
+            self.workload.command
+        )]
+    }
+
+    fn expression_texts(&self) -> Vec<&str> {
+        match &self.workload.check {
+            Checker::Command(check) => vec![&self.workload.command, check],
+            Checker::BuiltIn(_) => vec![&self.workload.command],
+        }
+    }
+
+    fn require(&self, requirements: &mut Requirements<'_>) {
+        if let Some(member) = requirements.member.filter(|it| it.shell() != Shell::Posix) {
+            let message = format!(
+                "a workload cannot run on {}, which has Windows",
+                member.name
+            );
+            let hint = "Leave out `from`, or name a member with Linux.";
+            requirements.refuse(Error::unsupported(message).hint(hint));
+        }
+    }
+
+    fn command(&self) -> Option<UserCommand<'_>> {
+        Some(UserCommand::new(&self.workload.command))
+    }
+
+    fn question(&self, _: Option<&Instance>) -> String {
+        // Its result comes from the history, and not from its command.
+        String::new()
+    }
+}
+
+#[async_trait]
+impl Execute for WorkloadStep {
+    async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
+        let (scope, evidence) = (cx.scope, cx.evidence());
+        let (reader, was_terminated) = self.record_history(cx).await?;
+        if let Some(enough) = scope.enough.as_ref().filter(|it| !it.over.is_cancelled()) {
+            evidence.add_fact(Fact::EndedEarly {
+                observer: Self::FORM.word,
+            });
+            enough.over.cancelled().await;
+        }
+        let (began, timing) = (reader.began, Timing::Continuous(reader.met_faults()));
+        let result = self.check_history(cx, reader).await;
+        let result = cx.cluster().blame_infrastructure(result).await;
+        if let Err(failure) = &result {
+            scope.capture(None, &failure.message);
+            // An expected failure is not reported, but the user wants to see what the check has found.
+            if cx.step.options.expect_failure {
+                let finding = failure.message.lines().next().unwrap_or_default();
+                cx.report().note(finding.into()).await;
+            }
+        }
+        evidence.observe((self.viewpoint(cx), timing), began, &result);
+        match result {
+            Err(failure) if was_terminated => {
+                Err(failure.hint(client::grace_hint(self.workload.grace)))
+            }
+            result => result,
+        }
+    }
+}
+
+impl WorkloadStep {
+    /// Runs the client to its end. Also returns whether it needed SIGTERM.
+    async fn record_history<'a>(&self, cx: StepContext<'a>) -> Result<(Reader<'a>, bool), Failure> {
+        let (workload, scope, clock) = (&self.workload, cx.scope, cx.evidence().clock());
+        if cx.member().is_none() {
+            os::needs_unix(
+                "a workload on the workstation",
+                "Run it on a member, with `from`.",
+            )?;
+        }
+        if matches!(workload.check, Checker::Command(_)) {
+            os::needs_unix(
+                "a command as the check of a workload",
+                "Use a built-in check.",
+            )?;
+        }
+        let command = cx.expand_command(&workload.command)?;
+        let runner = cx.dialer().open_runner(cx.member(), scope).await?;
+        let command = runner.prepare(&command)?;
+        let mut reader = Reader::new(cx)?;
+        let (sender, lines) = mpsc::channel(WAITING);
+        // The output of a client that has failed is still read to its end.
+        let client = async {
+            Ok(client::run(&runner, &command, workload.grace, clock, sender, scope).await)
+        };
+        let ran = tokio::try_join!(client, reader.read(lines, scope)).and_then(|it| it.0);
+        let finished = reader.finish().await;
+        let was_terminated = ran?;
+        finished.map(|()| (reader, was_terminated))
+    }
+
+    async fn check_history(&self, cx: StepContext<'_>, reader: Reader<'_>) -> Result<(), Failure> {
+        let timeout = self.workload.check_timeout;
+        let command = match &self.workload.check {
+            Checker::BuiltIn(check) => return check::built_in(cx, *check, reader, timeout).await,
+            Checker::Command(command) => command,
+        };
+        let run = |scope: Scope| async move {
+            let cx = cx.within(&scope);
+            let command = cx.expand_command(command)?;
+            scope
+                .limit("the check", check::by_command(cx, &command, reader))
+                .await
+        };
+        let scope = cx
+            .scope
+            .within(Some(&TimeLimit::new(timeout, "`check_timeout`")));
+        cx.within(&scope)
+            .workstation()
+            .forward_ports(command, run)
+            .await
+    }
+}
+
+const KEYS: &[Key] = keys! {
+    /// The command, for a shell. It should end when its standard input ends.
+    command: Text, required;
+    /// The suite that runs it.
+    from: Text, default "the workstation";
+    /// Time from the end of its input to SIGTERM, and from there to a failure.
+    grace: DURATION, default "10s";
+    /// Time limit of the check.
+    check_timeout: DURATION, default "60s";
+};
+
+fn read_workload(fields: &mut Fields<'_, '_>) -> Result<Workload, Incomplete> {
+    Ok(Workload {
+        command: fields.command("command").ok_or_else(|| {
+            incomplete(
+                "a workload without a `command`",
+                "write `workload: {command: COMMAND}`",
+            )
+        })?,
+        grace: fields.span("grace").unwrap_or(Duration::from_secs(10)),
+        check: read_check(fields).ok_or_else(|| {
+            incomplete(
+                "a workload without a `check`",
+                "write `check:` beside it: set, counter, queue, register, or `{command: COMMAND}`",
+            )
+        })?,
+        check_timeout: fields
+            .span("check_timeout")
+            .unwrap_or(Duration::from_secs(60)),
+    })
+}
+
+fn read_check(fields: &mut Fields<'_, '_>) -> Option<Checker> {
+    if fields.take("check")?.as_map().is_none() {
+        return Check::named(fields.one_of("check", &["set", "counter", "queue", "register"])?)
+            .map(Checker::BuiltIn);
+    }
+    let mut inner = fields.inner("check")?;
+    let command = inner.command("command");
+    inner.finish("`check`");
+    command.map(Checker::Command)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::{assert_planned, assert_refused};
+
+    #[test]
+    fn check_stands_beside_it() {
+        assert_planned(
+            "{workload: {command: ./w, from: a}, check: set}",
+            "`./w` from a, checked by `set`",
+        );
+    }
+
+    #[test]
+    fn needs_a_check() {
+        assert_refused("{workload: {command: ./w}}", "without a `check`");
+    }
+}

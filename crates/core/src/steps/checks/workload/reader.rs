@@ -1,0 +1,201 @@
+//! Turns the output of a client into a history, a file, and samples for the plots.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{BufWriter, Write};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use banquet_history::{History, Outcome};
+use banquet_sdk::{Line, Output, Stream};
+use banquet_sdk_tools::private;
+use banquet_sdk_tools::process::LineSplitter;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use super::decoder::{Decoder, PIECE};
+use crate::event::Sample;
+use crate::step::*;
+use crate::steps::checks::heartbeat::{OFTEN, Record};
+use crate::verdict::rules::statistics::Statistics;
+
+const LONGEST: usize = 64 << 20;
+/// The steps wait so long for the first operation.
+const FIRST: Duration = Duration::from_secs(60);
+/// So many lines with their times can wait for the reader. Then the client waits.
+pub(super) const WAITING: usize = 2048;
+/// Lines gather for so long, because to wake the reader costs more than to read a line.
+const GATHER: Duration = Duration::from_millis(20);
+
+pub(super) struct Reader<'a> {
+    pub history: History,
+    /// The history with the seconds since `began` before each line, and with secrets masked.
+    pub path: PathBuf,
+    /// Microseconds since 1970.
+    pub began: u64,
+    /// Whether the file differs from what the client has printed.
+    pub is_masked: bool,
+    file: BufWriter<File>,
+    record: Record<'a>,
+    completed: u64,
+}
+
+fn unwritten(error: impl std::fmt::Display) -> Failure {
+    Failure::new(Cause::Infrastructure, format!("write the history: {error}"))
+}
+
+fn undecided(why: impl std::fmt::Display) -> Failure {
+    Failure::new(Cause::Verify, format!("the check is undecided: {why}"))
+}
+
+/// Passes on a line in pieces of the size that transports make.
+async fn show_in_pieces(line: &str, output: &dyn Output) {
+    let mut splitter = LineSplitter::default();
+    let pieces = splitter.push(line.as_bytes());
+    for text in pieces.into_iter().chain(splitter.finish()) {
+        let stream = Stream::Out;
+        output.line(Line { stream, text }).await;
+    }
+}
+
+impl<'a> Reader<'a> {
+    pub fn new(cx: StepContext<'a>) -> Result<Self, Failure> {
+        let path = cx.report().new_file("history")?;
+        let file = BufWriter::new(private::create(&path).map_err(unwritten)?);
+        Ok(Self {
+            history: History::default(),
+            path,
+            began: cx.evidence().clock().now(),
+            is_masked: false,
+            file,
+            record: Record::new(cx, Statistics::new(0)),
+            completed: 0,
+        })
+    }
+
+    /// Reads until the client has ended. The steps beside it begin after its first operation.
+    pub async fn read(
+        &mut self,
+        mut lines: mpsc::Receiver<(u64, Line)>,
+        scope: &Scope,
+    ) -> Result<(), Failure> {
+        let others = self.record.events.output();
+        let (started, mut often) = (Instant::now(), tokio::time::interval(OFTEN));
+        let (mut decoder, mut begun) = (Decoder::default(), String::new());
+        let mut batch = Vec::new();
+        while !self.history.is_empty() || started.elapsed() < FIRST {
+            let count = tokio::select! {
+                count = lines.recv_many(&mut batch, WAITING) => count,
+                _ = often.tick() => {
+                    self.record.report().await;
+                    self.file.flush().map_err(unwritten)?;
+                    continue;
+                }
+            };
+            if count == 0 {
+                let now = self.record.evidence.clock().now();
+                return self.take(&mut begun, now, &others, scope).await;
+            }
+            for (at, mut line) in batch.drain(..) {
+                if line.stream != Stream::Out {
+                    others.line(line).await;
+                    continue;
+                }
+                let is_last_piece = line.text.len() < PIECE;
+                decoder.decode(&mut line.text).map_err(undecided)?;
+                let begins = History::takes(&line.text);
+                // The type of an object may be in a later piece.
+                let is_long_object = !is_last_piece && line.text.trim_start().starts_with('{');
+                if begun.is_empty() && !begins && !is_long_object {
+                    self.history.note_output(&line.text);
+                    others.line(line).await;
+                    continue;
+                }
+                if begins {
+                    self.take(&mut begun, at, &others, scope).await?;
+                }
+                begun += &line.text;
+                if begun.len() > LONGEST && self.history.accepts(&begun) {
+                    return Err(undecided("a line of the history is longer than 64 MiB"));
+                }
+                if is_last_piece || begun.len() > LONGEST {
+                    self.take(&mut begun, at, &others, scope).await?;
+                }
+            }
+            if count < WAITING / 2 {
+                tokio::time::sleep(GATHER).await;
+            }
+        }
+        Err(silent())
+    }
+
+    /// Adds `line` to the history or shows it as output, and empties it.
+    async fn take(
+        &mut self,
+        line: &mut String,
+        at: u64,
+        others: &dyn Output,
+        scope: &Scope,
+    ) -> Result<(), Failure> {
+        if line.is_empty() {
+            return Ok(());
+        }
+        if !self.history.accepts(line) {
+            self.history.note_output(line);
+            show_in_pieces(line, others).await;
+            line.clear();
+            return Ok(());
+        }
+        if self.history.is_empty() {
+            scope.fault_is_set();
+        }
+        let masked = self.record.events.mask(line);
+        self.is_masked |= masked != *line;
+        let since = at.saturating_sub(self.began);
+        writeln!(
+            self.file,
+            "{}.{:06} {}",
+            since / 1_000_000,
+            since % 1_000_000,
+            masked
+        )
+        .map_err(unwritten)?;
+        if let Some(it) = self.history.add(line, at).map_err(undecided)? {
+            // A `cas` that fails is an ordinary answer.
+            let is_answer =
+                it.outcome == Outcome::Ok || (it.outcome, it.name()) == (Outcome::Fail, "cas");
+            let sample = Sample {
+                number: self.completed,
+                planned: it.times.0,
+                late: 0,
+                took: at.saturating_sub(it.times.0),
+                error: (!is_answer).then(|| it.to_string()),
+            };
+            self.completed += 1;
+            self.record.add(sample).await;
+        }
+        line.clear();
+        Ok(())
+    }
+
+    /// The indices of the faults that were in force during an operation.
+    pub fn met_faults(&self) -> BTreeSet<usize> {
+        self.record.met_faults.clone()
+    }
+
+    /// Reports the counts and the file.
+    pub async fn finish(&mut self) -> Result<(), Failure> {
+        if self.history.is_empty() {
+            return Err(silent());
+        }
+        self.record.report().await;
+        self.record.report_summary().await;
+        self.record.events.link_file(&self.path).await;
+        self.file.flush().map_err(unwritten)
+    }
+}
+
+fn silent() -> Failure {
+    Failure::new(Cause::Verify, "the workload printed no operation")
+        .hint("It must print and flush `invoke PROCESS OPERATION KEY VALUE` within a minute.")
+}

@@ -1,0 +1,106 @@
+//! `clock`.
+
+use std::time::Duration;
+
+use banquet_sdk::values::parse_duration;
+
+use super::script::call_function;
+use super::step::format_exactly;
+use crate::step::*;
+
+const SCRIPT: &str = include_str!("clock.sh");
+
+pub(crate) struct Clock {
+    /// Seconds.
+    pub by: i64,
+    pub strobe: Option<Duration>,
+}
+
+impl Declare for Clock {
+    const FORM: Form = Form {
+        meaning: "Moves the clock of members.",
+        declared_keys: keys! {
+            /// Length of the jump (`90s`, `-2h`).
+            by: DURATION;
+            /// The clock jumps back and forth at this interval.
+            strobe: DURATION, default "it jumps once";
+            FOR;
+        },
+        example: "- {step: clock db, by: 90s, for: 5s}",
+        needs: Some("by: 90s"),
+        ..Form::fault("clock MEMBERS")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let jump = fields.parse_spelling("by", |text| {
+            let length = parse_duration(text.trim().trim_start_matches(['-', '+']))?;
+            Ok((if text.trim().starts_with('-') { -1 } else { 1 }, length))
+        });
+        let strobe = fields.span("strobe");
+        let jump = jump.filter(|(_, it)| !it.is_zero() && it.subsec_nanos() == 0);
+        let (sign, length) = jump.ok_or_else(|| {
+            incomplete(
+                "`clock` needs `by` in whole seconds",
+                "write `by: 90s` or `by: -2h` below it",
+            )
+        })?;
+        let by = length.as_secs().cast_signed() * sign;
+        Ok(Self { by, strobe })
+    }
+}
+
+impl DescribeFault for Clock {
+    fn impact(&self) -> Impact {
+        Impact::At(Site::System)
+    }
+
+    fn require(&self, abilities: &Abilities<'_>) -> Result<(), Error> {
+        abilities.require_linux_machine()
+    }
+
+    fn keys(&self) -> Vec<(&'static str, String)> {
+        let mut keys = vec![("by", format!("{}s", self.by))];
+        keys.extend(self.strobe.map(|it| ("strobe", format_exactly(it))));
+        keys
+    }
+}
+
+#[async_trait]
+impl Fault for Clock {
+    async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
+        let by = format!("{:+}", self.by);
+        let strobe = self.strobe.unwrap_or_default().as_secs_f64().to_string();
+        call_function(target, SCRIPT, "clock", &[&by, &strobe])
+            .await
+            .map(drop)
+    }
+
+    async fn undo(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
+        call_function(target, SCRIPT, "undo_clock", &[])
+            .await
+            .map(drop)
+    }
+
+    async fn after_boot(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
+        // A hypervisor resets the clock of its guest.
+        if target.has_hypervisor() {
+            self.set(target).await?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::{assert_planned, assert_refused};
+
+    #[test]
+    fn jump_may_be_negative() {
+        assert_planned("{step: clock a, by: -2m}", "by: -120s");
+    }
+
+    #[test]
+    fn fractions_are_refused() {
+        assert_refused("{step: clock a, by: 1500ms}", "whole seconds");
+    }
+}

@@ -1,0 +1,51 @@
+//! `corrupt`.
+
+use banquet_sdk::{Filter, LinkFault};
+
+use super::shared::{NEEDS_QUEUE, NetworkFault, PERCENT, read_percent};
+use crate::step::*;
+
+pub(crate) struct Corrupt {
+    pub percent: f64,
+}
+
+impl Declare for Corrupt {
+    const FORM: Form = Form {
+        meaning: "Changes one bit in packets to peers.",
+        declared_keys: keys! { PERCENT; FOR; },
+        example: "- {step: corrupt db, percent: 10, for: 5s}",
+        needs: Some("percent: 10"),
+        ..Form::fault("corrupt MEMBERS")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        read_percent(draft.word, fields).map(|percent| Self { percent })
+    }
+}
+
+impl NetworkFault for Corrupt {
+    fn effect(&self) -> LinkEffect {
+        LinkEffect {
+            filter: Some(Filter::Corrupt(self.percent)),
+            ..LinkEffect::default()
+        }
+    }
+
+    fn needs(&self) -> &'static [LinkFault] {
+        NEEDS_QUEUE
+    }
+
+    fn keys(&self) -> Vec<(&'static str, String)> {
+        vec![("percent", self.percent.to_string())]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_planned;
+
+    #[test]
+    fn plan_shows_the_percentage() {
+        assert_planned("{step: corrupt a, percent: 2.5%}", "corrupt, percent: 2.5");
+    }
+}

@@ -1,0 +1,87 @@
+//! `delay`.
+
+use std::time::Duration;
+
+use banquet_sdk::LinkFault;
+use banquet_sdk::wording::time;
+
+use super::shared::NetworkFault;
+use crate::step::*;
+use crate::steps::faults::step::format_exactly;
+
+pub(crate) struct Delay {
+    pub by: Duration,
+    pub jitter: Duration,
+}
+
+impl Declare for Delay {
+    const FORM: Form = Form {
+        meaning: "Delays the packets that members send to their peers.",
+        declared_keys: keys! {
+            /// Length of the delay.
+            by: DURATION;
+            /// How much the delay varies between packets.
+            jitter: DURATION, default "0";
+            FOR;
+        },
+        example: "- step: delay db\n  by: 100ms\n  jitter: 10ms",
+        needs: Some("by: 100ms"),
+        ..Form::fault("delay MEMBERS")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let by = fields.duration("by").unwrap_or_default();
+        let jitter = fields.duration("jitter").unwrap_or_default();
+        if !by.is_zero() {
+            Ok(Self { by, jitter })
+        } else {
+            Err(incomplete(
+                "`delay` says not by how much",
+                "write `by: 100ms` below it",
+            ))
+        }
+    }
+}
+
+impl NetworkFault for Delay {
+    fn effect(&self) -> LinkEffect {
+        let Self { by, jitter } = *self;
+        LinkEffect {
+            delay: Some(banquet_sdk::Delay { by, jitter }),
+            ..LinkEffect::default()
+        }
+    }
+
+    fn needs(&self) -> &'static [LinkFault] {
+        &[LinkFault::Delay]
+    }
+
+    fn keys(&self) -> Vec<(&'static str, String)> {
+        vec![
+            ("by", format_exactly(self.by)),
+            ("jitter", format_exactly(self.jitter)),
+        ]
+    }
+
+    fn summary(&self) -> Option<String> {
+        let jitter = (!self.jitter.is_zero()).then(|| format!(" ± {}", time(self.jitter)));
+        Some(format!(
+            "by {}{}",
+            time(self.by),
+            jitter.unwrap_or_default()
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_planned;
+
+    #[test]
+    fn plan_shows_the_jitter() {
+        assert_planned(
+            "{step: delay a, by: 100ms, jitter: 10ms}",
+            "by 100ms ± 10ms",
+        );
+    }
+}

@@ -1,0 +1,83 @@
+//! `drop`.
+
+use banquet_sdk::{Filter, LinkFault};
+
+use super::shared::{NetworkFault, PERCENT, read_percent};
+use crate::step::*;
+
+pub(crate) struct Loss {
+    pub percent: f64,
+    pub peers: PeerSet,
+}
+
+impl Declare for Loss {
+    const FORM: Form = Form {
+        meaning: "Loses packets between members and their peers, or only `A | B` or `A > B`.",
+        declared_keys: keys! { PERCENT; FOR; },
+        example: "- step: drop db\n  percent: 30",
+        needs: Some("percent: 30"),
+        syntax: Syntax::Groups(Sides::AtLeastOne),
+        ..Form::fault("drop MEMBERS")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let peers = if draft.operand.contains('>') {
+            PeerSet::FirstGroup
+        } else if draft.operand.contains('|') {
+            PeerSet::OtherGroups
+        } else {
+            PeerSet::All
+        };
+        read_percent(draft.word, fields).map(|percent| Self { percent, peers })
+    }
+}
+
+impl NetworkFault for Loss {
+    fn effect(&self) -> LinkEffect {
+        let Self { percent, peers } = *self;
+        if peers == PeerSet::All {
+            return LinkEffect {
+                loss: Some(percent),
+                ..LinkEffect::default()
+            };
+        }
+        LinkEffect {
+            peers,
+            peer_filter: Some(Box::new(move |peer| Filter::Lose(peer, percent))),
+            ..LinkEffect::default()
+        }
+    }
+
+    fn needs(&self) -> &'static [LinkFault] {
+        match self.peers {
+            PeerSet::All => &[LinkFault::Drop],
+            _ => &[LinkFault::Filter],
+        }
+    }
+
+    fn keys(&self) -> Vec<(&'static str, String)> {
+        vec![("percent", self.percent.to_string())]
+    }
+
+    fn summary(&self) -> Option<String> {
+        (self.peers == PeerSet::All).then(|| format!("{}% of its packets", self.percent))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_planned;
+
+    #[test]
+    fn one_side_loses_packets_with_all_peers() {
+        assert_planned("{step: drop a, percent: 30}", "30% of its packets");
+    }
+
+    #[test]
+    fn arrow_gives_the_direction() {
+        assert_planned(
+            "{step: drop a > b, percent: 30}",
+            "a-host > b-host: drop, percent: 30",
+        );
+    }
+}

@@ -1,0 +1,63 @@
+//! `limit`.
+
+use banquet_sdk::Filter;
+use banquet_sdk::values::parse_rate;
+
+use super::shared::NetworkFault;
+use crate::step::*;
+
+pub(crate) struct Limit {
+    /// Bytes a second.
+    pub rate: u64,
+}
+
+impl Declare for Limit {
+    const FORM: Form = Form {
+        meaning: "Limits the speed of each link between members and their peers.",
+        declared_keys: keys! {
+            /// Bytes a second in each direction, such as `100KB`.
+            rate: TEXT_OR_NUMBER;
+            FOR;
+        },
+        example: "- {step: limit db, rate: 100KB, for: 5s}",
+        needs: Some("rate: 100KB"),
+        ..Form::fault("limit MEMBERS")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let rate = fields
+            .parse_spelling("rate", parse_rate)
+            .filter(|it| *it > 0);
+        let rate = rate.ok_or_else(|| {
+            incomplete(
+                "`limit` without a `rate`",
+                "write `rate: 100KB` below it, for bytes a second",
+            )
+        })?;
+        Ok(Self { rate })
+    }
+}
+
+impl NetworkFault for Limit {
+    fn effect(&self) -> LinkEffect {
+        let rate = self.rate;
+        LinkEffect {
+            peer_filter: Some(Box::new(move |peer| Filter::Limit(peer, rate))),
+            ..LinkEffect::default()
+        }
+    }
+
+    fn keys(&self) -> Vec<(&'static str, String)> {
+        vec![("rate", self.rate.to_string())]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_planned;
+
+    #[test]
+    fn rate_is_in_bytes() {
+        assert_planned("{step: limit a, rate: 100KB}", "rate: 100000");
+    }
+}

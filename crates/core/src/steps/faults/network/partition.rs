@@ -1,0 +1,64 @@
+//! `partition`.
+
+use banquet_sdk::LinkFault;
+
+use super::drop::Loss;
+use super::shared::NetworkFault;
+use crate::step::*;
+
+pub(crate) struct Partition {
+    pub is_one_way: bool,
+}
+
+impl Declare for Partition {
+    const FORM: Form = Form {
+        meaning: "Blocks the network between the groups. `A > B` blocks only one direction.",
+        declared_keys: keys! { FOR; },
+        example: "- step: partition db | web1 web2\n  for: 5s",
+        syntax: Syntax::Groups(Sides::AtLeastTwo),
+        ..Form::fault("partition MEMBERS | MEMBERS")
+    };
+
+    fn read(_: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        Ok(Self {
+            is_one_way: draft.operand.contains('>'),
+        })
+    }
+}
+
+impl NetworkFault for Partition {
+    fn effect(&self) -> LinkEffect {
+        if self.is_one_way {
+            let (percent, peers) = (100.0, PeerSet::FirstGroup);
+            return Loss { percent, peers }.effect();
+        }
+        LinkEffect {
+            peers: PeerSet::OtherGroups,
+            is_cut: true,
+            ..LinkEffect::default()
+        }
+    }
+
+    fn needs(&self) -> &'static [LinkFault] {
+        if self.is_one_way {
+            &[LinkFault::Filter]
+        } else {
+            &[LinkFault::Cut]
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::{assert_planned, assert_refused};
+
+    #[test]
+    fn needs_two_sides() {
+        assert_refused("partition a", "has one side");
+    }
+
+    #[test]
+    fn arrow_gives_the_direction() {
+        assert_planned("partition a > b", "a-host > b-host: partition, until");
+    }
+}

@@ -1,0 +1,51 @@
+//! `reorder`.
+
+use banquet_sdk::{Filter, LinkFault};
+
+use super::shared::{NEEDS_QUEUE, NetworkFault, PERCENT, read_percent};
+use crate::step::*;
+
+pub(crate) struct Reorder {
+    pub percent: f64,
+}
+
+impl Declare for Reorder {
+    const FORM: Form = Form {
+        meaning: "Lets packets to peers overtake others.",
+        declared_keys: keys! { PERCENT; FOR; },
+        example: "- {step: reorder db, percent: 10, for: 5s}",
+        needs: Some("percent: 10"),
+        ..Form::fault("reorder MEMBERS")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        read_percent(draft.word, fields).map(|percent| Self { percent })
+    }
+}
+
+impl NetworkFault for Reorder {
+    fn effect(&self) -> LinkEffect {
+        LinkEffect {
+            filter: Some(Filter::Reorder(self.percent)),
+            ..LinkEffect::default()
+        }
+    }
+
+    fn needs(&self) -> &'static [LinkFault] {
+        NEEDS_QUEUE
+    }
+
+    fn keys(&self) -> Vec<(&'static str, String)> {
+        vec![("percent", self.percent.to_string())]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_planned;
+
+    #[test]
+    fn plan_shows_the_percentage() {
+        assert_planned("{step: reorder a, percent: 2.5%}", "reorder, percent: 2.5");
+    }
+}

@@ -1,0 +1,55 @@
+//! `sleep`.
+
+use std::time::Duration;
+
+use banquet_sdk::values::{ParseError, parse_duration};
+
+use crate::step::*;
+
+pub(crate) struct Sleep {
+    pub length: Duration,
+}
+
+impl Declare for Sleep {
+    const FORM: Form = Form {
+        meaning: "Pauses for `500ms`, `2s` or `1m30s`. If you can name a condition, `wait` is \
+                  faster and more reliable.",
+        example: "- sleep 2s",
+        group: "wait",
+        is_read_only: true,
+        timeout_fails_test: true,
+        ..Form::new("sleep LENGTH")
+    };
+
+    fn read(_: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let length = draft.operand;
+        let parsed = parse_duration(length);
+        if let Some(length) = parsed.as_ref().ok().filter(|it| !it.is_zero()) {
+            return Ok(Self { length: *length });
+        }
+        let reason = parsed.as_ref().err().and_then(ParseError::reason);
+        Err(incomplete(
+            format!("`{length}` is not a length of time above 0"),
+            reason.unwrap_or("write a length such as `sleep 2s`, `sleep 500ms`, `sleep 1m30s`"),
+        ))
+    }
+}
+
+impl Describe for Sleep {}
+
+#[async_trait]
+impl Execute for Sleep {
+    async fn run(&self, _: StepContext<'_>) -> Result<(), Failure> {
+        sleep(self.length).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::testing::assert_refused;
+
+    #[test]
+    fn zero_is_refused() {
+        assert_refused("sleep 0s", "not a length of time above 0");
+    }
+}

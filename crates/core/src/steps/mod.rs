@@ -1,0 +1,14 @@
+//! One module for each step, with its keys, help, parser, requirements, execution and tests. The
+//! `mod.rs` of each folder has one line for each of them. CONTRIBUTING.md shows how to add one.
+
+pub(crate) mod blocks;
+pub(crate) mod checks;
+#[cfg(test)]
+mod example_tests;
+pub(crate) mod faults;
+pub(crate) mod lifecycle;
+pub(crate) mod table;
+#[cfg(test)]
+pub(crate) mod testing;
+#[cfg(test)]
+mod tests;
