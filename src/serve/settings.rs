@@ -5,8 +5,8 @@ use std::path::{Component, Path, PathBuf};
 
 use axum::http::Uri;
 use banquet_sdk_tools::text;
+use banquet_yaml::{Dialect, Verbatim};
 use serde::Deserialize;
-use serde_json::Value;
 
 const LONGEST_FILE: u64 = 1 << 20;
 
@@ -21,7 +21,7 @@ pub struct Settings {
 #[serde(default, deny_unknown_fields)]
 pub struct ProjectSettings {
     /// Variables that only this project gets.
-    pub environment: BTreeMap<String, Value>,
+    pub environment: BTreeMap<String, Verbatim>,
     pub webhook: Option<Webhook>,
 }
 
@@ -66,16 +66,8 @@ impl Settings {
     }
 
     fn parse(content: &str) -> Result<Self, String> {
-        let settings: Self = serde_saphyr::from_str(content).map_err(|error| {
-            // The other lines are an excerpt of the file, with its secrets.
-            let message = error.to_string();
-            message
-                .lines()
-                .next()
-                .unwrap_or_default()
-                .trim_start_matches("error: ")
-                .to_owned()
-        })?;
+        let settings: Self =
+            banquet_yaml::from_str(content, Dialect::Literal).map_err(|it| it.to_string())?;
         for (name, project) in &settings.projects {
             project
                 .check()
@@ -94,8 +86,8 @@ impl Settings {
 
 impl ProjectSettings {
     fn check(&self) -> Result<(), String> {
-        for (name, value) in &self.environment {
-            if name.is_empty() || name.contains('=') || value.is_array() || value.is_object() {
+        for name in self.environment.keys() {
+            if name.is_empty() || name.contains('=') {
                 return Err(format!(
                     "`environment` needs a name without `=` and one value: `{name}`"
                 ));
@@ -159,6 +151,31 @@ mod tests {
     use super::*;
 
     #[test]
+    fn variables_and_secrets_keep_their_spelling() {
+        for written in ["08154711", "1.10", "0755", "NO", "1234e56", "null", ""] {
+            let webhook = "{provider: gitlab, repository: a/b, branch: 1.10, secret: 007, gate: y}";
+            let content =
+                format!("projects: {{a: {{environment: {{V: {written} }}, webhook: {webhook}}}}}");
+            let project = &Settings::parse(&content).unwrap().projects["a"];
+            assert_eq!(project.environment["V"].0, written);
+            let webhook = project.webhook.as_ref().unwrap();
+            assert_eq!([&webhook.branch, &webhook.secret], ["1.10", "007"]);
+            assert!(webhook.gate);
+        }
+    }
+
+    #[test]
+    fn sections_may_be_empty() {
+        for content in [
+            "",
+            "projects:",
+            "projects: {a: , b: {environment: , webhook: }}",
+        ] {
+            assert_eq!(Settings::parse(content).err(), None);
+        }
+    }
+
+    #[test]
     fn mistakes_are_named_without_the_secrets() {
         let valid = "provider: github, repository: a/b, branch: main, secret: hunter2";
         for (keys, expected) in [
@@ -171,6 +188,9 @@ mod tests {
                 format!("{valid}, api_url: nowhere"),
                 "`api_url` must be a URL",
             ),
+            (format!("{valid}, names: hunter2"), "line 3"),
+            (valid.replace("github", "hunter2"), "github or gitlab"),
+            (valid.replace("hunter2", "null"), "expected a string"),
             (valid.replace("a/b", "b"), "OWNER/NAME"),
             (valid.replace("main", "refs/heads/main"), "`branch`"),
             (valid.replace("hunter2", "''"), "`secret` is empty"),

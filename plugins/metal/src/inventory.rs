@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use banquet_erb::Environment;
 use banquet_sdk::{Context, Error, Result, lenient, wording};
 use banquet_sdk_tools::{files, text};
+use banquet_yaml::{Dialect, parse_boolean};
 use serde_json::Value;
 
 use crate::host::Host;
@@ -51,17 +52,24 @@ fn read_file(cx: &Context, path: &str) -> Result<Value, String> {
     let template = text::read(&path, LONGEST_FILE).map_err(|it| it.to_string())?;
     let rendered =
         banquet_erb::render(&template, &path, Environment::current).map_err(|it| it.message)?;
-    // The other lines of the error are an excerpt of the file, with its passwords.
-    let first_line = |error: serde_saphyr::Error| {
-        error
-            .to_string()
-            .lines()
-            .next()
-            .unwrap_or_default()
-            .to_owned()
-    };
-    let mut value: Value = serde_saphyr::from_str(&rendered.text).map_err(first_line)?;
-    Ok(value.get_mut("hosts").map(Value::take).unwrap_or(value))
+    parse_file(&rendered.text)
+}
+
+fn parse_file(text: &str) -> Result<Value, String> {
+    let mut value: Value =
+        banquet_yaml::from_str(text, Dialect::Literal).map_err(|it| it.to_string())?;
+    let mut hosts = value.get_mut("hosts").map(Value::take).unwrap_or(value);
+    // Unlike kitchen.yml, this file may have `y` and `n` as booleans.
+    for host in hosts.as_array_mut().into_iter().flatten() {
+        for pointer in ["/take_over", "/bmc/uefi"] {
+            if let Some(value) = host.pointer_mut(pointer)
+                && let Some(flag) = value.as_str().and_then(parse_boolean)
+            {
+                *value = flag.into();
+            }
+        }
+    }
+    Ok(hosts)
 }
 
 fn parse(value: &Value) -> Result<Host, String> {
@@ -81,4 +89,36 @@ fn parse(value: &Value) -> Result<Host, String> {
     host.bmc.parsed_url()?;
     host.bmc.parsed_fingerprint()?;
     Ok(host)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_of_a_hosts_file_keep_their_spelling() {
+        for written in ["08154711", "0755", "1e3", "0x1F", "1.10", "no", "y"] {
+            let text = format!(
+                "login: &login {{username: {written}, password: {written}}}
+hosts:
+- name: {written}
+  mac: 52:54:00:00:00:11
+  address: 192.0.2.11
+  labels: [{written}]
+  take_over: y
+  bmc: {{<<: *login, url: 'ipmi://bmc', cipher: 17, uefi: true, ca_file: }}"
+            );
+            let host = parse(&parse_file(&text).unwrap()[0]).unwrap();
+            let bmc = &host.bmc;
+            let texts = [
+                &host.name,
+                &host.labels.0[0],
+                &bmc.username,
+                &bmc.password.0,
+            ];
+            assert_eq!(texts, [written; 4]);
+            assert!(host.take_over && bmc.uefi);
+            assert_eq!((bmc.cipher, &bmc.ca_file), (Some(17), &None));
+        }
+    }
 }

@@ -9,11 +9,10 @@ use banquet_sdk::{Error, Result, Section};
 use banquet_sdk_tools::http::Tls;
 use banquet_sdk_tools::outside::file::read_from;
 use banquet_sdk_tools::text;
+use banquet_yaml::Dialect;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
-
-use crate::pyyaml::{self, Node};
 
 /// The largest clouds.yaml, in bytes.
 const MAX_FILE_SIZE: u64 = 4 << 20;
@@ -130,19 +129,19 @@ impl Credentials {
                 .flatten()
                 .flat_map(|it| ["yaml", "yml"].map(|end| it.join(stem).with_extension(end)));
             let file = named.or_else(|| usual.find(|it| it.is_file()));
-            file.map_or(Ok(Node::Null), |file| read_file(&file))
+            file.map_or(Ok(Value::Null), |file| read_file(&file))
         };
         let mut all = Self::default();
         for (stem, variable) in [
             ("clouds", "OS_CLIENT_CONFIG_FILE"),
             ("secure", "OS_CLIENT_SECURE_FILE"),
         ] {
-            all.set_entry(&read(stem, path(variable))?.get("clouds").get(cloud));
+            all.set_entry(&read(stem, path(variable))?["clouds"][cloud]);
         }
         // `cloud` is the old name of the key `profile`.
         if let Some(name) = all.get("profile").or(all.get("cloud")) {
             let mut profile = Self::default();
-            profile.set_entry(&read("clouds-public", None)?.get("public-clouds").get(name));
+            profile.set_entry(&read("clouds-public", None)?["public-clouds"][name]);
             profile.0.extend(all.0);
             all = profile;
         }
@@ -154,15 +153,14 @@ impl Credentials {
     }
 
     /// Takes the values of one cloud of a file.
-    fn set_entry(&mut self, entry: &Node) {
-        let auth = entry.get("auth");
-        for (key, value) in entry.entries().chain(auth.entries()) {
-            let key = key.replace('-', "_");
-            // Elsewhere keystone needs text, so `password: yes` keeps its spelling.
-            if let ("verify" | "insecure", Node::Bool(flag, _)) = (key.as_str(), value) {
-                self.set(&key, &json!(flag));
-            } else if let Some(text) = value.text() {
-                self.set(&key, &json!(&**text));
+    fn set_entry(&mut self, entry: &Value) {
+        let maps = [entry, &entry["auth"]]
+            .into_iter()
+            .filter_map(Value::as_object);
+        // Sorted, so that the order in the file does not decide between two names of one key.
+        for (key, value) in maps.flat_map(BTreeMap::from_iter) {
+            if value.is_string() || value.is_boolean() {
+                self.set(&key.replace('-', "_"), value);
             }
         }
     }
@@ -268,7 +266,7 @@ impl Credentials {
 }
 
 /// The file has passwords, so an error shows no part of it.
-fn read_file(path: &Path) -> Result<Node> {
+fn read_file(path: &Path) -> Result<Value> {
     let wrong = |why: String| Error::config("/cloud", format!("{}: {why}", path.display()));
     let bytes = File::open(path)
         .and_then(|file| read_from(&file, MAX_FILE_SIZE))
@@ -280,7 +278,7 @@ fn read_file(path: &Path) -> Result<Node> {
             invalid.encoding
         ))
     })?;
-    pyyaml::parse(&text).map_err(wrong)
+    banquet_yaml::from_str(&text, Dialect::Openstack).map_err(|error| wrong(error.to_string()))
 }
 
 #[cfg(test)]

@@ -11,7 +11,6 @@ mod driver;
 mod lookup;
 mod mark;
 mod network;
-mod pyyaml;
 mod refusal;
 mod remove;
 mod resource;

@@ -75,7 +75,7 @@ pub fn diagnose(diagnose: &Diagnose) -> Result<Exit, CliError> {
 
 /// A document that a reader of YAML 1.1 reads as it was meant.
 fn yaml(tree: &Value) -> Result<String, CliError> {
-    let text = serde_saphyr::to_string(tree)
+    let text = banquet_yaml::generated::to_string(tree)
         .map_err(|error| CliError::failed(Exit::Internal, "write YAML", error))?;
     Ok(format!("---\n{text}"))
 }

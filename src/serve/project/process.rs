@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use banquet_sdk::wording::time;
 use banquet_sdk_tools::process::{self, Ends, Started};
-use banquet_sdk_tools::text;
 use serde::de::DeserializeOwned;
 use tokio::process::Command;
 
@@ -117,7 +116,7 @@ impl Project {
     pub fn kitchen(&self, directory: &Path) -> Command {
         let mut command = Command::new(&self.program);
         let variables = self.settings.environment.iter();
-        command.envs(variables.map(|(name, value)| (name, text::unquoted(value))));
+        command.envs(variables.map(|(name, value)| (name, &value.0)));
         command.current_dir(directory).args(["--ci", "none"]);
         command
     }

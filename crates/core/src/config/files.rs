@@ -147,7 +147,7 @@ fn missing(project: &Path, root: &Path) -> Problem {
 }
 
 /// Largest file, and largest text that templates make of one, in bytes.
-pub const BYTES_LIMIT: u64 = 16 << 20;
+pub const BYTES_LIMIT: u64 = banquet_yaml::limits::BYTES_LIMIT;
 
 /// What is wrong with a text of `shown` that has so many bytes, if it is too many.
 pub fn too_large(shown: &str, bytes: u64) -> Option<Problem> {

@@ -18,7 +18,6 @@ pub(crate) mod node;
 mod options;
 mod problem;
 mod report;
-mod scalar;
 mod secrets;
 mod snippet;
 mod source;

@@ -7,8 +7,6 @@ use std::sync::{Arc, OnceLock};
 use banquet_sdk::Origin;
 use miette::{MietteError, SourceCode, SourceSpan, SpanContents};
 
-use super::scalar;
-
 /// A file of the configuration as it was parsed (after templates were rendered).
 #[derive(Debug)]
 pub struct Source {
@@ -215,7 +213,7 @@ impl Sources {
         let (source, start) = (self.get(span), span.start as usize);
         let written = source.and_then(|it| it.text.get(start..start + span.len as usize));
         written
-            .filter(|text| scalar::resolve(text).is_ok_and(|it| it == *value))
+            .filter(|text| banquet_yaml::psych::resolve(text).is_ok_and(|it| it == *value))
             .map_or_else(|| value.to_string(), str::to_owned)
     }
 

@@ -4,7 +4,6 @@ use serde_json::Value as Json;
 
 use super::node::{Node, Value};
 use super::problem::Problem;
-use super::scalar;
 use super::source::{Source, Span};
 
 use std::collections::HashSet;
@@ -100,8 +99,9 @@ impl Walker<'_> {
         };
         let start = node.span.start as usize;
         let written = self.source.text.get(start..start + node.span.len as usize);
-        let is_source_of_value =
-            |text: &&str| !text.is_empty() && scalar::resolve(text).is_ok_and(|it| it == *value);
+        let is_source_of_value = |text: &&str| {
+            !text.is_empty() && banquet_yaml::psych::resolve(text).is_ok_and(|it| it == *value)
+        };
         let Some(written) = written.filter(is_source_of_value) else {
             return;
         };

@@ -1,30 +1,23 @@
 //! YAML text to a tree with positions, read as Ruby's Psych loads it for Test Kitchen: YAML 1.1
 //! scalars, merge keys, aliases, the first document only.
 
-mod events;
-mod limits;
 mod syntax;
 mod typography;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use granit_parser::{Event, ScalarStyle, Tag};
+use banquet_yaml::events::{Event, Events, ScalarStyle, Tag};
+use banquet_yaml::{limits, psych};
 use serde_json::Value as Json;
 
-use self::events::{Dialect, Events, Step};
-use self::limits::{Failure, Outline};
 use super::files;
 use super::node::{Entry, Map, Node, Value};
 use super::problem::Problem;
-use super::scalar;
 use super::source::{Source, Span};
 
-/// How the message about a key ends that is given twice.
-const TWICE: &str = " is given twice";
+type Step<'a> = (Event<'a>, Span);
 
-/// How the message about a dropped `!` or tag begins.
-const DROPS: &str = "YAML drops the ";
 /// Keys at the top that hold multisuites.
 const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
 
@@ -38,57 +31,48 @@ pub fn parse(
     if let Some(problem) = files::too_large(&source.shown, source.text.len() as u64) {
         return Err(problem);
     }
-    let (dialect, outline) = choose_dialect(source, file)?;
+    let (events, outline) =
+        limits::check(&source.text).map_err(|it| syntax::explain_failure(source, file, it))?;
     let mut reader = Reader {
-        events: Events::new(source, file, dialect),
+        events,
         source,
+        file,
+        losses: Vec::new(),
         aliased: outline.aliased,
         anchors: HashMap::new(),
         in_command: false,
         warnings,
     };
     let mut document = reader.document()?;
+    let losses = reader.losses;
     if document.as_str().is_some()
         && let Some(problem) = syntax::fence_in_text(source, document.span)
     {
         return Err(problem);
     }
     warnings.extend(syntax::unread_rest(source, file, outline.end));
-    if !warnings.is_empty() {
-        refuse_losses_in_multisuites(&document, file, warnings);
+    if !losses.is_empty() {
+        refuse_losses_in_multisuites(&document, &losses, warnings);
     }
     super::spelling::preserve_variables(&mut document, source, warnings);
     Ok(document)
 }
 
-/// Finds the dialect in which the text is valid, and checks the limits before a tree takes memory.
-fn choose_dialect(source: &Arc<Source>, file: u16) -> Result<(Dialect, Outline), Problem> {
-    let mut errors = Vec::new();
-    for dialect in Dialect::candidates(&source.text) {
-        match limits::check(source, Events::new(source, file, dialect)) {
-            Ok(outline) => return Ok((dialect, outline)),
-            Err(Failure::Limit(problem)) => return Err(problem),
-            Err(Failure::Syntax(error)) => errors.push(error),
-        }
-    }
-    Err(syntax::explain(source, &errors[0], errors.get(1)))
-}
-
 /// A repeated key or a dropped tag may lose a step's check or invert it, so in a multisuite it is
 /// an error. Elsewhere the file is read as Test Kitchen reads it.
-fn refuse_losses_in_multisuites(document: &Node, file: u16, warnings: &mut Vec<Problem>) {
+fn refuse_losses_in_multisuites(
+    document: &Node,
+    losses: &[(usize, Span)],
+    warnings: &mut Vec<Problem>,
+) {
     let mut spans = HashSet::new();
     let top = document.as_map().into_iter().flatten();
     for (_, entry) in top.filter(|(key, _)| MULTISUITES.contains(&key.as_str())) {
         spans.insert(entry.key);
         entry.node.collect_spans(&mut spans);
     }
-    for warning in warnings.iter_mut() {
-        let is_loss = warning.message.ends_with(TWICE) || warning.message.starts_with(DROPS);
-        let at = warning.place().map(|place| place.span);
-        if is_loss && at.is_some_and(|at| at.file == file && spans.contains(&at)) {
-            warning.severity = miette::Severity::Error;
-        }
+    for (index, _) in losses.iter().filter(|(_, span)| spans.contains(span)) {
+        warnings[*index].severity = miette::Severity::Error;
     }
     warnings.retain(|it| it.severity != miette::Severity::Advice);
 }
@@ -96,6 +80,9 @@ fn refuse_losses_in_multisuites(document: &Node, file: u16, warnings: &mut Vec<P
 struct Reader<'a> {
     events: Events<'a>,
     source: &'a Arc<Source>,
+    file: u16,
+    /// The index in `warnings`, and the place, of each repeated key and dropped tag.
+    losses: Vec<(usize, Span)>,
     /// The anchors that an alias refers to. Only their values are copied.
     aliased: HashSet<usize>,
     anchors: HashMap<usize, Node>,
@@ -114,7 +101,8 @@ impl<'a> Reader<'a> {
 
     fn next(&mut self) -> Result<Option<Step<'a>>, Problem> {
         let step = self.events.next_step();
-        step.map_err(|error| syntax::explain(self.source, &error, None))
+        let step = step.map_err(|error| syntax::explain(self.source, self.file, &error, None))?;
+        Ok(step.map(|(event, place)| (event, syntax::to_span(self.source, self.file, place))))
     }
 
     fn expect_next(&mut self) -> Result<Step<'a>, Problem> {
@@ -187,14 +175,15 @@ impl<'a> Reader<'a> {
             other => (false, other),
         };
         if empty_tag {
-            let message = format!("{DROPS}`!` before this text, which would invert a command");
+            let message =
+                "YAML drops the `!` before this text, which would invert a command".into();
             // Old versions of Psych write it before quoted words such as `'*'`.
             let is_command = style == ScalarStyle::Plain || text.contains(' ');
             self.report_dropped_tag(message, span, is_command);
         } else if let Some(tag) = tag.filter(|tag| !is_known_tag(tag)) {
             self.report_dropped_tag(
                 format!(
-                    "{DROPS}`!{}` before this text, as an unknown tag",
+                    "YAML drops the `!{}` before this text, as an unknown tag",
                     tag.suffix()
                 ),
                 span,
@@ -202,7 +191,7 @@ impl<'a> Reader<'a> {
             );
         }
         let value = match (style, tag) {
-            (ScalarStyle::Plain, None) => scalar::resolve(text).unwrap_or_else(|refused| {
+            (ScalarStyle::Plain, None) => psych::resolve(text).unwrap_or_else(|refused| {
                 let problem = self.problem(
                     format!("`{text}` is {} and not text", refused.0),
                     span,
@@ -231,6 +220,11 @@ impl<'a> Reader<'a> {
         } else {
             miette::Severity::Advice
         };
+        self.report_loss(problem, span);
+    }
+
+    fn report_loss(&mut self, problem: Problem, span: Span) {
+        self.losses.push((self.warnings.len(), span));
         self.warnings.push(problem);
     }
 
@@ -291,11 +285,11 @@ impl<'a> Reader<'a> {
     }
 
     fn warn_of_twice(&mut self, name: &str, first: Span, second: Span) {
-        let message = format!("the key `{name}`{TWICE}");
+        let message = format!("the key `{name}` is given twice");
         let problem = Problem::warning(message)
             .in_source(self.source.clone(), second, "this one counts")
             .in_source(self.source.clone(), first, "first given here");
-        self.warnings.push(problem.help("Remove one of them."));
+        self.report_loss(problem.help("Remove one of them."), second);
     }
 
     /// Keys must be text, as in Test Kitchen, which makes symbols of them.
@@ -332,7 +326,7 @@ fn is_known_tag(tag: &Tag) -> bool {
 fn tagged(text: &str, tag: &Tag) -> Json {
     match tag.core_suffix() {
         Some("float") => text.parse::<f64>().map_or_else(|_| text.into(), Json::from),
-        Some("int" | "bool" | "null") => scalar::resolve(text).unwrap_or_default(),
+        Some("int" | "bool" | "null") => psych::resolve(text).unwrap_or_default(),
         _ => text.into(),
     }
 }

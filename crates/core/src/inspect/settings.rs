@@ -77,6 +77,6 @@ fn parse_default(words: &str) -> Value {
         None if matches!(words, "true" | "false") || words.parse::<f64>().is_ok() => words,
         None => return serde_json::json!({"default": words}),
     };
-    let parsed = serde_saphyr::from_str(value);
+    let parsed = banquet_yaml::generated::from_str(value);
     parsed.unwrap_or_else(|_| value.into())
 }

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::private;
+use banquet_yaml::generated::{self, append_entry};
 use serde_json::{Map, Value};
 
-use super::yaml::append_entry;
 use super::{Error, Format, NewerFormat, read_if_there, remove_if_there, write_atomically};
 
 /// The state file of one instance.
@@ -53,7 +53,7 @@ impl StateFile {
         };
         let refused = |newer: NewerFormat| newer.in_file(&self.path);
         Format::STATE.check_text(&text).map_err(refused)?;
-        let mut values: Map<String, Value> = match serde_saphyr::from_str(&text) {
+        let mut values: Map<String, Value> = match generated::from_str(&text) {
             Ok(Value::Object(map)) => map
                 .into_iter()
                 .map(|(key, value)| (key.trim_start_matches(':').to_owned(), value))
@@ -114,7 +114,7 @@ impl StateFile {
 
 /// As Test Kitchen writes it: a document with string keys.
 pub(super) fn yaml(value: &impl serde::Serialize, path: &Path) -> Result<String, Error> {
-    serde_saphyr::to_string(value)
+    generated::to_string(value)
         .map(|text| format!("---\n{text}"))
         .map_err(|error| Error::broken(path, error))
 }

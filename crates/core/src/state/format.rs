@@ -76,7 +76,7 @@ impl Format {
             let value = line.trim_start_matches(':').strip_prefix(self.key)?;
             let value = value.strip_prefix(": ")?;
             let number = value.parse::<u32>().ok().map(Value::from);
-            number.or_else(|| serde_saphyr::from_str(value).ok())
+            number.or_else(|| banquet_yaml::generated::from_str(value).ok())
         });
         self.check(found.as_ref())
     }

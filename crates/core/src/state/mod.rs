@@ -11,7 +11,6 @@ mod lock;
 mod maker;
 mod project;
 mod record;
-mod yaml;
 
 pub use error::{Error, Holder, NewerFormat};
 pub use file::StateFile;

@@ -212,7 +212,8 @@ impl ClusterRecord {
             Some(text) => {
                 let checked = Format::CLUSTER.check_text(&text);
                 checked.map_err(|newer| newer.in_file(&path))?;
-                serde_saphyr::from_str(&text).map_err(|error| Error::broken(&path, error))
+                banquet_yaml::generated::from_str(&text)
+                    .map_err(|error| Error::broken(&path, error))
             }
             None => Ok(Self::default()),
         }

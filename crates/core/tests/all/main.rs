@@ -10,3 +10,4 @@ mod simulation;
 mod structure;
 mod support;
 mod verdicts;
+mod yaml_parsers;

@@ -142,9 +142,7 @@ fn template(cx: &Context, settings: &Settings) -> Result<Value> {
             let wrong = |cause: String| Error::config("/pod_template", format!("{path}: {cause}"));
             let text = text::read(&cx.root.join(path), MAX_TEMPLATE_SIZE)
                 .map_err(|it| wrong(it.to_string()))?;
-            // As for kubectl, `defaultMode: 0644` is octal.
-            let options = serde_saphyr::options! { legacy_octal_numbers: true };
-            serde_saphyr::from_str_with_options(&text, options)
+            banquet_yaml::from_str(&text, banquet_yaml::Dialect::Kubectl)
                 .map_err(|it| wrong(it.to_string()).hint("The file is plain YAML, without ERB."))?
         }
     };

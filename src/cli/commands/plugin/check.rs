@@ -102,7 +102,7 @@ fn examples(check: &Check, kind: Kind, registry: &Registry) -> Result<Examples, 
 
 fn read_examples(path: &Path) -> Result<Examples, Box<dyn std::error::Error>> {
     let text = banquet_sdk_tools::text::decode(&std::fs::read(path)?)?;
-    Ok(serde_json::from_value(serde_saphyr::from_str(&text)?)?)
+    Ok(banquet_yaml::from_str(&text, banquet_yaml::Dialect::Psych)?)
 }
 
 struct Bench<'a> {

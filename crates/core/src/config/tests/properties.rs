@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::saved::encodings;
 use super::{json_of, load, options, project, rendered, tree};
-use crate::config::{Source, scalar, yaml};
+use crate::config::{Source, yaml};
 
 /// Pieces of YAML, and of what people paste into it.
 const PIECES: [&str; 44] = [
@@ -33,7 +33,7 @@ proptest! {
     #[test]
     fn no_scalar_panics(texts in prop::collection::vec("[-+0-9_,.:xbeETZ '\"é٣]{0,24}", 50)) {
         for text in texts {
-            let value = scalar::resolve(&text);
+            let value = banquet_yaml::psych::resolve(&text);
             prop_assert!(!matches!(value, Ok(Json::Array(_) | Json::Object(_))));
         }
     }

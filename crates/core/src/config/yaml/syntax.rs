@@ -1,33 +1,74 @@
-//! Names the cause of a syntax error, and reports text that follows the first document.
+//! Names the cause of a syntax error or a passed limit, and reports text that follows the first document.
 
 use std::sync::Arc;
 
-use super::events::SyntaxError;
+use banquet_yaml::events::{Place, SyntaxError};
+use banquet_yaml::limits::{Failure, Limit};
+
 use super::typography::{self, DOUBLE_QUOTES, Lookalike, SINGLE_QUOTES, USE_STRAIGHT_QUOTES};
 use crate::config::characters::is_invisible;
 use crate::config::problem::{Problem, SPACE_AFTER_COLON, Severity, lacks_space};
 use crate::config::source::{Source, Span, small};
 
+pub(super) fn to_span(source: &Source, file: u16, place: Place) -> Span {
+    Span {
+        file,
+        start: small(place.offset),
+        len: small(place.len),
+        line: small(source.line(place.line)),
+        column: small(place.column),
+    }
+}
+
+pub(super) fn explain_failure(source: &Arc<Source>, file: u16, failure: Failure) -> Problem {
+    match failure {
+        Failure::Syntax(errors) => explain(source, file, &errors[0], errors.get(1)),
+        Failure::Limit {
+            limit,
+            place,
+            has_aliases,
+        } => explain_limit(source, to_span(source, file, place), limit, has_aliases),
+    }
+}
+
+fn explain_limit(source: &Arc<Source>, span: Span, limit: Limit, has_aliases: bool) -> Problem {
+    if limit == Limit::Depth {
+        let problem = Problem::error(format!("more than {limit}"));
+        return problem.in_source(source.clone(), span, "too deep");
+    }
+    let problem = if has_aliases {
+        Problem::error(format!("aliases make this file grow to more than {limit}"))
+            .help("Use fewer aliases, or let them stand for smaller values.")
+    } else {
+        Problem::error(format!("{} has more than {limit}", source.shown))
+            .help("Put large data into a file of its own.")
+    };
+    problem.in_source(source.clone(), span, "the limit is passed here")
+}
+
 /// The problem of a text that no parser reads. The one that got further has found the mistake: the
 /// other may have stopped at something that is valid in the dialect of the first.
 pub(super) fn explain(
     source: &Arc<Source>,
+    file: u16,
     standard: &SyntaxError,
     libyaml: Option<&SyntaxError>,
 ) -> Problem {
-    let is_better =
-        |other: &&SyntaxError| standard.is_in_quotes || other.span.line > standard.span.line;
+    let span_of = |error: &SyntaxError| to_span(source, file, error.place);
+    let is_better = |other: &&SyntaxError| {
+        standard.is_in_quotes || span_of(other).line > span_of(standard).line
+    };
     let error = libyaml.filter(is_better).unwrap_or(standard);
-    if let Some(problem) = pasted_character(source, error) {
+    if let Some(problem) = pasted_character(source, span_of(error), error.verbatim_end) {
         return problem;
     }
     let message = format!("{} is not YAML: {}", source.shown, error.reason);
-    let mut problem = Problem::error(message).in_source(source.clone(), error.span, "here");
-    let mut nearby = nearby_lines(&source.text, error.span).to_vec();
-    if standard.is_in_quotes && error.span.start > standard.span.start {
+    let mut problem = Problem::error(message).in_source(source.clone(), span_of(error), "here");
+    let mut nearby = nearby_lines(&source.text, span_of(error)).to_vec();
+    if standard.is_in_quotes && span_of(error).start > span_of(standard).start {
         let label = "a quote from an earlier line is still open here";
-        problem = problem.in_source(source.clone(), standard.span, label);
-        nearby.extend(nearby_lines(&source.text, standard.span));
+        problem = problem.in_source(source.clone(), span_of(standard), label);
+        nearby.extend(nearby_lines(&source.text, span_of(standard)));
     }
     problem.help(advice(&nearby))
 }
@@ -67,9 +108,9 @@ fn advice(nearby: &[&str]) -> &'static str {
 
 /// Looks for a Markdown fence or an invisible character between the last quoted or block text and
 /// the end of the line of the error, and for a lookalike of `-` or `:` in the last two lines.
-fn pasted_character(source: &Arc<Source>, error: &SyntaxError) -> Option<Problem> {
-    let text = &source.text[..line_end(&source.text, error.span)];
-    let span = |offset, len| span_at(source, error.span.file, offset, len);
+fn pasted_character(source: &Arc<Source>, error: Span, verbatim_end: usize) -> Option<Problem> {
+    let text = &source.text[..line_end(&source.text, error)];
+    let span = |offset, len| span_at(source, error.file, offset, len);
     let invisible = |offset, character: char, place| {
         let span = span(offset, character.len_utf8());
         typography::invisible_error(source, span, character, place)
@@ -77,7 +118,7 @@ fn pasted_character(source: &Arc<Source>, error: &SyntaxError) -> Option<Problem
     for (start, line) in lines_from(text, 0) {
         // A block text ends after the indentation of the next line.
         let content = start + line.len() - line.trim_ascii_start().len();
-        if content < error.verbatim_end {
+        if content < verbatim_end {
             continue;
         }
         if is_fence(line) {
@@ -97,7 +138,7 @@ fn pasted_character(source: &Arc<Source>, error: &SyntaxError) -> Option<Problem
         }
     }
     // After a closing quote or bracket, or after the `|` of a block text.
-    let start = error.span.start as usize;
+    let start = error.start as usize;
     let rest = text[start..].trim_start_matches(['|', '>', '+', '-', ' ']);
     let character = rest.chars().next().filter(|it| is_invisible(*it))?;
     Some(invisible(

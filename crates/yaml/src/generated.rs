@@ -1,10 +1,11 @@
-//! Writes the entries of a state as YAML. A state is written after every action, and most of its entries
-//! are simple words. These skip the library's search for characters that need quotes.
+//! Writes YAML, and reads YAML that a program wrote, such as a state. Do not use this reader for the
+//! files of users: it turns an unquoted `08154711` into a float, and its errors quote the text.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use serde_json::Value;
+pub use serde_saphyr::{from_str, to_string};
 
 /// Words that YAML reads as something other than a string, in any case.
 const RESERVED: [&str; 12] = [
@@ -14,8 +15,9 @@ const RESERVED: [&str; 12] = [
 /// The library writes longer keys and values in other ways.
 const LONGEST_WORD: usize = 64;
 
-/// Appends the lines of one top-level entry, exactly as the library writes them.
-pub(super) fn append_entry(
+/// Appends the lines of one top-level entry, exactly as the library writes them. A state is written
+/// after every action, so simple words skip the library's search for characters that need quotes.
+pub fn append_entry(
     text: &mut String,
     key: &str,
     value: &Value,

@@ -1,19 +1,25 @@
-//! The events of the first document of a text, with their places, from one of two parsers.
+//! The events of a text, with their places, from one of two parsers.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
 use std::io::{BufReader, Chain, Read as _};
 
-use granit_parser::{ErrorKind, Event, Options, ScalarStyle, StrInput, StructureStyle, Tag};
+use granit_parser::{ErrorKind, Options, StrInput, StructureStyle};
+pub use granit_parser::{Event, ScalarStyle, Tag};
 use libyaml_safer::{Encoding, EventData, Mark};
 
-use crate::config::source::{Source, Span, small};
-
-pub(super) type Step<'a> = (Event<'a>, Span);
+/// A range of the text in bytes. Its line and column count from 1.
+#[derive(Clone, Copy, Debug)]
+pub struct Place {
+    pub offset: usize,
+    pub len: usize,
+    pub line: usize,
+    pub column: usize,
+}
 
 /// The syntax in which a text is read. Each accepts texts that the other refuses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Dialect {
+pub(crate) enum Grammar {
     /// YAML 1.2, which has `[:a]` and `[http://host?a]`.
     Standard,
     /// That of libyaml and so of Psych, which has `"x"# comment`, `[a, -]`, and quoted text that
@@ -21,8 +27,8 @@ pub(super) enum Dialect {
     Libyaml,
 }
 
-impl Dialect {
-    /// The dialects to try for `text`, in order.
+impl Grammar {
+    /// The grammars to try for `text`, in order.
     pub fn candidates(text: &str) -> impl Iterator<Item = Self> {
         let is_possible = |it: &Self| *it == Self::Standard || !may_have_tag_before_comma(text);
         [Self::Standard, Self::Libyaml]
@@ -46,19 +52,20 @@ fn may_have_tag_before_comma(text: &str) -> bool {
 
 /// Where and why a parser stopped.
 #[derive(Debug)]
-pub(super) struct SyntaxError {
+pub struct SyntaxError {
     pub reason: String,
-    pub span: Span,
-    /// Whether a quoted text from an earlier line continues at `span`.
+    pub place: Place,
+    /// Whether a quoted text from an earlier line continues at `place`.
     pub is_in_quotes: bool,
     /// Offset of the end of the last quoted or block text before the error.
     pub verbatim_end: usize,
 }
 
-pub(super) struct Events<'a> {
-    source: &'a Source,
-    file: u16,
+pub struct Events<'a> {
+    text: &'a str,
     parser: Parser<'a>,
+    /// The line on which the current document begins. None after the last one.
+    pub(crate) document_line: Option<usize>,
     verbatim_end: usize,
 }
 
@@ -85,27 +92,26 @@ struct Stopped {
 }
 
 impl<'a> Events<'a> {
-    pub fn new(source: &'a Source, file: u16, dialect: Dialect) -> Self {
-        let parser = match dialect {
-            Dialect::Standard => {
+    pub(crate) fn new(text: &'a str, grammar: Grammar) -> Self {
+        let parser = match grammar {
+            Grammar::Standard => {
                 let mut options = Options::default();
                 options.emit_comments = false;
-                let parser =
-                    granit_parser::Parser::new_from_str_with_options(&source.text, options);
+                let parser = granit_parser::Parser::new_from_str_with_options(text, options);
                 Parser::Standard(Box::new(parser))
             }
-            Dialect::Libyaml => Parser::Libyaml(Box::new(Libyaml::new(&source.text))),
+            Grammar::Libyaml => Parser::Libyaml(Box::new(Libyaml::new(text))),
         };
         Self {
-            source,
-            file,
+            text,
+            document_line: Some(1),
             parser,
             verbatim_end: 0,
         }
     }
 
     /// The next value, or start or end of a list or map. None at the end of the document.
-    pub fn next_step(&mut self) -> Result<Option<Step<'a>>, SyntaxError> {
+    pub fn next_step(&mut self) -> Result<Option<(Event<'a>, Place)>, SyntaxError> {
         loop {
             let parsed = match &mut self.parser {
                 Parser::Standard(parser) => next_standard(parser),
@@ -113,32 +119,42 @@ impl<'a> Events<'a> {
             };
             let (event, start, end) = parsed.map_err(|stopped| SyntaxError {
                 reason: stopped.reason,
-                span: self.span(stopped.position, stopped.position.offset),
+                place: self.place(stopped.position, stopped.position.offset),
                 is_in_quotes: stopped.is_in_quotes,
                 verbatim_end: self.verbatim_end,
             })?;
             match &event {
-                Event::StreamStart | Event::DocumentStart(..) => continue,
-                Event::StreamEnd | Event::DocumentEnd => return Ok(None),
+                Event::StreamStart | Event::DocumentStart(..) => {
+                    self.document_line = Some(start.line);
+                    continue;
+                }
+                Event::StreamEnd => {
+                    self.document_line = None;
+                    return Ok(None);
+                }
+                Event::DocumentEnd => return Ok(None),
                 Event::Scalar(_, style, ..) if *style != ScalarStyle::Plain => {
                     self.verbatim_end = end;
                 }
                 _ => {}
             }
-            return Ok(Some((event, self.span(start, end))));
+            return Ok(Some((event, self.place(start, end))));
         }
     }
 
-    fn span(&self, start: Position, end: usize) -> Span {
-        let text = &self.source.text;
+    pub(crate) fn written(&self, place: Place) -> &str {
+        &self.text[place.offset..place.offset + place.len]
+    }
+
+    fn place(&self, start: Position, end: usize) -> Place {
+        let text = self.text;
         let offset = text.floor_char_boundary(start.offset);
         let covered = text.get(offset..end.min(text.len())).unwrap_or_default();
-        Span {
-            file: self.file,
-            start: small(offset),
-            len: small(covered.trim_ascii_end().len()),
-            line: small(self.source.line(start.line)),
-            column: small(start.column + 1),
+        Place {
+            offset,
+            len: covered.trim_ascii_end().len(),
+            line: start.line,
+            column: start.column + 1,
         }
     }
 }
@@ -199,7 +215,8 @@ impl<'a> Libyaml<'a> {
         let (mut start, end) = (event.start_mark.into(), event.end_mark.index as usize);
         let event = match event.data {
             EventData::StreamStart { .. } | EventData::DocumentStart { .. } => Event::StreamStart,
-            EventData::StreamEnd | EventData::DocumentEnd { .. } => Event::StreamEnd,
+            EventData::StreamEnd => Event::StreamEnd,
+            EventData::DocumentEnd { .. } => Event::DocumentEnd,
             EventData::Alias { anchor } => {
                 Event::Alias(*self.anchors.get(&anchor).ok_or_else(|| Stopped {
                     reason: "found an unknown anchor".into(),

@@ -1,14 +1,12 @@
 //! Measures a document as it is once its aliases are replaced, without building it.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::Arc;
+use std::fmt;
 
-use granit_parser::Event;
+use crate::events::{Event, Events, Grammar, Place, SyntaxError};
 
-use super::events::{Events, SyntaxError};
-use crate::config::files::BYTES_LIMIT;
-use crate::config::problem::Problem;
-use crate::config::source::{Source, Span};
+/// Most bytes in the keys and values of one file.
+pub const BYTES_LIMIT: u64 = 16 << 20;
 
 /// Most keys, values, lists and maps in one file.
 const VALUES_LIMIT: usize = 1_000_000;
@@ -18,16 +16,38 @@ const DEPTH_LIMIT: usize = 200;
 
 /// The facts about a valid document that its reader needs in advance.
 #[derive(Default)]
-pub(super) struct Outline {
+pub struct Outline {
     /// The anchors that an alias refers to.
     pub aliased: HashSet<usize>,
     /// Offset of the end of the document, if the text has one.
     pub end: Option<usize>,
 }
 
-pub(super) enum Failure {
-    Syntax(SyntaxError),
-    Limit(Problem),
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Limit {
+    Depth,
+    Values,
+    Bytes,
+}
+
+impl fmt::Display for Limit {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Depth => write!(formatter, "{DEPTH_LIMIT} levels of nesting"),
+            Self::Values => write!(formatter, "{VALUES_LIMIT} values"),
+            Self::Bytes => write!(formatter, "{} MiB of text", BYTES_LIMIT >> 20),
+        }
+    }
+}
+
+pub enum Failure {
+    /// The error of the standard parser, and then that of libyaml if it was tried.
+    Syntax(Vec<SyntaxError>),
+    Limit {
+        limit: Limit,
+        place: Place,
+        has_aliases: bool,
+    },
 }
 
 #[derive(Clone, Copy, Default)]
@@ -46,16 +66,35 @@ struct Open {
     depth: usize,
 }
 
-/// Reads the first document, and stops at the first error or as soon as it passes a limit.
-pub(super) fn check(source: &Arc<Source>, mut events: Events<'_>) -> Result<Outline, Failure> {
+/// Finds the grammar in which the first document is valid, and checks the limits before a tree takes
+/// memory. Returns the events from the start of the text.
+pub fn check(text: &str) -> Result<(Events<'_>, Outline), Failure> {
+    let mut errors = Vec::new();
+    for grammar in Grammar::candidates(text) {
+        match measure(Events::new(text, grammar)) {
+            Ok(outline) => return Ok((Events::new(text, grammar), outline)),
+            Err(Failure::Syntax(found)) => errors.extend(found),
+            Err(limit) => return Err(limit),
+        }
+    }
+    Err(Failure::Syntax(errors))
+}
+
+/// Stops at the first error, or as soon as the document passes a limit.
+fn measure(mut events: Events<'_>) -> Result<Outline, Failure> {
     let mut meter = Meter::default();
-    while let Some((event, span)) = events.next_step().map_err(Failure::Syntax)? {
+    while let Some((event, place)) = events.next_step().map_err(|it| Failure::Syntax(vec![it]))? {
         let level = meter.add(&event);
-        if let Some(problem) = meter.exceeded_limit(source, span, level) {
-            return Err(Failure::Limit(problem));
+        if let Some(limit) = meter.exceeded_limit(level) {
+            let has_aliases = !meter.outline.aliased.is_empty();
+            return Err(Failure::Limit {
+                limit,
+                place,
+                has_aliases,
+            });
         }
         if meter.open.is_empty() {
-            meter.outline.end = Some(span.start as usize + span.len as usize);
+            meter.outline.end = Some(place.offset + place.len);
             break;
         }
     }
@@ -123,24 +162,13 @@ impl Meter {
         size
     }
 
-    fn exceeded_limit(&self, source: &Arc<Source>, span: Span, level: usize) -> Option<Problem> {
-        let limit = if level > DEPTH_LIMIT {
-            let problem = Problem::error(format!("more than {DEPTH_LIMIT} levels of nesting"));
-            return Some(problem.in_source(source.clone(), span, "too deep"));
+    fn exceeded_limit(&self, level: usize) -> Option<Limit> {
+        if level > DEPTH_LIMIT {
+            Some(Limit::Depth)
         } else if self.total.values > VALUES_LIMIT {
-            format!("{VALUES_LIMIT} values")
-        } else if self.total.bytes as u64 > BYTES_LIMIT {
-            format!("{} MiB of text", BYTES_LIMIT >> 20)
+            Some(Limit::Values)
         } else {
-            return None;
-        };
-        let problem = if self.outline.aliased.is_empty() {
-            Problem::error(format!("{} has more than {limit}", source.shown))
-                .help("Put large data into a file of its own.")
-        } else {
-            Problem::error(format!("aliases make this file grow to more than {limit}"))
-                .help("Use fewer aliases, or let them stand for smaller values.")
-        };
-        Some(problem.in_source(source.clone(), span, "the limit is passed here"))
+            (self.total.bytes as u64 > BYTES_LIMIT).then_some(Limit::Bytes)
+        }
     }
 }

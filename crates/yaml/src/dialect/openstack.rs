@@ -3,8 +3,7 @@
 use std::sync::LazyLock;
 
 use regex::Regex;
-
-use super::node::Node;
+use serde_json::Value;
 
 /// Python prints no longer integer. It also bounds the quadratic change of the base.
 const MAX_DIGITS: usize = 4300;
@@ -21,16 +20,19 @@ static FLOAT: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&format!("^({decimal}|{base_60})$")).expect("a valid pattern")
 });
 
+/// Under other keys keystone needs text, so `password: yes` keeps its spelling.
+pub fn resolve_flag(key: &str, text: &str) -> Option<bool> {
+    match text {
+        _ if !matches!(key, "verify" | "insecure") => None,
+        "yes" | "Yes" | "YES" | "true" | "True" | "TRUE" | "on" | "On" | "ON" => Some(true),
+        "no" | "No" | "NO" | "false" | "False" | "FALSE" | "off" | "Off" | "OFF" => Some(false),
+        _ => None,
+    }
+}
+
 /// Numbers become the text that Python's `str` gives. Dates keep their spelling.
-pub fn resolve(text: &str) -> Node {
+pub fn resolve(text: &str) -> Value {
     let printed = match text {
-        "" | "~" | "null" | "Null" | "NULL" => return Node::Null,
-        "yes" | "Yes" | "YES" | "true" | "True" | "TRUE" | "on" | "On" | "ON" => {
-            return Node::Bool(true, text.into());
-        }
-        "no" | "No" | "NO" | "false" | "False" | "FALSE" | "off" | "Off" | "OFF" => {
-            return Node::Bool(false, text.into());
-        }
         ".inf" | ".Inf" | ".INF" | "+.inf" | "+.Inf" | "+.INF" => Some("inf".into()),
         "-.inf" | "-.Inf" | "-.INF" => Some("-inf".into()),
         ".nan" | ".NaN" | ".NAN" => Some("nan".into()),
@@ -39,7 +41,7 @@ pub fn resolve(text: &str) -> Node {
         _ if FLOAT.is_match(text) => print_float(&text.replace('_', "")),
         _ => None,
     };
-    Node::Text(printed.as_deref().unwrap_or(text).into())
+    printed.as_deref().unwrap_or(text).into()
 }
 
 fn split_sign(text: &str) -> (&str, &str) {

@@ -1,0 +1,91 @@
+//! The error of a file that cannot be read.
+
+use std::fmt;
+
+use serde::de::{Expected, Unexpected};
+
+use crate::events::SyntaxError;
+use crate::limits::{Failure, Limit};
+
+/// Files can have passwords, so an error names a line and at most a key. It never quotes a value.
+#[derive(Debug)]
+pub struct Error {
+    line: Option<usize>,
+    /// The words that follow "line 3".
+    problem: String,
+}
+
+impl Error {
+    pub(crate) fn new(line: usize, problem: impl Into<String>) -> Self {
+        Self {
+            line: Some(line),
+            problem: problem.into(),
+        }
+    }
+
+    pub(crate) fn invalid_syntax(line: usize) -> Self {
+        Self::new(line, "is not valid YAML")
+    }
+
+    /// Sets the line, unless a nested value has set it.
+    pub(crate) fn or_at_line(mut self, line: usize) -> Self {
+        self.line.get_or_insert(line);
+        self
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            formatter,
+            "line {} {}",
+            self.line.unwrap_or(1),
+            self.problem
+        )
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl From<SyntaxError> for Error {
+    fn from(error: SyntaxError) -> Self {
+        Self::invalid_syntax(error.place.line)
+    }
+}
+
+impl From<Failure> for Error {
+    fn from(failure: Failure) -> Self {
+        match failure {
+            Failure::Syntax(errors) => Self::invalid_syntax(errors[0].place.line),
+            Failure::Limit {
+                limit: Limit::Depth,
+                place,
+                ..
+            } => Self::new(place.line, "is nested too deeply"),
+            Failure::Limit { limit, place, .. } => {
+                Self::new(place.line, format!("passes the limit of {limit}"))
+            }
+        }
+    }
+}
+
+impl serde::de::Error for Error {
+    fn custom<T: fmt::Display>(message: T) -> Self {
+        Self {
+            line: None,
+            problem: format!("is wrong: {message}"),
+        }
+    }
+
+    fn invalid_type(_: Unexpected<'_>, expected: &dyn Expected) -> Self {
+        Self::custom(format_args!("expected {expected}"))
+    }
+
+    fn invalid_value(found: Unexpected<'_>, expected: &dyn Expected) -> Self {
+        Self::invalid_type(found, expected)
+    }
+
+    fn unknown_variant(_: &str, expected: &'static [&'static str]) -> Self {
+        Self::custom(format_args!("expected {}", expected.join(" or ")))
+    }
+}
