@@ -1,6 +1,6 @@
-//! `kitchen serve`. The `listener` accepts connections, the `guard` checks each request, and `api`
-//! and `page` answer. Each `project` has a queue, whose worker starts the command `kitchen` for
-//! every run. All that is shown of a run is read from its record.
+//! `kitchen serve`. The `listener` accepts connections, the `guard` checks each request, and the
+//! `router` passes it to `api`, `page` or `webhook`. Each `project` has a queue, whose `worker` starts
+//! the command `kitchen` for every run. All that is shown of a run is read from its record.
 
 mod api;
 mod error;
@@ -11,11 +11,13 @@ pub mod model;
 mod options;
 mod page;
 mod project;
+mod router;
 mod server;
 mod settings;
 mod threads;
 mod tokens;
 mod webhook;
+mod worker;
 
 use std::io::Write;
 use std::sync::Arc;
@@ -75,7 +77,7 @@ pub async fn run(options: Options) -> Result<(), StartError> {
 
     let mut workers = JoinSet::new();
     for project in server.projects.values() {
-        workers.spawn(project::work(server.clone(), project.clone()));
+        workers.spawn(worker::work(server.clone(), project.clone()));
     }
     let shutdown = async {
         signals.next().await;
@@ -93,7 +95,7 @@ pub async fn run(options: Options) -> Result<(), StartError> {
     };
     tokio::select! {
         () = shutdown => Ok(()),
-        never = listener.serve(api::router(&server)) => match never {},
+        never = listener.serve(router::build(&server)) => match never {},
     }
 }
 

@@ -5,6 +5,7 @@ use std::io::Write;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use axum::http::StatusCode;
 use banquet_sdk_tools::Secrets;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -13,6 +14,7 @@ use super::error::ApiError;
 use super::metrics::Metrics;
 use super::options::Options;
 use super::project::Project;
+use super::project::queue::Request;
 use super::tokens::Tokens;
 
 pub struct Server {
@@ -33,6 +35,22 @@ impl Server {
     pub fn project(&self, name: &str) -> Result<Arc<Project>, ApiError> {
         let project = self.projects.get(name).cloned();
         project.ok_or_else(|| ApiError::not_found("there is no such project"))
+    }
+
+    pub fn refuse_if_stopping(&self) -> Result<(), ApiError> {
+        if self.stopping.is_cancelled() {
+            return Err(ApiError::new(
+                StatusCode::SERVICE_UNAVAILABLE,
+                "the server is stopping",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns false for a repeated delivery of a webhook.
+    pub fn submit(&self, project: &Project, request: &Request) -> Result<bool, ApiError> {
+        self.refuse_if_stopping()?;
+        project.queue.submit(request, self.options.max_queued)
     }
 
     /// The address of the page, with a slash at its end.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use axum::extract::State;
-use axum::http::{StatusCode, header};
+use axum::http::header;
 use axum::response::IntoResponse;
 
 use crate::serve::error::ApiError;
@@ -19,17 +19,7 @@ pub async fn live() -> &'static str {
 }
 
 pub async fn ready(State(server): State<Arc<Server>>) -> Result<&'static str, ApiError> {
-    refuse_if_stopping(&server).map(|()| "ok\n")
-}
-
-pub(super) fn refuse_if_stopping(server: &Server) -> Result<(), ApiError> {
-    if server.stopping.is_cancelled() {
-        return Err(ApiError::new(
-            StatusCode::SERVICE_UNAVAILABLE,
-            "the server is stopping",
-        ));
-    }
-    Ok(())
+    server.refuse_if_stopping().map(|()| "ok\n")
 }
 
 pub async fn metrics(State(server): State<Arc<Server>>) -> impl IntoResponse {

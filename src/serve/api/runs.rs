@@ -11,11 +11,9 @@ use banquet_core::record::{Inbox, StopRequest};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::health::refuse_if_stopping;
 use super::request::{parse_body, parse_query};
 use crate::serve::error::{ApiError, Json};
 use crate::serve::model::{NewDecision, NewRun, RunDetail, RunPage, RunSummary, Status};
-use crate::serve::project::Project;
 use crate::serve::project::queue::Request;
 use crate::serve::server::Server;
 use crate::serve::threads::blocking;
@@ -82,14 +80,8 @@ pub async fn create(
     arguments.extend(run.names.iter().map(String::as_str));
     project.run_helper(&arguments).await?;
     let request = Request::new(run, &caller.name, None);
-    submit(&server, &project, &request)?;
+    server.submit(&project, &request)?;
     blocking(move || Ok((StatusCode::ACCEPTED, Json(project.summary(&request.id)?)))).await
-}
-
-/// Returns false for a repeated delivery of a webhook.
-pub fn submit(server: &Server, project: &Project, request: &Request) -> Result<bool, ApiError> {
-    refuse_if_stopping(server)?;
-    project.queue.submit(request, server.options.max_queued)
 }
 
 fn check_names(names: &[String]) -> Result<(), String> {

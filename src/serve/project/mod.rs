@@ -1,12 +1,11 @@
-//! One served project. `queue` stores the runs that were asked for, `worker` executes them, `runs`
-//! joins them with the records, and `process` starts the kitchen in the project.
+//! One served project. `queue` stores the runs that were asked for, `runs` joins them with the
+//! records, and `process` starts the kitchen in the project.
 
 mod cache;
 pub mod process;
 pub mod queue;
 pub mod runs;
 mod transitions;
-mod worker;
 
 use std::collections::BTreeMap;
 use std::fs::{File, TryLockError};
@@ -23,7 +22,6 @@ use super::model::ClusterView;
 use super::settings::{ProjectSettings, Settings};
 use cache::Cache;
 use queue::Queue;
-pub use worker::work;
 
 /// Processes that may read one project at the same time.
 const HELPERS_AT_ONCE: usize = 4;

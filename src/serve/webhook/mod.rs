@@ -11,7 +11,6 @@ use axum::body::Bytes;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 
-use super::api::submit;
 use super::error::{ApiError, Json};
 use super::model::{Destroy, NewRun, Receipt, RunCommand};
 use super::project::queue::Request;
@@ -46,7 +45,7 @@ pub async fn receive(
         gate: webhook.gate,
     };
     let request = Request::new(run, "webhook", Some(push));
-    if submit(&server, &project, &request)? {
+    if server.submit(&project, &request)? {
         Ok((StatusCode::ACCEPTED, Json(Receipt::Id(request.id))))
     } else {
         ignored("this delivery was received before")

@@ -10,13 +10,13 @@ use jiff::{SignedDuration, Timestamp};
 use tokio::process::Command;
 use tokio_util::sync::CancellationToken;
 
-use super::Project;
-use super::process::{Child, capture};
-use super::queue::Request;
-use crate::serve::model::{Destroy, RunCommand, Status};
-use crate::serve::server::Server;
-use crate::serve::threads::blocking;
-use crate::serve::webhook::{checkout, status};
+use super::model::{Destroy, RunCommand, Status};
+use super::project::Project;
+use super::project::process::{Child, capture};
+use super::project::queue::Request;
+use super::server::Server;
+use super::threads::blocking;
+use super::webhook::{checkout, status};
 
 const POLL: Duration = Duration::from_millis(100);
 

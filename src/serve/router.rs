@@ -1,0 +1,33 @@
+//! Joins the routes of the API and of the page, and puts the guard before them.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::middleware::from_fn_with_state;
+
+use super::api::{self, Route};
+use super::error::ApiError;
+use super::server::Server;
+use super::{guard, page};
+
+/// These are not a part of the API, and may change with the page.
+fn page_routes() -> [Route; 4] {
+    [
+        Route::get("/", page::shell, "").without_token(),
+        Route::get("/page.js", page::script, "").without_token(),
+        Route::get("/page.css", page::style, "").without_token(),
+        Route::get("/view", page::view, ""),
+    ]
+}
+
+pub fn build(server: &Arc<Server>) -> Router {
+    let mut router = Router::new();
+    for route in api::all_routes().into_iter().chain(page_routes()) {
+        let authorize = from_fn_with_state((server.clone(), route.access), guard::authorize);
+        router = router.route(&route.path, route.handler.route_layer(authorize));
+    }
+    router
+        .fallback(async || ApiError::not_found("there is no such route; /openapi.json lists them"))
+        .layer(from_fn_with_state(server.clone(), guard::protect))
+        .with_state(server.clone())
+}
