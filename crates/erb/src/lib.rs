@@ -128,8 +128,7 @@ fn evaluate(text: &str, file: &Path, environment: &Environment) -> Result<Render
             Refused::Beyond(error(needs(&wrong.message), None, wrong.at))
         } else {
             // What closes a tag in the program is not in the template.
-            let closed =
-                wrong.message.starts_with("unexpected") && program.place(wrong.at) + 2 >= ends;
+            let closed = wrong.is_unexpected_token && program.place(wrong.at) + 2 >= ends;
             let what = if closed {
                 "unexpected end of the tag"
             } else {

@@ -179,7 +179,17 @@ pub enum Answer {
         message: String,
         /// The system's number of the error, where it had one.
         errno: Option<i32>,
+        cause: Option<FailureCause>,
     },
+}
+
+/// A failure for which the kitchen has advice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FailureCause {
+    /// The kernel refused the rules that redirect connections.
+    NatRefused,
+    /// A snapshot has files of users that do not exist in this user namespace.
+    UnmappedOwner,
 }
 
 /// Writes a frame; `files` go along.

@@ -258,11 +258,6 @@ fn is_overlap(error: &Error) -> bool {
     texts.iter().any(|text| error.message.contains(text))
 }
 
-/// Whether an error means that there is no docker here, so that it cannot have made anything.
-pub fn is_missing(error: &Error) -> bool {
-    error.exit_code.is_none() && error.message.starts_with("start docker: ")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -37,10 +37,7 @@ pub async fn destroy(cx: &Context, settings: &Settings, state: &mut State) -> Re
         }
     }
     if provider == "docker" {
-        match docker::remove_leftovers(cx, late).await {
-            Err(error) if docker::is_missing(&error) => {}
-            removed => removed?,
-        }
+        docker::remove_leftovers(cx, late).await?;
     }
     environment.forget(&place.machine)?;
     if !place.shared {
@@ -97,10 +94,7 @@ pub async fn dissolve(cx: &Context, settings: &Settings, cluster: &str) -> Resul
     let environment: Environment = machine::environment(cx, cluster);
     let made = environment.network()?.is_some_and(|network| network.made);
     if made || settings.is_docker() {
-        match docker::remove_networks(cx, cluster).await {
-            Err(error) if docker::is_missing(&error) => {}
-            removed => removed?,
-        }
+        docker::remove_networks(cx, cluster).await?;
     }
     if environment.root.is_dir() {
         let _held = environment.hold(cx, Hold::Alone).await?;

@@ -28,6 +28,8 @@ pub struct ParseError {
     pub at: usize,
     /// Ruby may well know it.
     pub beyond: bool,
+    /// Whether the message only names the token at which the parser stopped.
+    pub is_unexpected_token: bool,
 }
 
 type Parse<T> = Result<T, ParseError>;
@@ -148,6 +150,7 @@ impl Parser<'_> {
             message: what.into(),
             at,
             beyond: true,
+            is_unexpected_token: false,
         }
     }
 
@@ -156,6 +159,7 @@ impl Parser<'_> {
             message: message.into(),
             at,
             beyond: false,
+            is_unexpected_token: false,
         }
     }
 
@@ -174,7 +178,10 @@ impl Parser<'_> {
             (true, Some(c)) => format!("`{c}`"),
             (true, None) => "end of the template".into(),
         };
-        self.wrong(self.pos, format!("unexpected {shown}"))
+        ParseError {
+            is_unexpected_token: true,
+            ..self.wrong(self.pos, format!("unexpected {shown}"))
+        }
     }
 }
 

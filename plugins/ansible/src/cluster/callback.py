@@ -22,12 +22,22 @@ author: Banquet
 LONGEST_MESSAGE = 2000
 
 
-def describe_failure(data: dict[str, Any]) -> str:
+def list_failed_items(data: dict[str, Any]) -> list[dict[str, Any]]:
     items = data.get("results")
-    if isinstance(items, list):
-        failed = [item for item in items if isinstance(item, dict) and item.get("failed")]
-        if failed:
-            return "\n".join(describe_failure(item) for item in failed)
+    if not isinstance(items, list):
+        return []
+    return [item for item in items if isinstance(item, dict) and item.get("failed")]
+
+
+def is_command_missing(data: dict[str, Any]) -> bool:
+    failed = list_failed_items(data)
+    return is_command_missing(failed[0]) if failed else str(data.get("rc")) == "127"
+
+
+def describe_failure(data: dict[str, Any]) -> str:
+    failed = list_failed_items(data)
+    if failed:
+        return "\n".join(describe_failure(item) for item in failed)
     keys = ("msg", "assertion", "stderr", "stdout", "module_stderr", "module_stdout", "censored")
     parts = [str(data[key]).strip() for key in keys if data.get(key)]
     if data.get("rc"):
@@ -125,6 +135,7 @@ class CallbackModule(CallbackBase):
                 "run_once": bool(task.run_once),
                 "changed": bool(data.get("changed")),
                 "message": describe_failure(data)[:LONGEST_MESSAGE] if has_failed else None,
+                "is_command_missing": is_command_missing(data),
                 "seconds": now - self._started.pop((name, task._uuid), now),
             }
         )

@@ -5,7 +5,7 @@ use std::time::Duration;
 use banquet_sdk::{CaseStatus, Changes, Converged, Error, Result, TestCase};
 use serde::Deserialize;
 
-/// Messages that mean that a task is wrong, and not the host.
+/// Messages of Ansible that mean that a task is wrong, and not the host.
 const MISTAKES: [&str; 6] = [
     "undefined variable",
     "is undefined",
@@ -36,6 +36,9 @@ struct Task {
     changed: bool,
     run_once: bool,
     message: Option<String>,
+    /// Whether the task, or the first failed item of its loop, exited with 127.
+    #[serde(default)]
+    is_command_missing: bool,
     seconds: f64,
 }
 
@@ -88,8 +91,7 @@ impl Task {
 
     fn to_case(&self) -> TestCase {
         let message = self.message.clone().unwrap_or_default();
-        let is_mistake = message.starts_with("exit code 127\n")
-            || MISTAKES.iter().any(|it| message.contains(it));
+        let is_mistake = self.is_command_missing || MISTAKES.iter().any(|it| message.contains(it));
         let mut case = match self.status {
             Status::Ok => TestCase::new(&self.name, CaseStatus::Passed),
             Status::Skipped | Status::Ignored => TestCase::new(&self.name, CaseStatus::Skipped),
@@ -205,5 +207,24 @@ impl Report {
     fn tasks_for(&self, suite: &str) -> impl Iterator<Item = &Task> {
         let tasks = self.tasks().iter();
         tasks.filter(move |task| task.host == suite || !self.members.contains(&task.host))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_command_is_not_guessed_from_the_message() {
+        for (message, is_missing) in [("exit code 127\nfrom `fail`", false), ("not found", true)] {
+            let task = serde_json::json!({
+                "host": "db", "name": "check", "action": "shell", "status": "failed", "seconds": 0,
+                "changed": false, "run_once": false, "message": message, "is_command_missing": is_missing,
+            });
+            assert_eq!(
+                Task::deserialize(task).unwrap().to_case().broken,
+                is_missing
+            );
+        }
     }
 }

@@ -147,7 +147,7 @@ async fn running(member: &Member<'_>, pod: &Pod, mut found: Value) -> Result<Val
         let problem = match pod.phase(Some(&found).filter(|it| it.is_object())) {
             Phase::Running => return Ok(found),
             Phase::Refused(error) | Phase::Ended(error) => {
-                return Err(pod.with_last_words(error).await);
+                return Err(pod.with_last_words(error, Some(&found)).await);
             }
             Phase::Stalled(error) => Some(error),
             Phase::Starting if is_prepared(&found) => None,

@@ -44,7 +44,7 @@ impl ToPod {
                 Event::Killed(_) => {
                     let error =
                         Error::lost(format!("the container of {} is ending", self.pod.object));
-                    Err(self.pod.explain(error).await)
+                    Err(self.pod.explain_ending(error).await)
                 }
             };
         }

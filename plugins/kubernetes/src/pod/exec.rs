@@ -86,12 +86,15 @@ impl<'a> Running<'a> {
         let connection = match pod.api.retry(attempt).await {
             Ok(connection) => connection,
             Err(refusal) => {
-                let is_of_pod = matches!(refusal, Refusal::Status(400 | 404 | 500.., _));
+                let pod_cause = match &refusal {
+                    Refusal::Status(400 | 404 | 500.., message) => Some(message.clone()),
+                    _ => None,
+                };
                 let error = pod
                     .api
                     .error(format!("run a command in {}", pod.object), refusal);
-                return Err(if is_of_pod {
-                    pod.explain(error).await
+                return Err(if let Some(cause) = pod_cause {
+                    pod.explain(error, &cause).await
                 } else {
                     error
                 });
@@ -167,7 +170,8 @@ impl<'a> Running<'a> {
         let pod = self.pod;
         let own = Error::machine(format!("the connection to {} broke: {cause}", pod.object))
             .hint("The pod, its node or the API server has stopped: see `kubectl get pods,nodes`.");
-        async move { lost(pod.explain(own).await) }
+        let cause = cause.to_owned();
+        async move { lost(pod.explain(own, &cause).await) }
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use banquet_sdk::{Error, Result, State};
 use serde_json::Value;
 
-use super::phase::{Phase, deleted};
+use super::phase::{Phase, deleted, has_final_log};
 use crate::api::{Api, Kind, Object, Watch, text, with_query};
 use crate::keys::{CONTAINER, NAMESPACE, POD};
 
@@ -60,16 +60,22 @@ impl Pod {
     pub async fn check(&self) -> Result<()> {
         let found = self.api.get(&self.object).await?;
         match self.phase(found.as_ref()).into_error() {
-            Some(error) => Err(self.with_last_words(error).await),
+            Some(error) => Err(self.with_last_words(error, found.as_ref()).await),
             None => Ok(()),
         }
     }
 
     /// The error of a command that failed with `error`: the problem of the pod, if it has one.
-    pub async fn explain(&self, error: Error) -> Error {
-        if !error.message.contains("container") {
+    /// `cause` is the text of the server or of the connection.
+    pub async fn explain(&self, error: Error, cause: &str) -> Error {
+        if !cause.contains("container") {
             return self.check().await.err().unwrap_or(error);
         }
+        self.explain_ending(error).await
+    }
+
+    /// Waits briefly for the status of a container that is ending. Returns `error` if none comes.
+    pub async fn explain_ending(&self, error: Error) -> Error {
         tokio::time::timeout(STATUS_LAG, self.failure())
             .await
             .unwrap_or(error)
@@ -80,16 +86,16 @@ impl Pod {
         let mut watch = self.watch(None);
         while let Ok(found) = watch.next().await {
             if let Some(error) = self.phase(found.as_ref()).into_error() {
-                return self.with_last_words(error).await;
+                return self.with_last_words(error, found.as_ref()).await;
             }
         }
         std::future::pending().await
     }
 
     /// Adds the name of the pod to an error, and the end of what its container has printed.
-    pub async fn with_last_words(&self, error: Error) -> Error {
+    pub async fn with_last_words(&self, error: Error, found: Option<&Value>) -> Error {
         let mut error = error.while_doing(&self.object);
-        if error.message.contains("has ended") {
+        if found.is_some_and(|it| has_final_log(it, &self.container)) {
             let query = [
                 ("container", &*self.container),
                 ("tailLines", "10"),

@@ -65,6 +65,22 @@ impl Phase {
     }
 }
 
+/// Whether `container` has exited or its node has ended the pod, and the log can still be read.
+pub fn has_final_log(pod: &Value, container: &str) -> bool {
+    let mut statuses = items(pod, "/status/containerStatuses").iter();
+    let has_exited =
+        statuses.any(|it| it["name"] == container && it["state"]["terminated"].is_object());
+    let is_evicted = is_over(pod) && pod["status"]["reason"].is_string();
+    (has_exited || is_evicted) && !pod["metadata"]["deletionTimestamp"].is_string()
+}
+
+fn is_over(pod: &Value) -> bool {
+    matches!(
+        pod["status"]["phase"].as_str(),
+        Some("Failed" | "Succeeded")
+    )
+}
+
 /// Only the controller of nodes calls a pod not ready whose containers are ready.
 pub fn is_on_lost_node(pod: &Value) -> bool {
     let ready = condition(pod, "Ready");
@@ -98,7 +114,7 @@ fn end(pod: &Value, own: &Value) -> Option<Error> {
         let cause = cause(condition(pod, "DisruptionTarget"));
         return Some(deleted(&cause));
     }
-    let is_over = status["phase"] == "Failed" || status["phase"] == "Succeeded";
+    let is_over = is_over(pod);
     if is_over && status["reason"].is_string() {
         let error = Error::machine(format!("its node has ended it: {}", cause(status)));
         return Some(

@@ -4,13 +4,14 @@ use std::io;
 use std::os::fd::OwnedFd;
 
 use crate::wire;
-use crate::wire::Answer;
+use crate::wire::{Answer, FailureCause};
 
 /// Why a request failed: what was being done, and what the system said.
 #[derive(Debug)]
 pub(super) struct Failure {
     pub(super) message: String,
     pub(super) errno: Option<i32>,
+    pub(super) cause: Option<FailureCause>,
 }
 
 pub(super) type Result<T> = std::result::Result<T, Failure>;
@@ -20,7 +21,13 @@ impl Failure {
         Self {
             message: message.into(),
             errno: None,
+            cause: None,
         }
+    }
+
+    pub(super) fn with_cause(mut self, cause: FailureCause) -> Self {
+        self.cause = Some(cause);
+        self
     }
 
     /// Names the path that it is about.
@@ -42,6 +49,7 @@ impl<T, E: Into<io::Error>> Doing<T> for std::result::Result<T, E> {
             Failure {
                 message: format!("{what}: {error}"),
                 errno: error.raw_os_error(),
+                cause: None,
             }
         })
     }
@@ -55,6 +63,7 @@ pub(super) fn refuse(socket: &OwnedFd, failure: Failure) {
     let failed = Answer::Failed {
         message: failure.message,
         errno: failure.errno,
+        cause: failure.cause,
     };
     // Nobody is left to hear it if this fails.
     let _ = wire::send(socket, &failed, &[]);

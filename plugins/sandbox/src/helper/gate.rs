@@ -20,7 +20,7 @@ use super::failure::{Doing, Result, answer, refuse};
 use super::permit::{self, Guard, PATIENCE};
 use super::sys::{self, Fork};
 use super::{keep, nat};
-use crate::wire::{self, Answer, Target};
+use crate::wire::{self, Answer, FailureCause, Target};
 
 /// Most connections and queries at once; more wait.
 const MOST: usize = 1024;
@@ -85,7 +85,9 @@ fn listen(keeper: Target, address: Ipv4Addr, prefix: u8, out: &UnixStream) -> Re
     let names = TcpListener::bind((address, NAMES)).doing("listen inside")?;
     let queries = UdpSocket::bind((address, NAMES)).doing("listen inside")?;
     let port = world.local_addr().doing("listen inside")?.port();
-    nat::redirect(address, prefix, port).doing("redirect connections (nf_tables)")?;
+    nat::redirect(address, prefix, port)
+        .doing("redirect connections (nf_tables)")
+        .map_err(|failure| failure.with_cause(FailureCause::NatRefused))?;
     wire::send_files(out, &[world.as_fd(), names.as_fd(), queries.as_fd()])
         .doing("hand out the sockets")
 }

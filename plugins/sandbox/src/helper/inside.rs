@@ -52,6 +52,7 @@ impl Root {
             other => Failure {
                 message: format!("make /{path}: {other}"),
                 errno: Some(other.raw_os_error()),
+                cause: None,
             },
         };
         match self.find(path, DIRECTORY) {

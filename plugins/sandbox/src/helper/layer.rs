@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use super::failure::{Doing, Failure, Result, answer};
 use super::sys;
 use crate::store::LAYERS;
-use crate::wire::{self, Answer, Transfer};
+use crate::wire::{self, Answer, FailureCause, Transfer};
 
 /// These attributes tie a layer to one mount.
 const OF_THE_MOUNT: [&str; 3] = [".overlay.origin", ".overlay.impure", ".overlay.uuid"];
@@ -61,7 +61,11 @@ pub fn load(socket: &OwnedFd, transfer: &Transfer) -> Result<()> {
         ));
     }
     enter(transfer)?;
-    read_all(file).doing("read the disk")?;
+    let loaded = read_all(file).doing("read the disk");
+    loaded.map_err(|failure| match failure.errno {
+        Some(libc::EINVAL) => failure.with_cause(FailureCause::UnmappedOwner),
+        _ => failure,
+    })?;
     for part in fs::read_dir("/").doing("list the layer")? {
         // The boot opens these from outside.
         if part.doing("list the layer")?.path().is_symlink() {

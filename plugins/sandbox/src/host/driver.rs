@@ -14,7 +14,7 @@ use banquet_sdk_tools::procfs::stat_of;
 use banquet_sdk_tools::{links, weaker};
 use rustix::process::Signal;
 
-use super::client::Helper;
+use super::client::{Call, Helper, receive};
 use super::group::{Group, Keeper, PREFIX};
 use super::limits::{self, Limits};
 use super::state::{check_version, keeper_of, layer_of, live_init, placed, running};
@@ -22,7 +22,7 @@ use super::subids::Users;
 use super::{doctor, hosts, image, keys, names, owners, processes, restriction};
 use crate::Config;
 use crate::labels::{self, Labels, new_id};
-use crate::wire::{Boot, Request, Target, Transfer};
+use crate::wire::{Answer, Boot, Request, Target, Transfer};
 
 /// The layer is in memory: a listing that takes this long will not end.
 const LIST_LIMIT: Duration = Duration::from_secs(600);
@@ -86,10 +86,15 @@ impl SandboxDriver {
         let hostname = host_name(config.hostname.as_ref().unwrap_or(&cx.identity.instance));
         state.set(keys::HOST_NAME, hostname.as_str());
         state.checkpoint()?;
-        let explain = |error| Limits::explain_boot(limits.as_ref(), error);
+        let explain = |error, cause| Limits::explain_boot(limits.as_ref(), error, cause);
         if let Some(disk) = disk {
-            let loading = self.transfer(cx, state, disk, Request::LoadLayer);
-            loading.await.map_err(explain)?;
+            let mut call = self
+                .start_transfer(cx, state, disk, Request::LoadLayer)
+                .await?;
+            let (answer, _) = receive(&mut call.socket.split().0).await?;
+            if let Answer::Failed { message, cause, .. } = answer {
+                return Err(explain(Error::machine(message), cause));
+            }
         }
         let (service_directories, owners) = match (limits.as_ref().map(|it| &it.users), &rootfs) {
             (Some(_), None) => (owners::service_directories(), None),
@@ -118,19 +123,19 @@ impl SandboxDriver {
             .await?
             .ready()
             .await
-            .map_err(explain)?;
+            .map_err(|error| explain(error, None))?;
         state.set(keys::INIT, json(&init)?);
         state.checkpoint()
     }
 
-    /// Copies the instance's layer to or from the file of `disk`.
-    async fn transfer(
+    /// Starts copying the instance's layer to or from the file of `disk`.
+    async fn start_transfer(
         &self,
         cx: &Context,
         state: &State,
         disk: &Disk,
         request: fn(Transfer) -> Request,
-    ) -> Result<()> {
+    ) -> Result<Call> {
         let (keeper, layer) = layer_of(state)?;
         let labels = Labels::of_instance("layer", &cx.identity, &layer);
         let request = request(Transfer {
@@ -138,8 +143,7 @@ impl SandboxDriver {
             layer,
             file: disk.file.clone(),
         });
-        let mut call = self.helper.ask(&labels, &request, false).await?;
-        call.answer().await.map(drop)
+        self.helper.ask(&labels, &request, false).await
     }
 
     /// Ends the init at once.
@@ -400,7 +404,10 @@ impl Driver for SandboxDriver {
         action: DiskAction,
     ) -> Result<Option<u64>> {
         match action {
-            DiskAction::Save => self.transfer(cx, state, disk, Request::SaveLayer).await?,
+            DiskAction::Save => {
+                let saving = self.start_transfer(cx, state, disk, Request::SaveLayer);
+                saving.await?.answer().await?;
+            }
             DiskAction::Restore => self.boot(cx, state, Some(disk)).await?,
             DiskAction::Find => return Ok(disk.file.metadata().ok().map(|it| it.len())),
             // The disk is its file.

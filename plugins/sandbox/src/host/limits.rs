@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::keys;
 use super::subids::Users;
+use crate::wire::FailureCause;
 
 /// Words of programs that change the owner of a file or the user of a process.
 const USER_CHANGES: [&str; 16] = [
@@ -64,10 +65,9 @@ impl Limits {
     }
 
     /// Adds a hint to an error of a boot or a restore, if the limits can be its cause.
-    pub fn explain_boot(limits: Option<&Self>, error: Error) -> Error {
+    pub fn explain_boot(limits: Option<&Self>, error: Error, cause: Option<FailureCause>) -> Error {
         let Some(limits) = limits else { return error };
-        if error.message.starts_with("read the disk") && error.message.contains(INVALID) {
-            // The snapshot has files of users that do not exist here.
+        if cause == Some(FailureCause::UnmappedOwner) {
             return error.hint(limits.describe_users());
         }
         error.with_hints(limits.foreign_rootfs.iter().map(explain_rootfs).collect())

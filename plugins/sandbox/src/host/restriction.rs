@@ -54,7 +54,7 @@ async fn probe(helper: &Helper, cx: &Context) -> Option<(String, Cause)> {
         receive(&mut call.socket.split().0).await
     });
     let (answer, _) = tokio::time::timeout(PROBE_LIMIT, asking).await.ok()?.ok()?;
-    let Answer::Failed { message, errno } = answer else {
+    let Answer::Failed { message, errno, .. } = answer else {
         return None;
     };
     let cause = find_cause(errno?, rustix::process::geteuid().is_root(), read_setting)?;

@@ -253,7 +253,7 @@ async fn stream(
     let answer = done.map_err(io::Error::other)?;
     match answer.map_err(|error| Error::machine(archive::explain(&error)))? {
         Some(Answer::Done) => Ok(()),
-        Some(Answer::Failed { message, .. }) => Err(explain(&message)),
+        Some(Answer::Failed { message, cause, .. }) => Err(explain(&message, cause)),
         _ => Err(Error::machine("the helper process ended early")),
     }
 }
