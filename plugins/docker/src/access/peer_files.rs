@@ -9,6 +9,7 @@ use crate::access::exec;
 use crate::access::exec::Place;
 use crate::access::files;
 use crate::engine::client::Engine;
+use crate::engine::errors::is_read_only;
 use crate::networks::reach::Reach;
 
 const HOSTS: &str = "/etc/hosts";
@@ -48,7 +49,7 @@ pub async fn write(
         .upload_to_container(id, Some(options), body)
         .await
     {
-        Err(error) if error.to_string().contains("read-only") => {
+        Err(error) if is_read_only(&error) => {
             let warning = format!(
                 "warning: {file} is missing, because the container is read-only. Commands find the \
                  peers in KITCHEN_PEERS."

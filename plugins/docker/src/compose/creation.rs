@@ -10,6 +10,7 @@ use futures::future::join_all;
 use serde_json::Value;
 use tokio::time::Instant;
 
+use super::explain::StartError;
 use super::health::{Subject, find_culprit, settle};
 use super::isolation::container_name;
 use super::shared::{Outcome, Queue};
@@ -59,6 +60,9 @@ async fn create_pending(stack: &Stack<'_>, queue: &mut Queue, limit: Duration) -
     let model = stack.define(&resolved, queue.instances.clone(), &members, |_| {})?;
     explain::warn_of_shared_directories(engine, cx, &model, &members).await;
     let result = start(stack, &model, &subjects, &["--no-recreate"], limit).await;
+    let service = result.as_ref().err().and_then(|it| it.service.as_deref());
+    let blamed = members.iter().position(|member| Some(*member) == service);
+    let result = result.map_err(Error::from);
 
     // A cluster that never came up has nothing to look at but its output.
     let is_rolled_back = result.is_err() && cx.peers.0.is_empty();
@@ -81,11 +85,6 @@ async fn create_pending(stack: &Stack<'_>, queue: &mut Queue, limit: Duration) -
     } else {
         queue.pending.clear();
     }
-    let blamed = result.as_ref().err().and_then(|error| {
-        let words: Vec<&str> = error.message.split([' ', ':', ',']).collect();
-        let named = words.windows(2).find(|it| it[0] == "service")?[1];
-        members.iter().position(|member| *member == named)
-    });
     for (index, (subject, output)) in subjects.into_iter().zip(outputs).enumerate() {
         let is_blamed = index == blamed.unwrap_or_default();
         let result = result
@@ -111,19 +110,19 @@ pub async fn start(
     subjects: &[Subject],
     options: &[&str],
     limit: Duration,
-) -> Result<()> {
+) -> Result<(), StartError> {
     let members: Vec<&str> = subjects.iter().map(|it| it.suite.as_str()).collect();
     stack.build(model, &members).await?;
     let deadline = Instant::now() + limit;
-    if let Err(error) = stack.up(model, &members, options, limit).await {
+    if let Err(failure) = stack.up(model, &members, options, limit).await {
         // An error with advice has a cause outside of the services.
-        if !error.hints.is_empty() {
-            return Err(error);
+        if !failure.error.hints.is_empty() {
+            return Err(failure);
         }
-        let has_timed_out = error.kind == ErrorKind::Timeout;
+        let has_timed_out = failure.error.kind == ErrorKind::Timeout;
         return Err(find_culprit(stack.engine, subjects, has_timed_out)
             .await
-            .unwrap_or(error));
+            .unwrap_or(failure));
     }
     settle(stack.engine, subjects, deadline).await
 }

@@ -48,8 +48,43 @@ const KNOWN_ERRORS: [(&str, ErrorKind, &str); 6] = [
     ),
 ];
 
+/// A failed start, and the service that caused it if that is known.
+pub struct StartError {
+    pub error: Box<Error>,
+    pub service: Option<String>,
+}
+
+impl StartError {
+    pub fn in_service(service: &str, error: Error) -> Self {
+        Self {
+            error: Box::new(error),
+            service: Some(service.into()),
+        }
+    }
+}
+
+impl From<Error> for StartError {
+    fn from(error: Error) -> Self {
+        Self {
+            error: Box::new(error),
+            service: None,
+        }
+    }
+}
+
+impl From<StartError> for Error {
+    fn from(failure: StartError) -> Self {
+        *failure.error
+    }
+}
+
 /// Adds the files, the service that the message is about, and advice.
-pub fn failed_start(mut error: Error, model: &Value, members: &[&str], project: &Project) -> Error {
+pub fn failed_start(
+    mut error: Error,
+    model: &Value,
+    members: &[&str],
+    project: &Project,
+) -> StartError {
     let is_meant = |member: &&&str| {
         let service = &model["services"][**member];
         let sources = items(&service["volumes"]).filter(|it| it["type"] == "bind");
@@ -68,7 +103,20 @@ pub fn failed_start(mut error: Error, model: &Value, members: &[&str], project: 
         error.kind = *kind;
         error = error.hint(*advice);
     }
-    error.while_doing(format!("start {subject} of {}", project.name()))
+    let service = meant
+        .first()
+        .copied()
+        .or_else(|| find_named_service(&error.message));
+    StartError {
+        service: service.map(Into::into),
+        error: Box::new(error.while_doing(format!("start {subject} of {}", project.name()))),
+    }
+}
+
+/// The word after "service" in the output of Compose.
+fn find_named_service(output: &str) -> Option<&str> {
+    let words = output.split([' ', ':', ',']);
+    words.skip_while(|word| *word != "service").nth(1)
 }
 
 fn has_word(text: &str, word: &str) -> bool {
@@ -142,7 +190,8 @@ mod tests {
             ..Project::default()
         };
         let error = Error::machine("bind source path does not exist: /srv/missing");
-        let error = failed_start(error, &model, &["a", "b"], &project);
+        let StartError { error, service } = failed_start(error, &model, &["a", "b"], &project);
+        assert_eq!(service.as_deref(), Some("b"));
         assert!(
             error.message.starts_with("start the service b of c.yml: "),
             "{error}"

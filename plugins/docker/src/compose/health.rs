@@ -12,6 +12,7 @@ use bollard::models::{
 use futures::future::{join_all, try_join_all};
 use tokio::time::Instant;
 
+use super::explain::StartError;
 use crate::containers::{boot, container, find};
 use crate::engine::client::Engine;
 
@@ -102,7 +103,7 @@ impl Subject {
     }
 
     /// Returns when the service is ready, and fails when it cannot become ready any more.
-    async fn wait(&self, engine: &Engine, deadline: Instant) -> Result<Finding> {
+    async fn wait(&self, engine: &Engine, deadline: Instant) -> Result<Finding, StartError> {
         loop {
             let finding = self.inspect(engine).await?;
             if let Some(error) = self.failure(&finding) {
@@ -118,23 +119,26 @@ impl Subject {
         }
     }
 
-    fn failure(&self, finding: &Finding) -> Option<Error> {
-        let suite = &self.suite;
+    fn failure(&self, finding: &Finding) -> Option<StartError> {
         match &finding.health {
-            Health::Exited(how) => Some(
-                Error::action(format!("the service {suite} {how}"))
-                    .hint("If it may exit, give its suite `driver: {allow_exit: true}`."),
-            ),
-            Health::NotReady(how) if finding.is_unhealthy => {
-                Some(Error::action(format!("the service {suite} {how}")))
+            Health::Exited(how) => {
+                let hint = "If it may exit, give its suite `driver: {allow_exit: true}`.";
+                Some(self.start_error(how, Some(hint)))
             }
+            Health::NotReady(how) if finding.is_unhealthy => Some(self.start_error(how, None)),
             _ => None,
         }
     }
 
-    fn too_slow(&self, how: &str) -> Error {
-        Error::action(format!("the service {} {how}", self.suite))
-            .hint("If it needs more time, raise `start_timeout` of the driver.")
+    fn too_slow(&self, how: &str) -> StartError {
+        let hint = "If it needs more time, raise `start_timeout` of the driver.";
+        self.start_error(how, Some(hint))
+    }
+
+    fn start_error(&self, how: &str, hint: Option<&str>) -> StartError {
+        let mut error = Error::action(format!("the service {} {how}", self.suite));
+        error.hints.extend(hint.map(String::from));
+        StartError::in_service(&self.suite, error)
     }
 
     /// Compose files use restart policies to get through the start. Afterwards, a policy would hide
@@ -176,14 +180,17 @@ fn last_probe(found: &ContainerInspectResponse) -> String {
 }
 
 /// Waits until all `subjects` are ready, and then turns off their restart policies.
-pub async fn settle(engine: &Engine, subjects: &[Subject], deadline: Instant) -> Result<()> {
+pub async fn settle(
+    engine: &Engine,
+    subjects: &[Subject],
+    deadline: Instant,
+) -> Result<(), StartError> {
     let findings = try_join_all(subjects.iter().map(|it| it.wait(engine, deadline))).await?;
     let restarting = subjects.iter().zip(findings);
     let restarting =
         restarting.filter(|(it, finding)| finding.has_restart_policy && !it.allow_exit);
-    try_join_all(restarting.map(|(it, _)| it.disable_restarts(engine)))
-        .await
-        .map(drop)
+    try_join_all(restarting.map(|(it, _)| it.disable_restarts(engine))).await?;
+    Ok(())
 }
 
 /// The service that has made `compose up` fail or time out, if it was one that had been started.
@@ -191,7 +198,7 @@ pub async fn find_culprit(
     engine: &Engine,
     subjects: &[Subject],
     has_timed_out: bool,
-) -> Option<Error> {
+) -> Option<StartError> {
     let inspect = |subject| async move {
         let container = find::inspect(engine, &Subject::clone(subject).container)
             .await

@@ -10,7 +10,7 @@ use banquet_sdk_tools::files::if_exists;
 use banquet_sdk_tools::{private, process};
 use serde_json::{Value, json};
 
-use super::explain;
+use super::explain::{self, StartError};
 use super::isolation::{Isolation, entries, escape, project_name, unescape};
 use super::progress::Progress;
 use super::settings::no_service;
@@ -110,7 +110,7 @@ impl Stack<'_> {
     }
 
     /// Builds the images of `members`, each once.
-    pub async fn build(&self, model: &Value, members: &[&str]) -> Result<()> {
+    pub async fn build(&self, model: &Value, members: &[&str]) -> Result<(), StartError> {
         let mut images = HashSet::new();
         for member in members {
             let service = &model["services"][member];
@@ -121,7 +121,10 @@ impl Stack<'_> {
                 let built = self
                     .run(&["build", "--force-rm", "--"], &[member], BUILD_LIMIT)
                     .await;
-                built.map_err(|error| error.while_doing(format!("build the service {member}")))?;
+                if let Err(error) = built {
+                    let error = error.while_doing(format!("build the service {member}"));
+                    return Err(StartError::in_service(member, error));
+                }
             }
         }
         Ok(())
@@ -134,7 +137,7 @@ impl Stack<'_> {
         members: &[&str],
         options: &[&str],
         limit: Duration,
-    ) -> Result<()> {
+    ) -> Result<(), StartError> {
         let mut arguments = vec!["up", "--detach", "--no-build", "--quiet-pull"];
         arguments.extend(options);
         if entries(&model["services"]).count() > members.len() {

@@ -284,12 +284,17 @@ fn know_aliases(schema: &mut schemars::Schema) {
     }
 }
 
+/// Whether the list `cap_add` has the capability `name`, in any spelling that engines accept.
+pub(crate) fn grants_capability(cap_add: &[String], name: &str) -> bool {
+    let grants =
+        |cap: &String| [name, "ALL"].contains(&cap.to_uppercase().trim_start_matches("CAP_"));
+    cap_add.iter().any(grants)
+}
+
 impl Settings {
     /// Whether the container gets a capability that it has not by default, such as `NET_ADMIN`.
     pub(crate) fn has_capability(&self, name: &str) -> bool {
-        let grants =
-            |cap: &String| [name, "ALL"].contains(&cap.to_uppercase().trim_start_matches("CAP_"));
-        self.privileged || self.cap_add.0.iter().any(grants)
+        self.privileged || grants_capability(&self.cap_add.0, name)
     }
 
     /// How long the engine is waited for.

@@ -8,7 +8,7 @@ use crate::config::dokken::Keys;
 use crate::config::settings::{Pull, Settings};
 use crate::containers::{find, labels};
 use crate::engine::client::Engine;
-use crate::engine::errors::{Cause, cause};
+use crate::engine::errors::{Cause, cause, is_missing_executable};
 use crate::images::image::Images;
 
 /// State key: the container with Chef.
@@ -42,7 +42,7 @@ pub async fn bring_chef(
 /// before it looks for the command, which the image need not have.
 async fn fill_volumes(engine: &Engine, name: &str) -> Result<()> {
     match engine.docker.start_container(name, None).await {
-        Err(error) if !error.to_string().contains("executable file") => {
+        Err(error) if !is_missing_executable(&error) => {
             Err(engine.error("start the container with Chef", error))
         }
         _ => Ok(()),

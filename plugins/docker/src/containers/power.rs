@@ -4,7 +4,7 @@ use banquet_sdk::{Power, Result, Status};
 
 use crate::containers::{container, find};
 use crate::engine::client::Engine;
-use crate::engine::errors::{Cause, cause};
+use crate::engine::errors::{Cause, cause, is_not_paused};
 
 pub(crate) async fn switch(engine: &Engine, id: &str, power: Power) -> Result<()> {
     let docker = &engine.docker;
@@ -19,7 +19,7 @@ pub(crate) async fn switch(engine: &Engine, id: &str, power: Power) -> Result<()
     let Err(error) = result else { return Ok(()) };
     let word = format!("{power:?}").to_lowercase();
     // What is so already is what was wanted.
-    if cause(&error) == Cause::Conflict || error.to_string().contains("not paused") {
+    if cause(&error) == Cause::Conflict || is_not_paused(&error) {
         let found = find::inspect(engine, id).await?;
         if found.as_ref().map(container::status) == Some(wanted) {
             return Ok(());

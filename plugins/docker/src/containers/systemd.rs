@@ -6,7 +6,7 @@ use bollard::models::{
     SystemInfo, SystemInfoCgroupVersionEnum, SystemVersion,
 };
 
-use crate::config::settings::Settings;
+use crate::config::settings::{Settings, grants_capability};
 use crate::engine::client::Engine;
 
 /// The API of Docker 28, which added the security option `writable-cgroups`.
@@ -71,9 +71,8 @@ pub async fn configure(
 /// itself, so a unit that starts there can fail here.
 pub fn missing_mounts(container: &ContainerInspectResponse) -> Option<&'static str> {
     let host = container.host_config.as_ref()?;
-    let mut added = host.cap_add.iter().flatten().map(|it| it.to_uppercase());
-    let can_mount =
-        host.privileged == Some(true) || added.any(|it| it == "ALL" || it.ends_with("SYS_ADMIN"));
+    let added = host.cap_add.as_deref().unwrap_or_default();
+    let can_mount = host.privileged == Some(true) || grants_capability(added, "SYS_ADMIN");
     (!can_mount).then_some(
         "systemd cannot mount on this engine, so units with DynamicUser, PrivateTmp or ProtectSystem can fail \
          with status 226. For them, add `cap_add: SYS_ADMIN` and `security_opt: apparmor=unconfined` to the driver.",

@@ -237,18 +237,7 @@ impl Engine {
     where
         F: Future<Output = Result<T, bollard::errors::Error>>,
     {
-        let patience = Instant::now() + SETTLE;
-        loop {
-            match call().await {
-                Err(error)
-                    if error.to_string().contains("variant `stopped`")
-                        && Instant::now() < patience =>
-                {
-                    tokio::time::sleep(ASK_AGAIN).await;
-                }
-                result => return result,
-            }
-        }
+        retry_while(errors::is_between_states, SETTLE, call).await
     }
 
     /// Waits for `call`, and says so each time that `answer_timeout` has passed.
@@ -288,14 +277,27 @@ impl Engine {
         filters: &HashMap<String, Vec<String>>,
     ) -> Result<Vec<ImageSummary>, bollard::errors::Error> {
         let options = ListImagesOptionsBuilder::default().filters(filters).build();
-        let deadline = Instant::now() + self.asked.timeout();
-        loop {
-            match self.asked.list_images(Some(options.clone())).await {
-                Err(error) if errors::is_vanished_content(&error) && Instant::now() < deadline => {
-                    tokio::time::sleep(ASK_AGAIN).await;
-                }
-                result => return result,
+        let list = || self.asked.list_images(Some(options.clone()));
+        retry_while(errors::is_vanished_content, self.asked.timeout(), list).await
+    }
+}
+
+/// Repeats `call` while it fails with a transient error, for at most `limit`.
+async fn retry_while<T, E, F>(
+    is_transient: fn(&E) -> bool,
+    limit: Duration,
+    call: impl Fn() -> F,
+) -> Result<T, E>
+where
+    F: Future<Output = Result<T, E>>,
+{
+    let deadline = Instant::now() + limit;
+    loop {
+        match call().await {
+            Err(error) if is_transient(&error) && Instant::now() < deadline => {
+                tokio::time::sleep(ASK_AGAIN).await;
             }
+            result => return result,
         }
     }
 }

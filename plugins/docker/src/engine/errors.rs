@@ -47,6 +47,31 @@ pub fn is_vanished_content(error: &Bollard) -> bool {
     matches!(error, Bollard::DockerResponseServerError { message, .. } if message.trim_end().ends_with(": not found"))
 }
 
+/// Whether Podman reported its state `stopped`, which the API does not have.
+pub fn is_between_states(error: &Bollard) -> bool {
+    error.to_string().contains("variant `stopped`")
+}
+
+pub fn is_read_only(error: &Bollard) -> bool {
+    error.to_string().contains("read-only")
+}
+
+pub fn is_missing_executable(error: &Bollard) -> bool {
+    error.to_string().contains("executable file")
+}
+
+pub fn is_not_paused(error: &Bollard) -> bool {
+    error.to_string().contains("not paused")
+}
+
+pub fn is_in_use(error: &Bollard) -> bool {
+    error.to_string().contains("in use")
+}
+
+pub fn has_active_endpoints(error: &Bollard) -> bool {
+    error.to_string().contains("active endpoints")
+}
+
 fn is_name_in_use(message: &str) -> bool {
     message.contains("name") && message.contains("already in use")
 }
@@ -118,49 +143,6 @@ pub fn explain(endpoint: &Endpoint, doing: &str, error: Bollard) -> Error {
         mapped.key = rule.key.map(Into::into);
     }
     mapped
-}
-
-/// Whether the engine's message about a build blames an instruction of the Dockerfile.
-pub fn is_wrong_dockerfile(message: &str) -> bool {
-    const SIGNS: [&str; 16] = [
-        "returned a non-zero code",
-        "did not complete successfully",
-        "parse error",
-        "unknown instruction",
-        "no build stage",
-        "file not found in build context",
-        "no source files were specified",
-        "building at step",
-        "executor failed running",
-        "failed to compute cache key",
-        "failed to calculate checksum",
-        "target stage",
-        "failed to process \"",
-        "circular dependency",
-        "unsupported mount type",
-        "invalid chmod",
-    ];
-    let message = message.to_lowercase();
-    SIGNS.iter().any(|sign| message.contains(sign)) && !is_network_error(&message)
-}
-
-/// Whether a line of a build's output reports a problem that a second build may not have.
-pub fn is_network_error(line: &str) -> bool {
-    const SIGNS: [&str; 11] = [
-        "temporary failure",
-        "could not resolve",
-        "could not connect",
-        "failed to fetch",
-        "failed to download",
-        "timed out",
-        "connection reset",
-        "network is unreachable",
-        "service unavailable",
-        "too many requests",
-        "no space left on device",
-    ];
-    let line = line.to_lowercase();
-    SIGNS.iter().any(|sign| line.contains(sign))
 }
 
 struct Rule {

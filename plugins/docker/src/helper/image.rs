@@ -15,7 +15,7 @@ use super::program;
 use crate::access::files;
 use crate::containers::labels;
 use crate::engine::client::Engine;
-use crate::engine::errors::{Cause, cause};
+use crate::engine::errors::{Cause, cause, is_in_use};
 use crate::images::snapshot;
 
 /// The first word of the name that `gc` shows.
@@ -126,7 +126,7 @@ pub async fn request_removal(engine: &Engine, id: &str) -> Result<()> {
         .docker
         .remove_image(id, None::<RemoveImageOptions>, None);
     match removal.await {
-        Err(error) if cause(&error) == Cause::Other && !error.to_string().contains("in use") => {
+        Err(error) if cause(&error) == Cause::Other && !is_in_use(&error) => {
             Err(engine.error("remove the image of the helper", error))
         }
         _ => Ok(()),

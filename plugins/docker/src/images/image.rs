@@ -10,8 +10,9 @@ use tokio::sync::OnceCell;
 use crate::config::settings::{Pull, Settings};
 use crate::config::spec::Spec;
 use crate::engine::client::{Engine, blocking, lock};
+use crate::images::build::{self, BuildError};
 use crate::images::pull::{Hold, Pulls, Reference};
-use crate::images::{build, prepare, snapshot};
+use crate::images::snapshot;
 
 /// What this process has pulled or built already. Each image is worked on by one call at a time.
 #[derive(Debug, Default)]
@@ -30,6 +31,16 @@ impl Images {
     /// The name of the image to make the container from. It is there unless it has never been
     /// pulled: then the engine says so when the container is made, and [`Images::pull`] helps.
     pub async fn ensure(&self, engine: &Engine, cx: &Context, settings: &Spec) -> Result<String> {
+        let result = self.build_or_pull(engine, cx, settings).await;
+        result.map_err(|failure| failure.error)
+    }
+
+    async fn build_or_pull(
+        &self,
+        engine: &Engine,
+        cx: &Context,
+        settings: &Spec,
+    ) -> Result<String, BuildError> {
         if settings.is_built() {
             let plan = self.plan(cx, settings, &cx.identity.platform).await?;
             let turn = self.turn(engine, &plan.tag);
@@ -66,9 +77,9 @@ impl Images {
         let turn = self.turn(engine, &format!("prepare {base} {}", cx.identity.run));
         let mut failure = turn.lock().await;
         if failure.is_none() {
-            match self.ensure(engine, cx, spec).await {
-                Err(error) if prepare::is_failure(&error) => *failure = Some(error.message),
-                result => return result,
+            match self.build_or_pull(engine, cx, spec).await {
+                Err(it) if it.is_in_preparation => *failure = Some(it.error.message),
+                result => return result.map_err(|it| it.error),
             }
         }
         drop(failure);
@@ -88,7 +99,7 @@ impl Images {
         cx: &Context,
         settings: &Spec,
         plan: &build::Plan,
-    ) -> Result<String> {
+    ) -> Result<String, BuildError> {
         if build::is_up_to_date(engine, cx, settings, &plan.tag).await {
             return Ok(plan.tag.clone());
         }

@@ -245,7 +245,7 @@ pub async fn release(engine: &Engine, state: &State) -> Result<()> {
 pub async fn orphans(engine: &Engine, cx: &Context) -> Result<Vec<Orphan>> {
     let (label, prefix) = (format!("{LABEL}.project"), format!("{}:", repository(cx)));
     let filters = HashMap::from([("label".into(), vec![label.clone()])]);
-    let images = engine.settled(|| engine.list_images(&filters)).await;
+    let images = engine.list_images(&filters).await;
     let images = images.map_err(engine.doing("list images"))?;
     let is_lost = |name: &String| {
         // Podman adds a registry to short names.

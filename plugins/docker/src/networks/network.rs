@@ -11,7 +11,7 @@ use bollard::query_parameters::ListNetworksOptionsBuilder;
 
 use crate::containers::{find, labels};
 use crate::engine::client::{Engine, appearing};
-use crate::engine::errors::{Cause, cause};
+use crate::engine::errors::{Cause, cause, has_active_endpoints};
 
 /// Longest wait for the last endpoints to leave a network.
 const LEAVE: Duration = Duration::from_secs(10);
@@ -195,7 +195,7 @@ fn ids(networks: Vec<Network>) -> Vec<String> {
 
 /// Whether the network is gone, or only held by a container that was just removed.
 fn is_leaving(error: &bollard::errors::Error) -> bool {
-    cause(error) == Cause::Absent || error.to_string().contains("active endpoints")
+    cause(error) == Cause::Absent || has_active_endpoints(error)
 }
 
 /// Says which containers hold the networks: ours by their labels, and those of others.

@@ -6,6 +6,7 @@
 
 mod buildkit;
 mod dockerfile;
+mod failure;
 mod features;
 mod ignore;
 mod instructions;
@@ -39,7 +40,8 @@ use crate::images::pull::Reference;
 use crate::images::{built, prepare, turn};
 
 use crate::containers::labels::repository;
-use crate::engine::errors::{is_network_error, is_wrong_dockerfile};
+pub use failure::BuildError;
+use failure::{classify, is_network_error};
 use features::Features;
 use ignore::Ignored;
 use stages::Stages;
@@ -229,7 +231,7 @@ pub async fn run(
     settings: &Spec,
     plan: &Plan,
     traits: &EngineTraits,
-) -> Result<String> {
+) -> Result<String, BuildError> {
     let _turn = turn::take(cx, &plan.origin.source).await?;
     let (archive, tag) = plan.archive().await?;
     let before = engine.asked.inspect_image(&tag).await.ok();
@@ -255,7 +257,7 @@ pub async fn run(
         follow(engine, cx, output).await
     };
     if let Err(error) = built {
-        if prepare::is_failure(&error) {
+        if error.is_in_preparation {
             built::remove_unfinished(engine, &plan.origin).await?;
         }
         return Err(error);
@@ -297,12 +299,12 @@ async fn follow(
     engine: &Engine,
     cx: &Context,
     output: impl AsyncStream<Item = Result<String, bollard::errors::Error>>,
-) -> Result<()> {
+) -> Result<(), BuildError> {
     futures::pin_mut!(output);
     let mut lines = process::LineSplitter::default();
     let mut saw_network_error = false;
     while let Some(piece) = output.next().await {
-        let piece = piece.map_err(|error| build_error(engine, error, saw_network_error))?;
+        let piece = piece.map_err(|error| classify(engine, error, saw_network_error))?;
         for text in lines.push(piece.as_bytes()) {
             saw_network_error |= is_network_error(&text);
             show(cx, text).await;
@@ -312,22 +314,6 @@ async fn follow(
         show(cx, text).await;
     }
     Ok(())
-}
-
-/// A wrong Dockerfile is an error of the configuration, which a build server must not retry.
-fn build_error(engine: &Engine, error: bollard::errors::Error, saw_network_error: bool) -> Error {
-    let mut error = engine.error("build the image", error);
-    if !saw_network_error && is_wrong_dockerfile(&error.message) {
-        error.kind = banquet_sdk::ErrorKind::Config;
-    }
-    if error.message.contains("no active session") {
-        error.kind = banquet_sdk::ErrorKind::Config;
-        return error.hint(
-            "The kitchen gives BuildKit no secrets, ssh agent or credentials. If an image is \
-             missing, pull it first. Otherwise run `docker build` yourself, and name its result in `image`.",
-        );
-    }
-    error
 }
 
 fn options(

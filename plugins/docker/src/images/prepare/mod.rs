@@ -71,11 +71,6 @@ impl Preparation {
     }
 }
 
-/// Whether a build failed in the preparation. Engines quote the instruction that failed.
-pub fn is_failure(error: &Error) -> bool {
-    error.message.contains(SCRIPT_NAME)
-}
-
 /// Whether the value of `platform` is a family of systems, and not an architecture.
 pub fn is_family(platform: &str) -> bool {
     !platform.contains('/') || FAMILIES.contains(&platform)
