@@ -5,6 +5,7 @@
 //! - [`serve`] starts `kitchen serve`, and sends it requests.
 //! - [`needs`] skips a test if this machine lacks a program or an image.
 //! - [`stand_ins`] has servers and data that replace real ones.
+//! - [`network_faults`] tests the effects of a back end of network faults.
 //! - [`releases`] has the files that releases stored.
 //! - [`measure`] and [`memory`] measure time and memory.
 
@@ -14,6 +15,7 @@ mod directory;
 mod environment;
 pub mod measure;
 pub mod memory;
+pub mod network_faults;
 mod plugin;
 mod process;
 pub mod releases;

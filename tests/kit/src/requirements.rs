@@ -41,6 +41,8 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "nftables" => {
             check_command("nft", &["--version"]).and_then(|()| check_command("ip", &["-V"]))
         }
+        "iptables" => check_command("sh", &["-c", "iptables -V && ip6tables -V && ip -V"]),
+        "netem" => check_command(&repository().join("tests/kit/has-netem").to_string_lossy(), &[]),
         "pgrep" => check_command("pgrep", &["--version"]),
         "strace" => check_command("strace", &["-f", "-c", "-o", "/dev/null", "true"]),
         // A library of glibc that counts allocations.

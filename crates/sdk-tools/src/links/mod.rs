@@ -1,10 +1,20 @@
 //! Faults of a machine's links to its peers: packets that are cut off, lost or late.
 //!
+//! `rules` decides what the faults mean, for the script here and for drivers that set them.
+//!
 //! One script does and undoes all of it, wherever it runs: behind [`Driver::network_prefix`] on the
 //! workstation, or over the transport on the machine. It is declarative: it removes what an earlier
 //! call added and adds what is wanted now, so that healing leaves exactly what was there before. All
 //! of it lives in a table, chains and queues of our own.
 
+#[cfg(all(test, target_os = "linux"))]
+mod effect_tests;
+mod iptables;
+mod limits;
+mod nft;
+// Shared by the built-in drivers, and not meant for other plugins.
+#[doc(hidden)]
+pub mod rules;
 mod script;
 
 use std::net::IpAddr;
@@ -16,8 +26,10 @@ use banquet_sdk::{
 
 use crate::powershell;
 use crate::process::{self, Collect};
-use script::script_with_limits;
-pub use script::{SharedLimit, script, share_limits, shared_limits};
+pub use limits::{SharedLimit, share_limits, shared_limits};
+use rules::{Action, Direction, Remote, Rule, Traffic, derive_rules};
+use script::render_script;
+pub use script::script;
 
 /// Puts the links of a machine to its peers into the state `wanted`: as the driver does it, else by
 /// the script, behind [`Driver::network_prefix`] or over the transport.
@@ -30,16 +42,17 @@ pub async fn set(
     if driver.links(cx, state, wanted).await? {
         Ok(())
     } else {
-        by_script(driver, cx, state, wanted).await
+        let rules = derive_rules(wanted, &shared_limits(cx, wanted));
+        by_script(driver, cx, state, &rules).await
     }
 }
 
-async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, links: &Links) -> Result<()> {
+async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, rules: &[Rule]) -> Result<()> {
     let said = Collect::default();
-    let script = Stdin::bytes(script_with_limits(links, &shared_limits(cx, links)));
+    let script = Stdin::bytes(render_script(rules));
     let status = match driver.network_prefix(cx, state).await? {
         Some(prefix) => process::run(process::shell(&prefix, "exec sh -s"), &script, &said).await?,
-        None if cx.shell() == Shell::PowerShell => return by_firewall(cx, state, links).await,
+        None if cx.shell() == Shell::PowerShell => return by_firewall(cx, state, rules).await,
         None => {
             let connection = cx.connect(state).await?;
             // On a terminal the shell would be interactive.
@@ -60,10 +73,10 @@ async fn by_script(driver: &dyn Driver, cx: &Context, state: &State, links: &Lin
 }
 
 /// The firewall of Windows can only cut links: plans with other faults are refused.
-async fn by_firewall(cx: &Context, state: &State, links: &Links) -> Result<()> {
+async fn by_firewall(cx: &Context, state: &State, rules: &[Rule]) -> Result<()> {
     let code = powershell::script(
         include_str!("firewall.ps1"),
-        &serde_json::json!({"cut": links.cut}),
+        &serde_json::json!({"cut": list_cut_addresses(rules)}),
     );
     let said = Collect::default();
     if cx
@@ -79,6 +92,19 @@ async fn by_firewall(cx: &Context, state: &State, links: &Links) -> Result<()> {
         "set the rules of its firewall: {}",
         said.into_parts().1.trim()
     )))
+}
+
+fn list_cut_addresses(rules: &[Rule]) -> Vec<IpAddr> {
+    let lists = rules.iter().filter_map(|rule| match rule {
+        Rule {
+            direction: Direction::Outgoing,
+            remote: Remote::Addresses(addresses),
+            traffic: Traffic::All,
+            action: Action::Drop(100.0..),
+        } => Some(addresses),
+        _ => None,
+    });
+    lists.flatten().copied().collect()
 }
 
 /// Why this workstation's kernel and tools cannot set the fault in a network namespace of its own;
@@ -135,5 +161,19 @@ pub fn lacks(fault: LinkFault) -> Option<Error> {
         Err(error) => {
             Some(Error::unsupported(format!("run unshare: {error}")).hint("Install util-linux."))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn windows_firewall_gets_each_cut_address_once() {
+        let links = Links {
+            cut: vec![[10, 0, 0, 2].into(), [10, 0, 0, 3].into()],
+            ..Links::default()
+        };
+        assert_eq!(list_cut_addresses(&derive_rules(&links, &[])), links.cut);
     }
 }

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};
 
+use banquet_sdk_tools::links::rules::{Direction, derive_rules};
 use rand::rngs::StdRng;
 
-use super::faults::{Direction, PortFaults, Verdict};
+use super::faults::{PortFaults, Verdict, disturb_frame};
 use super::guard::{Guard, is_dhcp};
 use super::packet::{Content, ETHERNET_HEADER, Frame, Packet, Transport, ipv4_frame};
 use crate::network::addresses::{GATEWAY, Mac, NAME_SERVER, member_mac, uplink_mac};
@@ -73,7 +74,8 @@ impl Fabric {
             faults: PortFaults::default(),
         });
         port.wiring.clone_from(wiring);
-        port.faults.replace(faults, now);
+        let Faults { links, limits } = faults;
+        port.faults.replace(derive_rules(&links, &limits), now);
     }
 
     pub fn route_from_guest(&mut self, from: PortId, bytes: &[u8], now: Instant) -> Vec<Delivery> {
@@ -82,7 +84,7 @@ impl Fabric {
         };
         self.learn(frame.source, from);
         let verdict = self.filter(from, &frame, Direction::Outgoing, now);
-        if verdict != Verdict::Pass {
+        if matches!(verdict, Verdict::Drop | Verdict::Refuse) {
             return reject(verdict, from, &frame);
         }
         if is_for_uplink(&frame) {
@@ -96,29 +98,45 @@ impl Fabric {
         let receivers: Vec<_> = others
             .filter(|port| known.is_none_or(|it| it == port))
             .collect();
-        let copies = match frame.content {
-            Content::Ip(packet) => {
-                let faults = &self.ports[&from].faults;
-                faults.disturb(bytes, packet.destination, &mut self.random)
-            }
+        let copies = match verdict {
+            Verdict::Disturb(disturbance) => disturb_frame(bytes, &disturbance, &mut self.random),
             _ => vec![(bytes.to_vec(), Duration::ZERO)],
         };
         let mut deliveries = Vec::new();
         for to in receivers {
-            match self.filter(to, &frame, Direction::Incoming, now) {
-                Verdict::Pass => deliveries.extend(copies.iter().map(|(bytes, delay)| Delivery {
-                    destination: Destination::Guest(to),
-                    bytes: bytes.clone(),
-                    delay: *delay,
-                })),
-                // A frame to an unknown address goes to all ports, but only its addressee answers.
-                verdict if frame.destination == member_mac(to) => {
-                    deliveries.extend(reject(verdict, from, &frame));
+            for (copy, delay) in &copies {
+                for mut delivery in self.route_to_guest(to, &frame, copy, now) {
+                    delivery.delay += *delay;
+                    deliveries.push(delivery);
                 }
-                _ => {}
             }
         }
         deliveries
+    }
+
+    /// `copy` has the bytes of `frame`, possibly corrupted.
+    fn route_to_guest(
+        &mut self,
+        to: PortId,
+        frame: &Frame<'_>,
+        copy: &[u8],
+        now: Instant,
+    ) -> Vec<Delivery> {
+        match self.filter(to, frame, Direction::Incoming, now) {
+            Verdict::Pass | Verdict::Disturb(_) => {
+                vec![Delivery::now(Destination::Guest(to), copy.to_vec())]
+            }
+            // A frame to an unknown address goes to all ports, but only its addressee answers. The
+            // reset meets the faults of both ports. No rule refuses it, so the recursion ends.
+            Verdict::Refuse if frame.destination == member_mac(to) => {
+                let mut deliveries =
+                    self.route_from_guest(to, &frame.refusal().unwrap_or_default(), now);
+                // A forged source address must not send it through the uplink of `to`.
+                deliveries.retain(|it| matches!(it.destination, Destination::Guest(_)));
+                deliveries
+            }
+            Verdict::Refuse | Verdict::Drop => Vec::new(),
+        }
     }
 
     /// The delivery of an IPv4 packet of the switch's own stack. No fault applies to it.
@@ -157,7 +175,8 @@ impl Fabric {
     ) -> Verdict {
         match (self.ports.get_mut(&port), &frame.content) {
             (Some(Port { faults, .. }), Content::Ip(packet)) => {
-                faults.filter(packet, frame.bytes.len(), direction, now, &mut self.random)
+                let length = frame.bytes.len() - ETHERNET_HEADER;
+                faults.filter(packet, length, direction, now, &mut self.random)
             }
             _ => Verdict::Pass,
         }

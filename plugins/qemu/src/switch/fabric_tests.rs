@@ -1,4 +1,4 @@
-//! The faults and the guard, on frames that the tests build.
+//! The guard, and the details of faults that `effect_tests` cannot measure on every back end.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
@@ -12,7 +12,6 @@ use serde_json::{Value, json};
 
 use super::fabric::{Delivery, Destination, Fabric};
 use super::guard::Guard;
-use super::packet::{Content, Frame, Packet, Transport};
 use crate::network::addresses::{GATEWAY, member_mac, uplink_mac};
 use crate::network::protocol::{Faults, Wiring};
 
@@ -93,15 +92,11 @@ fn destinations(fabric: &mut Fabric, from: Ipv4Addr, frame: &[u8]) -> Vec<Destin
 }
 
 #[test]
-fn a_cut_blocks_both_directions_and_no_other_pair() {
+fn a_broadcast_does_not_cross_a_cut() {
     let mut fabric = with_links(Links {
         cut: vec![B.into()],
         ..Links::default()
     });
-    assert_eq!(destinations(&mut fabric, A, &udp(A, "10.78.0.11:9", 1)), []);
-    assert_eq!(destinations(&mut fabric, B, &udp(B, "10.78.0.10:9", 1)), []);
-    let to_c = destinations(&mut fabric, A, &udp(A, "10.78.0.12:9", 1));
-    assert_eq!(to_c, [Destination::Guest(C)]);
     let mut broadcast = udp(B, "10.78.0.255:9", 1);
     broadcast[..6].fill(0xff);
     assert_eq!(
@@ -111,18 +106,7 @@ fn a_cut_blocks_both_directions_and_no_other_pair() {
 }
 
 #[test]
-fn a_one_way_loss_takes_its_share_of_incoming_packets_only() {
-    let mut fabric = towards_b(Filter::Lose(B.into(), 30.0));
-    let arrived = send(&mut fabric, B, &udp(B, "10.78.0.10:9", 1), 1000).len();
-    assert!((650..750).contains(&arrived), "{arrived}");
-    assert_eq!(
-        send(&mut fabric, A, &udp(A, "10.78.0.11:9", 1), 100).len(),
-        100
-    );
-}
-
-#[test]
-fn a_delay_stays_within_its_jitter_and_spares_other_members() {
+fn a_delay_stays_within_its_jitter() {
     let milliseconds = Duration::from_millis;
     let mut fabric = with_links(Links {
         peers: vec![B.into()],
@@ -135,53 +119,23 @@ fn a_delay_stays_within_its_jitter_and_spares_other_members() {
     let sent = send(&mut fabric, A, &udp(A, "10.78.0.11:9", 1), 500);
     let delays: BTreeSet<_> = sent.iter().map(|it| it.delay.as_millis()).collect();
     assert_eq!((delays.first(), delays.last()), (Some(&80), Some(&119)));
-    assert!(
-        send(&mut fabric, A, &udp(A, "10.78.0.12:9", 1), 1)[0]
-            .delay
-            .is_zero()
-    );
 }
 
 #[test]
-fn duplicate_reorder_and_corrupt_take_their_shares() {
+fn reorder_takes_its_share() {
     let frame = udp(A, "10.78.0.11:9", 50);
-    let sent = |filter| send(&mut towards_b(filter), A, &frame, 1000);
-    let duplicates = sent(Filter::Duplicate(25.0)).len() - 1000;
-    let overtaking = sent(Filter::Reorder(25.0))
-        .iter()
-        .filter(|it| it.delay.is_zero())
-        .count();
-    let corrupted = sent(Filter::Corrupt(25.0))
-        .iter()
-        .filter(|it| it.bytes != frame)
-        .count();
-    for count in [duplicates, overtaking, corrupted] {
-        assert!(
-            (200..300).contains(&count),
-            "{duplicates} {overtaking} {corrupted}"
-        );
-    }
+    let sent = send(&mut towards_b(Filter::Reorder(25.0)), A, &frame, 1000);
+    let overtaking = sent.iter().filter(|it| it.delay.is_zero()).count();
+    assert!((200..300).contains(&overtaking), "{overtaking}");
 }
 
 #[test]
-fn reset_answers_the_sender_on_either_side() {
-    let mut fabric = towards_b(Filter::Reset(B.into()));
-    for (from, to) in [(A, "10.78.0.11:80"), (B, "10.78.0.10:80")] {
-        let answers = send(&mut fabric, from, &syn(from, to), 1);
-        assert_eq!(
-            (answers.len(), answers[0].destination),
-            (1, Destination::Guest(from))
-        );
-        let content = Frame::parse(&answers[0].bytes).unwrap().content;
-        let Content::Ip(Packet {
-            transport: Transport::Tcp(tcp),
-            ..
-        }) = content
-        else {
-            panic!("{content:?}");
-        };
-        assert_eq!((tcp.is_reset, tcp.acknowledgment), (true, Some(501)));
-    }
+fn a_reset_does_not_leave_through_an_uplink() {
+    let outside = Ipv4Addr::new(198, 51, 100, 1);
+    let mut frame = syn(outside, "10.78.0.10:80");
+    frame[6..12].copy_from_slice(&uplink_mac(GATEWAY));
+    let mut fabric = towards_b(Filter::Reset(outside.into()));
+    assert_eq!(destinations(&mut fabric, B, &frame), []);
 }
 
 #[test]
@@ -189,7 +143,7 @@ fn a_limit_passes_its_burst_and_then_its_rate() {
     let limits = vec![([IpAddr::from(B)].into(), 100_000)];
     let links = Links::default();
     let mut fabric = fabric(&Faults { links, limits }, &json!(false));
-    let (frame, start) = (udp(A, "10.78.0.11:9", 958), Instant::now());
+    let (frame, start) = (udp(A, "10.78.0.11:9", 972), Instant::now());
     let mut passed_at = |now| {
         (0..500)
             .flat_map(|_| fabric.route_from_guest(A, &frame, now))

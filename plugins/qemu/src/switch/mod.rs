@@ -6,6 +6,8 @@
 //! the kitchen. `server` is the event loop, with the sockets in `streams` and `control`.
 
 mod control;
+#[cfg(test)]
+mod effect_tests;
 mod fabric;
 #[cfg(test)]
 mod fabric_tests;

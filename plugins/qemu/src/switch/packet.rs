@@ -11,7 +11,6 @@ pub const ETHERNET_HEADER: usize = 14;
 const HOP_LIMIT: u8 = 64;
 /// An ICMP error quotes the start of the packet: enough for the longest IPv4 header and the ports.
 const QUOTED_BYTES: usize = 68;
-const NEIGHBOUR_DISCOVERY: std::ops::RangeInclusive<u8> = 133..=137;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Frame<'a> {
@@ -23,11 +22,8 @@ pub struct Frame<'a> {
 
 #[derive(Clone, Copy, Debug)]
 pub enum Content {
-    Arp {
-        target: Ipv4Addr,
-    },
+    Arp { target: Ipv4Addr },
     Ip(Packet),
-    /// Other protocols, and IPv6 neighbour discovery.
     Other,
 }
 
@@ -45,6 +41,8 @@ pub enum Transport {
         source: u16,
         destination: u16,
     },
+    /// With the type of the message.
+    Icmpv6(u8),
     /// Other protocols, and all fragments.
     Other,
 }
@@ -61,12 +59,19 @@ pub struct Segment {
 }
 
 impl Packet {
+    pub fn source_port(&self) -> Option<u16> {
+        match self.transport {
+            Transport::Tcp(Segment { source, .. }) | Transport::Udp { source, .. } => Some(source),
+            Transport::Icmpv6(_) | Transport::Other => None,
+        }
+    }
+
     pub fn destination_port(&self) -> Option<u16> {
         match self.transport {
             Transport::Tcp(Segment { destination, .. }) | Transport::Udp { destination, .. } => {
                 Some(destination)
             }
-            Transport::Other => None,
+            Transport::Icmpv6(_) | Transport::Other => None,
         }
     }
 }
@@ -140,9 +145,7 @@ fn content(sliced: &LaxSlicedPacket<'_>) -> Option<Content> {
         ),
     };
     let transport = match &sliced.transport {
-        Some(TransportSlice::Icmpv6(icmp)) if NEIGHBOUR_DISCOVERY.contains(&icmp.type_u8()) => {
-            return None;
-        }
+        Some(TransportSlice::Icmpv6(icmp)) => Transport::Icmpv6(icmp.type_u8()),
         Some(TransportSlice::Tcp(tcp)) => {
             let length = tcp.payload().len() as u32 + u32::from(tcp.syn()) + u32::from(tcp.fin());
             Transport::Tcp(Segment {

@@ -4,10 +4,13 @@
 //! The messages make the same table and queues as the script of `banquet_sdk_tools::links`, so
 //! either one can heal what the other has set.
 
+#[cfg(all(test, target_os = "linux"))]
+mod effect_tests;
 mod queues;
 mod rules;
 
 use banquet_sdk::{Context, Error, LinkFault, Links, Result};
+use banquet_sdk_tools::links::rules::{Rule, derive_rules};
 use banquet_sdk_tools::{links, netlink};
 
 use crate::config::settings::Settings;
@@ -36,7 +39,8 @@ pub async fn set(
     if can_enter && namespace::has_fault_tools() {
         return Ok(false);
     }
-    let through_helper = async { apply(cx, &*member.helper_inside().await?, wanted).await };
+    let rules = derive_rules(wanted, &links::shared_limits(cx, wanted));
+    let through_helper = async { apply(&*member.helper_inside().await?, &rules).await };
     match through_helper.await {
         Ok(()) => Ok(true),
         // The script also knows iptables, for kernels without nftables.
@@ -50,12 +54,9 @@ pub async fn set(
     }
 }
 
-async fn apply(cx: &Context, helper: &Session, wanted: &Links) -> Result<()> {
+async fn apply(helper: &Session, wanted: &[Rule]) -> Result<()> {
     let replies = helper
-        .netlink(
-            netlink::NETFILTER,
-            &rules::batch(wanted, &links::shared_limits(cx, wanted)),
-        )
+        .netlink(netlink::NETFILTER, &rules::batch(wanted))
         .await;
     check_replies(&replies?).map_err(|error| {
         Error::unsupported(format!("the kernel of the engine refused the nftables rules: {error}"))

@@ -5,7 +5,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use banquet_sdk::{Delay, Filter, Links};
+use banquet_sdk_tools::links::rules::{Disturbance, Rule, find_queue};
 use banquet_sdk_tools::netlink::{
     CREATE, DUMP, EXCLUSIVE, attribute, message, messages, text, word,
 };
@@ -15,10 +15,15 @@ const DELETE_QUEUE: u16 = 37;
 const GET_QUEUE: u16 = 38;
 const NEW_FILTER: u16 = 44;
 
+/// Ethernet protocols.
+const IPV4: u16 = 0x0800;
+const IPV6: u16 = 0x86dd;
+
 const LOOPBACK: u32 = 1;
 const ROOT: u32 = u32::MAX;
-/// The handles `ba9:`, `ba9:4` and `ba8:`.
+/// The handles `ba9:`, `ba9:1`, `ba9:4` and `ba8:`.
 const PRIO: u32 = 0xba9 << 16;
+const FAST_BAND: u32 = PRIO | 1;
 const SLOW_BAND: u32 = PRIO | 4;
 const NETEM: u32 = 0xba8 << 16;
 /// The most packets that wait in netem, as with `tc`.
@@ -57,11 +62,12 @@ pub fn remove(roots: &[Root]) -> Vec<u8> {
     .collect()
 }
 
-/// Adds the queues that `links` needs; empty if it needs none.
-pub fn add(roots: &[Root], links: &Links) -> Vec<u8> {
-    let Some(netem) = netem_options(links).filter(|_| !links.peers.is_empty()) else {
+/// Adds the queues that `rules` need; empty if they need none.
+pub fn add(roots: &[Root], rules: &[Rule]) -> Vec<u8> {
+    let Some(queue) = find_queue(rules) else {
         return Vec::new();
     };
+    let netem = netem_options(&queue.disturbance);
     let mut all = Vec::new();
     for root in roots {
         let mut create = |kind, [handle, parent, info]: [u32; 3], name, options: &[u8]| {
@@ -72,7 +78,12 @@ pub fn add(roots: &[Root], links: &Links) -> Vec<u8> {
         // Four bands, and all priorities go to the first.
         create(NEW_QUEUE, [PRIO, ROOT, 0], "prio", &words(&[4, 0, 0, 0, 0]));
         create(NEW_QUEUE, [NETEM, SLOW_BAND, 0], "netem", &netem);
-        for peer in &links.peers {
+        for kind in &queue.exempt_types {
+            // Preference 1 comes before those that the kernel chooses.
+            let info = (1 << 16) | u32::from(IPV6.swap_bytes());
+            create(NEW_FILTER, [0, PRIO, info], "u32", &encode_exemption(*kind));
+        }
+        for peer in queue.destinations {
             let (protocol, options) = filter_options(*peer);
             let info = protocol.swap_bytes().into();
             create(NEW_FILTER, [0, PRIO, info], "u32", &options);
@@ -81,56 +92,59 @@ pub fn add(roots: &[Root], links: &Links) -> Vec<u8> {
     all
 }
 
-fn netem_options(links: &Links) -> Option<Vec<u8>> {
+fn netem_options(disturbance: &Disturbance) -> Vec<u8> {
     let probability = |percent: f64| (percent / 100.0 * f64::from(u32::MAX)).round() as u32;
-    let (mut duplicate, mut reorder, mut corrupt) = (None, None, None);
-    for filter in &links.filters {
-        match *filter {
-            Filter::Duplicate(percent) => duplicate = Some(probability(percent)),
-            Filter::Reorder(percent) => reorder = Some(probability(percent)),
-            Filter::Corrupt(percent) => corrupt = Some(probability(percent)),
-            _ => {}
-        }
-    }
-    // Packets can only overtake others that wait.
-    let least = Delay {
-        by: Duration::from_millis(if reorder.is_some() { 10 } else { 0 }),
-        jitter: Duration::ZERO,
-    };
-    let delay = links
-        .delay
-        .or(duplicate.or(reorder).or(corrupt).map(|_| least))?;
+    let Disturbance {
+        delay,
+        duplicate,
+        reorder,
+        corrupt,
+    } = *disturbance;
     let nanos = |time: Duration| i64::try_from(time.as_nanos()).unwrap_or(i64::MAX);
     let ticks = |time| u32::try_from(nanos(time) / 64).unwrap_or(u32::MAX);
-    let (loss, gap) = (0, u32::from(reorder.is_some()));
+    let (loss, gap) = (0, u32::from(reorder > 0.0));
     let (latency, jitter) = (ticks(delay.by), ticks(delay.jitter));
-    let mut options = words(&[latency, LIMIT, loss, gap, duplicate.unwrap_or(0), jitter]);
+    let mut options = words(&[latency, LIMIT, loss, gap, probability(duplicate), jitter]);
     // The kernel keeps a probability and its correlation.
-    for (kind, probability) in [(3, reorder), (4, corrupt)] {
-        options.extend(
-            probability
-                .into_iter()
-                .flat_map(|it| attribute(kind, &words(&[it, 0]))),
-        );
+    for (kind, percent) in [(3, reorder), (4, corrupt)] {
+        if percent > 0.0 {
+            options.extend(attribute(kind, &words(&[probability(percent), 0])));
+        }
     }
     options.extend(attribute(10, &nanos(delay.by).to_le_bytes()));
     options.extend(attribute(11, &nanos(delay.jitter).to_le_bytes()));
-    Some(options)
+    options
 }
 
 /// The Ethernet protocol, and a filter that sends the packets for `peer` to the slow band.
 fn filter_options(peer: IpAddr) -> (u16, Vec<u8>) {
     let (protocol, offset, bytes) = match peer {
-        IpAddr::V4(address) => (0x0800, 16, address.octets().to_vec()),
-        IpAddr::V6(address) => (0x86dd, 24, address.octets().to_vec()),
+        IpAddr::V4(address) => (IPV4, 16, address.octets().to_vec()),
+        IpAddr::V6(address) => (IPV6, 24, address.octets().to_vec()),
     };
-    let (terminal, keys) = (1, bytes.len() as u8 / 4);
-    let mut selector = [&[terminal, 0, keys][..], &[0; 13]].concat();
-    for (part, offset) in bytes.chunks(4).zip((offset..).step_by(4)) {
-        selector.extend([&[0xff; 4], part, &words(&[offset, 0])].concat());
-    }
-    let class = attribute(1, &SLOW_BAND.to_le_bytes());
-    (protocol, [class, attribute(5, &selector)].concat())
+    let parts = bytes.chunks(4).zip((offset..).step_by(4));
+    let keys: Vec<_> = parts
+        .map(|(part, offset)| encode_key([0xff; 4], part, offset))
+        .collect();
+    (protocol, encode_filter(&keys, SLOW_BAND))
+}
+
+/// A filter that sends ICMPv6 messages of this type to the fast band.
+fn encode_exemption(kind: u8) -> Vec<u8> {
+    let is_icmpv6 = encode_key([0, 0, 0xff, 0], &[0, 0, 58, 0], 4);
+    let has_type = encode_key([0xff, 0, 0, 0], &[kind, 0, 0, 0], 40);
+    encode_filter(&[is_icmpv6, has_type], FAST_BAND)
+}
+
+/// Compares the four bytes at `offset` of the IP packet.
+fn encode_key(mask: [u8; 4], value: &[u8], offset: u32) -> Vec<u8> {
+    [&mask, value, &words(&[offset, 0])].concat()
+}
+
+fn encode_filter(keys: &[Vec<u8>], band: u32) -> Vec<u8> {
+    let (terminal, count) = (1, keys.len() as u8);
+    let selector = [&[terminal, 0, count][..], &[0; 13], &keys.concat()].concat();
+    [attribute(1, &band.to_le_bytes()), attribute(5, &selector)].concat()
 }
 
 fn words(values: &[u32]) -> Vec<u8> {
@@ -142,6 +156,9 @@ fn words(values: &[u32]) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use banquet_sdk::{Delay, Filter, Links};
+    use banquet_sdk_tools::links::rules::derive_rules;
+
     use super::*;
 
     fn hex(bytes: &[u8]) -> String {
@@ -168,7 +185,7 @@ mod tests {
             interface: 2,
             handle: 0,
         };
-        let sent = hex(&add(&[root], &links));
+        let sent = hex(&add(&[root], &derive_rules(&links, &[])));
         for expected in [
             "0400000000000000000000000000000000000000",
             "84d71700e80300000000000001000000cdcccc0c2d3101000c00030000000040000000000c00040014ae470100000000",

@@ -3,8 +3,9 @@
 
 use std::net::{IpAddr, Ipv6Addr};
 
-use banquet_sdk::{Filter, Links};
-use banquet_sdk_tools::links::SharedLimit;
+use banquet_sdk_tools::links::rules::{
+    Action, BURST_BYTES, Direction, Remote, Rule, Traffic, needs_filter,
+};
 use banquet_sdk_tools::netlink::nftables::{
     self, DELETE_TABLE, EQUAL, Expressions, META_PROTOCOL, NETWORK_HEADER, NEW_TABLE, REGISTER,
     TCP, Table, UNEQUAL, compare, expression, load, mask, meta, number, numbers,
@@ -19,10 +20,11 @@ const TABLE: Table = Table {
 const PRIORITY: i32 = -300;
 
 const INET: u8 = 1;
+const META_INPUT_INTERFACE: u32 = 4;
+const META_OUTPUT_INTERFACE: u32 = 5;
 const META_FAMILY: u32 = 15;
 const TRANSPORT_HEADER: u32 = 2;
 const LESS: u32 = 2;
-const UDP: u8 = 17;
 const ICMPV6: u8 = 58;
 const IPV4: u8 = 2;
 const IPV6: u8 = 10;
@@ -30,111 +32,106 @@ const DROP: i32 = 0;
 const ACCEPT: i32 = 1;
 const JUMP: i32 = -3;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Hook {
-    Input = 1,
-    Output = 3,
-}
-
-const HOOKS: [Hook; 2] = [Hook::Input, Hook::Output];
-
-impl Hook {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Input => "input",
-            Self::Output => "output",
-        }
-    }
-
-    fn limit_chain(self, index: usize) -> String {
-        format!("limit_{}_{index}", self.name())
-    }
-}
+/// The name of the chain and the number of the hook for each direction.
+const HOOKS: [(Direction, &str, u32); 2] = [
+    (Direction::Incoming, "input", 1),
+    (Direction::Outgoing, "output", 3),
+];
 
 /// One transaction that replaces the table.
-pub fn batch(links: &Links, limits: &[SharedLimit]) -> Vec<u8> {
+pub fn batch(rules: &[Rule]) -> Vec<u8> {
     let table = |kind, flags| TABLE.request(kind, flags, &[]);
     // Only a table that exists can be deleted.
     let mut messages = vec![table(NEW_TABLE, CREATE), table(DELETE_TABLE, 0)];
-    if links.filters.contains(&Filter::Dns) || !peer_rules(Hook::Input, links, limits).is_empty() {
+    if needs_filter(rules) {
         messages.push(table(NEW_TABLE, CREATE));
-        for (index, (_, rate)) in limits.iter().enumerate() {
-            let rule = [[exceeds(*rate), verdict(DROP, None)].concat()];
-            messages.extend(HOOKS.map(|hook| TABLE.chain(&hook.limit_chain(index), &[], &rule)));
+        for (index, rule) in rules.iter().enumerate() {
+            if let Action::Limit(rate) = rule.action {
+                let limit = [exceeds(rate), verdict(DROP, None)].concat();
+                messages.push(TABLE.chain(&name_limit_chain(index), &[], &[limit]));
+            }
         }
-        for hook in HOOKS {
-            let place = nftables::hook("filter", hook as u32, PRIORITY);
-            let rules = [general_rules(hook, links), peer_rules(hook, links, limits)].concat();
-            messages.push(TABLE.chain(hook.name(), &place, &rules));
+        for (direction, name, hook) in HOOKS {
+            let encoded: Vec<_> = rules
+                .iter()
+                .enumerate()
+                .filter(|(_, rule)| rule.direction == direction)
+                .flat_map(|(index, rule)| encode_rule(rule, index))
+                .collect();
+            messages.push(TABLE.chain(name, &nftables::hook("filter", hook, PRIORITY), &encoded));
         }
     }
     nftables::transaction(&messages)
 }
 
-/// Neighbour discovery passes, as ARP does. So do packets to the machine itself, which can have taken
-/// over an address of a peer.
-fn general_rules(hook: Hook, links: &Links) -> Vec<Expressions> {
-    let mut rules = Vec::new();
-    for solicit_or_advert in [135, 136] {
-        let kind = [
-            load(TRANSPORT_HEADER, 0, 1),
-            compare(EQUAL, &[solicit_or_advert]),
-        ]
-        .concat();
-        let icmp = [meta(META_FAMILY, &[IPV6]), meta(META_PROTOCOL, &[ICMPV6])].concat();
-        rules.push([icmp, kind, verdict(ACCEPT, None)].concat());
-    }
-    if links.filters.contains(&Filter::Dns) {
-        let (offset, protocols): (_, &[u8]) = match hook {
-            Hook::Input => (0, &[UDP]),
-            Hook::Output => (2, &[UDP, TCP]),
-        };
-        for protocol in protocols {
-            let port = [load(TRANSPORT_HEADER, offset, 2), compare(EQUAL, &[0, 53])].concat();
-            rules.push([meta(META_PROTOCOL, &[*protocol]), port, verdict(DROP, None)].concat());
-        }
-    }
-    let (interface, loopback) = (if hook == Hook::Input { 4 } else { 5 }, 1_u32.to_le_bytes());
-    for (family, prefix) in [(IPV4, &[127][..]), (IPV6, &Ipv6Addr::LOCALHOST.octets())] {
-        let address = far_address(hook, family, UNEQUAL, prefix);
-        rules.push([meta(interface, &loopback), address, verdict(ACCEPT, None)].concat());
-    }
-    rules
+fn name_limit_chain(index: usize) -> String {
+    format!("limit_{index}")
 }
 
-fn peer_rules(hook: Hook, links: &Links, limits: &[SharedLimit]) -> Vec<Expressions> {
-    let rule = |peer: &IpAddr, action: Expressions| {
-        let address = match peer {
-            IpAddr::V4(address) => far_address(hook, IPV4, EQUAL, &address.octets()),
-            IpAddr::V6(address) => far_address(hook, IPV6, EQUAL, &address.octets()),
-        };
-        [address, action].concat()
+/// `index` is the position of the rule. Empty for a rule of the queues.
+fn encode_rule(rule: &Rule, index: usize) -> Vec<Expressions> {
+    let action = match rule.action {
+        Action::Accept => verdict(ACCEPT, None),
+        Action::Drop(percent) => [chance(percent), verdict(DROP, None)].concat(),
+        Action::Reset => reset(),
+        Action::Limit(_) => verdict(JUMP, Some(&name_limit_chain(index))),
+        Action::Disturb(_) => return Vec::new(),
     };
-    let lose = |peer, percent| rule(peer, [chance(percent), verdict(DROP, None)].concat());
-    let mut rules: Vec<_> = links.cut.iter().map(|peer| lose(peer, 100.0)).collect();
-    rules.extend(
-        links
-            .peers
-            .iter()
-            .filter_map(|peer| Some(lose(peer, links.drop?))),
-    );
-    rules.extend(links.filters.iter().filter_map(|filter| match filter {
-        Filter::Lose(peer, percent) if hook == Hook::Input => Some(lose(peer, *percent)),
-        Filter::Reset(peer) => Some(rule(peer, reset())),
-        _ => None,
-    }));
-    for (index, (addresses, _)) in limits.iter().enumerate() {
-        let jump = verdict(JUMP, Some(&hook.limit_chain(index)));
-        rules.extend(addresses.iter().map(|peer| rule(peer, jump.clone())));
+    let complete = |remote| [remote, match_traffic(rule), action.clone()].concat();
+    match_remote(rule).into_iter().map(complete).collect()
+}
+
+/// Alternatives, each of which needs an nftables rule of its own.
+fn match_remote(rule: &Rule) -> Vec<Expressions> {
+    let match_address = |address: &IpAddr| match address {
+        IpAddr::V4(address) => far_address(rule.direction, IPV4, EQUAL, &address.octets()),
+        IpAddr::V6(address) => far_address(rule.direction, IPV6, EQUAL, &address.octets()),
+    };
+    let match_itself = |family, loopback_prefix: &[u8]| {
+        let interface = match rule.direction {
+            Direction::Incoming => META_INPUT_INTERFACE,
+            Direction::Outgoing => META_OUTPUT_INTERFACE,
+        };
+        let loopback = meta(interface, &1_u32.to_le_bytes());
+        let address = far_address(rule.direction, family, UNEQUAL, loopback_prefix);
+        [loopback, address].concat()
+    };
+    match &rule.remote {
+        Remote::Any => vec![Vec::new()],
+        Remote::Itself => vec![
+            match_itself(IPV4, &[127]),
+            match_itself(IPV6, &Ipv6Addr::LOCALHOST.octets()),
+        ],
+        Remote::Addresses(addresses) => addresses.iter().map(match_address).collect(),
     }
-    rules
+}
+
+fn match_traffic(rule: &Rule) -> Expressions {
+    let match_header = |protocol, offset, bytes: &[u8]| {
+        let protocol = meta(META_PROTOCOL, &[protocol]);
+        let field = load(TRANSPORT_HEADER, offset, bytes.len() as u32);
+        [protocol, field, compare(EQUAL, bytes)].concat()
+    };
+    match rule.traffic {
+        Traffic::All => Vec::new(),
+        Traffic::Icmpv6(kind) => {
+            [meta(META_FAMILY, &[IPV6]), match_header(ICMPV6, 0, &[kind])].concat()
+        }
+        Traffic::RemotePort(protocol, port) => {
+            let offset = match rule.direction {
+                Direction::Incoming => 0,
+                Direction::Outgoing => 2,
+            };
+            match_header(protocol as u8, offset, &port.to_be_bytes())
+        }
+    }
 }
 
 /// Compares the first bytes of the source address of an incoming packet, or of the destination of an
 /// outgoing one.
-fn far_address(hook: Hook, family: u8, operator: u32, bytes: &[u8]) -> Expressions {
+fn far_address(direction: Direction, family: u8, operator: u32, bytes: &[u8]) -> Expressions {
     let (source, destination) = if family == IPV4 { (12, 16) } else { (8, 24) };
-    let offset = if hook == Hook::Input {
+    let offset = if direction == Direction::Incoming {
         source
     } else {
         destination
@@ -178,13 +175,13 @@ fn reset() -> Expressions {
     .concat()
 }
 
-/// Holds for packets above `rate` bytes a second. The kernel hands over up to 64 KiB as one packet.
+/// Holds for packets above `rate` bytes a second.
 fn exceeds(rate: u64) -> Expressions {
     let (seconds, in_bytes, inverted) = (1_u64, 1, 1);
     let attributes = [
         attribute(1, &rate.to_be_bytes()),
         attribute(2, &seconds.to_be_bytes()),
-        number(3, 64 << 10),
+        number(3, BURST_BYTES),
         number(4, in_bytes),
         number(5, inverted),
     ];
