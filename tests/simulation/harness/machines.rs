@@ -1,0 +1,146 @@
+//! The state of the simulated machines and of the network between them.
+
+use std::collections::BTreeMap;
+use std::io::Write;
+use std::net::{IpAddr, Ipv4Addr};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use banquet_sdk::{ExchangeFailure, Filter, Links, Status};
+use tokio_util::sync::CancellationToken;
+
+/// All plugins note their calls here. Outside of `.kitchen`, it would count as an input of the steps.
+pub const JOURNAL: &str = ".kitchen/journal";
+
+/// The port of the one service that each machine has.
+pub const SERVICE_PORT: u16 = 80;
+
+/// The time of a request without a fault.
+const LATENCY: Duration = Duration::from_millis(1);
+
+/// Contents by path.
+pub type Files = BTreeMap<String, String>;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Service {
+    Running,
+    LoopbackOnly,
+    Stopped,
+}
+
+pub struct Machine {
+    instance: String,
+    pub address: IpAddr,
+    pub status: Status,
+    pub service: Service,
+    pub links: Links,
+    pub files: Files,
+    pub snapshots: BTreeMap<String, Files>,
+    /// How often `fail-on` has run.
+    pub counter: u32,
+    /// Cancelled when the input of its workload is closed.
+    pub end_of_input: CancellationToken,
+}
+
+impl Machine {
+    /// A partial loss of packets has no effect, as if TCP had repeated them.
+    fn blocks(&self, peer: IpAddr) -> bool {
+        let links = &self.links;
+        links.cut.contains(&peer)
+            || links.filters.contains(&Filter::Lose(peer, 100.0))
+            || (links.peers.contains(&peer) && links.drop == Some(100.0))
+    }
+
+    fn delay_to(&self, peer: IpAddr) -> Duration {
+        let is_affected = self.links.peers.contains(&peer);
+        let delay = self.links.delay.filter(|_| is_affected);
+        delay.map_or(Duration::ZERO, |it| it.by)
+    }
+}
+
+/// All machines of a project. Clones share them.
+#[derive(Clone)]
+pub struct Machines {
+    list: Arc<Mutex<Vec<Machine>>>,
+    journal: PathBuf,
+}
+
+impl Machines {
+    pub fn new(project: &Path) -> Self {
+        Self {
+            list: Arc::default(),
+            journal: project.join(JOURNAL),
+        }
+    }
+
+    /// Calls `access` with the machine of `instance`, which is absent until it is created.
+    pub fn with<T>(&self, instance: &str, access: impl FnOnce(&mut Machine) -> T) -> T {
+        let mut list = self.list.lock().unwrap();
+        let known = list.iter().position(|it| it.instance == instance);
+        let index = known.unwrap_or(list.len());
+        if known.is_none() {
+            list.push(Machine {
+                instance: instance.into(),
+                address: Ipv4Addr::new(192, 0, 2, u8::try_from(index + 1).unwrap()).into(),
+                status: Status::Absent,
+                service: Service::Running,
+                links: Links::default(),
+                files: Files::new(),
+                snapshots: BTreeMap::new(),
+                counter: 0,
+                end_of_input: CancellationToken::new(),
+            });
+        }
+        access(&mut list[index])
+    }
+
+    pub fn record_call(&self, call: &str) {
+        let journal = std::fs::File::options().append(true).open(&self.journal);
+        writeln!(journal.unwrap(), "{call}").unwrap();
+    }
+
+    pub fn resolve_suite(&self, suite: &str) -> Option<IpAddr> {
+        let (list, instance) = (self.list.lock().unwrap(), format!("{suite}-host"));
+        Some(list.iter().find(|it| it.instance == instance)?.address)
+    }
+
+    /// Sends a request from a member, or else from the workstation. The state at its start decides.
+    pub async fn send_request(
+        &self,
+        from: Option<IpAddr>,
+        to: (IpAddr, u16),
+        timeout: Duration,
+    ) -> Result<(), ExchangeFailure> {
+        let (time, result) = match self.route_request(from, to) {
+            Ok(time) if time <= timeout => (time, Ok(())),
+            Ok(_) | Err(ExchangeFailure::Timeout) => (timeout, Err(ExchangeFailure::Timeout)),
+            Err(refusal) => (LATENCY, Err(refusal)),
+        };
+        tokio::time::sleep(time).await;
+        result
+    }
+
+    /// Returns the time that the answer takes.
+    fn route_request(
+        &self,
+        from: Option<IpAddr>,
+        (to, port): (IpAddr, u16),
+    ) -> Result<Duration, ExchangeFailure> {
+        let list = self.list.lock().unwrap();
+        let find = |address| list.iter().find(|it| it.address == address);
+        let target = find(to).filter(|it| it.status == Status::Running);
+        let target = target.ok_or(ExchangeFailure::Timeout)?;
+        let mut time = LATENCY;
+        if let Some(source) = from.and_then(find) {
+            if source.blocks(to) || target.blocks(source.address) {
+                return Err(ExchangeFailure::Timeout);
+            }
+            time += source.delay_to(to) + target.delay_to(source.address);
+        }
+        if port != SERVICE_PORT || target.service != Service::Running {
+            return Err(ExchangeFailure::Connect("Connection refused".into()));
+        }
+        Ok(time)
+    }
+}

@@ -1,0 +1,188 @@
+//! The commands of a simulated machine. `;` and `||` join them.
+//!
+//! | command | effect |
+//! | --- | --- |
+//! | `true`, `false`, `exit CODE`, `sleep SECONDS`, `test A = B`, `test A != B` | as in `sh` |
+//! | `echo WORDS [>> FILE]`, `touch FILE`, `rm FILE`, `cat FILE`, `test -e FILE` | as in `sh` |
+//! | `cat` | waits for the end of a workload's input |
+//! | `curl SUITE` | asks the service of a member, for at most a second |
+//! | `service start`, `service stop`, `service loopback` | changes the machine's service |
+//! | `fail-on NUMBERS` | prints `call N` for its Nth call on the machine, and fails if N is listed |
+//!
+//! Any other command is not found, and exits with 127.
+
+use std::time::Duration;
+
+use banquet_sdk::{ExchangeFailure, Exec, Line, Output, Stdin, Stream};
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+use super::machines::{Machine, Machines, SERVICE_PORT, Service};
+
+/// Without it, a loop of commands would never reach its time limit.
+const COMMAND_TIME: Duration = Duration::from_millis(10);
+
+/// The standard output of a command, or its exit code and standard error.
+type CommandResult = Result<String, (i32, String)>;
+
+pub struct Shell {
+    machines: Machines,
+    instance: String,
+}
+
+impl Shell {
+    pub fn new(machines: &Machines, instance: &str) -> Self {
+        Self {
+            machines: machines.clone(),
+            instance: instance.into(),
+        }
+    }
+
+    pub fn with_machine<T>(&self, access: impl FnOnce(&mut Machine) -> T) -> T {
+        self.machines.with(&self.instance, access)
+    }
+
+    pub fn read_file(&self, path: &str) -> Option<String> {
+        self.with_machine(|it| it.files.get(path).cloned())
+    }
+
+    /// Returns the exit code.
+    pub async fn run(&self, exec: &Exec, output: &dyn Output) -> i32 {
+        if let Some(answer) = self.answer_kitchen_script(exec) {
+            return print_result(Ok(answer), output).await;
+        }
+        let words = shell_words::split(&exec.command).unwrap_or_default();
+        if let [.., name, client] = &words[..]
+            && name == "kitchen-workload"
+        {
+            self.with_machine(|it| it.end_of_input = CancellationToken::new());
+            // The kitchen kills the first of these process ids to close the client's input.
+            print_result(Ok("kitchen-workload 1 2".into()), output).await;
+            return self.run_script(client, output).await;
+        }
+        self.run_script(&exec.command, output).await
+    }
+
+    /// Answers the scripts that the core itself sends. They take no time.
+    fn answer_kitchen_script(&self, exec: &Exec) -> Option<String> {
+        if let Some(log) = exec.environment.get("LOG") {
+            let text = self.read_file(log)?;
+            return Some(match exec.environment.get("SIZE") {
+                Some(size) => text.get(size.parse().ok()?..)?.into(),
+                None => format!("{}\nchecksum\ntime", text.len()),
+            });
+        }
+        if exec.command.contains("/proc/net/tcp") {
+            let is_loopback = self.with_machine(|it| it.service == Service::LoopbackOnly);
+            let address = if is_loopback { "0100007F" } else { "00000000" };
+            return Some(format!("0: {address}:{SERVICE_PORT:04X} 00000000:0000 0A"));
+        }
+        if exec.command == "kill 1" {
+            self.with_machine(|it| it.end_of_input.cancel());
+            return Some(String::new());
+        }
+        // A fault inside the machine is a script whose last line is `FUNCTION RANDOM-ID ARGUMENTS`.
+        let Stdin::Bytes(script) = &exec.stdin else {
+            return None;
+        };
+        let call = str::from_utf8(script).ok()?.lines().next_back()?;
+        let (function, rest) = call.split_once(" kitchen-fault-")?;
+        let (_, arguments) = rest.split_once(' ')?;
+        let call = format!("{function} {arguments} on {}", self.instance);
+        self.machines.record_call(&call);
+        let needs_start = function == "undo_signal" && !arguments.ends_with("STOP");
+        Some(if needs_start { "start" } else { "" }.into())
+    }
+
+    async fn run_script(&self, script: &str, output: &dyn Output) -> i32 {
+        let (strict_script, mut code) = (script.strip_prefix("set -e;"), 0);
+        for alternatives in strict_script.unwrap_or(script).split(';') {
+            for command in alternatives.split("||") {
+                sleep(COMMAND_TIME).await;
+                let words = shell_words::split(command).unwrap_or_default();
+                let words = Vec::from_iter(words.iter().map(String::as_str));
+                if let ["exit", code] = words[..] {
+                    return code.parse().unwrap();
+                }
+                code = print_result(self.run_command(&words).await, output).await;
+                if code == 0 {
+                    break;
+                }
+            }
+            if code != 0 && strict_script.is_some() {
+                break;
+            }
+        }
+        code
+    }
+
+    async fn run_command(&self, words: &[&str]) -> CommandResult {
+        let require = |holds: bool| holds.then_some(()).ok_or((1, String::new()));
+        match *words {
+            ["true"] => {}
+            ["false"] => require(false)?,
+            ["sleep", seconds] => sleep(Duration::from_secs_f64(seconds.parse().unwrap())).await,
+            ["test", left, "=", right] => require(left == right)?,
+            ["test", left, "!=", right] => require(left != right)?,
+            ["test", "-e", path] => require(self.read_file(path).is_some())?,
+            ["echo", ref text @ .., ">>", path] => self.append(path, &(text.join(" ") + "\n")),
+            ["echo", ref text @ ..] => return Ok(text.join(" ")),
+            ["touch", path] => self.append(path, ""),
+            ["rm", path] => require(self.with_machine(|it| it.files.remove(path)).is_some())?,
+            ["cat", path] => return self.read_file(path).ok_or((1, "no such file".into())),
+            ["cat"] => {
+                self.with_machine(|it| it.end_of_input.clone())
+                    .cancelled()
+                    .await
+            }
+            ["curl", suite] => return self.request_service(suite).await,
+            ["service", "start"] => self.with_machine(|it| it.service = Service::Running),
+            ["service", "stop"] => self.with_machine(|it| it.service = Service::Stopped),
+            ["service", "loopback"] => self.with_machine(|it| it.service = Service::LoopbackOnly),
+            ["fail-on", ref numbers @ ..] => return self.count_call(numbers),
+            _ => return Err((127, format!("sh: {}: not found", words.join(" ")))),
+        }
+        Ok(String::new())
+    }
+
+    fn append(&self, path: &str, text: &str) {
+        self.with_machine(|it| it.files.entry(path.into()).or_default().push_str(text));
+    }
+
+    fn count_call(&self, failing: &[&str]) -> CommandResult {
+        let number = self.with_machine(|it| {
+            it.counter += 1;
+            it.counter.to_string()
+        });
+        let text = format!("call {number}");
+        if failing.contains(&number.as_str()) {
+            return Err((1, text));
+        }
+        Ok(text)
+    }
+
+    async fn request_service(&self, suite: &str) -> CommandResult {
+        let Some(address) = self.machines.resolve_suite(suite) else {
+            return Err((6, format!("curl: Could not resolve host: {suite}")));
+        };
+        let (from, to) = (self.with_machine(|it| it.address), (address, SERVICE_PORT));
+        let timeout = Duration::from_secs(1);
+        match self.machines.send_request(Some(from), to, timeout).await {
+            Ok(()) => Ok(String::new()),
+            Err(ExchangeFailure::Connect(reason)) => Err((7, format!("curl: {reason}"))),
+            Err(ExchangeFailure::Timeout) => Err((28, "curl: Connection timed out".into())),
+        }
+    }
+}
+
+/// Returns the exit code.
+async fn print_result(result: CommandResult, output: &dyn Output) -> i32 {
+    let (code, stream, text) = match result {
+        Ok(text) => (0, Stream::Out, text),
+        Err((code, text)) => (code, Stream::Err, text),
+    };
+    for text in text.lines().map(String::from) {
+        output.line(Line { stream, text }).await;
+    }
+    code
+}

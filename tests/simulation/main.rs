@@ -1,0 +1,19 @@
+//! Tests of rules. Each runs a `kitchen.yml` on simulated machines in paused time, asserts the rule,
+//! and ends with a snapshot of what the user reads.
+//!
+//! `harness/shell.rs` lists the commands that the machines know. The paused clock does not wait for
+//! processes, so commands on the workstation, such as `run`, are tested in `tests/end_to_end`.
+#![cfg(unix)]
+
+mod attempts;
+mod blocks;
+mod expected_failures;
+mod faults;
+mod harness;
+mod lifecycle;
+mod members;
+mod observers;
+mod partial_runs;
+mod refusals;
+mod reports;
+mod warnings;
