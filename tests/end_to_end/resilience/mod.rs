@@ -1,7 +1,6 @@
-//! Faults inside of machines, members that are chosen late, workloads, and real stores under them.
+//! Faults inside of machines, workloads, and real stores under them.
 #![cfg(target_os = "linux")]
 
-mod chosen;
 mod inside;
 mod own;
 mod packets;

@@ -3,7 +3,7 @@
 use crate::support::Project;
 
 /// The cluster `trio-p` of `a`, `b` and `c`, which have the role `node` and more `keys`. `steps` has one
-/// step in each line. Whoever has the file `/leader` is the leader.
+/// step in each line.
 pub fn trio(top: &str, keys: &str, steps: &str) -> Project {
     let suites = ["a", "b", "c"]
         .map(|it| format!("{{name: {it}, roles: [node], {keys}}}"))
@@ -15,8 +15,7 @@ pub fn trio(top: &str, keys: &str, steps: &str) -> Project {
         .collect();
     let config = format!(
         "{top}\nplatforms: [{{name: p}}]\nsuites: [{suites}]\nmultisuites:\n- name: trio\n  \
-         roles: {{leader: {{command: cat /leader}}}}\n  steps:\n  \
-         - concurrent: [converge a, converge b, converge c]{steps}\n"
+         steps:\n  - concurrent: [converge a, converge b, converge c]{steps}\n"
     );
     Project::new().file("kitchen.yml", &config)
 }

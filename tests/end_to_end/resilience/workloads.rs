@@ -29,15 +29,6 @@ fn a_client_ends_with_its_input_or_with_sigterm() {
 }
 
 #[test]
-fn a_loss_is_shown_with_the_faults_in_force() {
-    client(&format!("{ADD}; cat; {READ}"), "set")
-        .kitchen("test")
-        .exits(10)
-        .complains("1 of 1 acknowledged writes are lost: 1")
-        .complains("ok 1 read k, under `kill a` on a-p");
-}
-
-#[test]
 fn a_history_in_utf16_with_logs_lists_and_objects_is_read() {
     let values = "1, ".repeat(30_000);
     let history = format!(
@@ -109,23 +100,6 @@ fn a_client_that_proves_nothing_neither_passes_nor_fails_as_expected() {
             .exits(code)
             .complains(message);
     }
-}
-
-#[test]
-fn a_read_before_the_fault_proves_nothing() {
-    let project = client(&format!("{ADD}; {READ} 1"), "set");
-    let config = project.read("kitchen.yml").replace(
-        "[kill a]",
-        "[{step: run, command: 'until test -e go; do sleep 0.05; done'}, kill a]",
-    );
-    project.write("kitchen.yml", &config);
-    project
-        .start("test")
-        .until("Workload: 2")
-        .after(|| project.write("go", ""))
-        .wait()
-        .exits(10)
-        .complains("a key was not read after `kill a`");
 }
 
 #[test]

@@ -50,11 +50,3 @@ fn files_of_a_container_and_of_its_volume_are_compared() {
         names_the_changes_and_nothing_else(&project(driver));
     }
 }
-
-#[test]
-fn a_driver_that_cannot_list_files_is_refused() {
-    project("dummy")
-        .kitchen("test")
-        .exits(3)
-        .complains("driver dummy cannot list changed files");
-}

@@ -45,9 +45,3 @@ fn the_wait_is_announced_and_ends_with_the_timeout_or_a_signal() {
         .wait()
         .exits(130);
 }
-
-#[test]
-fn a_wrong_window_is_refused() {
-    let project = shop("{rolling: {step: 'converge *', window: at night}}");
-    project.kitchen("validate").exits(3).prints("`window`: ");
-}

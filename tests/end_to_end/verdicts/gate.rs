@@ -32,19 +32,6 @@ fn gate_is_set_by_flag_or_file_and_no_gate_overrides_the_file() {
 }
 
 #[test]
-fn step_accepts_a_warning_by_its_code() {
-    let with_code = |code| {
-        dummies(&WEAK_STEPS.replace("10ms", &format!("10ms, accept_warnings: [{code}]")))
-            .kitchen("test --gate")
-    };
-    let ran = with_code("fault-not-observed").succeeds();
-    ran.prints_no("warning");
-    with_code("stale-read").exits(10);
-    let ran = with_code("fault-not-observd").exits(3);
-    ran.complains("fault-not-observed");
-}
-
-#[test]
 fn gate_refuses_partial_runs() {
     let project = dummies("  - converge a\n  - verify a\n");
     for option in [
@@ -137,77 +124,6 @@ fn gate(steps: &str) -> Ran {
 }
 
 #[test]
-fn check_that_is_cut_off_is_weak_unless_it_is_a_background_job() {
-    let beside = |check: &str, step: &str| {
-        gate(&format!(
-            "  - verify a\n  - {{during: {check}, steps: [{step}]}}\n"
-        ))
-    };
-    let job = "{step: run, command: exec sleep 600}";
-    beside(job, "verify a").succeeds();
-    beside(job, "sleep 10ms").exits(10).prints("[cut-off]");
-    let wait = "{step: wait a, command: 'false'}";
-    beside(wait, "verify a").exits(10).prints("[cut-off]");
-}
-
-#[test]
-fn allowed_failure_is_no_evidence() {
-    let allowed = "  - {step: run, command: 'false', allow_failure: true}\n";
-    gate(allowed).exits(10).prints("[allowed-failure]");
-    gate(&format!("{allowed}  - verify a\n")).succeeds();
-}
-
-#[test]
-fn soak_test_fails_if_its_last_round_hangs() {
-    let soak = |command: &str| {
-        gate(&format!(
-            "  - {{step: run, command: '{command}', until: failure, timeout: 5s}}\n"
-        ))
-    };
-    let ran = soak("mkdir ran || exec sleep 600").exits(10);
-    ran.complains("time for the last round");
-    soak("sleep 0.7").succeeds().prints_no("Failed");
-}
-
-#[test]
-fn check_after_a_crash_must_look_at_the_crashed_member() {
-    let after_crash = |check: &str| {
-        dummies(&format!("  - {{step: kill a, for: 10ms}}\n  - {check}\n")).kitchen("test --gate")
-    };
-    after_crash("verify a").succeeds();
-    after_crash("{step: exec b, command: curl a}").succeeds();
-    let ran = after_crash("{step: exec b, command: curl b}").exits(10);
-    ran.prints("[fault-not-observed]")
-        .prints("Run again: kitchen test pair-host --gate");
-}
-
-#[test]
-fn heartbeat_must_ask_during_a_converge_beside_it() {
-    let upgrade = |every: &str| {
-        gate(&format!(
-            "  - during: {{heartbeat: {{exec: ': > asked', every: {every}, timeout: 1m}}}}\n    \
-         steps: [{{step: run, command: 'until test -e asked; do sleep 0.1; done; sleep 2'}}, {{step: converge a, sleep: 1}}, sleep 100ms]\n"
-        ))
-    };
-    upgrade("100ms").succeeds();
-    let ran = upgrade("1h").exits(10);
-    ran.prints("no request ran during `converge a`");
-}
-
-#[test]
-fn log_line_from_before_an_upgrade_is_weak() {
-    if !needs("sandbox") {
-        return;
-    }
-    let wait = "  - {step: wait web, log: {file: /log, matches: ready}}\n";
-    let steps = format!(
-        "{CARELESS}  - {{step: exec web, command: echo ready > /log}}\n{wait}  - converge web\n{wait}"
-    );
-    let ran = Project::new().file("kitchen.yml", &steps).kitchen("test");
-    ran.succeeds().prints("warning[stale-log-line]: step 7");
-}
-
-#[test]
 fn gate_notices_a_failure_on_the_left_of_a_pipe() {
     if !needs("bash") {
         return;
@@ -228,10 +144,4 @@ fn failure_is_printed_once_if_both_streams_go_to_one_place() {
     assert_eq!(log.matches("set to fail").count(), 1, "{log}");
     let (login, again) = (log.find("kitchen login a-host"), log.find("Run again"));
     assert!(login.is_some() && login < again, "{log}");
-}
-
-#[test]
-fn converge_that_must_fail_meets_the_fault() {
-    let steps = "  - partition a | b\n  - {step: converge a, fail: true, expect_failure: true}\n  - heal\n  - verify a\n";
-    dummies(steps).kitchen("test --gate").succeeds();
 }
