@@ -5,16 +5,18 @@ use std::sync::Arc;
 
 use banquet_sdk_tools::os::file_name_key;
 
-use super::cluster::Matrix;
-use super::instance::{Instance, Service};
 use super::keeping::Keeping;
-use super::kind::{Kind, platform_type};
-use super::levels::{Item, Levels, items};
 use super::names::{filter, joined, name_span};
 use super::plugins::Plugins;
-use super::{clusters, limits, misread, size, steps};
+use super::{limits, size, steps};
 use crate::config::file_keys::PROGRAM;
 use crate::config::{self, Config, Error, Node, Problem, Problems, Sources};
+use crate::matrix::model::cluster::Matrix;
+use crate::matrix::model::instance::{Instance, Service};
+use crate::matrix::model::kind::{Kind, platform_type};
+use crate::matrix::multisuites::clusters;
+use crate::matrix::sections::levels::{Item, Levels, items};
+use crate::matrix::values::misread;
 
 impl Matrix {
     /// All instances and clusters of a configuration; what is wrong is reported at once. Names that
@@ -45,9 +47,13 @@ impl Matrix {
         matrix.destroy_limit = limits::of_destroy(config, &mut problems);
         matrix.keeping = Keeping::of(config, &mut problems);
         if let Some(section) = config.tree.get("kitchen").and_then(|it| it.node.as_map()) {
-            matrix.gate =
-                super::fields::Fields::new(section, PROGRAM, &config.sources, &mut problems)
-                    .flag("gate");
+            matrix.gate = crate::matrix::values::fields::Fields::new(
+                section,
+                PROGRAM,
+                &config.sources,
+                &mut problems,
+            )
+            .flag("gate");
         }
         matrix.conflicts = conflicts(&matrix, &suites, &platforms, &config.sources);
         clusters::add(

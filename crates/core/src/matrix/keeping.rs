@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use super::fields::Fields;
 use crate::config::file_keys::TOP;
 use crate::config::{Config, Problems};
+use crate::matrix::values::fields::Fields;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 

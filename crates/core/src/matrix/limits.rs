@@ -6,10 +6,10 @@ use std::time::Duration;
 use banquet_sdk::values::{ParseError, parse_duration};
 
 use super::duration;
-use super::fields::sentence;
-use super::notation::{self, Quantity};
-use super::step::TimeLimit;
 use crate::config::{Config, Problem, Problems, resembles_any};
+use crate::matrix::model::step::TimeLimit;
+use crate::matrix::values::fields::sentence;
+use crate::matrix::values::notation::{self, Quantity};
 
 const OF_STEPS: &str = "step_timeout";
 const OF_DESTROY: &str = "destroy_timeout";

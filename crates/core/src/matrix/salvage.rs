@@ -2,9 +2,9 @@
 
 use std::collections::HashSet;
 
-use super::cluster::Matrix;
 use super::plugins::Plugins;
 use crate::config::{self, Config, LoadOptions, Node, Problem, Severity, Span, Value};
+use crate::matrix::model::cluster::Matrix;
 
 const MULTISUITES: [&str; 2] = ["multisuites", "supersuites"];
 

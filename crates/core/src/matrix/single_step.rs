@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use banquet_sdk_tools::Secrets;
 use serde_json::Value;
 
-use super::cluster::Cluster;
 use super::limits;
 use super::plugins::Plugins;
-use super::step::{Step, StepNode};
 use super::steps::{Cast, Reader, Suites};
 use crate::config::{Config, Error, Problem, Problems};
+use crate::matrix::model::cluster::Cluster;
+use crate::matrix::model::step::{Step, StepNode};
 
 /// The step or block `text`, written as an item of `steps`, for the members of `cluster`. Warnings
 /// are errors, because a test that calls `kitchen step` would not see them.

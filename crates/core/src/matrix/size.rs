@@ -8,10 +8,10 @@ use std::collections::HashSet;
 
 use banquet_sdk::names;
 
-use super::cluster::Matrix;
-use super::levels::Item;
 use super::names::Filter;
 use crate::config::{self, Config, Node, Problem, Span, Value};
+use crate::matrix::model::cluster::Matrix;
+use crate::matrix::sections::levels::Item;
 
 pub(super) const MAX_INSTANCES: usize = 200_000;
 /// Pairs of a suite or multisuite and a platform, including those that filters exclude.

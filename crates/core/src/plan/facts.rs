@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use super::task::Subject;
 use super::{Obstacle, Strays};
+use crate::matrix::actions::Form;
 use crate::state::{ClusterRecord, Project};
 
 /// What `.kitchen/` says about the subjects of a plan.
@@ -64,6 +65,6 @@ impl Facts {
     pub fn exists(&self, instance: &str) -> bool {
         self.last_actions
             .get(instance)
-            .is_some_and(|last| last != "destroy")
+            .is_some_and(|last| !Form::named(last).is_some_and(|it| it.removes_member))
     }
 }

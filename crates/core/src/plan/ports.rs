@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_sdk::{Peers, Section};
 use serde_json::Value;
 
-use super::describe::Request;
-use super::expressions::mentions_port;
 use crate::config::for_each_text;
 use crate::expression::{Endpoint, Names, Owner, host_and_port, parse_port, read};
 use crate::matrix::{Cluster, Instance, Step, each};
+use crate::plan::api::describe::Request;
+use crate::plan::checks::expressions::mentions_port;
 
 /// In a cluster with more ports, only those of expressions count. The size of a process's
 /// environment and the number of sockets are limited.

@@ -7,12 +7,12 @@ use banquet_sdk::wording::time;
 use banquet_sdk_tools::{Gather, Secrets};
 use serde_json::Value;
 
-use super::describe::PlannedStep;
 use super::request::DestroyPolicy;
 use super::task::{Item, Plan, Task};
 use super::title::title;
 use crate::config::escaped;
 use crate::matrix::{Instance, Kind, Step, StepNode, StepOptions};
+use crate::plan::api::describe::PlannedStep;
 
 /// Members, phases and steps; what each resolves to; where each configured value was written.
 /// Values of secrets are masked.

@@ -9,11 +9,11 @@ pub(crate) use banquet_sdk::{Error, async_trait};
 
 pub(crate) use crate::config::key::{Key, key, key_names, keys};
 pub(crate) use crate::event::{Cause, EventKind, Failure, Outcome};
-pub(crate) use crate::matrix::fields::{Fields, Incomplete, incomplete};
 pub(crate) use crate::matrix::steps::Reader;
 pub(crate) use crate::matrix::steps::declare::{Declare, DeclareBlock, Draft, Parser};
 pub(crate) use crate::matrix::steps::form::{Effect, FOR, Form, Sides, Syntax, TRANSPORT};
 pub(crate) use crate::matrix::steps::parsed::{Content, Parsed};
+pub(crate) use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
 pub(crate) use crate::matrix::{Instance, Kind, Step, StepNode, TimeLimit, WarningCode, WeakPass};
 pub(crate) use crate::plan::{
     Abilities, Describe, DescribeBlock, DescribeFault, Persistence, PlannedStep, Request,

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use crate::config::file_keys::{MULTISUITE, SUITE, TOP};
 use crate::config::key::Key;
 use crate::matrix::actions::{ACTIONS, ActionKind, Form};
-use crate::matrix::fields::Fields;
 use crate::matrix::steps::OPTION_KEYS;
 use crate::matrix::tests::load;
+use crate::matrix::values::fields::Fields;
 use crate::matrix::{Matrix, NoPlugins, OPTIONS, StepNode, VERDICT_OPTIONS};
 
 const BASE: &str = "platforms: [{name: p}]\n\

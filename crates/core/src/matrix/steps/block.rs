@@ -1,11 +1,11 @@
 //! Steps that belong together.
 
-use super::super::fields::Fields;
 use super::super::names::filter;
 use super::Reader;
 use super::options::options;
 use super::parsed::{Body, Content, Parsed};
 use crate::config::{Map, Node};
+use crate::matrix::values::fields::Fields;
 
 impl Reader<'_> {
     /// A block with this content, and the options in `map`.

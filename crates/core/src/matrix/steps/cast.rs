@@ -6,8 +6,8 @@ use super::group::{Group, into_block};
 use super::names::{is_pattern, meant, plain, share};
 use crate::config::{Problem, Sources, Span};
 use crate::matrix::Instance;
-use crate::matrix::fault::Choice;
-use crate::matrix::step::{Step, StepGroup, StepNode};
+use crate::matrix::model::fault::Choice;
+use crate::matrix::model::step::{Step, StepGroup, StepNode};
 
 /// Who takes part in a cluster, and what is wrong with whom steps mean.
 pub struct Cast<'a> {

@@ -9,9 +9,9 @@ use super::Reader;
 use super::form::Form;
 use super::parsed::{MemberCheck, Parsed};
 use crate::config::{Map, Node};
-use crate::matrix::fault::{Fault, OwnFault};
-use crate::matrix::fields::{Fields, Incomplete, incomplete};
-use crate::matrix::step::{Action, StepOptions};
+use crate::matrix::model::fault::{Fault, OwnFault};
+use crate::matrix::model::step::{Action, StepOptions};
+use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
 
 /// A step that a file can have. `Output` differs from `Self` if keys choose among several faults.
 pub(crate) trait Declare<Output = Self> {

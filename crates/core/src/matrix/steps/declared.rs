@@ -8,8 +8,8 @@ use super::Reader;
 use super::form::Form;
 use crate::config::file_keys::{MULTISUITE, TOP};
 use crate::config::{Config, Map, Node, Problem, Problems};
-use crate::matrix::fault::OwnFault;
-use crate::matrix::fields::Fields;
+use crate::matrix::model::fault::OwnFault;
+use crate::matrix::values::fields::Fields;
 
 /// Reads each entry of the map `key`, which must be a map with at least the keys `shape`.
 fn entries<T>(

@@ -1,7 +1,7 @@
 //! The declaration of a step: its help, its keys, and the properties that the layers ask for.
 
 use crate::config::key::{Key, key};
-use crate::matrix::kind::Kind;
+use crate::matrix::model::kind::Kind;
 
 /// All that there is to know of an action or a block.
 #[derive(Clone, Copy, Debug)]

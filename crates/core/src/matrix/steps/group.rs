@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::config::{Problem, Span};
-use crate::matrix::step::{Block, Shape, Step, StepGroup, StepNode, StepOptions};
+use crate::matrix::model::step::{Block, Shape, Step, StepGroup, StepNode, StepOptions};
 
 /// The step, read for every suite that it can mean. Each cluster takes those of its members.
 pub(super) struct Group {

@@ -10,8 +10,8 @@ use super::parsed::{Body, Parsed};
 use super::sides::split_groups;
 use crate::config::{Map, Node, Span, nearest};
 use crate::matrix::Instance;
+use crate::matrix::model::step::Step;
 use crate::matrix::names::filter;
-use crate::matrix::step::Step;
 
 impl Reader<'_> {
     /// Whether `members` is anything but the name of one suite.

@@ -22,12 +22,12 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::Instance;
-use super::fault::OwnFault;
-use super::fields::Incomplete;
 use super::names::{Filter, strangers};
 use super::plugins::Plugins;
-use super::step::TimeLimit;
 use crate::config::{Map, Node, Problem, Problems, Sources, Span, nearest};
+use crate::matrix::model::fault::OwnFault;
+use crate::matrix::model::step::TimeLimit;
+use crate::matrix::values::fields::Incomplete;
 use form::Form;
 
 pub use cast::Cast;

@@ -1,10 +1,10 @@
 //! What every step and block may have.
 
-use super::super::fields::{Fields, Incomplete, incomplete};
-use super::super::step::{Repeat, StepOptions};
 use crate::config::key::{Key, key, key_names, keys};
-use crate::matrix::acceptance::read_accepted_codes;
-use crate::matrix::step::FailureReason;
+use crate::matrix::model::step::FailureReason;
+use crate::matrix::model::step::{Repeat, StepOptions};
+use crate::matrix::values::acceptance::read_accepted_codes;
+use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
 
 /// The key of a map that is a single step.
 pub(crate) const STEP_KEY: Key = key! {

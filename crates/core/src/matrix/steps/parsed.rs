@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use super::super::Instance;
 use super::super::names::Filter;
-use super::super::step::{Block, Shape, Step, StepNode, StepOptions};
 use super::cast::Cast;
 use super::group::Group;
 use super::names::{meant, share};
 use crate::config::Span;
-use crate::matrix::cluster::Cluster;
+use crate::matrix::model::cluster::Cluster;
+use crate::matrix::model::step::{Block, Shape, Step, StepNode, StepOptions};
 use banquet_sdk::Origin;
 
 /// A step or block, and on which platforms it counts.

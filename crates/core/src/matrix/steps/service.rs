@@ -7,9 +7,9 @@ use super::options::OPTION_KEYS;
 use crate::compat;
 use crate::config::file_keys::SUITE;
 use crate::config::{Node, Problems, Sources};
-use crate::matrix::fields::Fields;
-use crate::matrix::instance::Service;
-use crate::matrix::step::{Step, StepOptions, TimeLimit};
+use crate::matrix::model::instance::Service;
+use crate::matrix::model::step::{Step, StepOptions, TimeLimit};
+use crate::matrix::values::fields::Fields;
 
 const READY_WITHIN: Duration = Duration::from_secs(60);
 

@@ -1,7 +1,7 @@
 //! Splits the members of a step into groups.
 
 use super::form::Sides;
-use crate::matrix::fields::{Incomplete, incomplete};
+use crate::matrix::values::fields::{Incomplete, incomplete};
 
 /// The groups of suites, patterns and roles in `text`: `A | B C`, `A B`, `A, B`.
 pub(super) fn split_groups(

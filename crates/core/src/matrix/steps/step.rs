@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use super::super::Instance;
-use super::super::fields::{Fields, Incomplete, incomplete};
 use super::super::names::filter;
-use super::super::overrides::Keyed;
-use super::super::step::{Step, StepOptions, TimeLimit};
 use super::declare::{Draft, Parser};
 use super::form::{Form, Sides, Syntax};
 use super::names::{is_pattern, plain, share};
 use super::options::{STEP_KEY, options};
 use super::parsed::{Body, Parsed};
 use super::sides::split_groups;
+use crate::matrix::model::step::{Step, StepOptions, TimeLimit};
+use crate::matrix::sections::overrides::Keyed;
+use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
 
 use super::{Reader, inline_keys};
 use crate::config::{Map, Node, Severity, Span, Value, nearest, section};

@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 
 use super::connection::SharedConnection;
 use crate::event::{Cause, Failure};
+use crate::matrix::actions::Form;
 use crate::matrix::{Instance, Plugins};
 use crate::plan::as_made;
 use crate::run::events::secrets::learn_state;
@@ -169,7 +170,7 @@ impl Member {
     pub fn lives(&self) -> bool {
         let current = self.store.current();
         let last = current.get("last_action").and_then(Value::as_str);
-        last.is_some_and(|last| last != "destroy")
+        last.is_some_and(|last| !Form::named(last).is_some_and(|it| it.removes_member))
     }
 
     /// Fails where it does not exist; `step` needs it.

@@ -110,7 +110,10 @@ fn is_installed(job: &Job<'_>, member: &Member) -> bool {
             .as_ref()
             .is_some_and(|it| !it.steps.iter().any(|node| node.has(&converges)))
     };
-    let is_converged = member.last_action().as_deref() != Some("create");
+    let is_converged = member
+        .last_action()
+        .and_then(|it| Form::named(&it))
+        .is_none_or(|it| !it.adds_member);
     member.lives() && (is_converged || is_service(job, member) || never_converges())
 }
 

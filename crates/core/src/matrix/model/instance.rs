@@ -1,0 +1,137 @@
+//! One suite on one platform, with the plugins that it uses.
+
+use std::sync::Arc;
+
+use banquet_sdk::{Driver, Origin, Peer, Platform, Section, State};
+
+use super::kind::Kind;
+use super::settings::Settings;
+use super::step::Step;
+use crate::config::Map;
+
+/// A plugin's name and its merged settings for one instance.
+#[derive(Clone, Debug)]
+pub struct PluginUse {
+    /// Name in the configuration; the plugin need not exist.
+    pub name: String,
+    /// Whether the configuration names it; else the name is a default.
+    pub named: bool,
+    /// The merged settings, without `name`.
+    pub section: Settings,
+}
+
+/// What runs on the machine of a suite: its `start` and `ready`, as steps.
+#[derive(Clone, Debug, Default)]
+pub struct Service {
+    /// The commands after each power-on but the first.
+    pub start: Vec<Step>,
+    /// The `wait` that says when the member is in service.
+    pub ready: Option<Step>,
+    /// The keys of `ready`, for a step `wait` without a condition.
+    pub(in crate::matrix) ready_keys: Map,
+    /// The pattern for `process: true` of a fault.
+    pub process: Option<String>,
+    /// Paths that are copied to the files of a run that fails.
+    pub collect: Vec<String>,
+    /// Whether they are copied after a run that passes too.
+    pub collects_always: bool,
+    /// Whether `--mutate` leaves the member alone, because its suite has `mutate: false`.
+    pub is_exempt_from_mutation: bool,
+}
+
+/// One suite on one platform.
+#[derive(Clone, Debug)]
+pub struct Instance {
+    /// `<suite>-<platform>` by Test Kitchen's name rules. A cluster's own copy of a suite is
+    /// `<multisuite>-<suite>-<platform>`.
+    pub name: String,
+    /// The suite of the instance (`web1`).
+    pub suite: String,
+    /// The platform of the instance (`centos-7`).
+    pub platform: String,
+    /// What kind of system the platform is.
+    pub platform_type: Platform,
+    /// Roles of the suite: its own `roles`, and those in its run list.
+    pub roles: Vec<String>,
+    pub service: Arc<Service>,
+    pub driver: PluginUse,
+    pub transport: PluginUse,
+    pub provisioner: PluginUse,
+    pub verifier: PluginUse,
+    /// Lifecycle hooks (`pre_create: […]`), merged as in Test Kitchen.
+    pub lifecycle: Arc<Section>,
+    /// Name of the cluster that it is a member of.
+    pub cluster: Option<String>,
+    /// Where the name of its suite is written.
+    pub origin: Option<Origin>,
+}
+
+impl Instance {
+    /// The system of the machine. WinRM reaches only Windows, whatever the platform is called.
+    pub fn system(&self) -> banquet_sdk::Platform {
+        if self.transport.name == "winrm" {
+            banquet_sdk::Platform::windows()
+        } else {
+            self.platform_type.clone()
+        }
+    }
+
+    /// The language of commands on the machine.
+    pub fn shell(&self) -> banquet_sdk::Shell {
+        self.system().shell()
+    }
+
+    /// The transport's name as Test Kitchen lists it: where the configuration names none and the
+    /// driver is one of Test Kitchen's world, its default and not the transport that is used here.
+    pub fn listed_transport(&self) -> &str {
+        let ours = matches!(self.driver.name.as_str(), "exec" | "sandbox");
+        if self.transport.named || ours {
+            &self.transport.name
+        } else {
+            Kind::Transport.default_name(&self.platform)
+        }
+    }
+
+    /// The plugin of the given kind.
+    pub fn plugin(&self, kind: Kind) -> &PluginUse {
+        match kind {
+            Kind::Driver => &self.driver,
+            Kind::Transport => &self.transport,
+            Kind::Provisioner => &self.provisioner,
+            Kind::Verifier => &self.verifier,
+        }
+    }
+
+    /// Whether its commands run on the workstation, which is never changed unasked.
+    pub fn is_workstation(&self, driver: &dyn Driver) -> bool {
+        driver.capabilities().workstation
+            || matches!(self.transport.name.as_str(), "exec" | "localhost")
+    }
+
+    /// Whether neither a driver nor a transport is set. Their default, `dummy`, says that every
+    /// command succeeds.
+    pub fn has_no_machine(&self) -> bool {
+        !self.driver.named && !self.transport.named
+    }
+
+    /// What the others of its cluster may know of it while its state is `state`.
+    pub fn peer(&self, state: &State) -> Peer {
+        Peer {
+            suite: self.suite.clone(),
+            instance: self.name.clone(),
+            platform: self.platform.clone(),
+            driver: self.driver.name.clone(),
+            address: state.address().map(str::to_owned),
+            hostname: state.str("host_name").map(str::to_owned),
+            roles: self.roles.clone(),
+        }
+    }
+}
+
+/// Each plugin of each of `instances`.
+pub(crate) fn plugin_uses(
+    instances: &[Arc<Instance>],
+) -> impl Iterator<Item = (&Instance, Kind, &PluginUse)> {
+    let instances = instances.iter();
+    instances.flat_map(|it| Kind::ALL.map(|kind| (&**it, kind, it.plugin(kind))))
+}

@@ -1,0 +1,299 @@
+//! Multisuites to clusters.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use super::cluster_builder::add_clusters;
+use super::copies::common_suites;
+use super::extends::parents_first;
+use super::multisuite::{Multisuite, read};
+use crate::config::{self, Config, Entry, Map, Node, Problem, Problems, Severity, Sources, Span};
+use crate::matrix::limits;
+use crate::matrix::model::cluster::{Cluster, Matrix};
+use crate::matrix::model::instance::Instance;
+use crate::matrix::model::omissions::Omission;
+use crate::matrix::model::step::Step;
+use crate::matrix::names::name_span;
+use crate::matrix::plugins::Plugins;
+use crate::matrix::sections::levels::Item;
+use crate::matrix::steps::{Reader, Suites};
+
+/// Adds the clusters of the configuration to `matrix`, and makes their instances members.
+pub fn add(
+    matrix: &mut Matrix,
+    config: &Config,
+    plugins: &dyn Plugins,
+    suites: &[Item<'_>],
+    platforms: &[Item<'_>],
+    problems: &mut Problems,
+) {
+    let sources = &config.sources;
+    let limit = limits::of_steps(config, problems);
+    let Some(list) = listed(&config.tree, sources, problems) else {
+        return;
+    };
+    let names: Vec<&str> = platforms.iter().map(|platform| platform.name).collect();
+    let all = suites.iter().map(|suite| suite.name).collect();
+    let whom = Suites::new(all, &matrix.instances);
+    let (faults, mut refusals) = (Reader::own_faults(config, problems), Vec::new());
+    let mut multisuites: Vec<Multisuite<'_>> = Vec::new();
+    let mut by_position: HashMap<usize, usize> = HashMap::new();
+    for (position, parent) in parents_first(list, sources, problems) {
+        let parent = match parent.map(|it| by_position.get(&it)) {
+            // The parent has its own error.
+            Some(None) => continue,
+            parent => parent.flatten().map(|index| &multisuites[*index]),
+        };
+        let mut reader = Reader {
+            sources,
+            suites: &whom,
+            plugins,
+            problems,
+            beside: false,
+            filters: Vec::new(),
+            platforms: &names,
+            limit: limit.as_ref(),
+            refused: Vec::new(),
+            rolling: false,
+            faults: &faults,
+            roles: BTreeMap::new(),
+            changes_members: false,
+        };
+        if let Some(multisuite) = read((position, &list[position]), parent, &mut reader) {
+            by_position.insert(position, multisuites.len());
+            multisuites.push(multisuite);
+        }
+        refusals.append(&mut reader.refused);
+    }
+    exclude_named_suites(&mut multisuites);
+    check_names(&multisuites, suites, sources, problems);
+    let common = common_suites(&matrix.instances);
+    check_suites(&multisuites, suites, &common, sources, problems);
+    add_clusters(matrix, &multisuites, (suites, platforms), sources, problems);
+    matrix.omissions = find_omissions(matrix, &multisuites, suites, sources);
+    // A platform without a name has its own error.
+    let sound = platforms.len() == config::items(&config.tree, "platforms").len()
+        && !problems
+            .list
+            .iter()
+            .any(|it| it.severity == Severity::Error);
+    let clusters = matrix.clusters.iter().map(|it| it.multisuite.as_str());
+    let clusters: HashSet<&str> = clusters.collect();
+    for multisuite in multisuites.iter().filter(|it| sound && !it.strange) {
+        if !clusters.contains(multisuite.name) {
+            refusals.push(comes_to_nothing(multisuite, &names, sources));
+        }
+    }
+    matrix.refusals = refusals;
+}
+
+/// A pattern or a role does not take a suite that another multisuite names. A multisuite with
+/// `extends` owns no suite, and can take those that the start of its chain owns.
+fn exclude_named_suites(multisuites: &mut [Multisuite<'_>]) {
+    let mut owners: HashMap<String, usize> = HashMap::new();
+    for multisuite in multisuites.iter().filter(|it| it.parent.is_none()) {
+        let mut names = Vec::new();
+        for step in &multisuite.steps {
+            step.written_names(&mut names);
+        }
+        for (name, _) in names {
+            owners.entry(name.to_owned()).or_insert(multisuite.position);
+        }
+    }
+    let mut roots: HashMap<usize, usize> = HashMap::new();
+    for multisuite in multisuites {
+        let position = multisuite.position;
+        let root = multisuite.parent.map_or(position, |parent| roots[&parent]);
+        roots.insert(position, root);
+        let is_taken = |suite: &str| owners.get(suite).is_some_and(|owner| *owner != root);
+        for step in &mut multisuite.steps {
+            step.exclude_recruits(&is_taken);
+        }
+    }
+}
+
+fn find_omissions(
+    matrix: &Matrix,
+    multisuites: &[Multisuite<'_>],
+    suites: &[Item<'_>],
+    sources: &Sources,
+) -> HashMap<String, Vec<Omission>> {
+    let suites: HashMap<&str, &Item<'_>> = suites.iter().map(|it| (it.name, it)).collect();
+    let multisuites: HashMap<&str, _> = multisuites.iter().map(|it| (it.name, it)).collect();
+    let mut outsiders: HashMap<&str, Vec<&Instance>> = HashMap::new();
+    for instance in matrix.instances.iter().filter(|it| it.cluster.is_none()) {
+        let of_platform = outsiders.entry(&instance.platform).or_default();
+        of_platform.push(instance);
+    }
+    let mut all = HashMap::new();
+    for cluster in &matrix.clusters {
+        let members = cluster.members.iter();
+        let members = members.filter_map(|it| suites.get(it.suite.as_str()));
+        let mut unverified: Vec<_> = members
+            .filter(|suite| omits_verifier(cluster, suite.name, suite.node))
+            .collect();
+        unverified.sort_by_key(|suite| suite.first);
+        let mut omissions: Vec<_> = unverified
+            .into_iter()
+            .map(|suite| Omission::Verifier {
+                suite: suite.name.into(),
+            })
+            .collect();
+        if let Some(outsiders) = outsiders.get(cluster.platform.as_str()) {
+            let steps = multisuites[cluster.multisuite.as_str()].steps.iter();
+            let matches = steps.flat_map(|step| step.matching_outsiders(cluster, outsiders));
+            omissions.extend(matches.map(|(pattern, suite, span)| Omission::Suite {
+                suite,
+                pattern,
+                origin: sources.origin(span),
+            }));
+        }
+        if !omissions.is_empty() {
+            all.insert(cluster.name.clone(), omissions);
+        }
+    }
+    all
+}
+
+/// A multisuite that is a cluster on no platform.
+fn comes_to_nothing(multisuite: &Multisuite<'_>, platforms: &[&str], sources: &Sources) -> Problem {
+    let name = multisuite.name;
+    let help = match platforms {
+        [] => "There are no platforms: add `platforms:`.".to_owned(),
+        all if multisuite.parent.is_some() => format!(
+            "It runs only where the multisuite that it extends does. Their `includes` and \
+             `excludes` leave nothing to do on {}.",
+            all.join(", ")
+        ),
+        all => format!(
+            "Its `includes` and `excludes` and those of its steps leave nothing to do on {}.",
+            all.join(", ")
+        ),
+    };
+    Problem::error(format!(
+        "the multisuite `{name}` comes to nothing on every platform"
+    ))
+    .at(sources, name_span(multisuite.node), "no cluster")
+    .help(help)
+}
+
+/// The list of multisuites, under either key.
+fn listed<'a>(tree: &'a Map, sources: &Sources, problems: &mut Problems) -> Option<&'a [Node]> {
+    let (new, old) = (tree.get("multisuites"), tree.get("supersuites"));
+    if let (Some(new), Some(old)) = (new, old) {
+        problems.push(
+            Problem::error("both `multisuites` and `supersuites`")
+                .at(sources, old.key, "the same key by its older name")
+                .at(sources, new.key, "here as well")
+                .help("Put all of them under `multisuites`."),
+        );
+    }
+    let entry: &Entry = new.or(old)?;
+    if entry.node.is_null() {
+        return None;
+    }
+    let list = entry.node.as_list();
+    if list.is_none() {
+        let message = format!(
+            "`multisuites` must be a list, and is {}",
+            entry.node.described()
+        );
+        problems.push(
+            Problem::error(message)
+                .at(sources, entry.node.span, "not a list")
+                .help("Write each multisuite as an item: `- name: …`, `steps: […]`."),
+        );
+    }
+    list
+}
+
+/// Names must be unique, among multisuites and against suites.
+fn check_names(
+    multisuites: &[Multisuite<'_>],
+    suites: &[Item<'_>],
+    sources: &Sources,
+    problems: &mut Problems,
+) {
+    let mut known: HashMap<&str, &Node> = HashMap::new();
+    let suites: HashMap<&str, &Item<'_>> = suites.iter().map(|it| (it.name, it)).collect();
+    for multisuite in multisuites {
+        let here = name_span(multisuite.node);
+        if let Some(first) = known.insert(multisuite.name, multisuite.node) {
+            problems.push(
+                Problem::error(format!("two multisuites are called `{}`", multisuite.name))
+                    .at(sources, here, "the second")
+                    .at(sources, name_span(first), "the first")
+                    .help("Give each a name of its own, or remove one."),
+            );
+        }
+        if let Some(suite) = suites.get(multisuite.name) {
+            problems.push(
+                Problem::error(format!(
+                    "a multisuite and a suite are called `{}`",
+                    suite.name
+                ))
+                .at(sources, here, "the multisuite")
+                .at(sources, name_span(suite.node), "the suite")
+                .help("Rename one of them."),
+            );
+        }
+    }
+}
+
+/// A suite can be in one multisuite only, apart from its copies.
+fn check_suites(
+    multisuites: &[Multisuite<'_>],
+    suites: &[Item<'_>],
+    common: &HashSet<&str>,
+    sources: &Sources,
+    problems: &mut Problems,
+) {
+    let known = suites.iter().map(|suite| suite.name);
+    let known: HashSet<&str> = known.filter(|it| !common.contains(it)).collect();
+    let mut owners: HashMap<&str, (&str, Span)> = HashMap::new();
+    for multisuite in multisuites.iter().filter(|it| it.parent.is_none()) {
+        let mut named = Vec::new();
+        multisuite
+            .steps
+            .iter()
+            .for_each(|step| step.suites(None, &mut named));
+        let mut reported = HashSet::new();
+        named.retain(|(name, _)| known.contains(name));
+        for (suite, span) in named {
+            let (owner, first) = *owners.entry(suite).or_insert((multisuite.name, span));
+            if owner != multisuite.name && reported.insert(suite) {
+                problems.push(
+                    Problem::error(format!(
+                        "the suite `{suite}` is in two multisuites, `{owner}` and `{}`",
+                        multisuite.name
+                    ))
+                    .at(sources, span, "here a second time")
+                    .at(sources, first, "here first")
+                    .help(format!(
+                        "Make a copy of `{suite}` under another name for one of them.\n\
+                         Or add `extends: {owner}` to `{}`, which then runs the steps of `{owner}` first.",
+                        multisuite.name
+                    )),
+                );
+            }
+        }
+    }
+}
+
+/// Whether `suite_node` configures a verifier that no step of `cluster` runs.
+fn omits_verifier(cluster: &Cluster, suite: &str, suite_node: &Node) -> bool {
+    let Some(member) = cluster.member(suite) else {
+        return false;
+    };
+    let own = &member.verifier;
+    if suite_node.get("verifier").is_none_or(Node::is_null) || own.name == "dummy" {
+        return false;
+    }
+    let runs_it = |step: &Step| {
+        let used = member.for_step(step).verifier;
+        let command = own.section.values.get("command");
+        step.form().runs_tests
+            && used.name == own.name
+            && (command.is_none() || used.section.values.get("command") == command)
+    };
+    !cluster.verifies(suite).iter().any(|step| runs_it(step))
+}

@@ -1,0 +1,9 @@
+//! Turns multisuites into clusters.
+
+pub(super) mod cluster_builder;
+pub(super) mod clusters;
+pub(super) mod copies;
+#[cfg(test)]
+mod copies_tests;
+pub(super) mod extends;
+pub(super) mod multisuite;

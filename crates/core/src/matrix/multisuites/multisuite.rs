@@ -1,0 +1,101 @@
+//! Reads one multisuite, independently of the platforms.
+
+use std::collections::BTreeMap;
+
+use super::extends::merge_settings;
+use crate::config::file_keys::{CREATE, MULTISUITE};
+use crate::config::key::key_names;
+use crate::config::{Keys, Map, Node, Problem, Problems, Sources, keys_of, named_item};
+use crate::matrix::names::{Filter, filter, name_span};
+use crate::matrix::steps::{Parsed, Reader};
+use crate::matrix::values::acceptance::read_accepted_codes;
+use crate::matrix::values::fields::{Fields, unknown};
+
+pub(in crate::matrix) struct Multisuite<'a> {
+    pub name: &'a str,
+    pub node: &'a Node,
+    /// Its index in the list of the file.
+    pub position: usize,
+    /// The position of the multisuite that it extends.
+    pub parent: Option<usize>,
+    pub filter: Filter,
+    /// The filters of the multisuites that it inherits from, and its own.
+    filters: Vec<Filter>,
+    /// Its settings, including the inherited ones.
+    pub settings: Map,
+    /// Its own steps, without the inherited ones.
+    pub steps: Vec<Parsed>,
+    pub roles: BTreeMap<String, String>,
+    pub changes_members: bool,
+    /// Whether its own filter names platforms that there are not.
+    pub strange: bool,
+}
+
+/// Reads the multisuite at `position` of the list. `None` if it has errors, which are reported.
+pub(in crate::matrix) fn read<'a>(
+    (position, node): (usize, &'a Node),
+    parent: Option<&Multisuite<'a>>,
+    reader: &mut Reader<'_>,
+) -> Option<Multisuite<'a>> {
+    named_item(node, "multisuite", reader.sources, reader.problems);
+    let map = node.as_map()?;
+    let name = node.get("name")?.as_str()?;
+    keys_of(map, Keys::Multisuite, reader.sources, reader.problems);
+    created(map, reader.sources, reader.problems);
+    read_accepted_codes(&mut Fields::new(
+        map,
+        MULTISUITE,
+        reader.sources,
+        reader.problems,
+    ));
+    let filter = filter(node, reader.sources, reader.problems)?;
+    let strange = reader.strangers(node);
+    let steps = node.get("steps").and_then(Node::as_list);
+    let Some(steps) = steps.filter(|steps| !steps.is_empty()) else {
+        let span = match map.get("steps") {
+            Some(entry) => entry.key,
+            None => name_span(node),
+        };
+        reader.problems.push(
+            Problem::error(format!("the multisuite `{name}` has no steps"))
+                .at(reader.sources, span, "here")
+                .help("Add `steps:` with a list such as `- converge SUITE`, `- verify SUITE`."),
+        );
+        return None;
+    };
+    reader.read_roles(map);
+    if let Some(parent) = parent {
+        let own = std::mem::replace(&mut reader.roles, parent.roles.clone());
+        reader.roles.extend(own);
+        reader.filters.clone_from(&parent.filters);
+        reader.changes_members = parent.changes_members;
+    }
+    reader.filters.push(filter.clone());
+    let steps = reader.list(steps);
+    let inherited = parent.map(|it| it.settings.clone()).unwrap_or_default();
+    Some(Multisuite {
+        name,
+        node,
+        position,
+        parent: parent.map(|it| it.position),
+        filter,
+        filters: std::mem::take(&mut reader.filters),
+        settings: merge_settings(inherited, map, reader.sources),
+        steps,
+        roles: std::mem::take(&mut reader.roles),
+        changes_members: reader.changes_members,
+        strange,
+    })
+}
+
+/// Keys of `create:` that nothing reads are errors, as those of the multisuite are.
+fn created(map: &Map, sources: &Sources, problems: &mut Problems) {
+    const KNOWN: [&str; CREATE.len()] = key_names(CREATE);
+    let create = map.get("create").and_then(|entry| entry.node.as_map());
+    for (key, entry) in create.into_iter().flatten() {
+        if !KNOWN.contains(&key.as_str()) {
+            let problem = unknown("`create`", key, entry, sources);
+            problems.push(problem.suggest(key, KNOWN));
+        }
+    }
+}

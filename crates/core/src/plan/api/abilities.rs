@@ -1,0 +1,108 @@
+//! Asks a member's driver, before the run, which faults it can set.
+
+use banquet_sdk::{Context, Driver, Error, InsideFault, LinkFault, Power, Shell};
+
+use crate::compat::power_word;
+use crate::matrix::{Instance, Kind};
+use crate::plan::context::plugin_context;
+use crate::state::Project;
+
+const USE_MACHINES: &str = "Use a driver that makes machines, such as sandbox or docker.";
+
+pub(crate) struct Abilities<'a> {
+    pub(in crate::plan) project: &'a Project,
+    pub driver: &'a dyn Driver,
+    pub member: &'a Instance,
+    /// Whether the run may choose other members instead of this one.
+    pub is_candidate: bool,
+}
+
+impl Abilities<'_> {
+    fn context(&self) -> Context {
+        plugin_context(self.project, self.member, Kind::Driver, "")
+    }
+
+    /// Fails unless the kitchen may run its own scripts on the member.
+    pub fn require_linux_machine(&self) -> Result<(), Error> {
+        let name = &self.member.name;
+        if self.member.is_workstation(self.driver) {
+            let message = format!("{name} is the workstation itself, which is left alone");
+            return Err(Error::unsupported(message).hint(USE_MACHINES));
+        }
+        if self.member.shell() == Shell::PowerShell {
+            let message = format!("{name} has Windows, and this fault needs Linux");
+            return Err(Error::unsupported(message)
+                .hint("Write it as a fault of your own, under `faults`."));
+        }
+        Ok(())
+    }
+
+    /// Fails if the settings of the driver rule `fault` out.
+    pub fn require_inside(&self, fault: &InsideFault) -> Result<(), Error> {
+        self.driver
+            .lacks_inside(&self.context(), fault)
+            .map_or(Ok(()), Err)
+    }
+
+    pub fn require_link(&self, fault: LinkFault) -> Result<(), Error> {
+        let (name, driver) = (&self.member.name, &self.member.driver.name);
+        if self.member.is_workstation(self.driver) {
+            let message = format!(
+                "driver {driver} of {name} is the workstation itself, whose network is left alone"
+            );
+            return Err(Error::unsupported(message).hint(USE_MACHINES));
+        }
+        if self.member.shell() == Shell::PowerShell && fault != LinkFault::Cut {
+            let message = format!(
+                "{name} has Windows, whose firewall cannot delay packets or lose a part of them"
+            );
+            return Err(Error::unsupported(message)
+                .hint("Set this fault on its Linux peer, or use `partition`."));
+        }
+        self.driver
+            .lacks_link(&self.context(), fault)
+            .map_or(Ok(()), Err)
+    }
+
+    /// The error suggests the first of `alternatives` that the driver has.
+    pub fn require_power(&self, power: Power, alternatives: &[Power]) -> Result<(), Error> {
+        let capabilities = self.driver.capabilities();
+        if capabilities.power.contains(&power) {
+            return self
+                .driver
+                .lacks_power(&self.context(), power)
+                .map_or(Ok(()), Err);
+        }
+        let mut message = format!(
+            "driver {} cannot {}",
+            self.member.driver.name,
+            power_word(power)
+        );
+        if capabilities.workstation {
+            message += &format!(": {} is the workstation itself", self.member.name);
+            return Err(Error::unsupported(message).hint(
+                "Use a driver that makes machines, such as sandbox or docker, or `proxy` with \
+                 hosts of its own.",
+            ));
+        }
+        if let Some(other) = alternatives
+            .iter()
+            .find(|it| capabilities.power.contains(it))
+        {
+            message += &format!("; use {}", power_word(*other));
+        }
+        let supported = Vec::from_iter(capabilities.power.into_iter().map(power_word));
+        Err(Error::unsupported(message).hint(if supported.is_empty() {
+            "It has no power actions; `partition` cuts a member off all the same.".into()
+        } else {
+            format!("It can {}.", supported.join(", "))
+        }))
+    }
+
+    pub fn require_power_to_undo(&self, power: Power) -> Result<(), Error> {
+        self.require_power(power, &[]).map_err(|mut error| {
+            error.message += ": it could not be undone";
+            error
+        })
+    }
+}

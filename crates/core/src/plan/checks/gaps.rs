@@ -1,0 +1,186 @@
+//! Finds what a task leaves out, as far as that needs the plugins or the state. The verdict turns
+//! each gap into a warning.
+
+use std::collections::HashSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use banquet_sdk::Tests;
+use banquet_sdk_tools::lookup::shown;
+
+use crate::matrix::actions::Form;
+use crate::matrix::{Action, Cluster, Instance, Kind, Step, StepNode};
+use crate::plan::lookup::Sought;
+use crate::plan::planner::Planner;
+use crate::plan::request::Command;
+use crate::plan::task::{Gap, Item, Subject, Task};
+
+impl Planner<'_> {
+    pub(in crate::plan) fn find_gaps(&self, task: &Task, command: Command) -> Vec<Gap> {
+        let mut gaps = Vec::new();
+        for item in &task.items {
+            match item {
+                Item::All { action, members } => {
+                    for member in members {
+                        gaps.extend(self.gaps_of_action(task, action, member, None, &[]));
+                    }
+                }
+                Item::Step { number, node } => node.visit(&mut vec![*number], &mut |path, node| {
+                    if let StepNode::Step(step) = node
+                        && let Some(member) = task.member_of(step)
+                    {
+                        gaps.extend(self.gaps_of_action(
+                            task,
+                            &step.action,
+                            member,
+                            Some(step),
+                            path,
+                        ));
+                    }
+                }),
+                _ => {}
+            }
+        }
+        if let (Subject::Cluster(cluster), Command::Test) = (&task.subject, command) {
+            gaps.extend(self.unverified_tests(task, cluster));
+            gaps.extend(self.unconverged_members(task, cluster));
+        }
+        gaps
+    }
+
+    fn gaps_of_action(
+        &self,
+        task: &Task,
+        action: &Action,
+        member: &Instance,
+        step: Option<&Step>,
+        path: &[usize],
+    ) -> Vec<Gap> {
+        if !action.form().provisions && !action.form().runs_tests {
+            return Vec::new();
+        }
+        let for_step = step
+            .filter(|it| !it.overrides.values.is_empty())
+            .map(|it| member.for_step(it));
+        let member = for_step.as_ref().unwrap_or(member);
+        if action.form().provisions {
+            return self.ignored_setting(member, path).into_iter().collect();
+        }
+        let Some((chosen, shadowed)) = task.shadowed_tests(&member.name, step) else {
+            return Vec::new();
+        };
+        let unused = shadowed
+            .iter()
+            .filter(|directory| !runs_tests_in(task, directory));
+        let gap = |directory: &std::path::PathBuf| Gap::ShadowedTests {
+            step: path.to_vec(),
+            directory: shown(directory, &self.project.root),
+            chosen: shown(chosen, &self.project.root),
+        };
+        unused.map(gap).collect()
+    }
+
+    /// As in Test Kitchen, an inherited `command` wins over the `script` of a suite.
+    fn ignored_setting(&self, member: &Instance, path: &[usize]) -> Option<Gap> {
+        let provisioner = &member.provisioner;
+        let values = &provisioner.section.values;
+        let is_set = |key: &str| values.get(key).is_some_and(|value| !value.is_null());
+        if values.len() < 2 {
+            return None;
+        }
+        let info = self.registry.info(Kind::Provisioner, &provisioner.name)?;
+        let pair = info
+            .alternatives
+            .iter()
+            .find(|it| it.is_exclusive && is_set(it.winner) && is_set(it.loser))?;
+        let origin = |key: &str| {
+            provisioner
+                .section
+                .origin(&format!("/{key}"))
+                .map(|it| (&it.file, it.line))
+        };
+        // A `command` further down was written to replace the script.
+        (origin(pair.loser) >= origin(pair.winner)).then(|| Gap::IgnoredSetting {
+            step: path.to_vec(),
+            instance: member.name.clone(),
+            ignored: pair.loser,
+            winner: pair.winner,
+        })
+    }
+
+    /// Directories of the multisuite and of its suites whose tests no `verify` step looks for.
+    fn unverified_tests(&self, task: &Task, cluster: &Cluster) -> Vec<Gap> {
+        let (mut gaps, mut sought) = (Vec::new(), HashSet::new());
+        for member in &cluster.members {
+            for step in cluster.verifies(&member.suite) {
+                sought.extend(Sought::of(task, member, Some(step)).names);
+            }
+        }
+        for member in &cluster.members {
+            for name in [&member.suite, &cluster.multisuite] {
+                if sought.insert(name.clone())
+                    && self.project.test_dir.join(name).is_dir()
+                    && let Some(directory) = self.test_directory(member, name)
+                {
+                    gaps.push(Gap::UnverifiedTests {
+                        suite: member.suite.clone(),
+                        directory,
+                    });
+                }
+            }
+        }
+        gaps
+    }
+
+    fn test_directory(&self, member: &Instance, name: &str) -> Option<String> {
+        let sought = Sought {
+            names: vec![name.to_owned()],
+            ..Sought::default()
+        };
+        match self.looked_up(member, &sought)?.1.taken()? {
+            Tests::Directory {
+                directory, files, ..
+            } if !files.is_empty() && directory.starts_with(self.project.test_dir.join(name)) => {
+                Some(shown(directory, &self.project.root))
+            }
+            _ => None,
+        }
+    }
+
+    /// Members whose first converge comes before the first step of a run that begins in the middle.
+    fn unconverged_members(&self, task: &Task, cluster: &Cluster) -> Vec<Gap> {
+        let skipped = &cluster.steps[..task.first_step().map_or(0, |number| number - 1)];
+        let gap = |member: &Arc<Instance>| {
+            let last_action = self
+                .facts
+                .last_actions
+                .get(&member.name)
+                .map(String::as_str);
+            let converges = |step: &Step| step.form().provisions && step.is_on(&member.suite);
+            let index = skipped.iter().position(|node| node.has(&converges))?;
+            last_action
+                .is_none_or(|it| Form::named(it).is_some_and(Form::changes_members))
+                .then(|| Gap::NotConverged {
+                    instance: member.name.clone(),
+                    converge_step: index + 1,
+                })
+        };
+        // A member that a skipped step has destroyed was converged in its time.
+        let is_destroyed = |member: &Instance| {
+            let destroys = |step: &Step| step.form().removes_member && step.is_on(&member.suite);
+            skipped.iter().any(|node| node.has(&destroys))
+        };
+        cluster
+            .members
+            .iter()
+            .filter(|it| !is_destroyed(it))
+            .filter_map(gap)
+            .collect()
+    }
+}
+
+fn runs_tests_in(task: &Task, directory: &Path) -> bool {
+    task.tests
+        .values()
+        .any(|found| found.files.iter().any(|file| file.starts_with(directory)))
+}
