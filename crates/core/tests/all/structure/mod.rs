@@ -1,5 +1,7 @@
 //! The code is built as ARCHITECTURE.md says: its table has what each folder may use.
 
+mod layers;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -276,6 +278,24 @@ fn folders_use_what_their_row_has() {
                 }
             }
         }
+    }
+}
+
+#[test]
+fn parts_of_the_server_do_not_use_each_other_in_a_circle() {
+    let files = files(&root().join("src"));
+    let is_part = |module: &&[String]| module.len() > 1 && module[0] == "serve";
+    let mut parts = Uses::new();
+    for (file, used) in uses(&files).into_iter().filter(|it| is_part(&it.0)) {
+        let used = used.into_iter().filter(is_part).map(|it| &it[..2]);
+        parts
+            .entry(&file[..2])
+            .or_default()
+            .extend(used.filter(|it| **it != file[..2]));
+    }
+    assert!(parts.values().any(|used| !used.is_empty()));
+    for part in parts.keys() {
+        assert!(!leads_to(&parts, part, part), "{part:?}: {parts:?}");
     }
 }
 
