@@ -1,6 +1,7 @@
 //! Configuration to instances and clusters: who there is, under which names, with which settings.
-//! Pure data; called by the plan and the command line, calls the configuration only.
+//! Pure data; called by the plan and the command line, calls the configuration and the parsers of steps.
 
+pub mod actions;
 mod build;
 pub mod duration;
 mod keeping;
@@ -47,10 +48,3 @@ pub(crate) use salvage::load_without_steps;
 pub use select::{SelectError, Selection};
 pub(crate) use single_step::read_single_step;
 pub use steps::{OPTIONS, VERDICT_OPTIONS};
-
-/// The declarations of the steps.
-pub mod actions {
-    pub use crate::compat::ACTIONS;
-    pub use crate::matrix::ActionKind;
-    pub use crate::matrix::steps::form::{Effect, Form};
-}

@@ -61,7 +61,7 @@ macro_rules! steps {
     ($($(#[$attribute:meta])* $kind:ident $module:ident::$type:ident;)*) => {
         $($(#[$attribute])* pub(crate) mod $module;)*
 
-        pub(in crate::steps) const ENTRIES: &[$crate::step::entry::Entry] = &[$($(#[$attribute])* {
+        pub(crate) const ENTRIES: &[$crate::step::entry::Entry] = &[$($(#[$attribute])* {
             use $crate::step::entry::Entry;
             use $crate::step::{Form, key_names};
             const ENTRY: Entry = steps!(@$kind $module::$type);

@@ -16,10 +16,12 @@ const MORE_PLUGINS: &str =
     r"compose|dokken|docker_cli|localhost|(ansible|chef|cinc|puppet|salt)[_-]\w+";
 
 /// Comparisons with a word that only looks like the name of a step or a plugin.
-const OTHER_MEANINGS: [(&str, &str); 3] = [
+const OTHER_MEANINGS: [(&str, &str); 4] = [
     // Host names.
     ("plan/ports", "localhost"),
     ("verdict/rules/expected_failure", "localhost"),
+    // The value of `recover`.
+    ("plan/checks/check", "reboot"),
     // The word of a command.
     ("verdict/cases", "verify"),
 ];

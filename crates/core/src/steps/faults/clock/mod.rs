@@ -68,17 +68,11 @@ impl DescribeFault for Clock {
 #[async_trait]
 impl Fault for Clock {
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
-        let by = format!("{:+}", self.by);
-        let strobe = self.strobe.unwrap_or_default().as_secs_f64().to_string();
-        call_function(target, SCRIPT, "clock", &[&by, &strobe])
-            .await
-            .map(drop)
+        self.call(target, "clock").await
     }
 
     async fn undo(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
-        call_function(target, SCRIPT, "undo_clock", &[])
-            .await
-            .map(drop)
+        self.call(target, "undo_clock").await
     }
 
     async fn after_boot(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
@@ -86,6 +80,15 @@ impl Fault for Clock {
         if target.has_hypervisor() {
             self.set(target).await?;
         }
+        Ok(())
+    }
+}
+
+impl Clock {
+    async fn call(&self, target: &FaultTarget<'_>, function: &str) -> Result<(), Failure> {
+        let by = format!("{:+}", self.by);
+        let strobe = self.strobe.unwrap_or_default().as_secs_f64().to_string();
+        call_function(target, SCRIPT, function, &[&by, &strobe]).await?;
         Ok(())
     }
 }

@@ -62,20 +62,24 @@ impl DescribeFault for Fill {
 #[async_trait]
 impl Fault for Fill {
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
-        call_function(
-            target,
-            SCRIPT,
-            "fill",
-            &[&self.path, &self.free.to_string()],
-        )
-        .await
-        .map(drop)
+        self.call(target, "fill").await
     }
 
     async fn undo(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
-        call_function(target, SCRIPT, "undo_fill", &[&self.path])
-            .await
-            .map(drop)
+        self.call(target, "undo_fill").await
+    }
+}
+
+impl Fill {
+    async fn call(&self, target: &FaultTarget<'_>, function: &str) -> Result<(), Failure> {
+        call_function(
+            target,
+            SCRIPT,
+            function,
+            &[&self.path, &self.free.to_string()],
+        )
+        .await?;
+        Ok(())
     }
 }
 

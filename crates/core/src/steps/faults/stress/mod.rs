@@ -59,16 +59,19 @@ impl DescribeFault for Stress {
 #[async_trait]
 impl Fault for Stress {
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
-        let (cpu, memory) = (self.cpu.to_string(), self.memory.to_string());
-        call_function(target, SCRIPT, "stress", &[&cpu, &memory])
-            .await
-            .map(drop)
+        self.call(target, "stress").await
     }
 
     async fn undo(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
-        call_function(target, SCRIPT, "undo_stress", &[])
-            .await
-            .map(drop)
+        self.call(target, "undo_stress").await
+    }
+}
+
+impl Stress {
+    async fn call(&self, target: &FaultTarget<'_>, function: &str) -> Result<(), Failure> {
+        let (cpu, memory) = (self.cpu.to_string(), self.memory.to_string());
+        call_function(target, SCRIPT, function, &[&cpu, &memory]).await?;
+        Ok(())
     }
 }
 
