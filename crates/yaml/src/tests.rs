@@ -179,3 +179,10 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn binary_and_timestamp_tags_give_text() {
+    let values: Vec<String> =
+        from_str("[!!binary aHVz aA==, !!timestamp 2026-01-02]", Literal).unwrap();
+    assert_eq!(values, ["hush", "2026-01-02"]);
+}

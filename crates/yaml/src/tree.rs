@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::Value;
 
 use crate::dialect::Dialect;
@@ -87,6 +88,11 @@ impl<'a> Reader<'a> {
         let line = place.line;
         let mut is_plain = false;
         let (content, anchor) = match event {
+            Event::Scalar(text, _, anchor, Some(tag)) if tag.core_suffix() == Some("binary") => {
+                let text = decode_binary(&text)
+                    .ok_or_else(|| Error::new(line, "is not text in Base64"))?;
+                (Content::Scalar(text.as_str().into(), text), anchor)
+            }
             Event::Scalar(text, style, anchor, tag) => {
                 // The standard parser reports an omitted value as `~`.
                 let is_omitted =
@@ -165,7 +171,7 @@ impl<'a> Reader<'a> {
 fn is_plain_scalar(style: ScalarStyle, tag: Option<&Tag>, line: usize) -> Result<bool, Error> {
     match tag.map(Tag::core_suffix) {
         None => Ok(style == ScalarStyle::Plain),
-        Some(Some("str")) => Ok(false),
+        Some(Some("str" | "timestamp")) => Ok(false),
         Some(Some("int" | "float" | "bool" | "null")) => Ok(true),
         // YAML would drop the first word of a password that begins with `!`.
         Some(_) => Err(Error::new(
@@ -173,6 +179,11 @@ fn is_plain_scalar(style: ScalarStyle, tag: Option<&Tag>, line: usize) -> Result
             "has an unknown tag; quote a value that begins with `!`",
         )),
     }
+}
+
+fn decode_binary(text: &str) -> Option<String> {
+    let bytes = BASE64_STANDARD.decode(String::from_iter(text.split_whitespace()));
+    String::from_utf8(bytes.ok()?).ok()
 }
 
 fn append_merged(entries: &mut Vec<Entry>, value: Node, line: usize) -> Result<(), Error> {
