@@ -88,7 +88,7 @@ impl<'a> Reader<'a> {
         let line = place.line;
         let mut is_plain = false;
         let (content, anchor) = match event {
-            Event::Scalar(text, _, anchor, Some(tag)) if tag.core_suffix() == Some("binary") => {
+            Event::Scalar(text, _, anchor, Some(tag)) if is_standard_tag(&tag, "binary") => {
                 let text = decode_binary(&text)
                     .ok_or_else(|| Error::new(line, "is not text in Base64"))?;
                 (Content::Scalar(text.as_str().into(), text), anchor)
@@ -139,9 +139,10 @@ impl<'a> Reader<'a> {
             let key_line = step.1.line;
             let is_merge =
                 matches!(&step.0, Event::Scalar(text, ScalarStyle::Plain, _, None) if text == "<<");
-            let key = match self.read_node(step)?.content {
-                Content::Scalar(Value::String(key), _) | Content::Scalar(_, key) => key,
-                _ => return Err(Error::new(key_line, "has a list or map as a key")),
+            let (Content::Scalar(Value::String(key), _) | Content::Scalar(_, key)) =
+                self.read_node(step)?.content
+            else {
+                return Err(Error::new(key_line, "has a list or map as a key"));
             };
             let step = self.next_child()?;
             let mut value = self.read_node(step.ok_or_else(|| Error::invalid_syntax(key_line))?)?;
@@ -171,7 +172,8 @@ impl<'a> Reader<'a> {
 fn is_plain_scalar(style: ScalarStyle, tag: Option<&Tag>, line: usize) -> Result<bool, Error> {
     match tag.map(Tag::core_suffix) {
         None => Ok(style == ScalarStyle::Plain),
-        Some(Some("str" | "timestamp")) => Ok(false),
+        Some(Some("str")) => Ok(false),
+        _ if tag.is_some_and(|it| is_standard_tag(it, "timestamp")) => Ok(false),
         Some(Some("int" | "float" | "bool" | "null")) => Ok(true),
         // YAML would drop the first word of a password that begins with `!`.
         Some(_) => Err(Error::new(
@@ -179,6 +181,11 @@ fn is_plain_scalar(style: ScalarStyle, tag: Option<&Tag>, line: usize) -> Result
             "has an unknown tag; quote a value that begins with `!`",
         )),
     }
+}
+
+fn is_standard_tag(tag: &Tag, name: &str) -> bool {
+    tag.suffix_in_namespace("tag:yaml.org,2002:")
+        .is_some_and(|it| it == name)
 }
 
 fn decode_binary(text: &str) -> Option<String> {

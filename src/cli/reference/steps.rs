@@ -11,7 +11,7 @@ pub enum Part {
     Chapter(&'static str),
     Words(&'static str),
     /// An action or a block.
-    Form(Form),
+    Form(Box<Form>),
     /// The keys of what was reported before.
     Keys(Vec<Key>),
 }
@@ -51,7 +51,7 @@ pub fn parts() -> Vec<Part> {
     ] {
         parts.push(Part::Chapter(title));
         for (form, keys) in forms {
-            parts.push(Part::Form(form));
+            parts.push(Part::Form(Box::new(form)));
             parts.extend((!keys.is_empty()).then_some(Part::Keys(keys)));
         }
     }

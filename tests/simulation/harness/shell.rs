@@ -133,7 +133,7 @@ impl Shell {
             ["cat"] => {
                 self.with_machine(|it| it.end_of_input.clone())
                     .cancelled()
-                    .await
+                    .await;
             }
             ["curl", suite] => return self.request_service(suite).await,
             ["service", "start"] => self.with_machine(|it| it.service = Service::Running),

@@ -9,7 +9,7 @@ use crate::plan::{self, Command, Item};
 use crate::run::Outcome;
 use crate::state::{Broken, Damage};
 use crate::steps::table;
-use crate::steps::testing::{TestCluster, assert_refused};
+use crate::steps::tests::{TestCluster, assert_refused};
 
 fn read_step(text: &str) -> Arc<Step> {
     match &TestCluster::new(text).session.matrix().clusters[0].steps[1] {

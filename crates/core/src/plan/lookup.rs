@@ -141,7 +141,7 @@ impl Planner<'_> {
         for item in &task.items {
             match item {
                 Item::All { action, members } if action.form().runs_tests => {
-                    wanted.extend(members.iter().map(|it| (it.clone(), None)))
+                    wanted.extend(members.iter().map(|it| (it.clone(), None)));
                 }
                 Item::Step { node, .. } => each(node, &mut |step| {
                     if step.form().runs_tests

@@ -3,12 +3,8 @@
 
 pub(crate) mod blocks;
 pub(crate) mod checks;
-#[cfg(test)]
-mod example_tests;
 pub(crate) mod faults;
 pub(crate) mod lifecycle;
 pub(crate) mod table;
 #[cfg(test)]
-pub(crate) mod testing;
-#[cfg(test)]
-mod tests;
+pub(crate) mod tests;

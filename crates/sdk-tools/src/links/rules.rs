@@ -99,7 +99,7 @@ pub fn derive_rules(links: &Links, limits: &[SharedLimit]) -> Vec<Rule> {
                 remote,
                 traffic,
                 action,
-            })
+            });
         };
         // Like ARP, neighbour discovery passes. Otherwise a fault of one direction would hit
         // both, and a link would stay down for a moment after it is healed.

@@ -221,7 +221,7 @@ impl Scenario {
         self.edit_faults(|links, _| {
             links
                 .filters
-                .extend(links.peers.iter().copied().map(filter))
+                .extend(links.peers.iter().copied().map(filter));
         })
     }
 

@@ -10,12 +10,11 @@ use super::names::{is_pattern, plain, share};
 use super::options::{STEP_KEY, options};
 use super::parsed::{Body, Parsed};
 use super::sides::split_groups;
+use super::{Reader, inline_keys};
+use crate::config::{Map, Node, Severity, Span, Value, nearest, section};
 use crate::matrix::model::step::{Step, StepOptions, TimeLimit};
 use crate::matrix::sections::overrides::Keyed;
 use crate::matrix::values::fields::{Fields, Incomplete, incomplete};
-
-use super::{Reader, inline_keys};
-use crate::config::{Map, Node, Severity, Span, Value, nearest, section};
 
 /// Later errors suggest no suite, because each search takes time in proportion to the suites.
 const MAX_SUGGESTIONS: usize = 20;

@@ -21,7 +21,7 @@ impl Planner<'_> {
         for item in &task.items {
             match item {
                 Item::All { action, members } if action.form().installs_host => {
-                    installed.extend(members)
+                    installed.extend(members);
                 }
                 Item::Step { node, .. } => each(node, &mut |step| {
                     installed.extend(task.member_of(step).filter(|_| step.form().installs_host));

@@ -104,7 +104,7 @@ pub(super) async fn prepare_watchers(job: &Job<'_>, block: &Block, scope: &Scope
         .filter(|_| block.shape.form().is_parallel)
     {
         each(node, &mut |step| {
-            watchers.extend(step.form().watches.then(|| step.clone()))
+            watchers.extend(step.form().watches.then(|| step.clone()));
         });
     }
     for step in &watchers {

@@ -60,7 +60,7 @@ impl ExecuteBlock for Concurrent<'_> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn cannot_stand_beside_steps() {

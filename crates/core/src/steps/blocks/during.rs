@@ -186,7 +186,7 @@ fn is_awaited(node: &StepNode) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::{assert_planned, assert_refused};
+    use crate::steps::tests::{assert_planned, assert_refused};
 
     #[test]
     fn needs_main_steps() {

@@ -57,7 +57,7 @@ impl ExecuteBlock for Sequence<'_> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn empty_list_is_refused() {

@@ -207,7 +207,7 @@ impl Output for KeptOutput {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn expect_beside_any_failure_is_a_weak_pass() {

@@ -111,7 +111,7 @@ impl Custom {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::{assert_planned, assert_refused};
+    use crate::steps::tests::{assert_planned, assert_refused};
 
     #[test]
     fn is_planned_under_its_own_name() {

@@ -116,7 +116,7 @@ async fn apply_faults(target: &FaultTarget<'_>) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn needs_a_hypervisor() {

@@ -55,7 +55,7 @@ impl Execute for Heal {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::{assert_planned, assert_refused};
+    use crate::steps::tests::{assert_planned, assert_refused};
 
     #[test]
     fn members_are_optional() {

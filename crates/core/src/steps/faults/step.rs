@@ -75,7 +75,7 @@ pub(crate) fn format_exactly(length: Duration) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn fault_in_during_ends_with_the_block() {

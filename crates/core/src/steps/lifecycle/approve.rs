@@ -71,7 +71,7 @@ impl Execute for Approve {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn refusal_cannot_be_allowed() {

@@ -170,7 +170,7 @@ async fn report_retry(machine: &Machine<'_>, remedy: &str, failure: Failure) {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn members_cannot_be_chosen_at_run_time() {

@@ -52,7 +52,7 @@ impl Execute for Destroy {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn later_steps_cannot_use_the_member() {

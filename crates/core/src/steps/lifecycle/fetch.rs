@@ -51,7 +51,7 @@ impl Execute for Fetch {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn title_has_the_paths() {

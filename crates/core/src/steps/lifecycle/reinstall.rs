@@ -76,7 +76,7 @@ fn describe_refusal(step: &Step, member: &Instance) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn needs_a_driver_with_an_installer() {

@@ -60,7 +60,7 @@ impl Execute for Restore {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn snapshot_of_another_run_is_a_weak_pass() {

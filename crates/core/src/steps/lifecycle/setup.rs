@@ -48,7 +48,7 @@ impl Execute for Setup {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn its_verifier_must_exist() {

@@ -46,7 +46,7 @@ impl Execute for Sleep {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn zero_is_refused() {

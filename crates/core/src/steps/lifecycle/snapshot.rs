@@ -47,7 +47,7 @@ pub(super) fn read_name(text: &str) -> Result<String, Incomplete> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn nothing_can_run_beside_it() {

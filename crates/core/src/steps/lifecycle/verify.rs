@@ -242,7 +242,7 @@ fn check_cases(cases: &[TestCase]) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn its_test_directory_must_exist() {

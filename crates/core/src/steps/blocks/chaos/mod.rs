@@ -99,7 +99,7 @@ fn check_member_count(chaos: &Chaos, count: usize) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn repairs_are_not_faults() {

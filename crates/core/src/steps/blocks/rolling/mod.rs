@@ -62,7 +62,7 @@ impl ExecuteBlock for Rolling<'_> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn one_member_must_be_free_for_a_turn() {

@@ -11,7 +11,6 @@ use tokio::time::Instant;
 use super::asker::Http;
 use super::pace::{self, Reply};
 use super::record::Record;
-
 use crate::matrix::Heartbeat;
 use crate::step::dialer::Target;
 use crate::step::*;

@@ -186,7 +186,7 @@ impl Execute for HeartbeatStep {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::{assert_planned, assert_refused};
+    use crate::steps::tests::{assert_planned, assert_refused};
 
     #[test]
     fn needs_an_end() {

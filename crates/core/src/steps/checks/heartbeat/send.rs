@@ -14,14 +14,12 @@ use super::command::{ask_by_command, request_command};
 use super::record::{OFTEN, Record};
 use super::relay::RelayedRequest;
 use super::restart::Period;
-
-use crate::step::dialer::{Destination, Dialer, RequestPath, Target, parse_target};
-use crate::steps::checks::http::{self, Question};
-
 use crate::event::Sample;
 use crate::matrix::{Heartbeat, Probe};
+use crate::step::dialer::{Destination, Dialer, RequestPath, Target, parse_target};
 use crate::step::probe::Seen;
 use crate::step::*;
+use crate::steps::checks::http::{self, Question};
 use crate::verdict::rules::heartbeat::can_still_pass;
 
 /// Asks until `count`, the step's `timeout` or the end of the steps beside it. If the last request is

@@ -278,7 +278,7 @@ fn read_log(fields: &mut Fields<'_, '_>) -> Option<Condition> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::{assert_planned, assert_refused};
+    use crate::steps::tests::{assert_planned, assert_refused};
 
     #[test]
     fn needs_exactly_one_condition() {

@@ -227,7 +227,7 @@ fn read_check(fields: &mut Fields<'_, '_>) -> Option<Checker> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::{assert_planned, assert_refused};
+    use crate::steps::tests::{assert_planned, assert_refused};
 
     #[test]
     fn check_stands_beside_it() {

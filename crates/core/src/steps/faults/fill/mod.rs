@@ -85,7 +85,7 @@ impl Fill {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn relative_path_is_refused() {

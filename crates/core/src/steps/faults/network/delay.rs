@@ -75,7 +75,7 @@ impl NetworkFault for Delay {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn plan_shows_the_jitter() {

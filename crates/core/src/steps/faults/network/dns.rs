@@ -32,7 +32,7 @@ impl NetworkFault for Dns {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn sides_are_refused() {

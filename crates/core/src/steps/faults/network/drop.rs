@@ -66,7 +66,7 @@ impl NetworkFault for Loss {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn one_side_loses_packets_with_all_peers() {

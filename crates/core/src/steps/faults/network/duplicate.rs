@@ -42,7 +42,7 @@ impl NetworkFault for Duplicate {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn plan_shows_the_percentage() {

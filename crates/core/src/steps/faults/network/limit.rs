@@ -54,7 +54,7 @@ impl NetworkFault for Limit {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn rate_is_in_bytes() {

@@ -50,7 +50,7 @@ impl NetworkFault for Partition {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::{assert_planned, assert_refused};
+    use crate::steps::tests::{assert_planned, assert_refused};
 
     #[test]
     fn needs_two_sides() {

@@ -31,7 +31,7 @@ impl NetworkFault for Reset {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn lasts_until_healed() {

@@ -76,7 +76,7 @@ fn read_signal(fields: &mut Fields<'_, '_>) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::{assert_planned, assert_refused};
+    use crate::steps::tests::{assert_planned, assert_refused};
 
     #[test]
     fn signal_needs_a_process() {

@@ -47,7 +47,7 @@ impl Fault for Pause {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn machine_waits_for_resume() {

@@ -58,7 +58,7 @@ impl Fault for Resume {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn takes_no_duration() {

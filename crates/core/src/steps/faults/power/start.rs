@@ -49,7 +49,7 @@ impl Fault for Start {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn takes_no_duration() {

@@ -51,7 +51,7 @@ impl Fault for Stop {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn lasts_until_start() {

@@ -111,7 +111,7 @@ impl Signal {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn true_needs_a_process_of_the_suite() {

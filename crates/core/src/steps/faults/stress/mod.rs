@@ -77,7 +77,7 @@ impl Stress {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_planned;
+    use crate::steps::tests::assert_planned;
 
     #[test]
     fn memory_alone_takes_no_processor() {

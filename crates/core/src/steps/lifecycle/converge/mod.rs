@@ -241,7 +241,7 @@ fn unchanged(changes: &Changes) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::testing::assert_refused;
+    use crate::steps::tests::assert_refused;
 
     #[test]
     fn except_needs_files() {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::testing::{TestCluster, assert_planned, assert_refused};
+use super::{TestCluster, assert_planned, assert_refused};
 use crate::plan::{self, Command, Suspect};
 use crate::run::Outcome;
 
@@ -23,8 +23,8 @@ fn contributing_shows_both_whole_examples() {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../CONTRIBUTING.md");
     let page = std::fs::read_to_string(page).unwrap();
     for example in [
-        include_str!("faults/hide.rs"),
-        include_str!("checks/exists.rs"),
+        include_str!("../faults/hide.rs"),
+        include_str!("../checks/exists.rs"),
     ] {
         assert!(page.contains(&format!("```rs\n{example}```")), "{example}");
     }

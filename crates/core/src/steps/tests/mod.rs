@@ -1,5 +1,8 @@
 //! Plans and runs a few steps on a cluster of the dummy members `a` and `b`.
 
+mod examples;
+mod forms;
+
 use std::path::{Path, PathBuf};
 
 use banquet_erb::Environment;

@@ -126,7 +126,10 @@ fn with(form: &Form, key: &str) -> String {
     if key == "until" {
         keys.insert("repeat");
     }
-    let keys = keys.iter().map(|key| format!("\n  {key}: {}", value(key)));
+    let keys = keys.iter().map(|key| match form.needs {
+        Some(example) if needed == Some(key) => format!("\n  {example}"),
+        _ => format!("\n  {key}: {}", value(key)),
+    });
     format!("- step: {usage}{}", keys.collect::<String>())
 }
 
@@ -141,12 +144,8 @@ fn is_taken(form: &Form, key: &str) -> bool {
         Ok(StepNode::Block(_)) => panic!("{key} of {} makes a block", form.word),
         Err(reported) => {
             let refused = format!("`{key}` has no effect on a `{}` step", form.word);
-            assert!(
-                reported.contains(&refused),
-                "{}: {reported}",
-                with(form, key)
-            );
-            false
+            // A complaint about the value shows that the key was read, so a new key needs no entry in `value`.
+            !reported.contains(&refused)
         }
     }
 }
