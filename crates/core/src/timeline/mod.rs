@@ -10,7 +10,8 @@ use banquet_sdk_tools::{Secrets, private};
 use serde::Serialize;
 use serde_json::json;
 
-const FILE_NAME: &str = "timeline.ndjson";
+/// Not `.ndjson`, because scripts find the records of runs by that ending.
+const FILE_NAME: &str = "timeline.jsonl";
 /// New kinds and new fields do not change it.
 const FORMAT: u32 = 1;
 

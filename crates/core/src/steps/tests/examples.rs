@@ -45,7 +45,7 @@ async fn check_fails_only_while_the_fault_is_in_force() {
         .join(".kitchen/runs")
         .read_dir()
         .unwrap();
-    let timeline = runs.next().unwrap().unwrap().path().join("timeline.ndjson");
+    let timeline = runs.next().unwrap().unwrap().path().join("timeline.jsonl");
     let timeline = std::fs::read_to_string(timeline).unwrap();
     let lines = Vec::from_iter(timeline.lines().map(|it| it.parse::<Value>().unwrap()));
     assert_eq!(lines[0], json!({"timeline": 1}));
