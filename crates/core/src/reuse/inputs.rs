@@ -208,8 +208,12 @@ impl<'a> Reader<'a> {
         if let Some(reason) = step.form().never_reused {
             self.refuse(reason);
         }
-        if step.form().changes_workstation && step.options.reads.is_none() {
-            self.refuse("a `run` step without `reads` can depend on anything");
+        let is_local_check = step.checks() && step.suite.is_none() && !step.form().watches;
+        if is_local_check && step.options.reads.is_none() {
+            let word = step.form().word;
+            self.refuse(format!(
+                "a `{word}` step without `reads` can depend on anything"
+            ));
         }
         if let Some(command) = step.behavior().command() {
             let directory = command

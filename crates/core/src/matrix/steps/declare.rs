@@ -78,7 +78,17 @@ impl Form {
         draft: &mut Draft<'_>,
     ) -> Result<Encoded, Incomplete> {
         match self.parser() {
-            Some(Parser::Step(read)) => read(fields, draft),
+            Some(Parser::Step(read)) => {
+                let encoded = read(fields, draft)?;
+                let Draft { word, operand, .. } = *draft;
+                if self.usage == word && !operand.is_empty() {
+                    return Err(incomplete(
+                        format!("`{word}` takes no members and no other text"),
+                        format!("remove `{operand}`"),
+                    ));
+                }
+                Ok(encoded)
+            }
             Some(Parser::Fault(read)) => {
                 let fault = read(fields, draft)?;
                 let lasts = fault.lasts().then(|| fields.span("for")).flatten();

@@ -53,12 +53,17 @@ pub(crate) trait Describe: Send + Sync {
         None
     }
 
-    /// The command or URL of a check, as written. `member` has the settings of the step.
+    /// The text of a check in which the verdict looks for mistakes.
+    /// `member` has the settings of the step.
     fn question(&self, _member: Option<&Instance>) -> String {
-        match (self.command(), self.request()) {
-            (Some(command), _) => command.line.into(),
-            (_, Some(Request::OwnUrl(url) | Request::Url(url))) => url.into(),
-            _ => String::new(),
+        match self.command() {
+            Some(command) => command.line.into(),
+            None => self
+                .expression_texts()
+                .first()
+                .copied()
+                .unwrap_or_default()
+                .into(),
         }
     }
 

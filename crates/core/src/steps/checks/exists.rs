@@ -53,6 +53,7 @@ impl Execute for Exists {
             return Ok(());
         }
         let message = format!("{path} does not exist");
+        cx.scope.capture(Some(status.0), &message);
         Err(Failure::verdict(Cause::Verify, message))
     }
 }

@@ -34,7 +34,7 @@ fn contributing_shows_both_whole_examples() {
 async fn check_fails_only_while_the_fault_is_in_force() {
     let check = "step: exists a, path: 'real-{{suite.name}}'";
     let (cluster, _) = with_file(&format!(
-        "{{during: {HIDE}, steps: [{{{check}, expect_failure: true}}]}}, {{{check}}}"
+        "{{during: {HIDE}, steps: [{{{check}, expect_failure: {{exit_code: 1}}}}]}}, {{{check}}}"
     ));
     let summary = cluster.run(cluster.plan(Command::Test)).await;
     assert!(matches!(summary.outcome, Outcome::Passed), "{summary:?}");
@@ -130,4 +130,19 @@ fn schema_has_the_keys_of_both() {
         description.contains("exists, hide: The file on the member."),
         "{description}"
     );
+}
+
+#[tokio::test]
+async fn misspelt_expression_in_the_check_fails_a_gate() {
+    for (path, passes) in [("real-b", true), ("real-{{b.address}}", false)] {
+        let cluster = TestCluster::new(&format!(
+            "{{step: exists a, path: '{path}', expect_failure: true}}"
+        ));
+        let summary = cluster.run(cluster.plan(Command::Test)).await;
+        assert_eq!(
+            matches!(summary.outcome, Outcome::Passed),
+            passes,
+            "{summary:?}"
+        );
+    }
 }

@@ -8,7 +8,8 @@ use crate::matrix::actions::{ACTIONS, ActionKind, Form};
 use crate::matrix::steps::OPTION_KEYS;
 use crate::matrix::tests::load;
 use crate::matrix::values::fields::Fields;
-use crate::matrix::{Matrix, NoPlugins, OPTIONS, StepNode, VERDICT_OPTIONS};
+use crate::matrix::{Action, Matrix, NoPlugins, OPTIONS, StepNode, VERDICT_OPTIONS};
+use crate::steps::faults::step::format_keys;
 
 const BASE: &str = "platforms: [{name: p}]\n\
     suites: [{name: web1}, {name: web2, roles: [web]}, {name: db}]\n\
@@ -249,6 +250,28 @@ fn every_declared_key_of_faults_roles_and_limits_is_parsed() {
             assert!(
                 errors.contains(&format!("`{}` must be", key.name)),
                 "{name}: {errors}"
+            );
+        }
+    }
+}
+
+/// `kitchen plan` and the reproducer of `--shrink` print these keys.
+#[test]
+fn every_fault_is_read_back_from_its_keys() {
+    for form in lines().filter(|it| it.sets_faults) {
+        for key in form.keys.iter().filter(|it| **it != "for") {
+            let Ok(StepNode::Step(step)) =
+                read(&with(form, key)).or_else(|_| read(&with(form, "name")))
+            else {
+                panic!("{key} of {}", form.word)
+            };
+            let Action::Fault { fault, .. } = &step.action else {
+                panic!("{step:?}")
+            };
+            let text = format!("- {{step: {}{}}}", step.text, format_keys(&*fault.decode()));
+            assert!(
+                matches!(read(&text), Ok(StepNode::Step(it)) if it.action == step.action),
+                "`keys` is incomplete: {text}"
             );
         }
     }

@@ -63,9 +63,11 @@ multisuites: [{{name: shop, steps: [converge a b, {steps}]}}]"
             .unwrap()
     }
 
+    /// Runs `plan` as a release gate.
     pub async fn run(&self, plan: Plan) -> SubjectSummary {
         let options = run::Options {
             is_recorded: true,
+            gate: true,
             ..run::Options::default()
         };
         let RunHandle { events, run, .. } = self.session.start(plan, options);

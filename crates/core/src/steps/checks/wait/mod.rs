@@ -140,6 +140,13 @@ impl Describe for Wait {
         }
     }
 
+    fn question(&self, _: Option<&Instance>) -> String {
+        match &self.condition {
+            Condition::Command(text) | Condition::Http { url: text, .. } => text.clone(),
+            _ => String::new(),
+        }
+    }
+
     fn awaited_log(&self) -> Option<&str> {
         match &self.condition {
             Condition::Log { file, .. } if !file.is_empty() => Some(file),
