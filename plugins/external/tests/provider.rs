@@ -31,14 +31,7 @@ impl Bench {
             "#!/bin/sh\ncase $1 in\ncapabilities) {capabilities} ;;\n\
              validate) cat > validate.json; {validate} ;;\nrun) cat > run.json; {run} ;;\nesac\n"
         );
-        // A fork of another test can inherit the open file, which then cannot be executed. So only a
-        // child process opens the copy that runs.
-        fixture.root.write_script("original", &script);
-        let copied = std::process::Command::new("cp")
-            .args(["original", "kitchen-provider-test"])
-            .current_dir(fixture.root())
-            .status();
-        assert!(copied.unwrap().success());
+        fixture.root.write_script("kitchen-provider-test", &script);
         let values = json!({"command": "./kitchen-provider-test", "channel": "stable"});
         let mut cx = fixture.context(None, "web", values);
         cx.plugins = Plugins {

@@ -43,7 +43,16 @@ impl Directory {
         {
             use std::os::unix::fs::PermissionsExt;
             let mode = std::fs::Permissions::from_mode(0o755);
-            std::fs::set_permissions(self.path().join(path), mode).expect("mode of a script");
+            // Another test's fork can inherit the open file, which then cannot be executed (ETXTBSY).
+            // So it is replaced by a copy that only a child process has opened.
+            let script = self.path().join(path);
+            let copy = self.path().join(format!("{path}.copy"));
+            let status = std::process::Command::new("cp")
+                .args([&script, &copy])
+                .status();
+            assert!(status.expect("cp starts").success(), "cannot copy {path}");
+            std::fs::set_permissions(&copy, mode).expect("mode of a script");
+            std::fs::rename(copy, script).expect("a script in its place");
         }
     }
 
