@@ -65,6 +65,6 @@ impl Facts {
     pub fn exists(&self, instance: &str) -> bool {
         self.last_actions
             .get(instance)
-            .is_some_and(|last| !Form::named(last).is_some_and(|it| it.removes_member))
+            .is_some_and(|last| !Form::is_removal(last))
     }
 }

@@ -37,9 +37,9 @@ impl Instance {
     #[must_use]
     pub fn for_step(&self, step: &Step) -> Self {
         let mut instance = self.clone();
-        let kinds = step.form().plugins;
+        let (kinds, settings) = (step.form().plugins, step.plugin_settings());
         for (at, kind) in kinds.iter().enumerate() {
-            let over = overrides_of(*kind, at == 0, &step.plugin_settings());
+            let over = overrides_of(*kind, at == 0, &settings);
             if over.values.is_empty() {
                 continue;
             }

@@ -225,7 +225,12 @@ impl Form {
         first.filter(|kind| matches!(kind, Kind::Provisioner | Kind::Verifier))
     }
 
-    /// For a block.
+    /// Whether the action called `word` removes its member. An unknown action does not.
+    pub(crate) fn is_removal(word: &str) -> bool {
+        Self::named(word).is_some_and(|it| it.removes_member)
+    }
+
+    /// Whether no child of this block waits for another one before it starts.
     pub(crate) fn starts_all_at_once(&self) -> bool {
         self.is_parallel && self.has_equal_branches
     }

@@ -97,12 +97,11 @@ async fn perform_action(behavior: &dyn Execute, cx: StepContext<'_>) -> Result<(
 
 /// Lets the steps that watch get ready before a block whose children run at the same time.
 pub(super) async fn prepare_watchers(job: &Job<'_>, block: &Block, scope: &Scope) {
+    if !block.shape.form().is_parallel {
+        return;
+    }
     let mut watchers = Vec::new();
-    for node in block
-        .shape
-        .children()
-        .filter(|_| block.shape.form().is_parallel)
-    {
+    for node in block.shape.children() {
         each(node, &mut |step| {
             watchers.extend(step.form().watches.then(|| step.clone()));
         });

@@ -46,9 +46,10 @@ impl Work {
     /// The action of a step, with the settings that the step brings.
     pub fn step(step: &Step, instance: &Arc<Instance>, task: &Task) -> Self {
         let mut work = Self::of(step.action.clone(), instance, task);
-        if !step.plugin_settings().values.is_empty() {
+        let settings = step.plugin_settings();
+        if !settings.values.is_empty() {
             work.instance = Arc::new(instance.for_step(step));
-            work.overrides = step.plugin_settings();
+            work.overrides = settings;
         }
         work.tests = Sought::of(task, instance, Some(step));
         work.idempotent = step.options.idempotent;

@@ -202,7 +202,7 @@ impl Ledger {
     /// All that keeps an instance from answering: it was switched off or frozen.
     pub fn silences(&self, instance: &str) -> Vec<Broken> {
         let mut broken = self.broken();
-        broken.retain(|it| it.impact().is_power() && it.concerns(instance));
+        broken.retain(|it| it.concerns(instance) && it.impact().is_power());
         broken
     }
 

@@ -189,7 +189,7 @@ async fn put_if_affected(job: &Job<'_>, member: &Member, scope: &Scope) -> Resul
 /// Whether the record has faults of the member's links.
 pub(super) fn is_cut_off(job: &Job<'_>, member: &Member) -> bool {
     let name = &member.instance.name;
-    let concerned = |it: &Broken| it.impact().is_links() && it.concerns(name);
+    let concerned = |it: &Broken| it.concerns(name) && it.impact().is_links();
     job.ledger.broken().iter().any(concerned)
 }
 

@@ -93,8 +93,8 @@ impl<'a> Network<'a> {
         let Some(own) = self.hosts.iter().position(|it| it.name == instance) else {
             return rules;
         };
-        let wanted = wanted(instance, faults);
         let effects = effects_on(instance, faults);
+        let wanted = combine_effects(instance, &effects);
         let filters = effects.iter().filter_map(|it| it.0.filter);
         rules.links.filters = filters.collect();
         (rules.links.delay, rules.links.drop) = (wanted.delay, wanted.drop);
@@ -256,10 +256,10 @@ struct Wanted {
     drop: Option<f64>,
 }
 
-/// What all of `broken` makes of the links of `instance`: of several delays and losses the largest.
-fn wanted(instance: &str, broken: &[Broken]) -> Wanted {
+/// Of several delays or losses on `instance`, the largest applies.
+fn combine_effects(instance: &str, effects: &Effects<'_>) -> Wanted {
     let mut wanted = Wanted::default();
-    for (effect, broken) in effects_on(instance, broken) {
+    for (effect, broken) in effects {
         if effect.is_cut {
             let others = broken.groups.iter();
             let others = others.filter(|group| !group.iter().any(|it| it == instance));
@@ -282,6 +282,10 @@ mod tests {
     use super::*;
     use crate::matrix::Packets;
     use crate::state::Damage;
+
+    fn wanted(instance: &str, faults: &[Broken]) -> Wanted {
+        combine_effects(instance, &effects_on(instance, faults))
+    }
 
     fn broken(what: Damage, groups: &[&[&str]]) -> Broken {
         let group = |group: &&[&str]| group.iter().map(|it| (*it).to_owned()).collect();

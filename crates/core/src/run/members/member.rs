@@ -170,7 +170,7 @@ impl Member {
     pub fn lives(&self) -> bool {
         let current = self.store.current();
         let last = current.get("last_action").and_then(Value::as_str);
-        last.is_some_and(|last| !Form::named(last).is_some_and(|it| it.removes_member))
+        last.is_some_and(|last| !Form::is_removal(last))
     }
 
     /// Fails where it does not exist; `step` needs it.

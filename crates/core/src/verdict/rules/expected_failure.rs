@@ -186,9 +186,7 @@ fn unknown_name(
         .or(is_curl_dns.then_some("exit code 6 of curl"))?;
     // The name of a member stops resolving while it is destroyed, and on some engines while it is off.
     let may_be_absent = cluster.members.iter().filter(|member| {
-        let is_removed = |step: &Step| {
-            step.form().changes_members() && step.suite.as_ref() == Some(&member.suite)
-        };
+        let is_removed = |step: &Step| step.form().changes_members() && step.is_on(&member.suite);
         let is_switched = |span: &super::FaultSpan| {
             span.class == FaultClass::Machine && span.groups.concat().contains(&member.name)
         };

@@ -195,8 +195,12 @@ fn run_side_by_side(cluster: &Cluster, first: &[usize], second: &[usize]) -> boo
     let Some(StepNode::Block(block)) = cluster.node_at(&first[..depth]) else {
         return false;
     };
-    let behavior = block.shape.behavior();
-    block.shape.form().is_parallel && behavior.background().is_none_or(|it| *a.min(b) <= it.len())
+    block.shape.form().is_parallel
+        && block
+            .shape
+            .behavior()
+            .background()
+            .is_none_or(|it| *a.min(b) <= it.len())
 }
 
 fn best_contact(observations: &[&Observation], spans: &Spans<'_>) -> Contact {

@@ -15,7 +15,7 @@ const DELETE_QUEUE: u16 = 37;
 const GET_QUEUE: u16 = 38;
 const NEW_FILTER: u16 = 44;
 
-/// Ethernet protocols.
+/// `ETH_P_IP` and `ETH_P_IPV6` in `linux/if_ether.h`.
 const IPV4: u16 = 0x0800;
 const IPV6: u16 = 0x86dd;
 
