@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::error::Finding;
+use crate::monitor::Monitoring;
 use crate::{
     Context, Disk, DiskAction, Error, Hypervisor, Identity, Installer, LinkFault, Links, Peers,
     PluginInfo, Relay, RelayPlace, Result, Services, Snapshots, State, async_trait,
@@ -378,6 +379,12 @@ pub trait Driver: Send + Sync {
     /// If this returns a value, the driver installs hosts of a pool. Plugins in other processes
     /// cannot offer this.
     fn as_installer(&self) -> Option<&dyn Installer> {
+        None
+    }
+
+    /// If this returns a value, the driver measures the ports and the traffic of its machines. Plugins
+    /// in other processes cannot offer this.
+    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
         None
     }
 

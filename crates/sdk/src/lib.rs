@@ -19,6 +19,7 @@ mod installer;
 pub mod lenient;
 pub mod links;
 mod local_path;
+pub mod monitor;
 pub mod names;
 mod output;
 mod peers;

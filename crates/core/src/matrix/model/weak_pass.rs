@@ -52,6 +52,14 @@ warning_codes! {
     NotConverged "not-converged",
     ChangedInput "changed-input",
     Flaky "flaky",
+    FaultNotMet "fault-not-met",
+    MemberDown "member-down",
+    UnsteadyService "unsteady-service",
+    TooFewSamples "too-few-samples",
+    MemberNotTested "member-not-tested",
+    FaultNotTried "fault-not-tried",
+    IgnoredNegation "ignored-negation",
+    CheckNeverFailed "check-never-failed",
 }
 
 impl WarningCode {

@@ -8,6 +8,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::observers::clock::Clock;
 use crate::run::observers::observe::observe;
+use crate::timeline::Observed;
 use crate::verdict::rules::statistics::Begun;
 use crate::verdict::rules::{Fact, Timing, Viewpoint};
 
@@ -21,6 +22,10 @@ pub(crate) struct EvidenceService<'a> {
 impl EvidenceService<'_> {
     pub fn clock(self) -> Clock {
         self.job.clock
+    }
+
+    pub fn record(self, observed: Observed) {
+        self.job.record(&self.scope.step, observed);
     }
 
     pub fn add_fact(self, fact: Fact) {

@@ -117,7 +117,9 @@ impl<'a> Executor<'a> {
     /// Reports the weak passes that the observations show. In a gate they fail the task.
     async fn judge(&self) -> Result<(), Failure> {
         let (job, run) = (&self.job, self.job.run);
-        let judgement = rules::judge(job.task, &job.recorder.take_evidence(), run.options.gate);
+        let judgement = job.recorder.read(|evidence, timeline| {
+            rules::judge_timeline(job.task, evidence, timeline, run.options.gate)
+        });
         run.sink
             .report_weak_passes(job.task.subject.name(), &judgement.warnings)
             .await;

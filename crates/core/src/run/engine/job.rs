@@ -31,6 +31,7 @@ use crate::run::observers::recorder::Recorder;
 use crate::run::reuse::journal::Journal;
 use crate::run::services::table::ServiceTable;
 use crate::state::{ClusterRecord, Error, Impact, Lock, Project};
+use crate::timeline::{Entry, Observed};
 
 /// Why something was ended that did not fail itself.
 pub(crate) const BESIDE: &str = "ended with what ran beside it";
@@ -381,6 +382,17 @@ impl<'a> Job<'a> {
     pub async fn send(&self, kind: EventKind) {
         self.journal.see(&kind, &self.run.sink.secrets);
         self.run.sink.send(kind).await;
+    }
+
+    /// Adds an observation to the timeline, for its file and for the verdict.
+    pub fn record(&self, step: &[usize], observed: Observed) {
+        let entry = Entry {
+            at: self.clock.now(),
+            step: step.to_vec(),
+            observed,
+        };
+        self.run.timeline.append(self.task.subject.name(), &entry);
+        self.recorder.add_entry(entry);
     }
 
     /// Says what is done to the subject as a whole.

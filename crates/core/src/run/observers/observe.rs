@@ -7,7 +7,7 @@ use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
-use crate::timeline::{Entry, Observed};
+use crate::timeline::Observed;
 use crate::verdict::rules::{FailureOutput, Observation, Timing, Viewpoint};
 
 /// Records one attempt of a check that began at `began`. Heartbeats and workloads record their own.
@@ -48,17 +48,15 @@ pub(crate) fn observe(
         )
     };
     let ended = job.clock.now();
-    job.run.timeline.append(&Entry {
-        at: ended,
-        subject: job.task.subject.name(),
-        step: &scope.step,
-        observed: Observed::Check {
+    job.record(
+        &scope.step,
+        Observed::Check {
             began,
-            observer: viewpoint.observer.as_deref(),
-            target: viewpoint.target.as_deref(),
+            observer: viewpoint.observer.clone(),
+            target: viewpoint.target.clone(),
             passed: result.is_ok(),
         },
-    });
+    );
     job.recorder.observe(Observation {
         step: scope.step.clone(),
         viewpoint,

@@ -8,6 +8,7 @@ use crate::event::Sample;
 use crate::run::fault::link_effect::PeerSet;
 use crate::run::mutex::locked;
 use crate::state::Broken;
+use crate::timeline::Entry;
 use crate::verdict::rules::{Evidence, Fact, FaultClass, FaultSpan, Observation, Timing};
 
 pub(crate) struct Recorder {
@@ -18,6 +19,7 @@ pub(crate) struct Recorder {
 #[derive(Default)]
 struct State {
     evidence: Evidence,
+    timeline: Vec<Entry>,
     /// The index in the evidence of each fault, by its number in the ledger.
     spans: HashMap<u64, usize>,
     /// The numbers of the faults without `for`, with the step that set them.
@@ -38,10 +40,14 @@ impl Recorder {
         locked(&self.state)
     }
 
-    pub fn take_evidence(&self) -> Evidence {
-        let mut state = self.state();
-        state.spans.clear();
-        std::mem::take(&mut state.evidence)
+    /// Calls `read` with everything that was observed so far.
+    pub fn read<T>(&self, read: impl FnOnce(&Evidence, &[Entry]) -> T) -> T {
+        let state = self.state();
+        read(&state.evidence, &state.timeline)
+    }
+
+    pub fn add_entry(&self, entry: Entry) {
+        self.state().timeline.push(entry);
     }
 
     pub fn fault_set(&self, broken: &Broken, step: &[usize]) {

@@ -22,6 +22,7 @@ use crate::compat::{FailureKind, GATE_REFUSAL};
 use crate::event::{Cause, Failure};
 use crate::matrix::{StepNode, WarningCode, WeakPass};
 use crate::plan::Task;
+use crate::timeline::Entry;
 
 /// The result of a task whose steps have all passed.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -34,6 +35,16 @@ pub struct Judgement {
 
 /// Decides whether `evidence` backs the pass of `task`. With `gate`, a weak or flaky pass fails.
 pub fn judge(task: &Task, evidence: &Evidence, gate: bool) -> Judgement {
+    judge_timeline(task, evidence, &[], gate)
+}
+
+/// As [`judge`], with the measurements for which the released [`Evidence`] has no place.
+pub(crate) fn judge_timeline(
+    task: &Task,
+    evidence: &Evidence,
+    timeline: &[Entry],
+    gate: bool,
+) -> Judgement {
     let facts = evidence.facts.iter().filter(|(step, fact)| match fact {
         Fact::Flaky { .. } => gate,
         Fact::AllowedFailure => evidence.observations.iter().all(is_preparation),

@@ -1,0 +1,26 @@
+//! One line of the timeline. A new kind of observation is a variant of [`Observed`].
+
+use serde::Serialize;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Entry {
+    /// Microseconds since 1970, on the clock of the job.
+    pub at: u64,
+    /// Empty outside of steps.
+    pub step: Vec<usize>,
+    pub observed: Observed,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub(crate) enum Observed {
+    /// One attempt of a check has a result.
+    Check {
+        began: u64,
+        /// An instance, or `None` for the workstation.
+        observer: Option<String>,
+        /// The instance that was asked, if it is known.
+        target: Option<String>,
+        passed: bool,
+    },
+}

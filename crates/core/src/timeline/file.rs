@@ -1,0 +1,122 @@
+//! The file of the timeline, beside the record of a run. docs/record.md describes it.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::sync::{Mutex, PoisonError};
+
+use banquet_sdk_tools::{Secrets, private};
+use serde::Serialize;
+use serde_json::json;
+
+use super::entry::{Entry, Observed};
+
+/// Not `.ndjson`, because scripts find the records of runs by that ending.
+const FILE_NAME: &str = "timeline.jsonl";
+/// New kinds and new fields do not change it.
+const FORMAT: u32 = 1;
+
+#[derive(Serialize)]
+struct Line<'a> {
+    at: u64,
+    subject: &'a str,
+    step: &'a [usize],
+    #[serde(flatten)]
+    observed: &'a Observed,
+}
+
+/// The file of one run. It is created with its first entry.
+pub(crate) struct Timeline {
+    secrets: Secrets,
+    state: Mutex<State>,
+}
+
+enum State {
+    Unopened(PathBuf),
+    Open(File),
+    /// Writing has ended, with the error that nobody has taken yet.
+    Closed(Option<io::Error>),
+}
+
+impl Timeline {
+    /// Without the `directory` of a record, it stores nothing.
+    pub fn new(directory: Option<PathBuf>, secrets: Secrets) -> Self {
+        let state = Mutex::new(directory.map_or(State::Closed(None), State::Unopened));
+        Self { secrets, state }
+    }
+
+    /// An error ends the file, but not the run.
+    pub fn append(&self, subject: &str, entry: &Entry) {
+        let line = Line {
+            at: entry.at,
+            subject,
+            step: &entry.step,
+            observed: &entry.observed,
+        };
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Err(error) = self.write(&mut state, &line) {
+            *state = State::Closed(Some(error));
+        }
+    }
+
+    fn write(&self, state: &mut State, line: &Line<'_>) -> io::Result<()> {
+        if let State::Unopened(directory) = state {
+            private::directory(directory)?;
+            let mut file = private::create(&directory.join(FILE_NAME))?;
+            writeln!(file, "{}", json!({"timeline": FORMAT}))?;
+            *state = State::Open(file);
+        }
+        let State::Open(file) = state else {
+            return Ok(());
+        };
+        let mut line = json!(line);
+        self.secrets.mask_value(&mut line);
+        file.write_all(format!("{line}\n").as_bytes())
+    }
+
+    pub fn take_error(&self) -> Option<io::Error> {
+        match &mut *self.state.lock().unwrap_or_else(PoisonError::into_inner) {
+            State::Closed(error) => error.take(),
+            _ => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use banquet_sdk_tools::Gather;
+
+    use super::*;
+
+    fn entry() -> Entry {
+        Entry {
+            at: 2,
+            step: vec![1],
+            observed: Observed::Check {
+                began: 1,
+                observer: None,
+                target: Some("correct-horse".into()),
+                passed: true,
+            },
+        }
+    }
+
+    #[test]
+    fn secrets_are_masked() {
+        let (directory, mut found) = (tempfile::tempdir().unwrap(), Gather::default());
+        found.tree(&json!({"password": "correct-horse"}));
+        Timeline::new(Some(directory.path().into()), Secrets::of(found)).append("shop", &entry());
+        let text = std::fs::read_to_string(directory.path().join(FILE_NAME)).unwrap();
+        assert!(text.contains("target") && !text.contains("horse"), "{text}");
+    }
+
+    #[test]
+    fn write_error_is_reported_once() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let timeline = Timeline::new(Some(file.path().join("run")), Secrets::default());
+        timeline.append("shop", &entry());
+        assert!(timeline.take_error().is_some());
+        timeline.append("shop", &entry());
+        assert!(timeline.take_error().is_none());
+    }
+}
