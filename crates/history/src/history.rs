@@ -185,6 +185,11 @@ impl History {
         ))
     }
 
+    /// The operations that have no second line yet, in any order.
+    pub fn open_operations(&self) -> impl Iterator<Item = &Operation> {
+        self.open.values().map(|index| &self.operations[*index])
+    }
+
     pub fn is_empty(&self) -> bool {
         self.operations.is_empty()
     }

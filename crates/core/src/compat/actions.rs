@@ -1,6 +1,8 @@
 //! Converts between the released `Action` and `Shape`, and the steps.
 
-use super::carrier::{CARRIER, Placeholder};
+use serde_json::Value;
+
+use super::carrier::{CARRIER, Placeholder, added_keys};
 use crate::matrix::steps::declare::Encoded;
 use crate::matrix::{Action, ReinstallSettings, Shape, Step};
 use crate::step::entry::EncodeStep;
@@ -14,19 +16,20 @@ use crate::steps::lifecycle::{
 };
 use crate::steps::table;
 
-/// Makes both directions from lines `STEP = [ACTION];`.
+/// Makes both directions from lines `STEP = [ACTION];`. In `STEP + FIELD = [ACTION];`, the field has
+/// the keys that the released action lacks. They travel in the carrier.
 macro_rules! conversions {
-    ($($module:ident::$type:ident $({ $($field:ident),* })? = [$($action:tt)*];)*) => {
+    ($($module:ident::$type:ident $({ $($field:ident),* } $(+ $added:ident)?)? = [$($action:tt)*];)*) => {
         $(impl EncodeStep for $module::$type {
             fn encode(self) -> Encoded {
-                $(let Self { $($field),* } = self;)?
-                Encoded::from($($action)*)
+                $(let Self { $($field,)* $($added)? } = self;)?
+                Encoded::from($($action)*)$($(.with_added_keys(&$added))?)?
             }
         })*
 
-        fn decode(action: Action) -> Box<dyn Execute> {
+        fn decode(action: Action, keys: Option<&Value>) -> Box<dyn Execute> {
             match action {
-                $($($action)* => Box::new($module::$type $({ $($field),* })?),)*
+                $($($action)* => Box::new($module::$type $({ $($field,)* $($added: added_keys(keys))? })?),)*
                 Action::Fault { fault, lasts } => Box::new(FaultStep { fault: fault.decode(), lasts }),
             }
         }
@@ -49,7 +52,7 @@ conversions! {
     run::Run { command, cwd, environment } = [Action::Run { command, cwd, environment }];
     wait::Wait { condition, interval } = [Action::Wait { condition, interval }];
     heartbeat::HeartbeatStep { beat } = [Action::Heartbeat(beat)];
-    workload::WorkloadStep { workload } = [Action::Workload(workload)];
+    workload::WorkloadStep { workload } + max_outage = [Action::Workload(workload)];
     heal::Heal = [Action::Heal];
     chaos::ChaosStep { chaos } = [Action::Chaos(chaos)];
 }
@@ -57,16 +60,17 @@ conversions! {
 impl Action {
     /// For an action without a step, which has no further keys.
     pub(crate) fn behavior(&self) -> Box<dyn Execute> {
-        decode(self.clone())
+        decode(self.clone(), None)
     }
 }
 
 impl Step {
     pub(crate) fn behavior(&self) -> Box<dyn Execute> {
-        let carried = self.overrides.values.get(CARRIER).and_then(|keys| {
+        let keys = self.overrides.values.get(CARRIER);
+        let carried = keys.and_then(|keys| {
             (table::find(&Placeholder::of_action(&self.action)?.word)?.decode_step)(keys)
         });
-        carried.unwrap_or_else(|| self.action.behavior())
+        carried.unwrap_or_else(|| decode(self.action.clone(), keys))
     }
 }
 

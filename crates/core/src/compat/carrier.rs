@@ -117,7 +117,19 @@ impl<T: Declare + DescribeFault + Serialize + DeserializeOwned> EncodeFault for 
     }
 }
 
+/// The keys that a released step has gained, from the content of its carrier.
+pub(super) fn added_keys<T: DeserializeOwned + Default>(keys: Option<&Value>) -> T {
+    keys.and_then(|it| T::deserialize(it).ok())
+        .unwrap_or_default()
+}
+
 impl Encoded {
+    /// Without such keys there is no carrier, so the stored hashes of the step stay valid.
+    pub(super) fn with_added_keys<T: Serialize + Default + PartialEq>(mut self, keys: &T) -> Self {
+        self.keys = (*keys != T::default()).then(|| json!(keys));
+        self
+    }
+
     /// A step without members and options, which gives `settings` to its plugins.
     pub fn into_step(self, text: String, mut settings: Section) -> Step {
         settings

@@ -3,10 +3,11 @@
 
 use banquet_sdk::TestCase;
 
-use crate::event::Failure;
+use crate::event::{Cause, Failure};
 use crate::verdict::text::OTHER_REASON;
 
 pub(crate) const GATE_REFUSAL: &str = "a gate allows no weak or flaky pass, and this one has";
+pub(crate) const STALLED: &str = "the kitchen itself stood still for";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FailureKind {
@@ -14,6 +15,8 @@ pub(crate) enum FailureKind {
     WeakPass,
     /// A step has failed, but not as its `expect_failure` says.
     OtherReason,
+    /// A stall of the kitchen can explain it.
+    Stalled,
     Ordinary,
 }
 
@@ -21,6 +24,8 @@ impl Failure {
     pub(crate) fn kind(&self) -> FailureKind {
         if self.message.starts_with(GATE_REFUSAL) {
             FailureKind::WeakPass
+        } else if self.cause == Cause::Timeout && self.message.contains(STALLED) {
+            FailureKind::Stalled
         } else if self.message.contains(OTHER_REASON) {
             FailureKind::OtherReason
         } else {

@@ -137,6 +137,7 @@ pub struct Stop {
 pub(crate) struct Run<'a> {
     /// Unique in the world.
     pub id: RunId,
+    pub started: tokio::time::Instant,
     pub command: Command,
     pub kitchen: &'a Kitchen,
     /// Without it, tests cannot request steps.

@@ -2,6 +2,8 @@
 
 use serde::Serialize;
 
+use super::service::{Availability, NamedOperation};
+
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     /// Microseconds since 1970, on the clock of the job.
@@ -14,6 +16,15 @@ pub(crate) struct Entry {
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub(crate) enum Observed {
+    /// The kitchen did not run from `began` until the time of the entry.
+    Stall {
+        began: u64,
+    },
+    Availability(Box<Availability>),
+    /// The operations by which the check of a workload shows its failure.
+    NamedOperations {
+        operations: Vec<NamedOperation>,
+    },
     /// One attempt of a check has a result.
     Check {
         began: u64,

@@ -2,6 +2,8 @@
 
 mod entry;
 mod file;
+mod service;
 
 pub(crate) use entry::{Entry, Observed};
 pub(crate) use file::Timeline;
+pub(crate) use service::{Availability, NamedOperation, Period, Unsteady};

@@ -16,6 +16,7 @@ use crate::run::engine::cancellation::blame_cancellation;
 use crate::run::engine::infrastructure::{blame_infrastructure, until_hypervisor_fails};
 use crate::run::engine::job::{BESIDE, Job};
 use crate::run::engine::scope::Scope;
+use crate::run::engine::stalled::blame_stall;
 use crate::run::engine::work::Work;
 use crate::run::members::member::Member;
 use crate::run::members::ports::access::Access;
@@ -93,7 +94,7 @@ async fn hooked(
 ) -> Result<(), Failure> {
     let mut state = member.state();
     let initial = scope.step_socket.is_some().then(|| state.clone());
-    let mut access = None;
+    let (mut access, began) = (None, job.clock.now());
     let mut ended = scope
         .limit(work.action.form().word, async {
             hooks::run(job, member, work, "pre", scope).boxed().await?;
@@ -131,6 +132,7 @@ async fn hooked(
         if job.ended_with_others(&failure) {
             failure.message = BESIDE.into();
         }
+        let failure = blame_stall(job, scope, Some(work.action.form()), began, failure);
         blame_timeout(failure, &work.action, Some(member))
     });
     if !work.action.form().removes_member {

@@ -6,11 +6,15 @@ use crate::event::Failure;
 use crate::event::Sample;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
-use crate::run::observers::clock::Clock;
+use crate::run::engine::stalled::find_expired_limit;
+use crate::run::observers::clock::{Clock, micros};
 use crate::run::observers::observe::observe;
-use crate::timeline::Observed;
+use crate::run::observers::stalls::Stalls;
+use crate::timeline::{Observed, Period};
+use crate::verdict::rules::stalls;
 use crate::verdict::rules::statistics::Begun;
-use crate::verdict::rules::{Fact, Timing, Viewpoint};
+use crate::verdict::rules::trouble::Circumstances;
+use crate::verdict::rules::{Fact, FaultClass, Timing, Viewpoint};
 
 /// Its times are those of its [`Clock`].
 #[derive(Clone, Copy)]
@@ -19,7 +23,7 @@ pub(crate) struct EvidenceService<'a> {
     pub(super) scope: &'a Scope,
 }
 
-impl EvidenceService<'_> {
+impl<'a> EvidenceService<'a> {
     pub fn clock(self) -> Clock {
         self.job.clock
     }
@@ -45,6 +49,47 @@ impl EvidenceService<'_> {
     /// Adds to `met` the indices of the faults that were in force during one of `samples`.
     pub fn find_overlapping_faults(self, samples: &[Sample], met: &mut BTreeSet<usize>) {
         self.job.recorder.find_overlapping_faults(samples, met);
+    }
+
+    /// The moment from which reports count their times.
+    pub fn run_start(self) -> u64 {
+        self.clock()
+            .now()
+            .saturating_sub(micros(self.job.run.started.elapsed()))
+    }
+
+    pub fn stalls(self) -> &'a Stalls {
+        &self.job.stalls
+    }
+
+    /// The time that stalls have taken from the step's limit, if that is over; otherwise 0.
+    pub fn time_lost_to_stalls(self) -> u64 {
+        let limit = find_expired_limit(self.scope, self.clock().now());
+        limit.map_or(0, |it| {
+            stalls::stalled_time(&self.stalls().since(it.began), it)
+        })
+    }
+
+    pub fn was_fault_in_force(self, periods: &[Period]) -> bool {
+        self.job
+            .recorder
+            .read(|evidence, _| stalls::hit_a_fault(periods, evidence))
+    }
+
+    /// What else has happened since a heartbeat or workload `began`.
+    pub fn circumstances(self, began: u64) -> Circumstances {
+        let healed = self.job.recorder.read(|evidence, _| {
+            let faults = evidence
+                .faults
+                .iter()
+                .filter(|it| it.class != FaultClass::Converge);
+            faults.filter_map(|it| it.until).max().unwrap_or(0)
+        });
+        Circumstances {
+            changes: self.job.recorder.changes_since(began),
+            stalls: self.stalls().since(began),
+            healed: self.job.ledger.in_force().is_empty().then_some(healed),
+        }
     }
 
     /// The steps that have disturbed the cluster so far.

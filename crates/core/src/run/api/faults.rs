@@ -10,7 +10,9 @@ use crate::run::engine::scope::sleep;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::{set_fault, undo};
 use crate::run::members::member::Member;
+use crate::run::observers::clock::micros;
 use crate::state::Broken;
+use crate::timeline::Period;
 
 #[derive(Clone, Copy)]
 pub(crate) struct FaultService<'a>(pub(super) StepContext<'a>);
@@ -34,7 +36,12 @@ impl FaultService<'_> {
             job.recorder.add_untimed_faults(&scope.step, &ids);
             return Ok(());
         };
+        let due = job.clock.now().saturating_add(micros(lasts));
         let waited = scope.limit(text, sleep(lasts)).await;
+        if waited.is_ok() {
+            // The service is not to blame for the time by which the kitchen prolongs a fault.
+            job.stalls.report_delay(Period::new(due, job.clock.now()));
+        }
         let unlimited = Scope::new(&job.run.stop.now).at_step(&scope.step);
         undo(job, &ids, &unlimited).await.and(waited)
     }

@@ -15,6 +15,7 @@ use super::infrastructure::blame_infrastructure;
 use super::job::Job;
 use super::node::RunNode;
 use super::scope::{Enough, Scope, sleep};
+use super::stalled::blame_stall;
 use super::step::perform;
 use super::step::prepare_watchers;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
@@ -22,6 +23,7 @@ use crate::matrix::{FailureReason, Repeat, StepNode, StepOptions, TimeLimit};
 use crate::plan::title;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::undo_faults_of;
+use crate::run::observers::clock::micros;
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;
 use crate::run::observers::mistake::is_mistake;
@@ -58,6 +60,11 @@ impl RunNode for Job<'_> {
     ) -> BoxFuture<'a, Result<(), Failure>> {
         let paths: Vec<_> = steps.iter().map(|it| &it.step[..]).collect();
         async move { undo_faults_of(self, &paths, scope).await }.boxed()
+    }
+
+    fn blame_stall(&self, scope: &Scope, elapsed: Duration, failure: Failure) -> Failure {
+        let began = self.clock.now().saturating_sub(micros(elapsed));
+        blame_stall(self, scope, None, began, failure)
     }
 
     fn note<'a>(&'a self, scope: &'a Scope, text: String) -> BoxFuture<'a, ()> {
@@ -300,6 +307,7 @@ impl<'a> Tries<'a> {
         self.record_observation(&scope, began, &ended);
         if self.options.expect_failure {
             ended = self.inverted(ended, reason.as_ref(), &output);
+            ended = ended.map_err(|it| blame_stall(self.job, &scope, None, began, it));
             scope.may_fail = goes_on;
             ended = blame_cancellation(self.job, &scope, ended).await;
         }

@@ -87,6 +87,10 @@ mod tests {
             Box::pin(async { Ok(()) })
         }
 
+        fn blame_stall(&self, _: &Scope, _: std::time::Duration, failure: Failure) -> Failure {
+            failure
+        }
+
         fn room(&self) -> BoxFuture<'_, ()> {
             Box::pin(async {
                 while self.is_read_slowly && self.running.lock().unwrap().0 > 0 {

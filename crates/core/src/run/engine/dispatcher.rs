@@ -104,6 +104,7 @@ async fn run(
         run: Run {
             timeline: Timeline::new(kitchen.record_directory(&id, options), secrets.clone()),
             id,
+            started: Instant::now(),
             command: plan.command,
             kitchen,
             config,

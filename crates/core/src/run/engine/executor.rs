@@ -12,6 +12,7 @@ use super::job::Job;
 use super::node::RunNode;
 use super::port_access::check_port_access;
 use super::scope::Scope;
+use super::stalled::record_stalls;
 use super::work::Work;
 use crate::compat;
 use crate::event::{Cause, Failure, Outcome};
@@ -95,6 +96,7 @@ impl<'a> Executor<'a> {
         }
         self.remember_inputs(&ended).await;
         let ended = self.clean_up(ended, heals).await;
+        record_stalls(&self.job, &[]);
         if let Some(error) = run.timeline.take_error() {
             self.job
                 .warn(&format!("the timeline of the run is incomplete: {error}"))
@@ -321,7 +323,9 @@ impl<'a> Executor<'a> {
     /// A numbered step, and a note of how it ended.
     async fn step(&mut self, number: usize, node: &StepNode, scope: &Scope) -> Result<(), Failure> {
         let started = Instant::now();
+        record_stalls(&self.job, &[]);
         let outcome = self.job.node(node, &scope.at(number)).await;
+        record_stalls(&self.job, &[number]);
         self.ended(number, node, outcome, started.elapsed())
     }
 

@@ -28,6 +28,7 @@ use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
 use crate::run::observers::log_marks::LogMarks;
 use crate::run::observers::recorder::Recorder;
+use crate::run::observers::stalls::Stalls;
 use crate::run::reuse::journal::Journal;
 use crate::run::services::table::ServiceTable;
 use crate::state::{ClusterRecord, Error, Impact, Lock, Project};
@@ -52,6 +53,7 @@ pub(crate) struct Job<'a> {
     pub addresses: AddressBook,
     pub journal: Journal,
     pub clock: Clock,
+    pub stalls: Stalls,
     pub recorder: Recorder,
     pub log_marks: LogMarks,
     pub baselines: Baselines,
@@ -165,6 +167,7 @@ impl<'a> Job<'a> {
             ledger: Ledger::open(&project.kitchen(), cluster, &run.id, destroys, clock)?,
             addresses: AddressBook::default(),
             clock,
+            stalls: Stalls::start(clock),
             recorder: Recorder::new(clock),
             log_marks: LogMarks::default(),
             baselines: Baselines::default(),

@@ -14,5 +14,6 @@ pub(crate) mod node;
 mod port_access;
 pub(crate) mod scope;
 pub(crate) mod seat;
+pub(crate) mod stalled;
 pub(crate) mod step;
 pub(crate) mod work;

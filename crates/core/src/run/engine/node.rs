@@ -1,5 +1,7 @@
 //! What a block needs from whoever runs its steps.
 
+use std::time::Duration;
+
 use futures::future::BoxFuture;
 
 use super::scope::Scope;
@@ -30,4 +32,7 @@ pub(crate) trait RunNode: Sync {
         least: usize,
         scope: &'a Scope,
     ) -> BoxFuture<'a, Result<(), Failure>>;
+
+    /// Turns a block's own failure into a timeout, if a stall in its `elapsed` time can explain it.
+    fn blame_stall(&self, scope: &Scope, elapsed: Duration, failure: Failure) -> Failure;
 }

@@ -5,6 +5,7 @@ use futures::FutureExt;
 use super::infrastructure::{until_hypervisor_fails, until_interruption};
 use super::job::Job;
 use super::scope::Scope;
+use super::stalled::blame_stall;
 use crate::event::Failure;
 use crate::matrix::{Block, Step, each};
 use crate::run::api::handles::StepContext;
@@ -35,6 +36,7 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         mark_before_restart(job, member, scope).boxed().await;
     }
     let span = is_upgrade.then(|| job.recorder.converge_began(&scope.step, &step.text));
+    let began = job.clock.now();
     let (behavior, cx) = (step.behavior(), StepContext { job, step, scope });
     let result = match behavior
         .command()
@@ -55,6 +57,7 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         job.recorder.record_change(&step.text);
     }
     if let Err(failure) = result {
+        let failure = blame_stall(job, scope, Some(step.form()), began, failure);
         let failure = blame_timeout(failure, &step.action, job.of_step(step).ok());
         return Err(explain_failure(job, step.suite.as_deref(), failure)
             .boxed()

@@ -10,3 +10,4 @@ pub(crate) mod mistake;
 pub(crate) mod observe;
 pub(crate) mod probe;
 pub(crate) mod recorder;
+pub(crate) mod stalls;

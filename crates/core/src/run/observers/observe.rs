@@ -1,5 +1,6 @@
 //! Turns attempts of steps into evidence, and gives a time limit's failure its right cause.
 
+use crate::compat::FailureKind;
 use crate::event::{Cause, Failure};
 use crate::matrix::actions::Effect;
 use crate::matrix::{Action, Step};
@@ -89,7 +90,7 @@ pub(crate) fn blame_timeout(
         Cause::Verify
     };
     let was_reached = member.is_none_or(|member| member.connection.is_established());
-    if failure.cause == Cause::Timeout && was_reached {
+    if failure.cause == Cause::Timeout && was_reached && failure.kind() != FailureKind::Stalled {
         failure.cause = cause;
     }
     failure

@@ -26,6 +26,8 @@ struct State {
     untimed: Vec<(Vec<usize>, u64)>,
     /// When the last step that could lose data began or ended, and its text.
     last_change: Option<(u64, String)>,
+    /// When each of those steps began or ended.
+    changes: Vec<u64>,
 }
 
 impl Recorder {
@@ -170,7 +172,22 @@ impl Recorder {
     }
 
     pub fn record_change(&self, text: &str) {
-        self.state().last_change = Some((self.clock.now(), text.into()));
+        let (mut state, now) = (self.state(), self.clock.now());
+        state.last_change = Some((now, text.into()));
+        state.changes.push(now);
+    }
+
+    /// The moments after `since` at which a fault or a changing step began or ended, in order.
+    pub fn changes_since(&self, since: u64) -> Vec<u64> {
+        let state = self.state();
+        let faults = state.evidence.faults.iter();
+        let faults = faults
+            .flat_map(|it| [Some(it.from), it.undo_began, it.until])
+            .flatten();
+        let all = faults.chain(state.changes.iter().copied());
+        let mut changes = Vec::from_iter(all.filter(|at| *at > since));
+        changes.sort_unstable();
+        changes
     }
 
     pub fn last_change(&self) -> Option<(u64, String)> {

@@ -2,6 +2,7 @@
 //! in force, and are cancelled if the background fails.
 
 use futures::future::join_all;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::sequence::Sequence;
@@ -79,7 +80,7 @@ impl ExecuteBlock for During<'_> {
     async fn run(&self, run: &dyn RunNode, scopes: &[Scope], scope: &Scope) -> Result<(), Failure> {
         let Self { beside, steps } = *self;
         let (aside, scopes) = scopes.split_at(beside.len());
-        let enough = Enough::default();
+        let (enough, started) = (Enough::default(), Instant::now());
         let mut main = scope.clone();
         main.cancel = scope.cancel.child_token();
         let stop: &CancellationToken = &main.cancel;
@@ -117,7 +118,10 @@ impl ExecuteBlock for During<'_> {
                 }
             }
             let ended = Sequence { steps }.run(run, &scopes, &main).await;
-            let mut ended = ended.and_then(|()| sides.iter().try_for_each(Side::was_in_time));
+            let mut ended = ended.and_then(|()| {
+                let in_time = sides.iter().try_for_each(Side::was_in_time);
+                in_time.map_err(|it| run.blame_stall(scope, started.elapsed(), it))
+            });
             // Heartbeats and workloads must see the recovery, so the faults end before they do.
             if ended.is_ok()
                 && beside

@@ -187,7 +187,7 @@ fn worst_pairing<'a>(
 }
 
 /// Whether the two steps are in different branches of a `concurrent` or `during` block.
-fn run_side_by_side(cluster: &Cluster, first: &[usize], second: &[usize]) -> bool {
+pub(super) fn run_side_by_side(cluster: &Cluster, first: &[usize], second: &[usize]) -> bool {
     let depth = first.iter().zip(second).take_while(|(a, b)| a == b).count();
     let (Some(a), Some(b)) = (first.get(depth), second.get(depth)) else {
         return false;

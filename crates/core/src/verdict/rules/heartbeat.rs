@@ -1,15 +1,22 @@
-//! What a heartbeat demands of the answers.
+//! What a heartbeat demands of the answers. Times are microseconds.
 
 use std::time::Duration;
 
-use banquet_sdk::wording;
-
+use super::stalls::{blame, format_time, undisturbed_time};
 use super::statistics::{Begun, Statistics};
+use super::trouble::{
+    ALL_PATTERNS, Circumstances, FLAPPING, Trouble, find_troubles, find_unfinished,
+};
 use crate::event::{Cause, Failure};
 use crate::matrix::Heartbeat;
+use crate::timeline::{Period, Unsteady};
 
-/// How long a heartbeat without `max_outage` keeps asking after its last request was lost.
-const RECOVERY_LIMIT: Duration = Duration::from_secs(10);
+/// How long a heartbeat or workload without `max_outage` waits for the service at its end.
+pub const RECOVERY_LIMIT: u64 = 10_000_000;
+
+fn to_micros(limit: Option<Duration>) -> Option<u64> {
+    limit.map(|it| u64::try_from(it.as_micros()).unwrap_or(u64::MAX))
+}
 
 /// If only the length of outages is limited, any number of requests may be lost.
 fn allowed_losses(beat: &Heartbeat) -> u64 {
@@ -20,13 +27,19 @@ fn allowed_losses(beat: &Heartbeat) -> u64 {
     })
 }
 
-/// Whether the heartbeat could still pass if the service answered now.
-pub fn can_still_pass(beat: &Heartbeat, statistics: &Statistics) -> bool {
-    statistics.lost() <= allowed_losses(beat)
-        && statistics.silence() <= beat.max_outage.unwrap_or(RECOVERY_LIMIT)
+/// The longest outage that a pass is meant to allow; `None` for any.
+pub fn claimed_outage(beat: &Heartbeat) -> Option<u64> {
+    to_micros(beat.max_outage).or((allowed_losses(beat) == 0).then_some(0))
 }
 
-fn failure(message: String, verdict: bool) -> Failure {
+/// Whether the service would be without blame if it answered now.
+pub fn can_still_pass(beat: &Heartbeat, statistics: &Statistics, stalls: &[Period]) -> bool {
+    statistics.undisturbed().lost <= allowed_losses(beat)
+        && undisturbed_time(stalls, statistics.silence())
+            <= to_micros(beat.max_outage).unwrap_or(RECOVERY_LIMIT)
+}
+
+pub(super) fn failure(message: String, verdict: bool) -> Failure {
     Failure {
         cause: Cause::Verify,
         message,
@@ -35,62 +48,148 @@ fn failure(message: String, verdict: bool) -> Failure {
     }
 }
 
+/// A demand that was not met.
+struct Miss {
+    message: String,
+    /// Whether it remains if the time and the requests of stalls do not count.
+    is_certain: bool,
+}
+
+fn find_misses(
+    beat: &Heartbeat,
+    statistics: &Statistics,
+    stalls: &[Period],
+    is_back: bool,
+) -> Vec<Miss> {
+    let (summary, undisturbed) = (statistics.summary(&[]), statistics.undisturbed());
+    let (lost, sent, allowed) = (summary.lost, summary.sent, allowed_losses(beat));
+    let mut misses = Vec::new();
+    let mut add = |message, is_certain| {
+        misses.push(Miss {
+            message,
+            is_certain,
+        })
+    };
+    if lost > allowed {
+        add(
+            format!("{lost} of {sent} were lost, {allowed} may be"),
+            undisturbed.lost > allowed,
+        );
+    }
+    if summary.answered == 0 {
+        add(format!("none of {sent} was answered"), undisturbed.lost > 0);
+    }
+    if let Some(most) = to_micros(beat.max_outage).filter(|it| summary.longest > *it) {
+        let message = match most {
+            0 => "there may be no outage".into(),
+            _ => format!("an outage may last {}", format_time(most)),
+        };
+        add(message, statistics.longest_without(stalls) > most);
+    }
+    if !is_back {
+        let silence = format_time(statistics.silence().length());
+        let is_certain = !can_still_pass(beat, statistics, stalls);
+        add(
+            format!("the service did not come back within {silence}"),
+            is_certain,
+        );
+    }
+    if let Some(most) = to_micros(beat.max_latency).filter(|it| summary.p99 > *it) {
+        let (p99, limit) = (format_time(summary.p99), format_time(most));
+        add(
+            format!("1 of 100 answers took longer than {p99}, {limit} may be"),
+            undisturbed.p99() > most,
+        );
+    }
+    misses
+}
+
 /// Whether the answers were what the heartbeat demands. `is_back` says that the service answered
 /// after the last outage.
 pub fn demands(
     beat: &Heartbeat,
     statistics: &Statistics,
     faults: &[Begun],
+    stalls: &[Period],
     is_back: bool,
 ) -> Result<(), Failure> {
-    let summary = statistics.summary(faults);
-    let longest = statistics.longest(faults);
-    let outage = longest.as_ref().map(|outage| {
-        let lasted = wording::time(Duration::from_micros(outage.lasted));
-        let cause = outage.cause();
-        format!("longest outage {lasted}{cause}: {}", outage.error)
-    });
-    if summary.sent == 0 {
+    if statistics.sent() == 0 {
         return Err(failure(
             "the steps ended before anything was asked".into(),
             false,
         ));
     }
-    let failure = |message: String| {
-        let outage = outage
-            .as_ref()
-            .map(|it| format!("; {it}"))
-            .unwrap_or_default();
-        Err(failure(format!("{message}{outage}"), true))
+    let misses = find_misses(beat, statistics, stalls, is_back);
+    let Some(mut miss) = misses.into_iter().min_by_key(|it| !it.is_certain) else {
+        return Ok(());
     };
-    let allowed = allowed_losses(beat);
-    if summary.lost > allowed {
-        let (lost, sent) = (summary.lost, summary.sent);
-        return failure(format!("{lost} of {sent} were lost, {allowed} may be"));
+    if let Some(outage) = statistics.longest(faults) {
+        let (lasted, cause) = (format_time(outage.lasted), outage.cause());
+        miss.message += &format!("; longest outage {lasted}{cause}: {}", outage.error);
     }
-    if summary.answered == 0 {
-        return failure(format!("none of {} was answered", summary.sent));
+    let failure = failure(miss.message, true);
+    if miss.is_certain {
+        return Err(failure);
     }
-    if let (Some(most), Some(longest)) = (beat.max_outage, &longest)
-        && Duration::from_micros(longest.lasted) > most
-    {
-        return failure(if most.is_zero() {
-            "there may be no outage".into()
+    Err(blame(failure, stalls.iter().map(|it| it.length()).sum()))
+}
+
+/// `allow_failures` permits scattered losses, so then only close ones belong together.
+fn troubles_of(beat: &Heartbeat, statistics: &Statistics, around: &Circumstances) -> Vec<Trouble> {
+    let patterns = beat.allow_failures.map_or(ALL_PATTERNS, |_| &[FLAPPING]);
+    find_troubles(&statistics.outages(), patterns, &around.changes)
+}
+
+/// The longest trouble above `max_outage`.
+pub fn find_unsteady(
+    beat: &Heartbeat,
+    statistics: &Statistics,
+    around: &Circumstances,
+) -> Option<Unsteady> {
+    let limit = to_micros(beat.max_outage)?;
+    let troubles = troubles_of(beat, statistics, around).into_iter();
+    let too_long = troubles.filter(|it| it.exceeds(limit, &around.stalls));
+    Some(too_long.max_by_key(|it| it.period.length())?.describe(None))
+}
+
+/// Whether more requests are needed to see if repeated losses end within `max_outage`. `waited` is
+/// the time since the heartbeat would otherwise have ended.
+pub fn awaits_steadiness(
+    beat: &Heartbeat,
+    statistics: &Statistics,
+    around: &Circumstances,
+    waited: Period,
+) -> bool {
+    // Further requests must not use up `allow_failures`.
+    let (Some(limit), None) = (to_micros(beat.max_outage), beat.allow_failures) else {
+        return false;
+    };
+    let troubles = troubles_of(beat, statistics, around);
+    undisturbed_time(&around.stalls, waited) < limit.saturating_add(RECOVERY_LIMIT)
+        && !troubles.iter().any(|it| it.exceeds(limit, &around.stalls))
+        && find_unfinished(&troubles, statistics.sent(), waited.ended, &around.changes).is_some()
+}
+
+/// The stalls in which a heartbeat that has passed could have missed a limit.
+pub fn find_blind_stalls(
+    beat: &Heartbeat,
+    statistics: &Statistics,
+    around: &Circumstances,
+) -> Vec<Period> {
+    let (troubles, delayed) = (troubles_of(beat, statistics, around), statistics.delayed());
+    let limit = to_micros(beat.max_outage).unwrap_or(u64::MAX);
+    let is_blind = |stall: &Period| {
+        let near = troubles
+            .iter()
+            .map(|it| it.period)
+            .filter(|it| it.overlaps(*stall));
+        let unasked = if delayed > 0 {
+            *stall
         } else {
-            format!("an outage may last {}", wording::time(most))
-        });
-    }
-    if !is_back {
-        let silence = wording::time(statistics.silence());
-        return failure(format!("the service did not come back within {silence}"));
-    }
-    let p99 = Duration::from_micros(summary.p99);
-    match beat.max_latency {
-        Some(most) if p99 > most => failure(format!(
-            "1 of 100 answers took longer than {}, {} may be",
-            wording::time(p99),
-            wording::time(most)
-        )),
-        _ => Ok(()),
-    }
+            Period::default()
+        };
+        let seen: u64 = near.map(|it| it.length() - it.shared_time(unasked)).sum();
+        seen + unasked.length() > limit || statistics.lost() + delayed > allowed_losses(beat)
+    };
+    around.stalls.iter().copied().filter(is_blind).collect()
 }

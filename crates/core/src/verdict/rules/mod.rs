@@ -4,13 +4,17 @@
 //! collects [`Evidence`], and calls [`judge`] when all steps have passed. Their results become
 //! events, from which every report and the exit code are made.
 
+mod availability;
 mod evidence;
 mod expected_failure;
 mod faults;
 pub(crate) mod heartbeat;
 mod plan;
 mod silences;
+pub(crate) mod stalls;
 pub(crate) mod statistics;
+pub(crate) mod trouble;
+pub(crate) mod workload;
 
 pub use evidence::{
     Evidence, Fact, FailureOutput, FaultClass, FaultSpan, Observation, Timing, Viewpoint,
@@ -59,6 +63,7 @@ pub(crate) fn judge_timeline(
         warnings.extend(faults::unobserved_converges(cluster, evidence));
         warnings.extend(expected_failure::doubtful_failures(cluster, evidence));
     }
+    warnings.extend(availability::doubtful_availability(evidence, timeline));
     let warnings = plan::without_accepted(task, warnings);
     let count = warnings.len() + task.weak_passes.len();
     let failure = (gate && count > 0).then(|| Failure {
@@ -67,6 +72,7 @@ pub(crate) fn judge_timeline(
         hints: vec!["Follow the advice of each warning, or accept it with `accept_warnings: [CODE]` on its step.".into()],
         verdict: false,
     });
+    let failure = stalls::explain_warnings(task, evidence, timeline, &warnings, gate).or(failure);
     Judgement { warnings, failure }
 }
 

@@ -6,7 +6,10 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 
 use super::silences::Silences;
+use super::stalls::{SHORTEST_STALL, undisturbed_time};
+use super::trouble::Trouble;
 use crate::event::{HeartbeatSummary, Outage, Sample};
+use crate::timeline::Period;
 
 /// Most outages that are reported.
 const MOST: usize = 1000;
@@ -34,6 +37,39 @@ pub struct Statistics {
     silences: Silences,
     /// Late answers count as an outage if they last longer than this, in microseconds.
     tolerated_silence: u64,
+    undisturbed: Undisturbed,
+    delayed: u64,
+}
+
+/// The requests that no stall of the kitchen has touched.
+#[derive(Default)]
+pub struct Undisturbed {
+    pub lost: u64,
+    took: Quantiles,
+    /// A touched request counts here as if it had been answered at once.
+    silences: Silences,
+}
+
+impl Undisturbed {
+    pub fn p99(&self) -> u64 {
+        self.took.at(0.99)
+    }
+
+    fn add(&mut self, sample: &Sample, is_disturbed: bool) {
+        if is_disturbed {
+            return self.silences.add(&Sample {
+                late: 0,
+                took: 0,
+                error: None,
+                ..*sample
+            });
+        }
+        self.silences.add(sample);
+        match sample.error {
+            Some(_) => self.lost += 1,
+            None => self.took.add(sample.took),
+        }
+    }
 }
 
 /// Questions that were lost one after another.
@@ -60,6 +96,11 @@ impl Statistics {
             newest: 0,
             silences: Silences::new(every),
             tolerated_silence: u64::MAX,
+            undisturbed: Undisturbed {
+                silences: Silences::new(every),
+                ..Undisturbed::default()
+            },
+            delayed: 0,
         }
     }
 
@@ -82,14 +123,26 @@ impl Statistics {
         self.lost
     }
 
+    pub fn undisturbed(&self) -> &Undisturbed {
+        &self.undisturbed
+    }
+
+    /// The number of requests that a stall has kept from being sent in time.
+    pub fn delayed(&self) -> u64 {
+        self.delayed
+    }
+
     pub fn is_last_lost(&self) -> bool {
         self.runs
             .last_key_value()
             .is_some_and(|(_, run)| run.last == self.newest)
     }
 
-    /// Takes a sample; they come in the order in which they ended.
-    pub fn add(&mut self, sample: &Sample) {
+    /// Takes a sample; they come in the order in which they ended. `is_disturbed` says that a stall
+    /// has touched it.
+    pub fn add(&mut self, sample: &Sample, is_disturbed: bool) {
+        self.undisturbed.add(sample, is_disturbed);
+        self.delayed += u64::from(is_disturbed && sample.late >= SHORTEST_STALL);
         self.sent += 1;
         self.newest = self.newest.max(sample.number);
         self.late.add(sample.late);
@@ -124,13 +177,44 @@ impl Statistics {
         self.runs.insert(first, run);
     }
 
-    /// How long nothing has been answered; zero where the last question was.
-    pub fn silence(&self) -> Duration {
+    /// The time since the last answer; empty if the last request was answered.
+    pub fn silence(&self) -> Period {
         let last = self.runs.last_key_value().map(|(_, run)| run);
         let open = last.filter(|run| run.last == self.newest);
-        open.map_or(Duration::ZERO, |run| {
-            Duration::from_micros(run.ended.saturating_sub(run.since))
-        })
+        open.map_or_else(Period::default, |run| Period::new(run.since, run.ended))
+    }
+
+    fn measure(&self, first: u64, run: &Run) -> Trouble {
+        let mut ended = run.since + (run.last - first + 1) * self.every;
+        if self.every == 0 {
+            ended = run.ended;
+        } else if run.last == self.newest {
+            // No later question was answered: it is known to have lasted so long.
+            ended = ended.min(run.ended);
+        }
+        Trouble::outage(Period::new(run.since, ended), first, run.last)
+    }
+
+    /// All runs of lost requests, in order.
+    pub fn outages(&self) -> Vec<Trouble> {
+        self.runs
+            .iter()
+            .map(|(first, run)| self.measure(*first, run))
+            .collect()
+    }
+
+    /// The length of the longest outage, if the time of `stalls` does not count.
+    pub fn longest_without(&self, stalls: &[Period]) -> u64 {
+        let outages = self
+            .outages()
+            .into_iter()
+            .filter(|_| self.undisturbed.lost > 0);
+        let lengths = outages.map(|it| undisturbed_time(stalls, it.period));
+        let silence = Some(self.undisturbed.silences.longest.lasted);
+        lengths
+            .chain(silence.filter(|it| *it > self.tolerated_silence))
+            .max()
+            .unwrap_or(0)
     }
 
     /// What came of it; each outage follows the last of `faults` that began before its first
@@ -138,17 +222,10 @@ impl Statistics {
     pub fn summary(&self, faults: &[Begun]) -> HeartbeatSummary {
         let last_fault = |at: u64| Some(faults.iter().rfind(|it| it.at <= at)?.what.clone());
         let outage = |(first, run): (&u64, &Run)| {
-            let lost = run.last - first + 1;
-            let mut lasted = lost * self.every;
-            if self.every == 0 {
-                lasted = run.ended.saturating_sub(run.since);
-            } else if run.last == self.newest {
-                // No later question was answered: it is known to have lasted so long.
-                lasted = lasted.min(run.ended - run.since);
-            }
+            let Trouble { period, lost, .. } = self.measure(*first, run);
             Outage {
                 since: run.since,
-                lasted,
+                lasted: period.length(),
                 lost,
                 error: run.error.clone(),
                 follows: last_fault(run.known),
@@ -243,7 +320,7 @@ mod tests {
 
     fn statistics(lost: &[u64], order: impl Iterator<Item = u64>) -> Statistics {
         let mut statistics = Statistics::new(10);
-        order.for_each(|number| statistics.add(&sample(number, lost.contains(&number))));
+        order.for_each(|number| statistics.add(&sample(number, lost.contains(&number)), false));
         statistics
     }
 
@@ -282,9 +359,9 @@ mod tests {
 
     #[test]
     fn silence_lasts_since_the_last_answer() {
-        assert_eq!(statistics(&[3], 0..12).silence(), Duration::ZERO);
+        assert_eq!(statistics(&[3], 0..12).silence().length(), 0);
         let lost = statistics(&[3, 10, 11], 0..12);
-        assert_eq!(lost.silence(), Duration::from_micros(15));
+        assert_eq!(lost.silence().length(), 15);
     }
 
     #[test]

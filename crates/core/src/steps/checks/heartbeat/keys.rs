@@ -32,7 +32,8 @@ pub(super) const KEYS: &[Key] = keys! {
     concurrency: U16, default "1000";
     /// Number of requests that can be lost.
     allow_failures: Count, default "0; with `max_outage` alone any number";
-    /// Longest time from a lost request to the next one with an answer.
+    /// Longest time from a lost request to the next one with an answer. Losses that recur for longer
+    /// are a weak pass.
     max_outage: DURATION, default "any";
     /// 99 of 100 answers must arrive within this time.
     max_latency: DURATION, default "any";

@@ -12,7 +12,7 @@ mod send;
 
 pub(super) use asker::Http;
 pub use asker::asker_main;
-pub(super) use record::{OFTEN, Record};
+pub(super) use record::{OFTEN, RECHECK, Record, has_spare_time};
 pub(super) use send::ask_once;
 
 use banquet_sdk::wording::time;
@@ -20,7 +20,9 @@ use banquet_sdk::wording::time;
 use super::http::find_target;
 use crate::matrix::{Heartbeat, Probe};
 use crate::step::*;
-use crate::verdict::rules::heartbeat::demands;
+use crate::timeline::{Availability, Observed};
+use crate::verdict::rules::heartbeat::{claimed_outage, demands, find_blind_stalls, find_unsteady};
+use crate::verdict::rules::stalls::undecided;
 use crate::verdict::rules::statistics::Statistics;
 
 pub(crate) struct HeartbeatStep {
@@ -128,10 +130,7 @@ impl Execute for HeartbeatStep {
         let statistics =
             Statistics::new(clock::micros(beat.every)).with_max_outage(beat.max_outage);
         let mut record = Record::new(cx, statistics);
-        let (began, outer) = (
-            evidence.clock().now(),
-            scope.enough.clone().unwrap_or_default(),
-        );
+        let (began, outer) = (record.began, scope.enough.clone().unwrap_or_default());
         let mut sent = scope
             .limit(&cx.step.text, send::ask_until_end(cx, beat, &mut record))
             .await;
@@ -148,8 +147,7 @@ impl Execute for HeartbeatStep {
         let is_back = record.has_final_answer
             || !record.statistics.is_last_lost()
             || outer.failed.is_cancelled();
-        let result = sent
-            .and_then(|()| demands(beat, &record.statistics, &evidence.disturbances(), is_back));
+        let result = sent.and_then(|()| self.judge(&record, is_back));
         if let Err(failure) = &result {
             scope.capture(None, &failure.message);
         } else if scope.enough.is_some() && !outer.over.is_cancelled() {
@@ -181,6 +179,37 @@ impl Execute for HeartbeatStep {
             only_connects: matches!(self.beat.probe, Probe::Tcp(_)),
             ..cx.own_viewpoint()
         }
+    }
+}
+
+impl HeartbeatStep {
+    /// Applies the limits, and records what the verdict must know about a pass.
+    fn judge(&self, record: &Record<'_>, is_back: bool) -> Result<(), Failure> {
+        let (beat, statistics, evidence) = (&self.beat, &record.statistics, record.evidence);
+        let around = evidence.circumstances(record.began);
+        demands(
+            beat,
+            statistics,
+            &evidence.disturbances(),
+            &around.stalls,
+            is_back,
+        )?;
+        let unsteady = find_unsteady(beat, statistics, &around);
+        let blind = find_blind_stalls(beat, statistics, &around);
+        let unobserved = blind.iter().map(|it| it.length()).sum();
+        if unsteady.is_none() && evidence.was_fault_in_force(&blind) {
+            return Err(undecided("the heartbeat kept its limits", unobserved));
+        }
+        evidence.record(Observed::Availability(Box::new(Availability {
+            began: record.began,
+            requests: statistics.sent(),
+            interval: clock::micros(beat.every),
+            max_outage: claimed_outage(beat),
+            has_changes: !around.changes.is_empty(),
+            unobserved,
+            unsteady,
+        })));
+        Ok(())
     }
 }
 

@@ -3,15 +3,35 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use tokio::time::Instant;
+
 use crate::event::Sample;
-use crate::matrix::Heartbeat;
+use crate::matrix::{Heartbeat, Probe};
+use crate::step::clock::micros;
 use crate::step::*;
-use crate::verdict::rules::heartbeat::can_still_pass;
+use crate::timeline::Period;
+use crate::verdict::rules::heartbeat::{awaits_steadiness, can_still_pass};
+use crate::verdict::rules::stalls::AFTERMATH;
 use crate::verdict::rules::statistics::Statistics;
 
 /// Samples are reported in lots of at most so many, at least so often.
 const LOT: usize = 500;
 pub(crate) const OFTEN: Duration = Duration::from_secs(1);
+/// Microseconds between two checks whether the answers are steady again. Each reads all outages.
+pub(crate) const RECHECK: u64 = 100_000;
+/// The wait for steady answers leaves this much of a time limit to the last requests.
+const RESERVE: Duration = Duration::from_secs(10);
+
+/// Whether a heartbeat or workload may go on after its steps, to see steady answers.
+pub(crate) fn has_spare_time(scope: &Scope) -> bool {
+    scope
+        .enough
+        .as_ref()
+        .is_none_or(|it| !it.failed.is_cancelled())
+        && scope
+            .deadline
+            .is_none_or(|it| Instant::now() + RESERVE < it)
+}
 
 /// What is counted, and where it is reported.
 pub(crate) struct Record<'a> {
@@ -25,6 +45,10 @@ pub(crate) struct Record<'a> {
     pub over: Option<u64>,
     /// Whether that answer has come.
     pub has_final_answer: bool,
+    pub began: u64,
+    scope: &'a Scope,
+    /// From the first to the last check for steady answers, and whether they are still awaited.
+    settling: Option<(Period, bool)>,
 }
 
 impl<'a> Record<'a> {
@@ -37,6 +61,9 @@ impl<'a> Record<'a> {
             met_faults: BTreeSet::new(),
             over: None,
             has_final_answer: false,
+            began: cx.evidence().clock().now(),
+            scope: cx.scope,
+            settling: None,
         }
     }
 
@@ -44,12 +71,59 @@ impl<'a> Record<'a> {
     pub async fn add_and_check_end(&mut self, sample: Sample, beat: &Heartbeat) -> bool {
         let is_final = self.over.is_some_and(|over| sample.planned >= over);
         self.has_final_answer |= is_final && sample.error.is_none();
+        self.report_delays(&sample, beat);
         self.add(sample).await;
-        is_final && (self.has_final_answer || !can_still_pass(beat, &self.statistics))
+        is_final && (self.is_complete(beat) || !self.can_still_pass(beat))
+    }
+
+    pub fn can_still_pass(&self, beat: &Heartbeat) -> bool {
+        can_still_pass(
+            beat,
+            &self.statistics,
+            &self.evidence.stalls().since(self.began),
+        )
+    }
+
+    /// Whether the service has answered after the steps, and more requests would tell nothing new.
+    pub fn is_complete(&mut self, beat: &Heartbeat) -> bool {
+        self.has_final_answer && !self.awaits_steadiness(beat)
+    }
+
+    pub fn awaits_steadiness(&mut self, beat: &Heartbeat) -> bool {
+        let now = self.evidence.clock().now();
+        let waited = match self.settling {
+            Some((waited, awaits)) if !awaits || now < waited.ended + RECHECK => return awaits,
+            Some((waited, _)) => Period::new(waited.began, now),
+            None => Period::new(now, now),
+        };
+        let around = self.evidence.circumstances(self.began);
+        let awaits = has_spare_time(self.scope)
+            && awaits_steadiness(beat, &self.statistics, &around, waited);
+        self.settling = Some((waited, awaits));
+        awaits
+    }
+
+    /// An asker or a relay can stall while the kitchen runs. Its timers are then late.
+    fn report_delays(&self, sample: &Sample, beat: &Heartbeat) {
+        if matches!(beat.probe, Probe::Exec(_)) {
+            return;
+        }
+        let (stalls, timeout) = (self.evidence.stalls(), micros(beat.timeout));
+        let (sent, ended) = (sample.planned + sample.late, sample.planned + sample.took);
+        stalls.report_delay(Period::new(sent.saturating_add(timeout), ended));
+        // Otherwise slow answers can delay a request too.
+        if micros(beat.every).saturating_mul(beat.concurrency as u64) > timeout {
+            stalls.report_delay(Period::new(sample.planned, sent));
+        }
     }
 
     pub async fn add(&mut self, sample: Sample) {
-        self.statistics.add(&sample);
+        let since = sample.planned.saturating_sub(AFTERMATH).max(self.began + 1);
+        let is_disturbed = self
+            .evidence
+            .stalls()
+            .overlaps(since, sample.planned + sample.took);
+        self.statistics.add(&sample, is_disturbed);
         self.lot.push(sample);
         if self.lot.len() >= LOT {
             self.report().await;

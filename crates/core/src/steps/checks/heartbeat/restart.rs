@@ -42,11 +42,11 @@ impl Period {
     }
 
     /// The period after this one, if a restart ended it before the heartbeat was over.
-    pub fn next(self, record: &Record<'_>, scope: &Scope) -> Option<Self> {
+    pub fn next(self, record: &mut Record<'_>, scope: &Scope) -> Option<Self> {
         let sent = record.statistics.sent() - self.sent_before;
         let count = self.beat.count.map(|count| count.saturating_sub(sent));
         let was_restarted = self.inner.failed.is_cancelled() && !self.outer.failed.is_cancelled();
-        (was_restarted && !record.has_final_answer && count != Some(0))
+        (was_restarted && !record.is_complete(&self.beat) && count != Some(0))
             .then(|| Self::new(Heartbeat { count, ..self.beat }, record, scope))
     }
 }

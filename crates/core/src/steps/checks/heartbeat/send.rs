@@ -20,10 +20,9 @@ use crate::step::dialer::{Destination, Dialer, RequestPath, Target, parse_target
 use crate::step::probe::Seen;
 use crate::step::*;
 use crate::steps::checks::http::{self, Question};
-use crate::verdict::rules::heartbeat::can_still_pass;
 
 /// Asks until `count`, the step's `timeout` or the end of the steps beside it. If the last request is
-/// lost, it goes on until the service answers or cannot pass any more.
+/// lost, or losses recur, it goes on until the service is back or cannot pass any more.
 pub(super) async fn ask_until_end(
     cx: StepContext<'_>,
     beat: &Heartbeat,
@@ -57,7 +56,9 @@ pub(super) async fn ask_until_end(
     let is_down = statistics.is_last_lost()
         && !record.has_final_answer
         && statistics.lost() < statistics.sent();
-    if !is_down || !can_still_pass(beat, statistics) || outer.failed.is_cancelled() {
+    let needs_more =
+        is_down || (statistics.lost() < statistics.sent() && record.awaits_steadiness(beat));
+    if !needs_more || !record.can_still_pass(beat) || outer.failed.is_cancelled() {
         return Ok(());
     }
     record.over = Some(0);

@@ -11,6 +11,7 @@ use banquet_sdk::wording::time;
 use super::http::{HTTP_BODY, HTTP_STATUS, find_target};
 use crate::matrix::Condition;
 use crate::step::*;
+use crate::verdict::rules::stalls;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -155,9 +156,8 @@ impl Describe for Wait {
     }
 }
 
-#[async_trait]
-impl Execute for Wait {
-    async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
+impl Wait {
+    async fn wait(&self, cx: StepContext<'_>) -> Result<(), Failure> {
         if self.condition.is_of_service() {
             Box::pin(service::wait_for_service(
                 cx,
@@ -168,6 +168,51 @@ impl Execute for Wait {
         } else {
             poll::wait(cx, &self.condition, self.interval).await
         }
+    }
+
+    /// Makes up for the microseconds that stalls took. If the condition holds now, nobody knows
+    /// whether it did in time. If not, the `failure` stands.
+    async fn check_again(&self, cx: StepContext<'_>, failure: Failure, stalled: u64) -> Failure {
+        // A look that the limit has ended starts anew, so it needs more than the lost time.
+        let length = Duration::from_micros(2 * stalled);
+        let length = cx
+            .scope
+            .limit
+            .as_ref()
+            .map_or(length, |it| it.length.min(length));
+        let length = length + Duration::from_micros(stalls::AFTERMATH);
+        let unlimited = Scope {
+            deadline: None,
+            captured: None,
+            ..cx.scope.clone()
+        };
+        let scope = unlimited.within(Some(&TimeLimit::new(length, "the time after a stall")));
+        let cx = cx.within(&scope);
+        match self.wait(cx).await {
+            Err(other) if !matches!(other.cause, Cause::Verify | Cause::Timeout) => other,
+            // A first wait that never got an answer would not satisfy `expect_failure`.
+            Err(again)
+                if cx.evidence().time_lost_to_stalls() == 0
+                    && (failure.verdict || !again.verdict) =>
+            {
+                failure
+            }
+            _ => stalls::blame(failure, stalled),
+        }
+    }
+}
+
+#[async_trait]
+impl Execute for Wait {
+    async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
+        let Err(failure) = self.wait(cx).await else {
+            return Ok(());
+        };
+        let stalled = cx.evidence().time_lost_to_stalls();
+        if stalled == 0 || !matches!(failure.cause, Cause::Verify | Cause::Timeout) {
+            return Err(failure);
+        }
+        Err(Box::pin(self.check_again(cx, failure, stalled)).await)
     }
 
     fn viewpoint(&self, cx: StepContext<'_>) -> Viewpoint {

@@ -21,6 +21,8 @@ use crate::steps::checks::http::{self, Question, check_answer};
 const LOOK: Duration = Duration::from_secs(10);
 /// The first pause between two looks; each further one is twice as long, up to the interval.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
+/// The pause between two looks at a member that is off.
+const POWER_PAUSE: Duration = Duration::from_millis(50);
 /// Outside of a gate, a wait that finds only an old line of a log waits this long for a new one.
 const NEW_LINE_LIMIT: Duration = Duration::from_secs(5);
 
@@ -31,6 +33,7 @@ pub(crate) async fn wait(
     interval: Duration,
 ) -> Result<(), Failure> {
     let (StepContext { step, scope, .. }, machine) = (cx, &cx.machine()?);
+    wait_until_on(cx, machine).await?;
     let addresses = cx.dialer().snapshot_addresses();
     let wanted = Wanted::new(cx, machine, condition).await?;
     let connecting = scope
@@ -70,6 +73,33 @@ pub(crate) async fn wait(
     Ok(())
 }
 
+/// A member that a step has switched off takes no connection until it is back.
+async fn wait_until_on(cx: StepContext<'_>, machine: &Machine<'_>) -> Result<(), Failure> {
+    let Some(fault) = machine
+        .silenced_by()
+        .filter(|it| it.impact() == Impact::Off)
+    else {
+        return Ok(());
+    };
+    let polling = async {
+        while machine.silenced_by().is_some() {
+            tokio::time::sleep(POWER_PAUSE).await;
+        }
+        Ok(())
+    };
+    match cx.scope.limit(&cx.step.text, polling).await {
+        Err(failure) if failure.cause == Cause::Timeout => {
+            let seen = format!("{} is off since `{}`", machine.instance().name, fault.step);
+            cx.scope.capture(None, &seen);
+            Err(Failure::verdict(
+                Cause::Verify,
+                format!("{}; last seen: {seen}", failure.message),
+            ))
+        }
+        result => result,
+    }
+}
+
 /// A condition with its expressions replaced.
 enum Wanted {
     Port(u16),
@@ -88,6 +118,18 @@ enum Wanted {
 }
 
 impl Wanted {
+    /// What was seen if the first look never ends.
+    fn describe_hang(&self) -> String {
+        match self {
+            Self::Port(port) => format!("port {port} neither accepted nor refused the connection"),
+            Self::Http { .. } => "the request got no answer".into(),
+            Self::Command(_) => "the command was still running".into(),
+            Self::File(file) | Self::Log { file, .. } => {
+                format!("the member did not answer when asked for {file}")
+            }
+        }
+    }
+
     async fn new(
         cx: StepContext<'_>,
         machine: &Machine<'_>,
@@ -161,7 +203,7 @@ impl Waiter<'_> {
     async fn poll(&mut self, interval: Duration, what: &str) -> Result<(), Failure> {
         let mut last = Look::Lacks(Seen {
             answered: false,
-            ..Seen::no("there was no time to look")
+            ..Seen::no(self.wanted.describe_hang())
         });
         let result = self
             .cx

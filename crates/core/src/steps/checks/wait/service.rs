@@ -27,7 +27,7 @@ pub(crate) async fn wait_for_service(
         }
         _ => None,
     };
-    let mut last_seen = "there was no time to look".to_owned();
+    let mut last_seen = "the engine had not answered yet".to_owned();
     let polling = async {
         let mut pause = FIRST_PAUSE.min(interval);
         loop {

@@ -10,6 +10,55 @@ use tokio_util::sync::CancellationToken;
 
 use super::reader::Reader;
 use crate::step::*;
+use crate::timeline::{Availability, NamedOperation, Observed, Period};
+use crate::verdict::rules::stalls;
+
+/// Applies `max_outage`, and returns what the verdict must know about a pass.
+pub(super) fn availability(
+    cx: StepContext<'_>,
+    reader: &Reader<'_>,
+) -> Result<Availability, Failure> {
+    let (operations, around) = (
+        &reader.operations,
+        cx.evidence().circumstances(reader.began),
+    );
+    operations.check_max_outage(&around)?;
+    let blind = operations.find_blind_stalls(&around);
+    let unobserved = blind.iter().map(|it| it.length()).sum();
+    if operations.has_loss_during(&blind) || cx.evidence().was_fault_in_force(&blind) {
+        return Err(stalls::undecided(
+            "the workload kept its `max_outage`",
+            unobserved,
+        ));
+    }
+    Ok(Availability {
+        began: reader.began,
+        requests: reader.completed,
+        interval: operations.longest_pause,
+        max_outage: operations.max_outage,
+        has_changes: !around.changes.is_empty(),
+        unobserved,
+        unsteady: operations.find_unrecovered(&around),
+    })
+}
+
+/// Records the operations that show a failure, and returns a line for each.
+fn report_witnesses(evidence: EvidenceService<'_>, witnesses: &[Operation]) -> String {
+    let name = |it: &Operation| NamedOperation {
+        period: Period::new(it.times.0, it.times.1),
+        text: it.to_string(),
+    };
+    let operations = witnesses.iter().map(name).collect();
+    evidence.record(Observed::NamedOperations { operations });
+    let start = evidence.run_start();
+    let describe = |it: &Operation| {
+        let [from, to] = [it.times.0, it.times.1].map(|at| at.saturating_sub(start) as f64 / 1e6);
+        let faults = evidence.faults_at(it.times.1);
+        let faults: String = faults.iter().flat_map(|it| [", under ", it]).collect();
+        format!("\n  {from:.3}s to {to:.3}s  {it}{faults}")
+    };
+    witnesses.iter().map(describe).collect()
+}
 
 pub(super) async fn built_in(
     cx: StepContext<'_>,
@@ -32,16 +81,6 @@ pub(super) async fn built_in(
         Failure::new(Cause::Verify, format!("check {name} is undecided: {why}"))
             .hint("A workload should read everything once more when its input ends.")
     };
-    let shown = |it: &Operation| {
-        let [from, to] = [it.times.0, it.times.1].map(|at| at.saturating_sub(began) as f64 / 1e6);
-        let faults: String = cx
-            .evidence()
-            .faults_at(it.times.1)
-            .iter()
-            .flat_map(|it| [", under ", it])
-            .collect();
-        format!("\n  {from:.3}s to {to:.3}s  {it}{faults}")
-    };
     let (verdict, stale_reads) = verdict
         .await
         .map_err(|error| Failure::new(Cause::Internal, error.to_string()))?;
@@ -62,7 +101,7 @@ pub(super) async fn built_in(
             Cause::Verify,
             format!(
                 "check {name}: {why}{}",
-                String::from_iter(witnesses.iter().map(shown))
+                report_witnesses(cx.evidence(), &witnesses)
             ),
         )),
         Verdict::Undecided(why) => Err(undecided(why)),

@@ -8,6 +8,7 @@ use banquet_sdk::{Discard, Exec, ExitStatus, Line, Output, Stream, async_trait, 
 use banquet_sdk_tools::{Owner, cleanup};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
+use tokio_util::sync::CancellationToken;
 
 use crate::step::clock::Clock;
 use crate::step::*;
@@ -72,7 +73,7 @@ pub(super) fn grace_hint(grace: Duration) -> String {
     )
 }
 
-/// Runs `command` until it ends. When the steps beside it have ended, its input is closed; SIGTERM follows.
+/// Runs `command` until it ends. At `end_of_input`, its input is closed; SIGTERM follows.
 /// Returns whether it got SIGTERM.
 pub(super) async fn run(
     runner: &Runner,
@@ -80,7 +81,7 @@ pub(super) async fn run(
     grace: Duration,
     clock: Clock,
     lines: mpsc::Sender<(u64, Line)>,
-    scope: &Scope,
+    end_of_input: &CancellationToken,
 ) -> Result<bool, Failure> {
     let (stamps, is_signalled) = (
         Arc::new(Stamps {
@@ -98,13 +99,7 @@ pub(super) async fn run(
         command,
     ]));
     let end = async {
-        scope
-            .enough
-            .clone()
-            .unwrap_or_default()
-            .over
-            .cancelled()
-            .await;
+        end_of_input.cancelled().await;
         for is_second in [false, true] {
             if let Some((holder, top)) = stamps.processes.get() {
                 is_signalled.store(is_second, Ordering::Relaxed);

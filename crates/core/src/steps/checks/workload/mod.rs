@@ -4,20 +4,24 @@ mod check;
 mod client;
 mod decoder;
 mod reader;
+mod recovery;
 
 use std::time::Duration;
 
 use banquet_history::Check;
-use banquet_sdk::Shell;
+use banquet_sdk::{Shell, wording};
 use banquet_sdk_tools::os;
 use tokio::sync::mpsc;
 
 use crate::matrix::{Checker, Workload};
 use crate::step::*;
+use crate::timeline::Observed;
+use crate::verdict::rules::workload::Operations;
 use reader::{Reader, WAITING};
 
 pub(crate) struct WorkloadStep {
     pub workload: Workload,
+    pub max_outage: Option<Duration>,
 }
 
 impl Declare for WorkloadStep {
@@ -47,7 +51,10 @@ impl Declare for WorkloadStep {
         let workload = read_workload(fields)?;
         draft.from = fields.text("from");
         draft.remove_common_limit();
-        Ok(Self { workload })
+        Ok(Self {
+            workload,
+            max_outage: fields.duration("max_outage"),
+        })
     }
 }
 
@@ -62,9 +69,13 @@ impl Describe for WorkloadStep {
             Checker::Command(command) => command,
         };
         let from = planned.step.suite.as_deref().unwrap_or("the workstation");
+        let limit = self
+            .max_outage
+            .map(|it| format!(", no outage above {}", wording::time(it)));
         vec![format!(
-            "`{}` from {from}, checked by `{check}`",
-            self.workload.command
+            "`{}` from {from}, checked by `{check}`{}",
+            self.workload.command,
+            limit.unwrap_or_default()
         )]
     }
 
@@ -101,6 +112,9 @@ impl Execute for WorkloadStep {
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
         let (scope, evidence) = (cx.scope, cx.evidence());
         let (reader, was_terminated) = self.record_history(cx).await?;
+        // The steps still wait if the client has ended without an `ok`.
+        scope.fault_is_set();
+        let availability = check::availability(cx, &reader);
         if let Some(enough) = scope.enough.as_ref().filter(|it| !it.over.is_cancelled()) {
             evidence.add_fact(Fact::EndedEarly {
                 observer: Self::FORM.word,
@@ -109,6 +123,9 @@ impl Execute for WorkloadStep {
         }
         let (began, timing) = (reader.began, Timing::Continuous(reader.met_faults()));
         let result = self.check_history(cx, reader).await;
+        let result = result
+            .and(availability)
+            .map(|it| evidence.record(Observed::Availability(Box::new(it))));
         let result = cx.cluster().blame_infrastructure(result).await;
         if let Err(failure) = &result {
             scope.capture(None, &failure.message);
@@ -147,12 +164,16 @@ impl WorkloadStep {
         let command = cx.expand_command(&workload.command)?;
         let runner = cx.dialer().open_runner(cx.member(), scope).await?;
         let command = runner.prepare(&command)?;
-        let mut reader = Reader::new(cx)?;
+        let operations = Operations::new(
+            self.max_outage.map(clock::micros),
+            matches!(workload.check, Checker::Command(_)),
+        );
+        let mut reader = Reader::new(cx, operations)?;
+        let end = reader.recovery.end_of_input.clone();
         let (sender, lines) = mpsc::channel(WAITING);
         // The output of a client that has failed is still read to its end.
-        let client = async {
-            Ok(client::run(&runner, &command, workload.grace, clock, sender, scope).await)
-        };
+        let client =
+            async { Ok(client::run(&runner, &command, workload.grace, clock, sender, &end).await) };
         let ran = tokio::try_join!(client, reader.read(lines, scope)).and_then(|it| it.0);
         let finished = reader.finish().await;
         let was_terminated = ran?;
@@ -189,6 +210,8 @@ const KEYS: &[Key] = keys! {
     from: Text, default "the workstation";
     /// Time from the end of its input to SIGTERM, and from there to a failure.
     grace: DURATION, default "10s";
+    /// Longest time for which one kind of operation may fail or hang, until it works steadily again.
+    max_outage: DURATION, default "any";
     /// Time limit of the check.
     check_timeout: DURATION, default "60s";
 };

@@ -11,17 +11,22 @@ use banquet_sdk::{Line, Output, Stream};
 use banquet_sdk_tools::private;
 use banquet_sdk_tools::process::LineSplitter;
 use tokio::sync::mpsc;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
 use super::decoder::{Decoder, PIECE};
+use super::recovery::Recovery;
 use crate::event::Sample;
 use crate::step::*;
 use crate::steps::checks::heartbeat::{OFTEN, Record};
+use crate::timeline::Period;
 use crate::verdict::rules::statistics::Statistics;
+use crate::verdict::rules::workload::Operations;
 
 const LONGEST: usize = 64 << 20;
 /// The steps wait so long for the first operation.
 const FIRST: Duration = Duration::from_secs(60);
+/// After it, they wait so long for an acknowledgement, so that a fault has something to lose.
+const FIRST_OK: Duration = Duration::from_secs(3);
 /// So many lines with their times can wait for the reader. Then the client waits.
 pub(super) const WAITING: usize = 2048;
 /// Lines gather for so long, because to wake the reader costs more than to read a line.
@@ -36,8 +41,13 @@ pub(super) struct Reader<'a> {
     /// Whether the file differs from what the client has printed.
     pub is_masked: bool,
     file: BufWriter<File>,
+    decoder: Decoder,
     record: Record<'a>,
-    completed: u64,
+    pub completed: u64,
+    pub operations: Operations,
+    pub recovery: Recovery<'a>,
+    /// Set while the steps wait for the first acknowledgement.
+    start_deadline: Option<Instant>,
 }
 
 fn unwritten(error: impl std::fmt::Display) -> Failure {
@@ -59,21 +69,26 @@ async fn show_in_pieces(line: &str, output: &dyn Output) {
 }
 
 impl<'a> Reader<'a> {
-    pub fn new(cx: StepContext<'a>) -> Result<Self, Failure> {
+    pub fn new(cx: StepContext<'a>, operations: Operations) -> Result<Self, Failure> {
         let path = cx.report().new_file("history")?;
         let file = BufWriter::new(private::create(&path).map_err(unwritten)?);
+        let began = cx.evidence().clock().now();
         Ok(Self {
             history: History::default(),
             path,
-            began: cx.evidence().clock().now(),
+            began,
             is_masked: false,
             file,
+            decoder: Decoder::default(),
             record: Record::new(cx, Statistics::new(0)),
             completed: 0,
+            operations,
+            recovery: Recovery::new(cx, began),
+            start_deadline: None,
         })
     }
 
-    /// Reads until the client has ended. The steps beside it begin after its first operation.
+    /// Reads until the client has ended. The steps beside it begin after its first `ok`.
     pub async fn read(
         &mut self,
         mut lines: mpsc::Receiver<(u64, Line)>,
@@ -81,52 +96,84 @@ impl<'a> Reader<'a> {
     ) -> Result<(), Failure> {
         let others = self.record.events.output();
         let (started, mut often) = (Instant::now(), tokio::time::interval(OFTEN));
-        let (mut decoder, mut begun) = (Decoder::default(), String::new());
-        let mut batch = Vec::new();
+        let (mut begun, mut batch, mut next_read) = (String::new(), Vec::new(), started);
         while !self.history.is_empty() || started.elapsed() < FIRST {
-            let count = tokio::select! {
-                count = lines.recv_many(&mut batch, WAITING) => count,
+            let gather = async {
+                if Instant::now() < next_read {
+                    sleep_until(next_read).await;
+                }
+                lines.recv_many(&mut batch, WAITING).await
+            };
+            let (start, mut is_check_due) = (self.start_deadline, false);
+            tokio::select! {
+                biased;
+                () = self.recovery.wait_for_check() => is_check_due = true,
+                () = sleep_until(start.unwrap_or(started)), if start.is_some() => self.start_steps(scope),
                 _ = often.tick() => {
                     self.record.report().await;
                     self.file.flush().map_err(unwritten)?;
-                    continue;
                 }
-            };
-            if count == 0 {
-                let now = self.record.evidence.clock().now();
-                return self.take(&mut begun, now, &others, scope).await;
+                count = gather => match count {
+                    0 => {
+                        let now = self.record.evidence.clock().now();
+                        return self.take(&mut begun, now, &others, scope).await;
+                    }
+                    _ if count < WAITING / 2 => next_read = Instant::now() + GATHER,
+                    _ => {}
+                },
             }
-            for (at, mut line) in batch.drain(..) {
-                if line.stream != Stream::Out {
-                    others.line(line).await;
-                    continue;
-                }
-                let is_last_piece = line.text.len() < PIECE;
-                decoder.decode(&mut line.text).map_err(undecided)?;
-                let begins = History::takes(&line.text);
-                // The type of an object may be in a later piece.
-                let is_long_object = !is_last_piece && line.text.trim_start().starts_with('{');
-                if begun.is_empty() && !begins && !is_long_object {
-                    self.history.note_output(&line.text);
-                    others.line(line).await;
-                    continue;
-                }
-                if begins {
-                    self.take(&mut begun, at, &others, scope).await?;
-                }
-                begun += &line.text;
-                if begun.len() > LONGEST && self.history.accepts(&begun) {
-                    return Err(undecided("a line of the history is longer than 64 MiB"));
-                }
-                if is_last_piece || begun.len() > LONGEST {
-                    self.take(&mut begun, at, &others, scope).await?;
-                }
+            if is_check_due {
+                batch.extend(std::iter::from_fn(|| lines.try_recv().ok()).take(WAITING));
             }
-            if count < WAITING / 2 {
-                tokio::time::sleep(GATHER).await;
+            for piece in batch.drain(..) {
+                self.add_piece(piece, &mut begun, &others, scope).await?;
+            }
+            if is_check_due {
+                self.recovery.check(&mut self.operations, &self.history);
             }
         }
         Err(silent())
+    }
+
+    fn start_steps(&mut self, scope: &Scope) {
+        if self.start_deadline.take().is_some() {
+            scope.fault_is_set();
+        }
+    }
+
+    /// Takes a line, or a piece of a long one whose earlier pieces are in `begun`.
+    async fn add_piece(
+        &mut self,
+        (at, mut line): (u64, Line),
+        begun: &mut String,
+        others: &dyn Output,
+        scope: &Scope,
+    ) -> Result<(), Failure> {
+        if line.stream != Stream::Out {
+            others.line(line).await;
+            return Ok(());
+        }
+        let is_last_piece = line.text.len() < PIECE;
+        self.decoder.decode(&mut line.text).map_err(undecided)?;
+        let begins = History::takes(&line.text);
+        // The type of an object may be in a later piece.
+        let is_long_object = !is_last_piece && line.text.trim_start().starts_with('{');
+        if begun.is_empty() && !begins && !is_long_object {
+            self.history.note_output(&line.text);
+            others.line(line).await;
+            return Ok(());
+        }
+        if begins {
+            self.take(begun, at, others, scope).await?;
+        }
+        *begun += &line.text;
+        if begun.len() > LONGEST && self.history.accepts(begun) {
+            return Err(undecided("a line of the history is longer than 64 MiB"));
+        }
+        if is_last_piece || begun.len() > LONGEST {
+            self.take(begun, at, others, scope).await?;
+        }
+        Ok(())
     }
 
     /// Adds `line` to the history or shows it as output, and empties it.
@@ -147,7 +194,7 @@ impl<'a> Reader<'a> {
             return Ok(());
         }
         if self.history.is_empty() {
-            scope.fault_is_set();
+            self.start_deadline = Some(Instant::now() + FIRST_OK);
         }
         let masked = self.record.events.mask(line);
         self.is_masked |= masked != *line;
@@ -171,6 +218,13 @@ impl<'a> Reader<'a> {
                 took: at.saturating_sub(it.times.0),
                 error: (!is_answer).then(|| it.to_string()),
             };
+            // Clients print `fail` for an empty queue too.
+            let is_available = is_answer || (it.outcome, it.name()) == (Outcome::Fail, "dequeue");
+            self.operations
+                .add(it.name(), Period::new(it.times.0, at), is_available);
+            if it.outcome == Outcome::Ok {
+                self.start_steps(scope);
+            }
             self.completed += 1;
             self.record.add(sample).await;
         }

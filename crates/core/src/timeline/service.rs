@@ -1,0 +1,62 @@
+//! What heartbeats and workloads have measured. Times are microseconds, and moments count from 1970.
+
+use serde::Serialize;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct Period {
+    pub began: u64,
+    pub ended: u64,
+}
+
+impl Period {
+    pub fn new(began: u64, ended: u64) -> Self {
+        Self { began, ended }
+    }
+
+    pub fn length(self) -> u64 {
+        self.ended.saturating_sub(self.began)
+    }
+
+    pub fn overlaps(self, other: Self) -> bool {
+        self.began <= other.ended && other.began <= self.ended
+    }
+
+    /// The length of the time that is in both.
+    pub fn shared_time(self, other: Self) -> u64 {
+        Self::new(self.began.max(other.began), self.ended.min(other.ended)).length()
+    }
+}
+
+/// The measurements of a heartbeat or workload that has passed.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Availability {
+    pub began: u64,
+    pub requests: u64,
+    /// The longest time between two requests.
+    pub interval: u64,
+    /// The longest outage that the step allows: 0 if no request may be lost, `None` for any.
+    pub max_outage: Option<u64>,
+    /// Whether another step or a fault changed the cluster meanwhile.
+    pub has_changes: bool,
+    /// The length of the stalls that could hide a missed limit.
+    pub unobserved: u64,
+    pub unsteady: Option<Unsteady>,
+}
+
+/// Losses that went on for longer than `max_outage`, or until the end.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Unsteady {
+    /// The kind of operation of a workload.
+    pub operation: Option<String>,
+    #[serde(flatten)]
+    pub period: Period,
+    pub requests: u64,
+    pub lost: u64,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct NamedOperation {
+    #[serde(flatten)]
+    pub period: Period,
+    pub text: String,
+}
