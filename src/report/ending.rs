@@ -2,10 +2,10 @@
 
 use std::fmt::Write;
 
-use banquet_core::record::EVENTS;
 use banquet_core::verdict::progress::{Failed, Progress, Subject};
 use banquet_core::verdict::{self, Case, Counts, Ended, OTHERS, Verdict, duration};
 
+use super::details::{first_failed_test, quotes_test, repeats_reason};
 use super::line::{Kind, Level, Line};
 use super::summary::{COLUMNS, rows, table};
 use super::text::count_of;
@@ -19,11 +19,13 @@ pub const SHORT: usize = 8;
 
 /// Where all that was said can be read.
 #[derive(Clone, Copy, Debug)]
-pub enum More {
+pub enum More<'a> {
     /// In the log files of this run.
     Logs,
     /// In its record alone: the log files ended early, or are those of later runs.
-    Record,
+    Record {
+        program: &'a str,
+    },
     Nowhere,
 }
 
@@ -52,11 +54,12 @@ pub fn whole(progress: &Progress, verdict: &Verdict, program: &str) -> String {
     let more = if verdict.run == MERGED {
         More::Nowhere
     } else {
-        More::Record
+        More::Record { program }
     };
     for lines in [
         warnings(verdict),
         texts(failures(progress, more)),
+        collected_files(verdict),
         last_words(verdict, program),
     ] {
         if !lines.is_empty() {
@@ -68,6 +71,11 @@ pub fn whole(progress: &Progress, verdict: &Verdict, program: &str) -> String {
         }
     }
     text
+}
+
+fn collected_files(verdict: &Verdict) -> Vec<String> {
+    let files = verdict.subjects.iter().flat_map(|it| &it.files);
+    files.map(|path| format!("Stored {path}")).collect()
 }
 
 fn texts(lines: Vec<Line>) -> Vec<String> {
@@ -246,7 +254,7 @@ fn again(verdict: &Verdict, program: &str) -> Option<String> {
 }
 
 /// What failed: message, hints, last output, where there is more.
-pub fn failures(progress: &Progress, more: More) -> Vec<Line> {
+pub fn failures(progress: &Progress, more: More<'_>) -> Vec<Line> {
     let mut lines = Vec::new();
     for subject in &progress.subjects {
         for failed in &subject.failures {
@@ -263,12 +271,29 @@ pub fn failures(progress: &Progress, more: More) -> Vec<Line> {
     lines
 }
 
-fn failure(progress: &Progress, subject: &Subject, failed: &Failed, more: More) -> Vec<String> {
+fn failure(progress: &Progress, subject: &Subject, failed: &Failed, more: More<'_>) -> Vec<String> {
     let mut lines = vec![title(subject, failed)];
     let indented = |text: &str| format!("  {text}").trim_end().to_owned();
     lines.extend(failed.failure.message.lines().map(indented));
-    lines.extend(failed.failure.hints.iter().map(|hint| format!("  {hint}")));
-    let mut tail = progress.last_output(failed).into_iter().peekable();
+    let test = first_failed_test(subject, failed);
+    let reason = test.and_then(|it| it.message.as_deref());
+    if let Some((test, text)) = test.zip(reason)
+        && !quotes_test(&failed.failure.message, &test.name, reason)
+    {
+        lines.extend(format!("{}: {text}", test.name).lines().map(indented));
+    }
+    lines.extend(
+        failed
+            .failure
+            .hints
+            .iter()
+            .flat_map(|it| it.lines())
+            .map(indented),
+    );
+    let tail = progress.last_output(failed).into_iter();
+    let mut tail = tail
+        .filter(|line| !reason.is_some_and(|it| repeats_reason(line, it)))
+        .peekable();
     if tail.peek().is_some() {
         lines.push("  Last output:".into());
         lines.extend(tail.map(|text| format!("    {}", safe(text, false)).trim_end().to_owned()));
@@ -278,9 +303,8 @@ fn failure(progress: &Progress, subject: &Subject, failed: &Failed, more: More) 
         More::Logs => Some(format!(
             "Please see .kitchen/logs/{log}.log for more details"
         )),
-        // An id is long: more words would not fit a line.
-        More::Record => Some(format!(
-            "Please see .kitchen/runs/{}/{EVENTS}",
+        More::Record { program } => Some(format!(
+            "Please see `{program} report {:.SHORT$} -f html -o report.html` for more details",
             progress.run.id
         )),
         More::Nowhere => None,

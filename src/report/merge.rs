@@ -12,6 +12,7 @@ use banquet_sdk::names::RunId;
 use jiff::Timestamp;
 
 use super::ending::MERGED;
+use super::html::observations::{TIMELINE, open_timeline};
 use super::replay::Replay;
 
 /// The record of one shard.
@@ -146,8 +147,22 @@ impl Merge {
         Ok(())
     }
 
-    /// Writes the joined record to `path`. Whatever is missing is a failure in it.
+    /// The verdict does not need the timelines, so one that cannot be opened is left out.
+    fn join_timelines(&self, path: &Path) -> io::Result<()> {
+        let mut joined = std::fs::File::create(path)?;
+        for input in &self.inputs {
+            if let Ok(Some(mut timeline)) = open_timeline(&input.path) {
+                io::copy(&mut timeline, &mut joined)?;
+                // A killed run may have left half a line.
+                writeln!(joined)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes the joined record to `path`, and its timeline beside it. Whatever is missing is a failure in it.
     pub fn write(&self, path: &Path) -> io::Result<()> {
+        self.join_timelines(&path.with_file_name(TIMELINE))?;
         let mut file = BufWriter::new(std::fs::File::create(path)?);
         let verdicts = || self.inputs.iter().map(|it| &it.verdict);
         let start = verdicts()

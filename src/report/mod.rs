@@ -5,6 +5,7 @@
 mod blocks;
 mod check_lines;
 pub mod ci;
+mod details;
 mod ending;
 mod expected;
 mod format;
@@ -208,12 +209,11 @@ impl Report {
         if self.printer.level > Level::Debug && self.renderer.is_background_output(event) {
             return;
         }
-        let headline = self
-            .renderer
-            .headline
-            .take()
-            .filter(|_| !self.has_separate_streams);
-        for line in headline.map_or(lines, |headline| vec![headline]) {
+        let abridged = self.renderer.abridged.take();
+        for line in abridged
+            .filter(|_| !self.has_separate_streams)
+            .unwrap_or(lines)
+        {
             match (&self.screen, &event.kind) {
                 // What a run does not test no brevity hides.
                 (Screen::Quiet, EventKind::Warned { .. }) => {
@@ -356,7 +356,9 @@ impl Report {
         let named = std::mem::take(&mut self.printer.names);
         let more = match (&self.logs, &self.record) {
             (Some(_), _) => More::Logs,
-            (None, Some(_)) => More::Record,
+            (None, Some(_)) => More::Record {
+                program: &self.options.program,
+            },
             (None, None) => More::Nowhere,
         };
         for line in ending::failures(&self.progress, more) {

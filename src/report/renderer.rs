@@ -6,9 +6,10 @@ use std::time::Duration;
 use banquet_core::hashing::{FastMap, FastSet};
 use banquet_core::run::{Cause, Event, EventKind, Failure, Outcome, Place};
 use banquet_core::verdict::progress::{Progress, Subject};
-use banquet_sdk::{CONSOLE_PREFIX, CaseStatus, SERVICE_OUTPUT_NOTE, Stream, wording};
+use banquet_sdk::{CONSOLE_PREFIX, CaseStatus, SERVICE_OUTPUT_NOTE, Stream, TestCase, wording};
 
 use super::check_lines::{heartbeat, test};
+use super::details::remainder;
 use super::line::{Kind, Level, Line, banner, info, word};
 use super::text::{AS_EXPECTED, capital, doing, left_out, minutes, path, reused};
 
@@ -28,15 +29,17 @@ pub struct Renderer {
     acting: FastSet<Place>,
     /// The places at which services print.
     services: FastSet<Place>,
-    /// After an event about a failure whose reason is printed at the end of the run: the line for the
-    /// screen. Log files get the lines with the reason.
-    pub headline: Option<Line>,
+    /// The running steps of which a round has failed.
+    failed_rounds: FastSet<(String, Vec<usize>)>,
+    /// The lines for the screen, if the last event was about a failure whose reason is printed later.
+    /// Log files get the lines with the reason.
+    pub abridged: Option<Vec<Line>>,
 }
 
 impl Renderer {
     /// The lines of one event, which `progress` knows of already.
     pub fn lines(&mut self, progress: &Progress, event: &Event) -> Vec<Line> {
-        self.headline = None;
+        self.abridged = None;
         match &event.kind {
             EventKind::PassedWeakly { subject, warning } => {
                 vec![word(Level::Warn, &whole(subject), warning.to_string())]
@@ -65,7 +68,7 @@ impl Renderer {
                 title,
                 failure,
                 ..
-            } => failed(Level::Warn, place, &format!("Failed {title}"), failure),
+            } => self.round_failed(place, title, failure),
             EventKind::StepFinished {
                 place,
                 title,
@@ -94,16 +97,7 @@ impl Renderer {
                 self.acting.remove(place);
                 self.action_finished(progress, place, action.word(), outcome, *duration)
             }
-            EventKind::TestFinished { place, case } => {
-                let (failed, all) = self.tests.entry(place.clone()).or_default();
-                *failed += usize::from(case.status == CaseStatus::Failed);
-                *all += 1;
-                test(
-                    place,
-                    case,
-                    expecting_step(progress, place).is_some() && !case.broken,
-                )
-            }
+            EventKind::TestFinished { place, case } => self.test_finished(progress, place, case),
             EventKind::FaultSet {
                 place, what, took, ..
             } => vec![info(
@@ -175,6 +169,28 @@ impl Renderer {
             return text.starts_with(CONSOLE_PREFIX);
         }
         self.services.contains(place) && !self.acting.contains(place)
+    }
+
+    /// The failure of a step quotes its first failed round.
+    fn round_failed(&mut self, place: &Place, title: &str, failure: &Failure) -> Vec<Line> {
+        let what = format!("Failed {title}");
+        if self.failed_rounds.insert(step_key(place)) {
+            self.abridged = Some(vec![word(Level::Warn, place, &what)]);
+        }
+        failed(Level::Warn, place, &what, failure)
+    }
+
+    /// The failure of a verifier quotes its first failed test.
+    fn test_finished(&mut self, progress: &Progress, place: &Place, case: &TestCase) -> Vec<Line> {
+        let (failed, all) = self.tests.entry(place.clone()).or_default();
+        let is_expected = expecting_step(progress, place).is_some() && !case.broken;
+        let lines = test(place, case, is_expected);
+        *all += 1;
+        if case.status == CaseStatus::Failed {
+            *failed += 1;
+            self.abridged = (*failed == 1).then(|| lines[..1].to_vec());
+        }
+        lines
     }
 
     fn action_started(&mut self, progress: &Progress, place: &Place, action: &str) -> Vec<Line> {
@@ -276,6 +292,7 @@ impl Renderer {
         outcome: &Outcome,
         duration: Duration,
     ) -> Vec<Line> {
+        self.failed_rounds.remove(&step_key(place));
         let shown = self.shown.remove(&step_key(place));
         let (number, took) = (path(&place.step), minutes(duration));
         let step = format!("step {number}: {title}");
@@ -307,38 +324,51 @@ impl Renderer {
             ),
             Outcome::Failed(_) if shown == Some(false) => Vec::new(),
             Outcome::Failed(failure) => {
-                let last = self
-                    .failed
-                    .insert(place.subject.clone(), failure.message.clone());
-                let what = format!("Failed {step}");
-                if last.is_some_and(|last| last == failure.message) {
-                    // A step within has said why.
-                    vec![word(Level::Error, place, what)]
-                } else if let Some(rest) = added_by_block(progress, place, failure) {
-                    self.headline = Some(word(Level::Error, place, format!("{what}: {rest}")));
-                    failed(Level::Error, place, &what, failure)
-                } else {
-                    self.final_failure(place, &what, failure)
-                }
+                self.step_failed(progress, place, &format!("Failed {step}"), failure)
             }
         }
     }
 
+    /// On the screen, a block says only what it adds to the failures of its steps.
+    fn step_failed(
+        &mut self,
+        progress: &Progress,
+        place: &Place,
+        what: &str,
+        failure: &Failure,
+    ) -> Vec<Line> {
+        let last = self
+            .failed
+            .insert(place.subject.clone(), failure.message.clone());
+        let lines = self.final_failure(place, what, failure);
+        let inner = inner_failures(progress, place);
+        if !inner.is_empty() {
+            let rest = remainder(&failure.message, inner);
+            let text = rest.map(|it| format!("{what}: {}", it.replace('\n', " ")));
+            self.abridged = Some(Vec::from_iter(text.map(|it| word(Level::Error, place, it))));
+        }
+        if last.is_some_and(|last| last == failure.message) {
+            // A step within has said why.
+            return vec![word(Level::Error, place, what)];
+        }
+        lines
+    }
+
     fn final_failure(&mut self, place: &Place, what: &str, failure: &Failure) -> Vec<Line> {
-        self.headline = Some(word(Level::Error, place, what));
+        self.abridged = Some(vec![word(Level::Error, place, what)]);
         failed(Level::Error, place, what, failure)
     }
 }
 
-/// The message of a failed block, without the failures of its steps, which are printed at the end.
-fn added_by_block(progress: &Progress, place: &Place, failure: &Failure) -> Option<String> {
+/// The messages of the failed steps inside a block.
+fn inner_failures<'a>(progress: &'a Progress, place: &Place) -> Vec<&'a str> {
     let is_inside = |step: &[usize]| step.len() > place.step.len() && step.starts_with(&place.step);
-    let failures = progress.subject(&place.subject)?.failures.iter();
-    let inner: Vec<_> = failures.filter(|it| is_inside(&it.place.step)).collect();
-    let rest = inner.iter().fold(failure.message.clone(), |text, it| {
-        text.replace(&it.failure.message, "…")
-    });
-    (!inner.is_empty()).then(|| rest.replace('\n', " "))
+    let failures = progress
+        .subject(&place.subject)
+        .into_iter()
+        .flat_map(|it| &it.failures);
+    let inner = failures.filter(|it| is_inside(&it.place.step));
+    inner.map(|it| it.failure.message.as_str()).collect()
 }
 
 fn expecting_step<'a>(progress: &Progress, place: &'a Place) -> Option<&'a [usize]> {

@@ -5,15 +5,17 @@ use std::collections::HashMap;
 
 use banquet_core::run::{Event, EventKind};
 use banquet_core::verdict::progress::Progress;
-use banquet_core::verdict::{self, Heartbeat, Outage, Subject, duration};
+use banquet_core::verdict::{Heartbeat, Outage, Subject, duration};
 use banquet_sdk::wording::time;
 use maud::{Markup, html};
 
-use super::markup::{Clock, Text, moment, took};
+use super::markup::{Clock, Text, captions, moment, took};
+use super::observations::{Operation, Tracks};
+use super::rate::{Column, Interval, busy_periods};
 
-/// Outages that are marked, and those, the longest, that are listed at once.
+/// Outages and faults that are marked in one plot.
 const MANY: usize = 100;
-const LISTED: usize = 3;
+const MAX_OPERATIONS: usize = 1000;
 
 /// Least width of an outage with room for words, in hundredths of the run.
 const WIDE: f64 = 6.0;
@@ -33,8 +35,7 @@ struct Plot {
     slowest: Vec<Option<f64>>,
     /// Columns in which beats were lost.
     lost: Vec<bool>,
-    /// The answers in each hundredth of the run.
-    answers: [u32; 101],
+    answers: Vec<Option<Column>>,
 }
 
 impl Plots {
@@ -49,10 +50,10 @@ impl Plots {
         let plot = self.0.entry(index).or_insert_with(|| Plot {
             slowest: vec![None; WIDTH + 1],
             lost: vec![false; WIDTH + 1],
-            answers: [0; 101],
+            answers: vec![None; WIDTH + 1],
         });
         for sample in samples {
-            let at = clock.seconds(verdict::moment(sample.planned));
+            let at = clock.micros(sample.planned);
             // Within bounds: a hundredth lies between 0 and 1.
             let column = (clock.percent(at) / 100.0 * WIDTH as f64) as usize;
             if sample.error.is_some() {
@@ -61,18 +62,32 @@ impl Plots {
                 let took = sample.took as f64 / 1000.0;
                 let slow = plot.slowest[column].unwrap_or(0.0).max(took);
                 plot.slowest[column] = Some(slow);
-                plot.answers[column * 100 / WIDTH] += 1;
+                let answers = plot.answers[column].get_or_insert(Column {
+                    first: at,
+                    count: 0,
+                });
+                answers.first = answers.first.min(at);
+                answers.count += 1;
             }
         }
     }
 }
 
 /// All heartbeats of the subject at `index`.
-pub fn render(index: usize, subject: &Subject, plots: &Plots, clock: Clock) -> Markup {
+pub fn render(
+    index: usize,
+    subject: &Subject,
+    plots: &Plots,
+    tracks: &Tracks,
+    clock: Clock,
+) -> Markup {
+    // The attempts and rounds of a workload share one lane of operations.
+    let mut named: HashMap<_, _> = tracks.operations.iter().collect();
     html! {
         @for (number, heartbeat) in subject.heartbeats.iter().enumerate() {
             @let plot = plots.0.get(&(index, number));
-            div.lane.beats {
+            @if let Some(operations) = named.remove(&heartbeat.step) { (operation_lane(operations, clock)) }
+            div.lane.beats.workload[heartbeat.workload] {
                 div.name {
                     b { (Text(&heartbeat.title)) }
                     small {
@@ -85,7 +100,7 @@ pub fn render(index: usize, subject: &Subject, plots: &Plots, clock: Clock) -> M
                     }
                 }
                 div.track {
-                    @for outage in heartbeat.outages.iter().take(MANY) { (outage_mark(outage, clock)) }
+                    @for outage in heartbeat.outages.iter().take(MANY) { (outage_mark(heartbeat, outage, clock)) }
                     @if let Some(plot) = plot { (plot.latency_chart(&heartbeat.title)) }
                     (strikes(subject, clock))
                 }
@@ -96,33 +111,50 @@ pub fn render(index: usize, subject: &Subject, plots: &Plots, clock: Clock) -> M
     }
 }
 
-fn outage_mark(outage: &Outage, clock: Clock) -> Markup {
+/// The operations that the check of a workload names, such as lost writes.
+fn operation_lane(operations: &[Operation], clock: Clock) -> Markup {
+    let describe = |it: &Operation| {
+        let end = it
+            .ended
+            .map_or("the end".into(), |at| moment(clock.micros(at)));
+        format!("{} to {end}: {}", moment(clock.micros(it.began)), it.text)
+    };
+    html! {
+        div.lane {
+            div.name.loss { (operations.len()) " named by the check" }
+            div.track {
+                @for it in operations.iter().take(MAX_OPERATIONS) {
+                    @let (place, _) = clock.place(clock.micros(it.began), clock.micros(it.ended.unwrap_or(it.began)));
+                    i.operation style=(place) title=(Text(&describe(it))) {}
+                }
+            }
+        }
+    }
+}
+
+fn outage_mark(heartbeat: &Heartbeat, outage: &Outage, clock: Clock) -> Markup {
     let from = clock.seconds(outage.since);
     let (place, width) = clock.place(from, from + outage.seconds);
     html! {
-        i.outage style=(place) title=(Text(&describe(outage, clock))) {
-            @if width > WIDE { span { (took(outage.seconds)) " down" } }
+        i.outage style=(place) title=(Text(&describe(heartbeat, outage, clock))) {
+            @if width > WIDE { span { (took(outage.seconds)) @if heartbeat.workload { " with errors" } @else { " down" } } }
         }
     }
 }
 
 /// The longest outages, with the others folded below them.
 fn outage_list(heartbeat: &Heartbeat, clock: Clock) -> Markup {
-    let mut outages: Vec<&Outage> = heartbeat.outages.iter().take(MANY).collect();
+    let mut outages: Vec<&Outage> = heartbeat.outages.iter().collect();
     outages.sort_by(|a, b| b.seconds.total_cmp(&a.seconds));
-    let (longest, others) = outages.split_at(outages.len().min(LISTED));
-    let line = |outage: &Outage| {
-        html! { p.outages { (Text(&heartbeat.title)) ": " (Text(&describe(outage, clock))) } }
-    };
-    html! {
-        @for outage in longest { (line(outage)) }
-        @if !others.is_empty() {
-            details {
-                summary { (heartbeat.outages.len() - LISTED) " more outages" }
-                @for outage in others { (line(outage)) }
-            }
-        }
-    }
+    let line = |it| format!("{}: {}", heartbeat.title, describe(heartbeat, it, clock));
+    captions(
+        if heartbeat.workload {
+            "errors"
+        } else {
+            "outages"
+        },
+        outages.into_iter().map(line),
+    )
 }
 
 /// `, half within 1.2ms, 99% within 41ms`
@@ -159,10 +191,16 @@ fn strikes(subject: &Subject, clock: Clock) -> Markup {
     }
 }
 
-fn describe(outage: &Outage, clock: Clock) -> String {
+fn describe(heartbeat: &Heartbeat, outage: &Outage, clock: Clock) -> String {
+    // In a workload, "lost" would be read as a lost write.
+    let (state, result) = if heartbeat.workload {
+        ("errors", "failed or unknown")
+    } else {
+        ("down", "lost")
+    };
     let follows = outage.follows.as_ref();
     format!(
-        "down for {} from {}, {} lost{}: {}",
+        "{state} for {} from {}, {} {result}{}: {}",
         took(outage.seconds),
         moment(clock.seconds(outage.since)),
         outage.lost,
@@ -174,9 +212,22 @@ fn describe(outage: &Outage, clock: Clock) -> String {
 impl Plot {
     /// A lane with the operations that succeed in a second.
     fn rate_lane(&self, clock: Clock) -> Markup {
-        let top = f64::from(self.answers.into_iter().fold(1, u32::max));
-        let counts = self.answers[..100].iter();
-        let steps = counts.map(|count| format!("V{:.1}h1", y_of(f64::from(*count), top)));
+        let columns = Vec::from_iter(self.answers.iter().flatten().copied());
+        let periods = busy_periods(&columns, clock.seconds / 100.0);
+        let top = periods
+            .iter()
+            .flatten()
+            .map(Interval::rate)
+            .fold(1.0, f64::max);
+        let zero = y_of(0.0, top);
+        let steps = periods.iter().enumerate().map(|(index, period)| {
+            let pen = if index == 0 { 'M' } else { 'L' };
+            let levels = period
+                .iter()
+                .map(|it| format!("V{:.1}H{:.2}", y_of(it.rate(), top), clock.percent(it.to)));
+            let start = clock.percent(period[0].from);
+            format!("{pen}{start:.2} {zero}{}V{zero}", String::from_iter(levels))
+        });
         html! {
             div.lane.beats {
                 div.name { "rate" }
@@ -184,9 +235,9 @@ impl Plot {
                     svg viewBox={ "0 0 100 " (HEIGHT) } preserveAspectRatio="none" role="img"
                         aria-label="Rate of operations"
                     {
-                        path.latency d={ "M0 " (HEIGHT) @for step in steps { (step) } } {}
+                        path.latency d={ @for step in steps { (step) } } {}
                     }
-                    span.top { (format!("{:.0} a second", top * 100.0 / clock.seconds)) }
+                    span.top { (format!("{top:.0} a second")) }
                 }
             }
         }

@@ -6,6 +6,7 @@ use maud::{Markup, html};
 
 use super::log::Log;
 use super::markup::{Clock, Text, moment, result_class, took};
+use crate::report::details::{quotes_test, repeats_reason};
 use crate::report::outputs::Output;
 use crate::report::replay::Replay;
 use crate::report::text::{capital, path};
@@ -17,48 +18,88 @@ const LINES: usize = 15;
 /// Failures that are shown in full; the others are in the list of steps.
 const MANY: usize = 50;
 
+/// A failure that this section shows in full. The table of steps only links to it.
+pub struct Card<'a> {
+    pub id: String,
+    /// The index of its subject.
+    pub subject: usize,
+    pub failed: &'a Failed,
+    pub part: Option<&'a Part>,
+    pub tests: Vec<&'a Test>,
+}
+
+pub fn cards(replay: &Replay) -> Vec<Card<'_>> {
+    let subjects = replay
+        .progress
+        .subjects
+        .iter()
+        .zip(&replay.verdict.subjects);
+    let cards = subjects
+        .enumerate()
+        .flat_map(|(index, (progress, subject))| {
+            progress
+                .failures
+                .iter()
+                .enumerate()
+                .map(move |(number, failed)| {
+                    let part = part_of(subject, failed);
+                    let tests = subject.tests.iter().filter(|test| {
+                        test.result == Ended::Failed
+                            && part.is_some_and(|it| test.part == Some(it.number))
+                    });
+                    Card {
+                        id: format!("s{index}f{number}"),
+                        subject: index,
+                        failed,
+                        part,
+                        tests: tests.take(MANY).collect(),
+                    }
+                })
+        });
+    cards.take(MANY).collect()
+}
+
 pub fn render(replay: &Replay, log: &Log, clock: Clock) -> Markup {
-    let subjects = replay.progress.subjects.iter().enumerate();
-    let failures: Vec<(usize, &Failed)> = subjects
-        .flat_map(|(index, subject)| subject.failures.iter().map(move |it| (index, it)))
-        .collect();
+    let count: usize = replay
+        .progress
+        .subjects
+        .iter()
+        .map(|it| it.failures.len())
+        .sum();
     html! {
-        @for (index, failed) in failures.iter().take(MANY) {
-            (failure(replay, *index, failed, log, clock))
-        }
-        @if failures.is_empty() {
+        @for card in cards(replay) { (failure(replay, &card, log, clock)) }
+        @if count == 0 {
             p.none { "Nothing failed." }
-        } @else if failures.len() > MANY {
-            p.none { "And " (failures.len() - MANY) " more: see " a href="#steps" { "the steps" } "." }
+        } @else if count > MANY {
+            p.none { "And " (count - MANY) " more: see " a href="#steps" { "the steps" } "." }
         }
     }
 }
 
-fn failure(replay: &Replay, index: usize, failed: &Failed, log: &Log, clock: Clock) -> Markup {
-    let Some(subject) = replay.verdict.subjects.get(index) else {
-        return Markup::default();
-    };
-    let part = part_of(subject, failed);
+fn failure(replay: &Replay, card: &Card<'_>, log: &Log, clock: Clock) -> Markup {
+    let (index, failed, part) = (card.subject, card.failed, card.part);
+    let subject = &replay.verdict.subjects[index];
     let who = failed.place.instance.as_deref().unwrap_or(&subject.name);
     let class = result_class(part.map_or(Ended::Failed, |part| part.result), false);
     html! {
-        article class={ "failure " (class) } {
+        article class={ "failure " (class) } id=(card.id) {
             h3 { (Text(&capital(&failed.what))) " " span.who { (Text(who)) } }
             p class="where" {
                 @if !failed.place.step.is_empty() { "step " (path(&failed.place.step)) " of " }
                 (Text(&subject.name)) " " span.cause { (failed.failure.cause.word()) }
             }
             pre.message { (Text(&failed.failure.message)) }
-            @for hint in &failed.failure.hints { p.hint { (Text(hint)) } }
+            (failed_tests(card))
+            (hints(&failed.failure.hints))
             @if let Some(part) = part {
-                (failed_tests(subject, part))
-                @if let Some(output) = replay.outputs.of(index, part.number) { (last_output(output)) }
+                @if let Some(output) = replay.outputs.of(index, part.number) { (last_output(output, &card.tests)) }
                 @if let Some(started) = part.started {
                     @let end = clock.seconds(started) + part.seconds;
                     p.ways {
                         a href={ "#s" (index) "p" (part.number) } { "The step" }
                         ", " (moment(end)) ", after " (took(part.seconds)) ". "
                         (log.link(end, who, "Its place in the log"))
+                        @if !subject.files.is_empty() { ". " a href={ "#s" (index) } { "Collected files" } }
                     }
                 }
             }
@@ -77,9 +118,28 @@ fn part_of<'a>(subject: &'a Subject, failed: &Failed) -> Option<&'a Part> {
     parts.clone().find(step).or_else(|| parts.find(action))
 }
 
-fn failed_tests(subject: &Subject, part: &Part) -> Markup {
-    let is_shown = |test: &&Test| test.part == Some(part.number) && test.result == Ended::Failed;
-    let tests: Vec<&Test> = subject.tests.iter().filter(is_shown).take(MANY).collect();
+/// Indented lines, such as the end of a log, keep their layout.
+fn hints(hints: &[String]) -> Markup {
+    const INDENT: &str = "  ";
+    let lines = Vec::from_iter(hints.iter().flat_map(|it| it.lines()));
+    html! {
+        @for block in lines.chunk_by(|a, b| a.starts_with(INDENT) && b.starts_with(INDENT)) {
+            @if block[0].starts_with(INDENT) {
+                pre.output { @for line in block { (Text(&line[INDENT.len()..])) "\n" } }
+            } @else {
+                p.hint { (Text(block[0])) }
+            }
+        }
+    }
+}
+
+fn failed_tests(card: &Card<'_>) -> Markup {
+    let message = &card.failed.failure.message;
+    let tests = Vec::from_iter(
+        card.tests
+            .iter()
+            .filter(|it| !quotes_test(message, &it.name, it.message.as_deref())),
+    );
     html! {
         @if !tests.is_empty() {
             ul.tests {
@@ -95,8 +155,14 @@ fn failed_tests(subject: &Subject, part: &Part) -> Markup {
     }
 }
 
-fn last_output(output: &Output) -> Markup {
-    let (before, lines) = output.last(SHOWN);
+fn last_output(output: &Output, tests: &[&Test]) -> Markup {
+    let (before, mut lines) = output.last(SHOWN);
+    for reason in tests.iter().filter_map(|it| it.message.as_deref()) {
+        lines.retain(|line| !repeats_reason(line, reason));
+    }
+    if lines.is_empty() {
+        return Markup::default();
+    }
     let cut = lines.len().saturating_sub(LINES);
     html! {
         details open {

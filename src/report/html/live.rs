@@ -12,7 +12,8 @@ use maud::{Markup, html};
 use super::beats::Plots;
 use super::log::Gathered;
 use super::markup::{Clock, section};
-use super::{failures, steps, timeline, warnings};
+use super::observations::Observations;
+use super::{failures, steps, timeline, traffic, warnings};
 use crate::report::outputs::Outputs;
 use crate::report::replay::Replay;
 
@@ -25,6 +26,7 @@ pub struct LiveRun {
     follower: Follower,
     replay: Replay,
     plots: Plots,
+    observations: Observations,
     /// The seconds on the timeline.
     horizon: f64,
     event_count: u64,
@@ -50,6 +52,7 @@ impl LiveRun {
                 link_base: PathBuf::new(),
             },
             plots: Plots::default(),
+            observations: Observations::default(),
             horizon,
             event_count: 0,
         })
@@ -88,27 +91,23 @@ impl LiveRun {
         Ok(())
     }
 
-    /// The failures, the warnings, the timeline and the steps. `is_running` leaves room on the timeline.
+    /// The failures, the warnings, the timeline, the traffic and the steps. `is_running` leaves room on the timeline.
     pub fn sections(&mut self, is_running: bool) -> io::Result<Markup> {
         self.fit_horizon(is_running)?;
-        // The links to collected files lead to the disk, which a page from a server cannot reach.
-        for subject in &mut self.replay.verdict.subjects {
-            subject.files.clear();
-        }
+        self.observations.advance(&self.path);
         let (replay, gathered) = (&self.replay, Gathered::default());
         let (verdict, log) = (&replay.verdict, gathered.log());
         let clock = Clock::new(verdict.started, self.horizon);
         let has_failures = replay.progress.cause().is_some();
-        let sections = html! {
+        Ok(html! {
             @if has_failures { (section("failures", "Failures", failures::render(replay, &log, clock))) }
             @if verdict.warning_count() > 0 { (section("warnings", "Warnings", warnings(verdict))) }
-            (section("timeline", "Timeline", timeline::render(verdict, &self.plots, clock)))
+            (section("timeline", "Timeline", timeline::render(verdict, &self.plots, &self.observations, clock)))
+            (traffic::render(verdict, &self.observations, clock).unwrap_or_default())
             div #step-table class=[is_running.then_some("in-progress")] {
-                (section("steps", "Steps", steps::render(replay, &log, clock)))
+                (section("steps", "Steps", steps::render(replay, None, &log, clock)))
             }
-        };
-        self.replay.verdict = Verdict::of(&self.replay.progress);
-        Ok(sections)
+        })
     }
 
     /// The plots of heartbeats have one scale, so a new one needs the record from its beginning. The

@@ -31,6 +31,11 @@ impl Clock {
         at.duration_since(self.start).as_secs_f64().max(0.0)
     }
 
+    /// Seconds since the beginning, of a time in microseconds since 1970.
+    pub(super) fn micros(self, at: u64) -> f64 {
+        self.seconds(banquet_core::verdict::moment(at))
+    }
+
     /// Hundredths of the run until so many seconds.
     pub(super) fn percent(self, seconds: f64) -> f64 {
         (seconds / self.seconds * 100.0).clamp(0.0, 100.0)
@@ -39,7 +44,7 @@ impl Clock {
     /// The CSS that places an interval on a track, and its width in percent.
     pub(super) fn place(self, from: f64, to: f64) -> (String, f64) {
         let left = self.percent(from);
-        let width = self.percent(to) - left;
+        let width = (self.percent(to) - left).max(0.0);
         (format!("left:{left:.3}%;width:{width:.3}%"), width)
     }
 }
@@ -68,6 +73,33 @@ pub(crate) fn section(id: &str, title: &str, content: impl Render) -> Markup {
             h2 id={ "h-" (id) } { (title) }
             (content)
         }
+    }
+}
+
+/// Lines below the lanes of a timeline. All but the first few are folded. `noun` is also their class.
+pub(super) fn captions(noun: &str, lines: impl ExactSizeIterator<Item = String>) -> Markup {
+    const OPEN: usize = 3;
+    const FOLDED: usize = 100;
+    let more = lines.len().saturating_sub(OPEN);
+    let mut lines = lines.map(|line| html! { p class={ "caption " (noun) } { (Text(&line)) } });
+    html! {
+        @for line in lines.by_ref().take(OPEN) { (line) }
+        @if more > 0 {
+            details {
+                summary { "More " (noun) " (" @if more > FOLDED { (FOLDED) " of " } (more) ")" }
+                @for line in lines.take(FOLDED) { (line) }
+            }
+        }
+    }
+}
+
+/// `80, 443 +3`
+pub(super) fn short_list(items: impl IntoIterator<Item = impl ToString>, limit: usize) -> String {
+    let mut items = items.into_iter();
+    let listed = Vec::from_iter(items.by_ref().take(limit).map(|it| it.to_string())).join(", ");
+    match items.count() {
+        0 => listed,
+        more => format!("{listed} +{more}"),
     }
 }
 

@@ -3,11 +3,15 @@
 
 mod beats;
 mod failures;
+mod health;
 pub(crate) mod live;
 mod log;
 pub(crate) mod markup;
+pub(super) mod observations;
+mod rate;
 mod steps;
 mod timeline;
+mod traffic;
 
 use std::io;
 use std::path::Path;
@@ -23,6 +27,7 @@ use banquet_core::verdict::{Ended, Verdict};
 use beats::Plots;
 use log::{Gathered, Log};
 use markup::{Clock, Text, result_class, section, took};
+use observations::Observations;
 
 pub(crate) const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
@@ -38,7 +43,11 @@ pub fn html(replay: &Replay, path: Option<&Path>) -> io::Result<String> {
         Some(path) => read(path, clock)?,
         None => Default::default(),
     };
-    Ok(page(replay, &gathered.log(), &plots, clock).into_string())
+    let mut observations = Observations::default();
+    if let Some(path) = path {
+        observations.advance(path);
+    }
+    Ok(page(replay, &gathered.log(), &plots, &observations, clock).into_string())
 }
 
 /// What of the record at `path` is in no verdict: all that was said, and every beat.
@@ -54,9 +63,16 @@ fn read(path: &Path, clock: Clock) -> io::Result<(Gathered, Plots)> {
     Ok((log, plots))
 }
 
-fn page(replay: &Replay, log: &Log, plots: &Plots, clock: Clock) -> Markup {
+fn page(
+    replay: &Replay,
+    log: &Log,
+    plots: &Plots,
+    observations: &Observations,
+    clock: Clock,
+) -> Markup {
     let verdict = &replay.verdict;
     let title = headline(verdict);
+    let traffic = traffic::render(verdict, observations, clock);
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -69,14 +85,15 @@ fn page(replay: &Replay, log: &Log, plots: &Plots, clock: Clock) -> Markup {
                 style { "\n" (PreEscaped(STYLE)) }
             }
             body data-seconds=(format!("{:.3}", clock.seconds)) {
-                (page_header(verdict, &title))
+                (page_header(verdict, &title, traffic.is_some()))
                 main {
                     (section("failures", "Failures", failures::render(replay, log, clock)))
                     @if verdict.warning_count() > 0 {
                         (section("warnings", "Warnings", warnings(verdict)))
                     }
-                    (section("timeline", "Timeline", timeline::render(verdict, plots, clock)))
-                    (section("steps", "Steps", steps::render(replay, log, clock)))
+                    (section("timeline", "Timeline", timeline::render(verdict, plots, observations, clock)))
+                    (traffic.unwrap_or_default())
+                    (section("steps", "Steps", steps::render(replay, Some(&replay.link_base), log, clock)))
                     (section("log", "Log", log))
                 }
                 script { "\n" (PreEscaped(SCRIPT)) }
@@ -112,7 +129,7 @@ fn headline(verdict: &Verdict) -> String {
     }
 }
 
-fn page_header(verdict: &Verdict, title: &str) -> Markup {
+fn page_header(verdict: &Verdict, title: &str, has_traffic: bool) -> Markup {
     let class = result_class(verdict.result, verdict.flaky());
     html! {
         header class=(class) {
@@ -134,6 +151,7 @@ fn page_header(verdict: &Verdict, title: &str) -> Markup {
             nav aria-label="Parts of the report" {
                 a href="#failures" { "Failures" } " "
                 a href="#timeline" { "Timeline" } " "
+                @if has_traffic { a href="#traffic" { "Traffic" } " " }
                 a href="#steps" { "Steps" } " "
                 a href="#log" { "Log" }
             }

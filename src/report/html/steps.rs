@@ -5,27 +5,41 @@ use std::path::Path;
 use banquet_core::verdict::{Ended, Part, Subject, Test};
 use maud::{Markup, html};
 
+use super::failures::{self, Card};
 use super::log::Log;
 use super::markup::{Clock, Text, moment, result_class, took};
+use crate::report::details::{quotes_test, remainder};
 use crate::report::links::relative_path;
 use crate::report::replay::Replay;
 use crate::report::text::{AS_EXPECTED, path};
 
 const COLUMNS: [&str; 6] = ["Step", "Member", "Began", "Took", "Result", "Remarks"];
 
-pub fn render(replay: &Replay, log: &Log, clock: Clock) -> Markup {
+/// Without a `link_base`, collected files are only named: a server's page cannot reach the disk.
+pub fn render(replay: &Replay, link_base: Option<&Path>, log: &Log, clock: Clock) -> Markup {
+    let cards = failures::cards(replay);
     html! {
         @for (index, subject) in replay.verdict.subjects.iter().enumerate() {
+            @let cards = Vec::from_iter(cards.iter().filter(|it| it.subject == index));
             @let class = result_class(subject.result, subject.flaky);
             h3 id={ "s" (index) } {
                 (Text(&subject.name)) " " span class={ "badge " (class) } { (class) }
             }
             @if let Some(reason) = &subject.reason { p { (Text(reason)) } }
-            @if let Some(failure) = &subject.failure { pre.message { (Text(&failure.message)) } }
-            @for file in &subject.files { (file_link(file, &replay.link_base)) }
-            @if !subject.parts.is_empty() { (Table { index, subject, log, clock }.render()) }
+            @let shown = cards.iter().map(|it| it.failed.failure.message.as_str());
+            @if let Some(rest) = subject.failure.as_ref().and_then(|it| remainder(&it.message, shown)) {
+                pre.message { (Text(&rest)) }
+            }
+            @for file in &subject.files {
+                p.file { "Stored " @if let Some(base) = link_base { (file_link(file, base)) } @else { (Text(file)) } }
+            }
+            @if !subject.parts.is_empty() { (Table { index, subject, cards, log, clock }.render()) }
         }
     }
+}
+
+fn card_link(card: &Card<'_>) -> Markup {
+    html! { a href={ "#" (card.id) } { "See the failure" } }
 }
 
 fn file_link(file: &str, base: &Path) -> Markup {
@@ -35,13 +49,14 @@ fn file_link(file: &str, base: &Path) -> Markup {
         .replace(':', "%3A")
         .replace('#', "%23")
         .replace('?', "%3F");
-    html! { div { a href=(Text(&url)) { (Text(&file)) } } }
+    html! { a href=(Text(&url)) { (Text(&file)) } }
 }
 
 /// The table of the subject at `index`.
 struct Table<'a> {
     index: usize,
     subject: &'a Subject,
+    cards: Vec<&'a Card<'a>>,
     log: &'a Log<'a>,
     clock: Clock,
 }
@@ -114,7 +129,6 @@ impl Table<'_> {
         let member = part.instance.as_deref();
         let who = member.unwrap_or(&self.subject.name);
         let start = part.started.map(|at| self.clock.seconds(at));
-        let message = part.failure.as_ref().map(|failure| &failure.message);
         html! {
             tr id={ "s" (self.index) "p" (part.number) } class=(class) {
                 th scope="row" class={ "d" (depth) } {
@@ -127,11 +141,49 @@ impl Table<'_> {
                 td.result { @if part.expected_failure { (AS_EXPECTED) } @else { (class) } }
                 td {
                     @if part.attempts > 1 { (part.attempts) " attempts. " }
-                    @if let Some(text) = message.or(part.reason.as_ref()) { (Text(text)) }
+                    (self.part_remark(part))
                     @for earlier in &part.retried { br; "before: " (Text(&earlier.message)) }
                 }
             }
             (self.test_rows(Some(part)))
+        }
+    }
+
+    /// The reason of its result, without what the failures above or the steps inside it say.
+    fn part_remark(&self, part: &Part) -> Markup {
+        let Some(failure) = &part.failure else {
+            return html! { (Text(part.reason.as_deref().unwrap_or_default())) };
+        };
+        let card = self
+            .cards
+            .iter()
+            .find(|card| card.part.is_some_and(|it| it.number == part.number));
+        let inner = self.subject.parts.iter().filter(|it| {
+            !part.step.is_empty()
+                && it.step.len() > part.step.len()
+                && it.step.starts_with(&part.step)
+        });
+        let shown = card
+            .map(|it| &it.failed.failure)
+            .into_iter()
+            .chain(inner.filter_map(|it| it.failure.as_ref()));
+        html! {
+            @if let Some(rest) = remainder(&failure.message, shown.map(|it| it.message.as_str())) { (Text(&rest)) " " }
+            @if let Some(card) = card { (card_link(card)) }
+        }
+    }
+
+    fn test_remark(&self, test: &Test, part: Option<&Part>) -> Markup {
+        let (reason, failure) = (
+            test.message.as_deref(),
+            part.and_then(|it| it.failure.as_ref()),
+        );
+        match self.cards.iter().find(|it| it.tests.contains(&test)) {
+            Some(card) => card_link(card),
+            None if failure.is_some_and(|it| quotes_test(&it.message, &test.name, reason)) => {
+                Markup::default()
+            }
+            None => html! { (Text(reason.unwrap_or_default())) },
         }
     }
 
@@ -148,7 +200,7 @@ impl Table<'_> {
                     td { (test.seconds.map(took).unwrap_or_default()) }
                     td.result { @if test.expected_failure { (AS_EXPECTED) } @else { (class) } }
                     td {
-                        (Text(test.message.as_deref().unwrap_or_default()))
+                        (self.test_remark(test, part))
                         @for earlier in &test.retried { br; "before: " (Text(earlier)) }
                     }
                 }

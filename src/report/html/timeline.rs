@@ -1,14 +1,16 @@
 //! What each member did when: a lane a member over one clock, faults as marks, heartbeats below.
 
 use banquet_core::matrix::actions::Form;
-use banquet_core::verdict::{Fault, Part, Subject, Verdict};
+use banquet_core::verdict::{Ended, Fault, Part, Subject, Verdict};
 use maud::{Markup, html};
 
 use super::beats::{self, Plots};
+use super::health;
 use super::markup::{Clock, Text, moment, result_class, took};
+use super::observations::{Observations, Tracks};
 
 /// What the colours mean, by the names of their styles.
-const LEGEND: [(&str, &str); 12] = [
+const LEGEND: [(&str, &str); 16] = [
     ("create", "create"),
     ("converge", "converge"),
     ("verify", "verify"),
@@ -18,29 +20,43 @@ const LEGEND: [(&str, &str); 12] = [
     ("disruption", "fault"),
     ("force", "in force"),
     ("heartbeat", "heartbeat"),
-    ("loss", "lost beat"),
+    ("loss", "failed request"),
     ("down", "outage"),
     ("bad", "failed"),
+    ("healthy", "member up"),
+    ("inactive", "down as planned"),
+    ("broken", "broke by itself"),
+    ("stalled", "kitchen stalled"),
 ];
 
 /// Least width of a fault with room for words, in hundredths of the run.
 const WIDE: f64 = 8.0;
 
-pub fn render(verdict: &Verdict, plots: &Plots, clock: Clock) -> Markup {
+pub fn render(
+    verdict: &Verdict,
+    plots: &Plots,
+    observations: &Observations,
+    clock: Clock,
+) -> Markup {
     html! {
+        @if observations.is_incomplete(verdict.result == Ended::Unfinished) {
+            p.remark { "Some observations are missing: timeline.jsonl is damaged, too large, or from a newer kitchen." }
+        }
         p.legend { @for (class, word) in LEGEND { span { i class=(class) {} (word) } } }
         @for (index, subject) in verdict.subjects.iter().enumerate() {
-            @let name = Text(&subject.name);
+            @let (name, tracks) = (Text(&subject.name), observations.tracks(&subject.name));
             figure.timeline {
                 figcaption { (name) " " span.zoom {} }
                 div.scroll tabindex="0" role="group" aria-label={ "Timeline of " (name) } {
                     div.lanes {
                         (axis(clock))
+                        (health::stall_lane(tracks, clock))
                         @if subject.cluster && subject.parts.iter().any(|it| it.instance.is_none()) {
-                            (lane(index, subject, None, clock))
+                            (lane(index, subject, None, tracks, clock))
                         }
-                        @for member in &subject.members { (lane(index, subject, Some(member), clock)) }
-                        (beats::render(index, subject, plots, clock))
+                        @for member in &subject.members { (lane(index, subject, Some(member), tracks, clock)) }
+                        (health::summary(subject, tracks, clock))
+                        (beats::render(index, subject, plots, tracks, clock))
                     }
                 }
             }
@@ -69,42 +85,50 @@ fn axis(clock: Clock) -> Markup {
 }
 
 /// The lane of a member, or that of the whole cluster.
-fn lane(index: usize, subject: &Subject, member: Option<&str>, clock: Clock) -> Markup {
+fn lane(
+    index: usize,
+    subject: &Subject,
+    member: Option<&str>,
+    tracks: &Tracks,
+    clock: Clock,
+) -> Markup {
     let (class, name) = member.map_or(("whole", "cluster"), |member| ("", member));
     let is_own = |part: &&Part| part.instance.as_deref() == member;
     let parts = stacked(subject.parts.iter().filter(is_own), clock);
     let rows = parts.iter().map(|(_, row)| row + 1).max().unwrap_or(1);
+    let is_watched = member.is_some_and(|it| tracks.members.contains_key(it));
     let hits = |fault: &&Fault| fault.members.iter().any(|member| member == name);
     html! {
-        div class={ "lane " (class) } {
+        div class={ "lane " (class) @if is_watched { " watched" } } {
             div.name title=(Text(name)) { (Text(name)) }
             div.track style={ "--rows:" (rows) } {
                 @for fault in subject.faults.iter().filter(hits) { (fault_mark(fault, clock)) }
                 @for (part, row) in parts { (bar(index, part, row, clock)) }
+                @if is_watched { (health::strip(tracks, name, end_of_steps(subject, clock), clock)) }
             }
         }
     }
+}
+
+/// Members are watched until then.
+fn end_of_steps(subject: &Subject, clock: Clock) -> f64 {
+    let parts = subject
+        .parts
+        .iter()
+        .filter(|it| !it.step.is_empty() || it.action != "destroy");
+    let ends = parts.filter_map(|it| Some(clock.seconds(it.started?) + it.seconds));
+    ends.fold(0.0, f64::max)
 }
 
 fn fault_mark(fault: &Fault, clock: Clock) -> Markup {
     let from = clock.seconds(fault.set);
     let to = fault.healed.map_or(clock.seconds, |at| clock.seconds(at));
     let (place, width) = clock.place(from, to);
-    let style = format!("{place};--disruption:hsl({} 65% 45%)", hue(fault));
     html! {
-        i.fault style=(style) title={ (Text(&fault.what)) " at " (moment(from)) } {
+        i.fault style=(place) title={ (Text(&fault.what)) " at " (moment(from)) } {
             @if width > WIDE { span { (Text(&fault.what)) } }
         }
     }
-}
-
-/// Each kind of fault has its own colour, also the user's.
-fn hue(fault: &Fault) -> u32 {
-    fault
-        .what
-        .bytes()
-        .take_while(|it| *it != b' ')
-        .fold(0, |hue, it| (hue * 31 + u32::from(it) * 7) % 360)
 }
 
 /// Each part with its row: what goes on at the same time stands one below the other.

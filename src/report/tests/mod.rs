@@ -3,6 +3,7 @@
 mod again;
 mod ending;
 mod identity;
+mod observations;
 mod view;
 mod whole_record;
 
