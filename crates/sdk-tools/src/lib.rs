@@ -24,6 +24,9 @@ pub mod links;
 pub mod lookup;
 // Shared by the built-in drivers, and not meant for other plugins.
 #[doc(hidden)]
+pub mod monitor;
+// Shared by the built-in drivers, and not meant for other plugins.
+#[doc(hidden)]
 pub mod netlink;
 pub mod no_proxy;
 pub mod on_machine;

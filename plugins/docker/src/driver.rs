@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use banquet_sdk::monitor::Monitoring;
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, InsideFault, LinkFault, Links,
     LocalPath, Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Result, Section, Snapshots,
@@ -387,6 +388,10 @@ impl Driver for Docker {
         let engine = self.engine(cx, &settings, state).await?;
         let id = state.str(ID).ok_or_else(not_created)?;
         package::commit(&engine, &cx.identity, id).await
+    }
+
+    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
+        Some(self)
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {

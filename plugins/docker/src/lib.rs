@@ -14,6 +14,7 @@ mod driver;
 mod engine;
 mod helper;
 mod images;
+mod monitor;
 mod networks;
 
 pub use access::transport::{DockerTransport, TransportSettings};

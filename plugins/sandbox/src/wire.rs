@@ -102,6 +102,8 @@ pub enum Request {
     SaveLayer(Transfer),
     /// Make a layer from such a file.
     LoadLayer(Transfer),
+    /// Hand over netlink sockets of the network namespace of an init or a keeper.
+    OpenNetlink(Target),
     /// Connect to a TCP port and hand over the connection.
     Dial {
         /// The instance's init.

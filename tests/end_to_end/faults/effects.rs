@@ -100,7 +100,7 @@ fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_heale
     };
     let rules = |count: usize| {
         let count = format!(
-            "[ $({{ nft list ruleset; iptables-save; }} 2>/dev/null | grep -ci banquet) -{} 0 ]",
+            "[ $({{ nft list ruleset; iptables-save; }} 2>/dev/null | grep -v banquet_traffic | grep -ci banquet) -{} 0 ]",
             if count == 0 { "eq" } else { "gt" }
         );
         step(&count)

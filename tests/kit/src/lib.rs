@@ -6,6 +6,7 @@
 //! - [`needs`] skips a test if this machine lacks a program or an image.
 //! - [`stand_ins`] has servers and data that replace real ones.
 //! - [`network_faults`] tests the effects of a back end of network faults.
+//! - [`monitoring`] tests the monitor of a driver.
 //! - [`releases`] has the files that releases stored.
 //! - [`measure`] and [`memory`] measure time and memory.
 
@@ -15,6 +16,7 @@ mod directory;
 mod environment;
 pub mod measure;
 pub mod memory;
+pub mod monitoring;
 pub mod network_faults;
 mod plugin;
 mod process;

@@ -14,6 +14,8 @@ const SOCK_RAW: c_int = 3;
 const SOL_SOCKET: c_int = 1;
 const SO_SNDBUF: c_int = 7;
 const SO_SNDBUFFORCE: c_int = 32;
+const NLM_F_DUMP: u16 = 0x300;
+const HEADER: usize = 16;
 
 unsafe extern "C" {
     safe fn socket(domain: c_int, kind: c_int, protocol: c_int) -> c_int;
@@ -21,7 +23,7 @@ unsafe extern "C" {
 }
 
 /// Returns all replies. The kernel queues them during the calls, so there is nothing to wait for.
-pub fn request(protocol: c_int, messages: &[u8]) -> io::Result<Vec<u8>> {
+pub fn request(protocol: c_int, mut messages: &[u8]) -> io::Result<Vec<u8>> {
     let fd = socket(AF_NETLINK, SOCK_RAW, protocol);
     if fd < 0 {
         return Err(io::Error::last_os_error());
@@ -29,16 +31,29 @@ pub fn request(protocol: c_int, messages: &[u8]) -> io::Result<Vec<u8>> {
     // SAFETY: the descriptor is new. Only `send` and `recv` are used, which suit any datagram socket.
     let socket = unsafe { UnixDatagram::from_raw_fd(fd) };
     make_room(&socket, messages.len());
-    socket.send(messages)?;
     socket.set_nonblocking(true)?;
     let (mut replies, mut buffer) = (Vec::new(), vec![0; 64 << 10]);
-    loop {
-        match socket.recv(&mut buffer) {
-            Ok(length) => replies.extend_from_slice(&buffer[..length]),
-            Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(replies),
-            Err(error) => return Err(error),
+    while !messages.is_empty() {
+        let (part, rest) = split_dump(messages).unwrap_or((messages, &[]));
+        messages = rest;
+        socket.send(part)?;
+        loop {
+            match socket.recv(&mut buffer) {
+                Ok(length) => replies.extend_from_slice(&buffer[..length]),
+                Err(error) if error.kind() == ErrorKind::WouldBlock => break,
+                Err(error) => return Err(error),
+            }
         }
     }
+    Ok(replies)
+}
+
+/// Splits off the first message if it asks for a dump. A socket runs one dump at a time.
+fn split_dump(messages: &[u8]) -> Option<(&[u8], &[u8])> {
+    let length = u32::from_ne_bytes(*messages.first_chunk()?) as usize;
+    let flags = u16::from_ne_bytes(*messages.get(6..)?.first_chunk()?);
+    let is_dump = flags & NLM_F_DUMP == NLM_F_DUMP && length >= HEADER;
+    messages.split_at_checked(length).filter(|_| is_dump)
 }
 
 /// A batch of rules must fit into the send buffer. Only a real root may exceed the system's limit.

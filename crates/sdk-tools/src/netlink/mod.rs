@@ -4,6 +4,7 @@ pub mod nftables;
 
 /// Numbers of protocols.
 pub const ROUTE: u8 = 0;
+pub const SOCK_DIAG: u8 = 4;
 pub const NETFILTER: u8 = 12;
 
 /// Flags of a message.
@@ -16,6 +17,7 @@ const REQUEST: u16 = 1;
 
 const HEADER: usize = 16;
 const ERROR: u16 = 2;
+const DONE: u16 = 3;
 const NESTED: u16 = 0x8000;
 
 /// A request. Without [`ACKNOWLEDGE`], the kernel replies only to a failure or a query.
@@ -62,6 +64,41 @@ pub fn messages(mut replies: &[u8]) -> impl Iterator<Item = (u16, &[u8])> {
 pub fn error_codes(replies: &[u8]) -> impl Iterator<Item = u32> {
     let errors = messages(replies).filter(|(kind, _)| *kind == ERROR);
     errors.filter_map(|(_, body)| Some(word(body, 0)?.wrapping_neg()))
+}
+
+/// Describes the first error in `replies`. The workstation's own texts would be those of another
+/// system's numbers.
+pub fn check_replies(replies: &[u8]) -> std::io::Result<()> {
+    // A dump has its error in its last message.
+    let results = messages(replies).filter(|(kind, _)| [ERROR, DONE].contains(kind));
+    let mut codes = results.filter_map(|(_, body)| Some(word(body, 0)?.wrapping_neg()));
+    let reason = match codes.find(|code| *code != 0) {
+        None => return Ok(()),
+        Some(1) => "not permitted".into(),
+        Some(2) => "a module is missing".into(),
+        Some(17) => "it exists already".into(),
+        Some(95) => "not supported".into(),
+        Some(code) => format!("Linux error {code}"),
+    };
+    Err(std::io::Error::other(reason))
+}
+
+/// The kind and the value of each attribute in `bytes`.
+pub fn attributes(mut bytes: &[u8]) -> impl Iterator<Item = (u16, &[u8])> {
+    std::iter::from_fn(move || {
+        let header = word(bytes, 0)?;
+        let (length, kind) = (usize::from(header as u16), (header >> 16) as u16);
+        let value = bytes.get(4..length)?;
+        bytes = bytes.get(length.next_multiple_of(4)..).unwrap_or_default();
+        Some((kind & !NESTED, value))
+    })
+}
+
+/// The value of a nested attribute. `path` has the kind at each level.
+pub fn find_attribute<'a>(bytes: &'a [u8], path: &[u16]) -> Option<&'a [u8]> {
+    path.iter().try_fold(bytes, |outer, wanted| {
+        attributes(outer).find_map(|(kind, value)| (kind == *wanted).then_some(value))
+    })
 }
 
 #[cfg(test)]

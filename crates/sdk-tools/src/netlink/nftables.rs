@@ -17,19 +17,28 @@ pub const NETWORK_HEADER: u32 = 1;
 pub const EQUAL: u32 = 0;
 pub const UNEQUAL: u32 = 1;
 pub const TCP: u8 = 6;
+pub const UDP: u8 = 17;
+pub const ICMPV6: u8 = 58;
+pub const INET: u8 = 1;
+pub const IPV4: u8 = 2;
+pub const IPV6: u8 = 10;
+pub const META_FAMILY: u32 = 15;
+pub const TRANSPORT_HEADER: u32 = 2;
+pub const LESS: u32 = 2;
+pub const ACCEPT: i32 = 1;
 
 /// The encoded expressions of a rule, or some of them.
 pub type Expressions = Vec<u8>;
 
 /// Makes the messages about one table.
-pub struct Table {
-    pub name: &'static str,
+pub struct Table<'a> {
+    pub name: &'a str,
     pub family: u8,
     /// Flags for every message, such as [`ACKNOWLEDGE`](super::ACKNOWLEDGE).
     pub flags: u16,
 }
 
-impl Table {
+impl Table<'_> {
     pub fn request(&self, kind: u8, flags: u16, attributes: &[Vec<u8>]) -> Vec<u8> {
         let kind = u16::from_be_bytes([SUBSYSTEM, kind]);
         let (header, name) = ([self.family, 0, 0, 0], text(1, self.name));
@@ -83,6 +92,13 @@ pub fn mask(bits: &[u8]) -> Expressions {
 pub fn compare(operator: u32, bytes: &[u8]) -> Expressions {
     let attributes = [number(1, REGISTER), number(2, operator), value(3, bytes)];
     expression("cmp", &attributes)
+}
+
+pub fn verdict(code: i32, chain: Option<&str>) -> Expressions {
+    let verdict_register = 0;
+    let chain = chain.map(|name| text(2, name)).unwrap_or_default();
+    let verdict = nested(2, &[nested(2, &[number(1, code.cast_unsigned()), chain])]);
+    expression("immediate", &[number(1, verdict_register), verdict])
 }
 
 pub fn expression(name: &str, attributes: &[Vec<u8>]) -> Expressions {

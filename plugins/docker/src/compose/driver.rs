@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, Finding, InsideFault, LinkFault, Links, Orphan, Peers,
     PluginInfo, Power, Relay, RelayPlace, Result, Services, State, Status, async_trait,
@@ -10,6 +11,7 @@ use banquet_sdk::{
 use banquet_sdk_tools::compose::{NAME, Program};
 
 use super::isolation::container_name;
+use super::monitor::ServiceMonitor;
 use super::services::ComposeServices;
 use super::settings::{Settings, docker_context, no_service};
 use super::stack::read_file;
@@ -274,6 +276,10 @@ impl Driver for Compose {
         self.docker.package(&docker_context(cx), state).await
     }
 
+    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
+        Some(self)
+    }
+
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let mut findings = self.docker.doctor(&docker_context(cx)).await?;
         findings.extend(Program::find().await.err().map(Finding::from));
@@ -297,5 +303,11 @@ impl Driver for Compose {
         cleanup::remove_volumes_by_name(&engine, cx, same.flat_map(|it| it.names).collect())
             .await?;
         Ok(true)
+    }
+}
+
+impl Monitoring for Compose {
+    fn monitor(&self, effort: Effort) -> Box<dyn Monitor> {
+        Box::new(ServiceMonitor(self.docker.monitor(effort)))
     }
 }

@@ -8,6 +8,7 @@ mod explain;
 mod health;
 mod isolation;
 mod member;
+mod monitor;
 mod names;
 mod output;
 mod probe;

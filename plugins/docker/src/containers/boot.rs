@@ -17,9 +17,9 @@ const LIMIT: Duration = Duration::from_secs(60);
 /// Time for the engine to notice that the first process has ended.
 const EXIT: Duration = Duration::from_secs(5);
 const SYSTEMD_POLL: Duration = Duration::from_millis(100);
-const OUTPUT_LINES: &str = "10";
+const OUTPUT_LINES: usize = 10;
 /// Limits the output that is shown, whose lines may have no end. A piece has at most 16 KiB.
-const OUTPUT_PIECES: usize = 20;
+const PIECES_PER_LINE: usize = 2;
 
 /// Whether the first process of the container is an init that boots.
 pub fn has_init(container: &ContainerInspectResponse) -> bool {
@@ -76,21 +76,29 @@ async fn wait_for_start(cx: &Context, connection: &dyn Connection, limit: Durati
     .await
 }
 
-/// "has ended with exit code …", with the last output of the container.
-pub async fn describe_exit(engine: &Engine, id: &str, found: &ContainerInspectResponse) -> String {
+/// At most `count` lines from the end of the container's log.
+pub async fn last_lines(engine: &Engine, id: &str, count: usize) -> Vec<String> {
     let options = LogsOptionsBuilder::default()
         .stdout(true)
         .stderr(true)
-        .tail(OUTPUT_LINES)
+        .tail(&count.to_string())
         .build();
     let logs = engine.asked.logs(id, Some(options));
     let pieces = logs.filter_map(|piece| async { piece.ok().map(|it| it.to_string()) });
-    let output: String = pieces.take(OUTPUT_PIECES).collect().await;
+    let output: String = pieces
+        .take(count.saturating_mul(PIECES_PER_LINE))
+        .collect()
+        .await;
     let lines = output
         .trim()
         .lines()
         .map(|it| escapes::shown(it.trim_end()));
-    let output = match lines.collect::<Vec<_>>().join("\n") {
+    lines.take(count).collect()
+}
+
+/// "has ended with exit code …", with the last output of the container.
+pub async fn describe_exit(engine: &Engine, id: &str, found: &ContainerInspectResponse) -> String {
+    let output = match last_lines(engine, id, OUTPUT_LINES).await.join("\n") {
         text if text.is_empty() => "it said nothing".to_owned(),
         text => format!("its last words:\n{text}"),
     };

@@ -112,7 +112,7 @@ async fn labelled(engine: &Engine, cx: &Context) -> Result<Vec<String>> {
     own_ids(engine, labels::instance_filter(&cx.identity)).await
 }
 
-fn labels_of(found: &ContainerInspectResponse) -> Option<&HashMap<String, String>> {
+pub fn labels_of(found: &ContainerInspectResponse) -> Option<&HashMap<String, String>> {
     found.config.as_ref()?.labels.as_ref()
 }
 

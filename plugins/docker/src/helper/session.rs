@@ -1,6 +1,6 @@
 //! The conversation with one running helper. Calls and streams share its standard input and output.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -60,6 +60,8 @@ struct Calls {
     last_id: u32,
     /// Where the frames of each call go, and the room in the window of its stream.
     open: HashMap<u32, (mpsc::UnboundedSender<Frame>, Arc<Semaphore>)>,
+    /// The open calls that a step depends on.
+    essential: HashSet<u32>,
     /// Why the helper cannot be used any more.
     ended: Option<String>,
 }
@@ -74,7 +76,9 @@ struct Call {
 
 impl Drop for Call {
     fn drop(&mut self) {
-        lock(&self.shared.calls).open.remove(&self.id);
+        let mut calls = lock(&self.shared.calls);
+        calls.open.remove(&self.id);
+        calls.essential.remove(&self.id);
         if self.is_stream {
             self.send(Kind::Close, Vec::new());
         }
@@ -103,7 +107,7 @@ impl Shared {
             "The kitchen reaches the members through it, so this says nothing about them. Was it \
              killed, did the engine restart, or did the connection to the engine break?",
         );
-        if !calls.open.is_empty() {
+        if !std::mem::take(&mut calls.essential).is_empty() {
             *lock(&self.interruption.0) = Some(error.clone());
         }
         for (_, (_, credits)) in calls.open.drain() {
@@ -179,6 +183,16 @@ async fn carry_frames(
 
 type Answer = std::result::Result<Vec<u8>, String>;
 
+fn check_answer(answer: Answer) -> Result<Vec<u8>> {
+    answer.map_err(|reason| Error::machine(format!("the helper container failed: {reason}")))
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Step,
+    Background,
+}
+
 impl Session {
     /// Waits until the helper in `container` is ready.
     pub async fn open(
@@ -223,6 +237,7 @@ impl Session {
         kind: Kind,
         payload: Vec<u8>,
         timeout: Duration,
+        purpose: Purpose,
     ) -> Result<(Answer, Call, mpsc::UnboundedReceiver<Frame>)> {
         let (sender, mut frames) = mpsc::unbounded_channel();
         let credits = Arc::new(Semaphore::new(WINDOW));
@@ -231,6 +246,9 @@ impl Session {
             calls.last_id = calls.last_id.wrapping_add(1);
             let id = calls.last_id;
             calls.open.insert(id, (sender, credits.clone()));
+            if purpose == Purpose::Step {
+                calls.essential.insert(id);
+            }
             id
         };
         if !self.is_open() {
@@ -257,8 +275,14 @@ impl Session {
     }
 
     async fn call(&self, kind: Kind, payload: Vec<u8>, timeout: Duration) -> Result<Vec<u8>> {
-        let (answer, ..) = self.begin(kind, payload, timeout).await?;
-        answer.map_err(|reason| Error::machine(format!("the helper container failed: {reason}")))
+        check_answer(self.begin(kind, payload, timeout, Purpose::Step).await?.0)
+    }
+
+    /// A call during which the helper may end without an [`Interruption`], as it does when its
+    /// member is destroyed.
+    pub async fn call_in_background(&self, kind: Kind, payload: Vec<u8>) -> Result<Vec<u8>> {
+        let call = self.begin(kind, payload, Duration::ZERO, Purpose::Background);
+        check_answer(call.await?.0)
     }
 
     /// Opens a stream to `target`. The inner error says why the target did not accept it.
@@ -268,7 +292,9 @@ impl Session {
         timeout: Duration,
     ) -> Result<std::result::Result<Box<dyn PortStream>, String>> {
         let payload = addressed(target, timeout, &[]);
-        let (answer, call, frames) = self.begin(Kind::Connect, payload, timeout).await?;
+        let (answer, call, frames) = self
+            .begin(Kind::Connect, payload, timeout, Purpose::Step)
+            .await?;
         Ok(answer.map(|_| {
             // The stream keeps the helper running.
             let stream = Arc::new((call, self));

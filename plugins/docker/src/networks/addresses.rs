@@ -34,7 +34,7 @@ pub async fn list(member: Destination<'_>) -> Result<Vec<IpAddr>> {
     Ok(addresses)
 }
 
-fn network_mode(container: &ContainerInspectResponse) -> &str {
+pub fn network_mode(container: &ContainerInspectResponse) -> &str {
     let config = container.host_config.as_ref();
     config
         .and_then(|it| it.network_mode.as_deref())
@@ -57,7 +57,7 @@ fn endpoints(
         .flat_map(|it| it.values())
 }
 
-fn assigned(container: &ContainerInspectResponse) -> Vec<IpAddr> {
+pub fn assigned(container: &ContainerInspectResponse) -> Vec<IpAddr> {
     let texts = endpoints(container).flat_map(|endpoint| {
         let requested = endpoint.ipam_config.iter();
         let requested = requested.flat_map(|it| it.link_local_ips.iter().flatten());

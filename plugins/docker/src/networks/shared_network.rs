@@ -5,7 +5,7 @@ use banquet_sdk::{Context, Error};
 use crate::config::spec::Spec;
 
 /// Whose network a container with this network mode uses, if not its own.
-fn network_owner(mode: &str) -> Option<String> {
+pub fn network_owner(mode: &str) -> Option<String> {
     match mode.split_once(':') {
         None if mode == "host" => Some("the engine's host".into()),
         Some(("container", name)) => Some(format!("the container {name}")),

@@ -3,5 +3,6 @@
 mod conformance;
 mod containers;
 mod images;
+mod monitor;
 mod slow_engine;
 mod support;

@@ -1,4 +1,4 @@
-//! Copies files into and out of an instance, and connects to its ports.
+//! Copies files into and out of an instance, and opens sockets in it.
 
 use std::fs::{self, File};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -6,6 +6,7 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::path::{Path, PathBuf};
 
 use banquet_sdk_tools::files::if_exists;
+use banquet_sdk_tools::monitor::open_sockets;
 use banquet_sdk_tools::outside::archive::Rules;
 use rustix::thread::ThreadNameSpaceType;
 
@@ -53,4 +54,12 @@ pub fn dial(socket: &OwnedFd, target: Target, address: Ipv4Addr, port: u16) -> R
         .or_else(|_| TcpStream::connect(SocketAddr::from((Ipv4Addr::LOCALHOST, port))))
         .doing(format_args!("connect to {address}:{port}"))?;
     wire::send(socket, &Answer::Done, &[stream.as_fd()]).doing("answer the kitchen")
+}
+
+/// Opens the sockets of a monitor.
+pub fn open_netlink(socket: &OwnedFd, target: Target) -> Result<()> {
+    sys::join_target(target, ThreadNameSpaceType::NETWORK)?;
+    let sockets = open_sockets().doing("open netlink")?;
+    let files = sockets.each_ref().map(AsFd::as_fd);
+    wire::send(socket, &Answer::Done, &files).doing("answer the kitchen")
 }

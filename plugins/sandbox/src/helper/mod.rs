@@ -103,6 +103,7 @@ fn dispatch(socket: &OwnedFd, request: Request) -> Result<()> {
         Request::ListLayer { keeper, layer } => diff::list(socket, keeper, &layer),
         Request::SaveLayer(transfer) => layer::save(socket, &transfer),
         Request::LoadLayer(transfer) => layer::load(socket, &transfer),
+        Request::OpenNetlink(target) => copy::open_netlink(socket, target),
         Request::Dial {
             target,
             address,

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, Orphan, Peers,
     PluginInfo, Power, Residue, Result, Snapshots, State, Status, WeakSetting, async_trait,
@@ -17,7 +18,8 @@ use rustix::process::Signal;
 use super::client::{Call, Helper, receive};
 use super::group::{Group, Keeper, PREFIX};
 use super::limits::{self, Limits};
-use super::state::{check_version, keeper_of, layer_of, live_init, placed, running};
+use super::monitor::SandboxMonitor;
+use super::state::{check_version, keeper_of, layer_of, live_init, placed, running, status_of};
 use super::subids::Users;
 use super::{doctor, hosts, image, keys, names, owners, processes, restriction};
 use crate::Config;
@@ -328,20 +330,7 @@ impl Driver for SandboxDriver {
     }
 
     async fn status(&self, _cx: &Context, state: &State) -> Result<Status> {
-        if let Some(init) = live_init(state) {
-            let stopped = stat_of(init.process.pid).is_some_and(|stat| stat.state == 'T');
-            return Ok(if stopped {
-                Status::Paused
-            } else {
-                Status::Running
-            });
-        }
-        let kept = state.get(keys::INIT).is_some() && keeper_of(state).is_some_and(|k| k.lives());
-        Ok(if kept {
-            Status::Stopped
-        } else {
-            Status::Absent
-        })
+        Ok(status_of(state))
     }
 
     async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
@@ -420,6 +409,10 @@ impl Driver for SandboxDriver {
         Ok(image::version(cx, &cx.config::<Config>()?.rootfs))
     }
 
+    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
+        Some(self)
+    }
+
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         doctor::diagnose(self, &self.helper, cx).await
     }
@@ -456,6 +449,12 @@ impl Driver for SandboxDriver {
         };
         processes::kill_all(cx, listed).await?;
         Ok(true)
+    }
+}
+
+impl Monitoring for SandboxDriver {
+    fn monitor(&self, _effort: Effort) -> Box<dyn Monitor> {
+        Box::new(SandboxMonitor::new(self.helper.clone()))
     }
 }
 

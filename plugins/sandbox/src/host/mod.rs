@@ -3,7 +3,7 @@
 //! `hosts` and `names` give instances the names of others, `restriction` explains what the kernel
 //! forbids, `processes` ends, stops and finds processes. For an ordinary user, `subids` maps
 //! subordinate ids, `owners` finds the files of other users, and `limits` explains failures.
-//! `state` reads the keys of an instance's state.
+//! `state` reads the keys of an instance's state, and `monitor` measures an instance.
 
 mod client;
 mod doctor;
@@ -12,6 +12,7 @@ mod group;
 mod hosts;
 mod image;
 mod limits;
+mod monitor;
 mod names;
 mod owners;
 mod processes;

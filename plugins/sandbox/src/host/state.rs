@@ -1,6 +1,7 @@
 //! Finds the processes of an instance from its state.
 
-use banquet_sdk::{Context, Error, Result, State};
+use banquet_sdk::{Context, Error, Result, State, Status};
+use banquet_sdk_tools::procfs::stat_of;
 
 use super::group::Keeper;
 use super::keys;
@@ -59,4 +60,21 @@ pub fn keeper_of(state: &State) -> Option<Keeper> {
         id: state.str(keys::KEEPER_ID)?.to_owned(),
         target: serde_json::from_value(state.get(keys::KEEPER)?.clone()).ok()?,
     })
+}
+
+pub fn status_of(state: &State) -> Status {
+    if let Some(init) = live_init(state) {
+        let stopped = stat_of(init.process.pid).is_some_and(|stat| stat.state == 'T');
+        return if stopped {
+            Status::Paused
+        } else {
+            Status::Running
+        };
+    }
+    let kept = state.get(keys::INIT).is_some() && keeper_of(state).is_some_and(|k| k.lives());
+    if kept {
+        Status::Stopped
+    } else {
+        Status::Absent
+    }
 }

@@ -7,6 +7,7 @@ mod contract;
 mod crash;
 mod instance;
 mod links;
+mod monitor;
 mod scale;
 mod support;
 mod user;

@@ -15,11 +15,12 @@ use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
 use crate::run::members::runner::Runner;
 
-/// The command is among the processes that it lists, each time in the same way.
+/// The command is among the processes that it lists, each time in the same way. The table of the
+/// monitor grows with the traffic, and is not a setting of the machine.
 const LIST: &str = "PATH=$PATH:/usr/sbin:/sbin
 echo routes:$(wc -l </proc/net/route)
 echo mounts:$(wc -l </proc/mounts)
-echo firewall rules:$({ nft list ruleset || iptables -S; } 2>/dev/null | wc -l)
+echo firewall rules:$({ nft list ruleset || iptables -S; } 2>/dev/null | sed '/^table inet banquet_traffic /,/^}/d' | wc -l)
 echo; grep -h ' 0A ' /proc/net/tcp /proc/net/tcp6
 echo; cat /proc/[0-9]*/stat";
 const FIRST_RANDOM_PORT: u16 = 32768;

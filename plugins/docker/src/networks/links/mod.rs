@@ -11,6 +11,7 @@ mod rules;
 
 use banquet_sdk::{Context, Error, LinkFault, Links, Result};
 use banquet_sdk_tools::links::rules::{Rule, derive_rules};
+use banquet_sdk_tools::netlink::check_replies;
 use banquet_sdk_tools::{links, netlink};
 
 use crate::config::settings::Settings;
@@ -83,18 +84,4 @@ async fn apply(helper: &Session, wanted: &[Rule]) -> Result<()> {
     .hint(
         "Delays need the modules sch_prio and sch_netem. `drop`, `pause` and `partition` do not.",
     ))
-}
-
-/// Describes the first error in `replies`. The workstation's own texts would be those of another
-/// system's numbers.
-fn check_replies(replies: &[u8]) -> std::io::Result<()> {
-    let reason = match netlink::error_codes(replies).find(|code| *code != 0) {
-        None => return Ok(()),
-        Some(1) => "not permitted".into(),
-        Some(2) => "a module is missing".into(),
-        Some(17) => "it exists already".into(),
-        Some(95) => "not supported".into(),
-        Some(code) => format!("Linux error {code}"),
-    };
-    Err(std::io::Error::other(reason))
 }

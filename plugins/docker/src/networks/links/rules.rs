@@ -7,10 +7,11 @@ use banquet_sdk_tools::links::rules::{
     Action, BURST_BYTES, Direction, Remote, Rule, Traffic, needs_filter,
 };
 use banquet_sdk_tools::netlink::nftables::{
-    self, DELETE_TABLE, EQUAL, Expressions, META_PROTOCOL, NETWORK_HEADER, NEW_TABLE, REGISTER,
-    TCP, Table, UNEQUAL, compare, expression, load, mask, meta, number, numbers,
+    self, ACCEPT, DELETE_TABLE, EQUAL, Expressions, ICMPV6, INET, IPV4, IPV6, LESS, META_FAMILY,
+    META_PROTOCOL, NETWORK_HEADER, NEW_TABLE, REGISTER, TCP, TRANSPORT_HEADER, Table, UNEQUAL,
+    compare, expression, load, mask, meta, number, numbers, verdict,
 };
-use banquet_sdk_tools::netlink::{CREATE, attribute, nested, text};
+use banquet_sdk_tools::netlink::{CREATE, attribute};
 
 const TABLE: Table = Table {
     name: "banquet_links",
@@ -19,17 +20,9 @@ const TABLE: Table = Table {
 };
 const PRIORITY: i32 = -300;
 
-const INET: u8 = 1;
 const META_INPUT_INTERFACE: u32 = 4;
 const META_OUTPUT_INTERFACE: u32 = 5;
-const META_FAMILY: u32 = 15;
-const TRANSPORT_HEADER: u32 = 2;
-const LESS: u32 = 2;
-const ICMPV6: u8 = 58;
-const IPV4: u8 = 2;
-const IPV6: u8 = 10;
 const DROP: i32 = 0;
-const ACCEPT: i32 = 1;
 const JUMP: i32 = -3;
 
 /// The name of the chain and the number of the hook for each direction.
@@ -186,11 +179,4 @@ fn exceeds(rate: u64) -> Expressions {
         number(5, inverted),
     ];
     expression("limit", &attributes)
-}
-
-fn verdict(code: i32, chain: Option<&str>) -> Expressions {
-    let verdict_register = 0;
-    let chain = chain.map(|name| text(2, name)).unwrap_or_default();
-    let verdict = nested(2, &[nested(2, &[number(1, code.cast_unsigned()), chain])]);
-    expression("immediate", &[number(1, verdict_register), verdict])
 }

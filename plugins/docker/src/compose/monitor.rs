@@ -1,0 +1,31 @@
+//! Measures a service as a container, and adds whether it may exit.
+
+use banquet_sdk::monitor::{Ending, Monitor, Reading};
+use banquet_sdk::{Context, Result, State, async_trait};
+use banquet_sdk_tools::compose::Lifetime;
+
+use super::member;
+use super::settings::docker_context;
+
+/// Wraps the monitor of the driver `docker`.
+pub struct ServiceMonitor(pub Box<dyn Monitor>);
+
+#[async_trait]
+impl Monitor for ServiceMonitor {
+    async fn read(&mut self, cx: &Context, state: &State) -> Result<Reading> {
+        let service = member::subject(cx, state)?;
+        let mut reading = self.0.read(&docker_context(cx), state).await?;
+        let is_finished_job =
+            service.lifetime != Lifetime::Server && reading.ending == Some(Ending::Exit(0));
+        reading.may_exit = service.allow_exit || is_finished_job;
+        Ok(reading)
+    }
+
+    async fn last_lines(&mut self, cx: &Context, state: &State, count: usize) -> Vec<String> {
+        self.0.last_lines(&docker_context(cx), state, count).await
+    }
+
+    async fn close(&mut self, cx: &Context, state: &State) {
+        self.0.close(&docker_context(cx), state).await;
+    }
+}

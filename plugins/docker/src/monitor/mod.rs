@@ -1,0 +1,6 @@
+//! Measures a container. `network` gets access to its network stack, and `ending` finds out why it
+//! has ended.
+
+mod container;
+mod ending;
+mod network;
