@@ -45,6 +45,11 @@ impl Daemon<'_> {
         !self.is_running() && self.file("pid").exists() && !self.is_running()
     }
 
+    /// Whether a signal has ended QEMU. A guest that switches itself off leaves neither trace.
+    pub fn was_killed(&self) -> bool {
+        self.has_crashed() || self.last_errors().contains("terminating on signal")
+    }
+
     /// Starts the process in its directory. Returns false if the lock is held.
     pub fn spawn(&self, helper: &Path, arguments: &[OsString]) -> Result<bool> {
         let mut options = private::options();

@@ -49,9 +49,8 @@ pub fn check_cluster(member: &Member) -> Result<()> {
             }
             continue;
         }
-        // A guest that switches itself off leaves neither.
         let errors = qemu.last_errors();
-        let was_ended = qemu.has_crashed() || errors.contains("terminating on signal");
+        let was_ended = qemu.was_killed();
         let record = read_json::<Record>(&neighbour.file(RECORD))?;
         if was_ended && record.is_some_and(|it| it.is_on && it.is_complete) {
             let name = neighbour

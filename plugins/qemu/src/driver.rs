@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use banquet_sdk::monitor::{Effort, Monitor, Monitoring};
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, DiskFault, Driver, Error, Finding, Hypervisor, Links,
     Orphan, Peers, PluginInfo, Power, Relay, RelayPlace, Residue, Result, Snapshots, State, Status,
@@ -14,6 +15,7 @@ use banquet_sdk_tools::weaker;
 use crate::images::sources::Sources;
 use crate::machine::record::{Machine, STATE_KEYS};
 use crate::machine::{boot_cache, console, create};
+use crate::monitor::MachineMonitor;
 use crate::network::client::SwitchClient;
 use crate::network::protocol::{FAULTS_FILE, Faults};
 use crate::network::relay::SwitchRelay;
@@ -193,6 +195,10 @@ impl Driver for Qemu {
         Some(self)
     }
 
+    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
+        Some(self)
+    }
+
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         Ok(doctor::examine(cx).await)
     }
@@ -205,6 +211,12 @@ impl Driver for Qemu {
         members::reclaim(cx, orphan).await?;
         boot_cache::prune(cx);
         Ok(true)
+    }
+}
+
+impl Monitoring for Qemu {
+    fn monitor(&self, _effort: Effort) -> Box<dyn Monitor> {
+        Box::new(MachineMonitor::new(self.helper.clone()))
     }
 }
 

@@ -6,6 +6,7 @@
 //! - `images` downloads, checks and caches the files that machines boot from.
 //! - `machine` creates, switches and saves one machine.
 //! - `network` is the kitchen's side of the switch, and `switch` the process itself.
+//! - `monitor` reads the condition of a machine, and its counters in the switch.
 //! - `helper` is the entry point of the processes that `daemon` starts.
 
 #![cfg(unix)]
@@ -16,6 +17,7 @@ mod driver;
 mod helper;
 mod images;
 mod machine;
+mod monitor;
 mod network;
 mod programs;
 #[cfg(test)]

@@ -7,8 +7,8 @@ use banquet_sdk::{Error, Result, wording};
 use serde_json::json;
 
 use super::console::{self, BootLog};
-use super::launch::SSH_PORT;
 use super::record::Machine;
+use crate::network::addresses::SSH_PORT;
 use crate::network::client::SwitchClient;
 use crate::store::files::check_free_space;
 
@@ -69,8 +69,8 @@ impl Machine<'_> {
             tokio::time::sleep(PROBE_INTERVAL).await;
         }
         loop {
-            let probe = tokio::time::timeout(PROBE_LIMIT, switch.connect(ssh, &[])).await;
-            if probe.unwrap_or(Ok(None))?.is_some() {
+            let probe = tokio::time::timeout(PROBE_LIMIT, switch.probe(ssh)).await;
+            if probe.unwrap_or(Ok(false))? {
                 break;
             }
             tokio::time::sleep(PROBE_INTERVAL).await;

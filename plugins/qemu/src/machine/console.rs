@@ -51,6 +51,11 @@ pub async fn forward(cx: &Context, member: &Member) -> Result<()> {
     Ok(())
 }
 
+pub fn last_lines(member: &Member, count: usize) -> Vec<String> {
+    let mut lines = read_lines(&member.file(CONSOLE), &mut 0).unwrap_or_default();
+    lines.split_off(lines.len().saturating_sub(count))
+}
+
 /// The complete lines after `offset`, without control sequences and empty lines.
 fn read_lines(path: &Path, offset: &mut u64) -> io::Result<Vec<String>> {
     let mut file = File::open(path)?;

@@ -9,12 +9,12 @@ use banquet_sdk_tools::files::remove_if_exists;
 use super::hardware::{MONITOR_SOCKET, NAT};
 use super::qmp::Monitor;
 use super::record::Machine;
+use crate::network::addresses::SSH_PORT;
 use crate::network::client::SwitchClient;
 use crate::network::protocol::{GUEST_SOCKET, UPLINK_SOCKET, WIRING_FILE, Wiring};
 use crate::programs::Programs;
 use crate::store::files::write_json;
 
-pub const SSH_PORT: u16 = 22;
 const START_LIMIT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(5);
 

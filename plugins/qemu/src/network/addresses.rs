@@ -1,6 +1,6 @@
 //! The addresses of a network. All clusters have the same ones, because each has its own switch.
 
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 
 pub type Mac = [u8; 6];
 
@@ -10,6 +10,12 @@ pub const PREFIX: u8 = 24;
 pub const GATEWAY: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 1);
 /// The name server. The switch opens its own connections from this address.
 pub const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 2);
+
+/// The lowest port of the switch's own connections. The name server has those below.
+pub const FIRST_STACK_PORT: u16 = 1024;
+/// Connections from this port on are the user's. Those below are probes, which are not counted.
+pub const FIRST_RELAY_PORT: u16 = 8192;
+pub const SSH_PORT: u16 = 22;
 
 const FIRST_MEMBER: u8 = 10;
 /// The addresses from 200 on stay free for virtual addresses of the user's services.
@@ -22,6 +28,10 @@ pub fn member_address(number: usize) -> Option<Ipv4Addr> {
     Some(Ipv4Addr::from_bits(
         NETWORK.to_bits() + u32::from(FIRST_MEMBER + offset),
     ))
+}
+
+pub fn is_in_network(address: IpAddr) -> bool {
+    matches!(address, IpAddr::V4(it) if (it.to_bits() ^ NETWORK.to_bits()) >> (32 - PREFIX) == 0)
 }
 
 pub fn member_mac(address: Ipv4Addr) -> Mac {

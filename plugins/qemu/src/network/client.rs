@@ -1,7 +1,7 @@
 //! Starts the switch of a network, and sends requests to it.
 
 use std::io;
-use std::net::SocketAddrV4;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
 use std::time::Duration;
 
@@ -9,12 +9,14 @@ use banquet_sdk::{Context, Error, Result};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixStream;
 
+use super::counts::Counts;
 use super::protocol::{CONNECTED, CONTROL_SOCKET, PortStatus, Request};
 use crate::socket::SocketPath;
 use crate::store::members::Member;
 
 const START_LIMIT: Duration = Duration::from_secs(30);
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
+const COUNT_LIMIT: Duration = Duration::from_secs(5);
 const POLL: Duration = Duration::from_millis(5);
 
 pub struct SwitchClient {
@@ -22,13 +24,19 @@ pub struct SwitchClient {
 }
 
 impl SwitchClient {
+    /// Does not start the switch.
+    pub fn new(cx: &Context, member: &Member) -> Result<Self> {
+        let socket = SocketPath::new(cx, member.network(), CONTROL_SOCKET)?;
+        Ok(Self { socket })
+    }
+
     /// A client for the switch of `member`, which is started if it does not run.
     pub async fn start(cx: &Context, helper: &Path, member: &Member) -> Result<Self> {
-        let socket = SocketPath::new(cx, member.network(), CONTROL_SOCKET)?;
+        let client = Self::new(cx, member)?;
         let switch = member.switch();
         let starting = async {
             let mut has_spawned = false;
-            while socket.connect().await.is_err() {
+            while client.socket.connect().await.is_err() {
                 if has_spawned && !switch.is_running() {
                     let errors = switch.last_errors();
                     return Err(Error::machine(format!("the switch ended: {errors}")));
@@ -41,33 +49,71 @@ impl SwitchClient {
         tokio::time::timeout(START_LIMIT, starting)
             .await
             .map_err(|_| Error::timeout("starting the switch", START_LIMIT))??;
-        Ok(Self { socket })
+        Ok(client)
     }
 
     /// When this returns, the switch uses the present files of `member`.
     pub async fn refresh(&self, member: &Member) -> Result<PortStatus> {
-        let asking = async {
-            let member = member.name();
-            let mut stream = self.send(&Request::Refresh { member }).await?;
-            let mut answer = Vec::new();
-            stream.read_to_end(&mut answer).await?;
-            Ok(serde_json::from_slice::<Result<PortStatus, String>>(
-                &answer,
-            )?)
-        };
-        tokio::time::timeout(ANSWER_LIMIT, asking)
-            .await
-            .map_err(|_| Error::timeout("the answer of the switch", ANSWER_LIMIT))?
-            .map_err(unreachable)?
+        let member = member.name();
+        let answer = self.ask(&Request::Refresh { member }, ANSWER_LIMIT).await?;
+        serde_json::from_slice::<Result<PortStatus, String>>(&answer)
+            .map_err(|error| unreachable(error.into()))?
             .map_err(Error::machine)
+    }
+
+    pub async fn count(&self, address: Ipv4Addr, session: u64) -> Result<Counts> {
+        let answer = self
+            .ask(&Request::Count { address, session }, COUNT_LIMIT)
+            .await?;
+        if answer.is_empty() {
+            return Err(Error::unsupported(
+                "its switch was started by an older kitchen",
+            ));
+        }
+        serde_json::from_slice(&answer).map_err(|error| unreachable(error.into()))
+    }
+
+    pub async fn stop_counting(&self, session: u64) -> Result<()> {
+        self.ask(&Request::StopCounting { session }, COUNT_LIMIT)
+            .await
+            .map(drop)
+    }
+
+    async fn ask(&self, request: &Request, limit: Duration) -> Result<Vec<u8>> {
+        let asking = async {
+            let mut answer = Vec::new();
+            self.send(request).await?.read_to_end(&mut answer).await?;
+            Ok(answer)
+        };
+        tokio::time::timeout(limit, asking)
+            .await
+            .map_err(|_| Error::timeout("the answer of the switch", limit))?
+            .map_err(unreachable)
     }
 
     /// Connects to a member and sends `data`. Returns what the target answers, or none if it refuses.
     /// The caller sets the limit.
     pub async fn connect(&self, target: SocketAddrV4, data: &[u8]) -> Result<Option<UnixStream>> {
-        let data = data.to_vec();
-        let request = Request::Connect { target, data };
-        let mut stream = self.send(&request).await.map_err(unreachable)?;
+        self.open(&Request::Connect {
+            target,
+            data: data.to_vec(),
+            is_probe: false,
+        })
+        .await
+    }
+
+    /// Whether the target accepts a connection, which is not counted. The caller sets the limit.
+    pub async fn probe(&self, target: SocketAddrV4) -> Result<bool> {
+        let request = Request::Connect {
+            target,
+            data: Vec::new(),
+            is_probe: true,
+        };
+        Ok(self.open(&request).await?.is_some())
+    }
+
+    async fn open(&self, request: &Request) -> Result<Option<UnixStream>> {
+        let mut stream = self.send(request).await.map_err(unreachable)?;
         let outcome = stream.read_u8().await.map_err(unreachable)?;
         Ok((outcome == CONNECTED).then_some(stream))
     }

@@ -46,7 +46,18 @@ pub enum Request {
     Refresh { member: String },
     /// Opens a TCP connection and sends `data`. The answer is [`CONNECTED`] and then all that the
     /// target sends, or [`REFUSED`]. The switch tries until the client closes.
-    Connect { target: SocketAddrV4, data: Vec<u8> },
+    Connect {
+        target: SocketAddrV4,
+        data: Vec<u8>,
+        /// The driver asks for itself, so the connection is not counted.
+        #[serde(default)]
+        is_probe: bool,
+    },
+    /// The answer has the [`Counts`](super::counts::Counts) of a member since the first request of this
+    /// `session`. An older switch closes the connection instead.
+    Count { address: Ipv4Addr, session: u64 },
+    /// Removes the counters of a session. The answer is empty.
+    StopCounting { session: u64 },
 }
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]

@@ -5,18 +5,21 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};
 
 use banquet_sdk_tools::links::rules::{Direction, derive_rules};
+use rand::RngExt;
 use rand::rngs::StdRng;
 
 use super::faults::{PortFaults, Verdict, disturb_frame};
 use super::guard::{Guard, is_dhcp};
+use super::meter::Meter;
 use super::packet::{Content, ETHERNET_HEADER, Frame, Packet, Transport, ipv4_frame};
-use crate::network::addresses::{GATEWAY, Mac, NAME_SERVER, member_mac, uplink_mac};
+use crate::network::addresses::{
+    FIRST_STACK_PORT, GATEWAY, Mac, NAME_SERVER, member_mac, uplink_mac,
+};
+use crate::network::counts::Counts;
 use crate::network::protocol::{Faults, Wiring};
 
 /// The table is emptied at this size, so a guest cannot fill the memory with made-up addresses.
 const MOST_MACS: usize = 4096;
-/// The lowest port of the switch's own connections. The name server has those below.
-pub const FIRST_STACK_PORT: u16 = 1024;
 
 /// Ports are named by the addresses of their members.
 pub type PortId = Ipv4Addr;
@@ -54,6 +57,7 @@ struct Port {
 pub struct Fabric {
     ports: BTreeMap<PortId, Port>,
     macs: HashMap<Mac, PortId>,
+    meters: BTreeMap<PortId, Meter>,
     guard: Guard,
     random: StdRng,
 }
@@ -63,6 +67,7 @@ impl Fabric {
         Self {
             ports: BTreeMap::new(),
             macs: HashMap::new(),
+            meters: BTreeMap::new(),
             guard,
             random,
         }
@@ -78,30 +83,49 @@ impl Fabric {
         port.faults.replace(derive_rules(&links, &limits), now);
     }
 
+    /// The first call of a `session` starts the counters.
+    pub fn read_meter(&mut self, port: PortId, session: u64) -> Counts {
+        self.meters
+            .retain(|it, meter| *it != port || meter.session == session);
+        self.meters
+            .entry(port)
+            .or_insert_with(|| Meter::new(session, self.random.random()))
+            .read()
+    }
+
+    pub fn remove_meter(&mut self, session: u64) {
+        self.meters.retain(|_, meter| meter.session != session);
+    }
+
     pub fn route_from_guest(&mut self, from: PortId, bytes: &[u8], now: Instant) -> Vec<Delivery> {
         let Some(frame) = Frame::parse(bytes).filter(|_| self.ports.contains_key(&from)) else {
             return Vec::new();
         };
         self.learn(frame.source, from);
+        let known = self
+            .macs
+            .get(&frame.destination)
+            .copied()
+            .filter(|_| !frame.is_multicast());
+        self.count_sent(from, known, &frame, now);
         let verdict = self.filter(from, &frame, Direction::Outgoing, now);
         if matches!(verdict, Verdict::Drop | Verdict::Refuse) {
-            return reject(verdict, from, &frame);
+            return self.reject(verdict, from, &frame);
         }
         if is_for_uplink(&frame) {
             return self.route_to_uplink(from, &frame, now);
         }
-        let known = self
-            .macs
-            .get(&frame.destination)
-            .filter(|_| !frame.is_multicast());
         let others = self.ports.keys().copied().filter(|port| *port != from);
         let receivers: Vec<_> = others
-            .filter(|port| known.is_none_or(|it| it == port))
+            .filter(|port| known.is_none_or(|it| it == *port))
             .collect();
         let copies = match verdict {
             Verdict::Disturb(disturbance) => disturb_frame(bytes, &disturbance, &mut self.random),
             _ => vec![(bytes.to_vec(), Duration::ZERO)],
         };
+        if let Some(to) = known {
+            self.count(to, Direction::Incoming, Some(from), &frame);
+        }
         let mut deliveries = Vec::new();
         for to in receivers {
             for (copy, delay) in &copies {
@@ -140,9 +164,10 @@ impl Fabric {
     }
 
     /// The delivery of an IPv4 packet of the switch's own stack. No fault applies to it.
-    pub fn route_from_stack(packet: &[u8]) -> Option<Delivery> {
+    pub fn route_from_stack(&mut self, packet: &[u8]) -> Option<Delivery> {
         let to = Ipv4Addr::from(<[u8; 4]>::try_from(packet.get(16..20)?).ok()?);
         let frame = ipv4_frame(uplink_mac(NAME_SERVER), member_mac(to), packet);
+        self.count_injected(to, &frame);
         Some(Delivery::now(Destination::Guest(to), frame))
     }
 
@@ -154,7 +179,7 @@ impl Fabric {
                 vec![Delivery::now(Destination::Stack, packet)]
             }
             Content::Ip(packet) if !self.guard.permits(internet, &packet, now) => {
-                reject(Verdict::Refuse, from, frame)
+                self.reject(Verdict::Refuse, from, frame)
             }
             Content::Ip(_) | Content::Arp { .. } => {
                 vec![Delivery::now(
@@ -188,14 +213,57 @@ impl Fabric {
         }
         self.macs.insert(mac, port);
     }
-}
 
-fn reject(verdict: Verdict, sender: PortId, frame: &Frame<'_>) -> Vec<Delivery> {
-    let refusal = (verdict == Verdict::Refuse)
-        .then(|| frame.refusal())
-        .flatten();
-    let delivery = refusal.map(|bytes| Delivery::now(Destination::Guest(sender), bytes));
-    delivery.into_iter().collect()
+    fn reject(&mut self, verdict: Verdict, sender: PortId, frame: &Frame<'_>) -> Vec<Delivery> {
+        let Some(refusal) = (verdict == Verdict::Refuse)
+            .then(|| frame.refusal())
+            .flatten()
+        else {
+            return Vec::new();
+        };
+        self.count_injected(sender, &refusal);
+        vec![Delivery::now(Destination::Guest(sender), refusal)]
+    }
+
+    /// Counts a frame for a guest that comes from its uplink or from the switch itself.
+    pub fn count_injected(&mut self, to: PortId, bytes: &[u8]) {
+        if self.meters.contains_key(&to)
+            && let Some(frame) = Frame::parse(bytes)
+        {
+            let member = self.macs.get(&frame.source).copied();
+            self.count(to, Direction::Incoming, member, &frame);
+        }
+    }
+
+    fn count_sent(&mut self, from: PortId, to: Option<PortId>, frame: &Frame<'_>, now: Instant) {
+        let Content::Arp { target } = frame.content else {
+            return self.count(from, Direction::Outgoing, to, frame);
+        };
+        if let Some(meter) = to.and_then(|it| self.meters.get_mut(&it)) {
+            meter.note_arp_reply(from, now);
+        } else if frame.is_multicast()
+            && target != from
+            && self.ports.contains_key(&target)
+            && let Some(meter) = self.meters.get_mut(&from)
+        {
+            meter.note_arp_request(target, now);
+        }
+    }
+
+    fn count(
+        &mut self,
+        port: PortId,
+        direction: Direction,
+        other: Option<PortId>,
+        frame: &Frame<'_>,
+    ) {
+        if let Content::Ip(packet) = &frame.content
+            && !frame.is_multicast()
+            && let Some(meter) = self.meters.get_mut(&port)
+        {
+            meter.count(packet, direction, other);
+        }
+    }
 }
 
 fn is_for_uplink(frame: &Frame<'_>) -> bool {

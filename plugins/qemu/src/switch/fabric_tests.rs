@@ -15,9 +15,9 @@ use super::guard::Guard;
 use crate::network::addresses::{GATEWAY, member_mac, uplink_mac};
 use crate::network::protocol::{Faults, Wiring};
 
-const A: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 10);
-const B: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 11);
-const C: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 12);
+pub const A: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 10);
+pub const B: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 11);
+pub const C: Ipv4Addr = Ipv4Addr::new(10, 78, 0, 12);
 const WORKSTATION: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 7);
 
 /// Three members that have each sent a frame. Only A has faults and the setting `internet`.
@@ -40,7 +40,7 @@ fn fabric(faults: &Faults, internet: &Value) -> Fabric {
     fabric
 }
 
-fn with_links(links: Links) -> Fabric {
+pub fn with_links(links: Links) -> Fabric {
     let limits = Vec::new();
     fabric(&Faults { links, limits }, &json!(true))
 }
@@ -53,7 +53,7 @@ fn towards_b(filter: Filter) -> Fabric {
     })
 }
 
-fn ip(from: Ipv4Addr, to: Ipv4Addr) -> etherparse::PacketBuilderStep<etherparse::IpHeaders> {
+pub fn ip(from: Ipv4Addr, to: Ipv4Addr) -> etherparse::PacketBuilderStep<etherparse::IpHeaders> {
     let is_member = [A, B, C].contains(&to);
     let mac = if is_member {
         member_mac(to)
@@ -63,21 +63,21 @@ fn ip(from: Ipv4Addr, to: Ipv4Addr) -> etherparse::PacketBuilderStep<etherparse:
     PacketBuilder::ethernet2(member_mac(from), mac).ipv4(from.octets(), to.octets(), 64)
 }
 
-fn udp(from: Ipv4Addr, to: &str, length: usize) -> Vec<u8> {
+pub fn udp(from: Ipv4Addr, to: &str, length: usize) -> Vec<u8> {
     let (to, mut frame) = (to.parse::<SocketAddrV4>().unwrap(), Vec::new());
     let builder = ip(from, *to.ip()).udp(4000, to.port());
     builder.write_to_vec(&mut frame, &vec![7; length]).unwrap();
     frame
 }
 
-fn syn(from: Ipv4Addr, to: &str) -> Vec<u8> {
+pub fn syn(from: Ipv4Addr, to: &str) -> Vec<u8> {
     let (to, mut frame) = (to.parse::<SocketAddrV4>().unwrap(), Vec::new());
     let builder = ip(from, *to.ip()).tcp(4000, to.port(), 500, 1000).syn();
     builder.write_to_vec(&mut frame, &[]).unwrap();
     frame
 }
 
-fn send(fabric: &mut Fabric, from: Ipv4Addr, frame: &[u8], times: usize) -> Vec<Delivery> {
+pub fn send(fabric: &mut Fabric, from: Ipv4Addr, frame: &[u8], times: usize) -> Vec<Delivery> {
     let now = Instant::now();
     (0..times)
         .flat_map(|_| fabric.route_from_guest(from, frame, now))

@@ -3,7 +3,8 @@
 //! Each machine has two streams of Ethernet frames: its network card, and an uplink on which its own
 //! QEMU does DHCP and NAT. `fabric` decides where a frame goes, without any I/O. It asks `faults` about
 //! frames between members, and `guard` about those that leave the cluster. `stack` opens connections for
-//! the kitchen. `server` is the event loop, with the sockets in `streams` and `control`.
+//! the kitchen. `server` is the event loop, with the sockets in `streams` and `control`. A `meter` counts
+//! the packets of a member that is monitored.
 
 mod control;
 #[cfg(test)]
@@ -13,6 +14,9 @@ mod fabric;
 mod fabric_tests;
 mod faults;
 mod guard;
+mod meter;
+#[cfg(test)]
+mod meter_tests;
 mod packet;
 mod server;
 mod stack;

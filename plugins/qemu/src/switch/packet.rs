@@ -42,6 +42,7 @@ pub enum Transport {
         destination: u16,
     },
     /// With the type of the message.
+    Icmpv4(u8),
     Icmpv6(u8),
     /// Other protocols, and all fragments.
     Other,
@@ -55,6 +56,7 @@ pub struct Segment {
     pub end: u32,
     pub acknowledgment: Option<u32>,
     pub is_syn: bool,
+    pub is_push: bool,
     pub is_reset: bool,
 }
 
@@ -62,7 +64,7 @@ impl Packet {
     pub fn source_port(&self) -> Option<u16> {
         match self.transport {
             Transport::Tcp(Segment { source, .. }) | Transport::Udp { source, .. } => Some(source),
-            Transport::Icmpv6(_) | Transport::Other => None,
+            Transport::Icmpv4(_) | Transport::Icmpv6(_) | Transport::Other => None,
         }
     }
 
@@ -71,7 +73,7 @@ impl Packet {
             Transport::Tcp(Segment { destination, .. }) | Transport::Udp { destination, .. } => {
                 Some(destination)
             }
-            Transport::Icmpv6(_) | Transport::Other => None,
+            Transport::Icmpv4(_) | Transport::Icmpv6(_) | Transport::Other => None,
         }
     }
 }
@@ -145,6 +147,7 @@ fn content(sliced: &LaxSlicedPacket<'_>) -> Option<Content> {
         ),
     };
     let transport = match &sliced.transport {
+        Some(TransportSlice::Icmpv4(icmp)) => Transport::Icmpv4(icmp.type_u8()),
         Some(TransportSlice::Icmpv6(icmp)) => Transport::Icmpv6(icmp.type_u8()),
         Some(TransportSlice::Tcp(tcp)) => {
             let length = tcp.payload().len() as u32 + u32::from(tcp.syn()) + u32::from(tcp.fin());
@@ -154,6 +157,7 @@ fn content(sliced: &LaxSlicedPacket<'_>) -> Option<Content> {
                 end: tcp.sequence_number().wrapping_add(length),
                 acknowledgment: tcp.ack().then(|| tcp.acknowledgment_number()),
                 is_syn: tcp.syn(),
+                is_push: tcp.psh(),
                 is_reset: tcp.rst(),
             })
         }

@@ -116,7 +116,10 @@ impl Server {
 
     fn route(&mut self, arrival: Arrival) {
         let (port, frame) = match arrival {
-            Arrival::Uplink(port, frame) => return self.deliver(Destination::Guest(port), frame),
+            Arrival::Uplink(port, frame) => {
+                self.fabric.count_injected(port, &frame);
+                return self.deliver(Destination::Guest(port), frame);
+            }
             Arrival::Guest(port, frame) => (port, frame),
         };
         if let Some(cable) = self.cables.get_mut(&port) {
@@ -141,7 +144,7 @@ impl Server {
             self.deliver(delivery.destination, delivery.bytes);
         }
         for packet in self.stack.poll() {
-            if let Some(delivery) = Fabric::route_from_stack(&packet) {
+            if let Some(delivery) = self.fabric.route_from_stack(&packet) {
                 self.deliver(delivery.destination, delivery.bytes);
             }
         }
@@ -160,7 +163,16 @@ impl Server {
 
     async fn answer(&mut self, (request, client): Call) {
         match request {
-            Request::Connect { target, data } => self.stack.connect(target, data, client),
+            Request::Connect {
+                target,
+                data,
+                is_probe,
+            } => self.stack.connect(target, data, is_probe, client),
+            Request::Count { address, session } => {
+                let answer = serde_json::to_vec(&self.fabric.read_meter(address, session));
+                let _ = client.try_send(answer.unwrap_or_default());
+            }
+            Request::StopCounting { session } => self.fabric.remove_meter(session),
             Request::Refresh { member } => {
                 let status = self.refresh(Path::new(&member)).await;
                 let answer = serde_json::to_vec(&status.map_err(|error| error.message));

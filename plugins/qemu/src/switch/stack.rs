@@ -13,8 +13,7 @@ use smoltcp::time::Instant;
 use smoltcp::wire::{HardwareAddress, IpCidr};
 use tokio::sync::mpsc::Sender;
 
-use super::fabric::FIRST_STACK_PORT;
-use crate::network::addresses::{NAME_SERVER, PREFIX};
+use crate::network::addresses::{FIRST_RELAY_PORT, FIRST_STACK_PORT, NAME_SERVER, PREFIX};
 use crate::network::protocol::{CONNECTED, REFUSED};
 
 const RECEIVE_BUFFER: usize = 64 << 10;
@@ -29,7 +28,8 @@ pub struct Stack {
     queues: Queues,
     sockets: SocketSet<'static>,
     connections: Vec<Connection>,
-    next_port: u16,
+    relay_port: u16,
+    probe_port: u16,
     started: std::time::Instant,
 }
 
@@ -54,7 +54,8 @@ impl Stack {
             queues,
             sockets: SocketSet::new(Vec::new()),
             connections: Vec::new(),
-            next_port: FIRST_STACK_PORT,
+            relay_port: FIRST_RELAY_PORT,
+            probe_port: FIRST_STACK_PORT,
             started: std::time::Instant::now(),
         }
     }
@@ -64,15 +65,21 @@ impl Stack {
     }
 
     /// `client` gets the answer that [`Request::Connect`](crate::network::protocol::Request) describes.
-    pub fn connect(&mut self, target: SocketAddrV4, data: Vec<u8>, client: Sender<Vec<u8>>) {
+    pub fn connect(
+        &mut self,
+        target: SocketAddrV4,
+        data: Vec<u8>,
+        is_probe: bool,
+        client: Sender<Vec<u8>>,
+    ) {
         let buffer = |size| SocketBuffer::new(vec![0; size]);
         let mut socket = Socket::new(buffer(RECEIVE_BUFFER), buffer(data.len().max(1)));
         socket.set_nagle_enabled(false);
         socket.set_ack_delay(None);
-        self.next_port = self.next_port.wrapping_add(1).max(FIRST_STACK_PORT);
+        let port = self.next_port(is_probe);
         let target = (*target.ip(), target.port());
         // A socket that fails to connect stays closed, which the client sees as a refusal.
-        let _ = socket.connect(self.interface.context(), target, self.next_port);
+        let _ = socket.connect(self.interface.context(), target, port);
         self.connections.push(Connection {
             handle: self.sockets.add(socket),
             unsent: data,
@@ -80,6 +87,16 @@ impl Stack {
             client: Some(client),
             closed: None,
         });
+    }
+
+    fn next_port(&mut self, is_probe: bool) -> u16 {
+        if is_probe {
+            self.probe_port = ((self.probe_port + 1) % FIRST_RELAY_PORT).max(FIRST_STACK_PORT);
+            self.probe_port
+        } else {
+            self.relay_port = self.relay_port.wrapping_add(1).max(FIRST_RELAY_PORT);
+            self.relay_port
+        }
     }
 
     pub fn receive(&mut self, packet: Vec<u8>) {
