@@ -100,13 +100,13 @@ pub fn render(
                     }
                 }
                 div.track {
-                    @for outage in heartbeat.outages.iter().take(MANY) { (outage_mark(heartbeat, outage, clock)) }
+                    @for outage in heartbeat.outages.iter().take(MANY) { (outage_mark(subject, heartbeat, outage, clock)) }
                     @if let Some(plot) = plot { (plot.latency_chart(&heartbeat.title)) }
                     (strikes(subject, clock))
                 }
             }
             @if let Some(plot) = plot.filter(|_| heartbeat.workload) { (plot.rate_lane(clock)) }
-            (outage_list(heartbeat, clock))
+            (outage_list(subject, heartbeat, clock))
         }
     }
 }
@@ -132,21 +132,27 @@ fn operation_lane(operations: &[Operation], clock: Clock) -> Markup {
     }
 }
 
-fn outage_mark(heartbeat: &Heartbeat, outage: &Outage, clock: Clock) -> Markup {
+fn outage_mark(subject: &Subject, heartbeat: &Heartbeat, outage: &Outage, clock: Clock) -> Markup {
     let from = clock.seconds(outage.since);
     let (place, width) = clock.place(from, from + outage.seconds);
     html! {
-        i.outage style=(place) title=(Text(&describe(heartbeat, outage, clock))) {
+        i.outage style=(place) title=(Text(&describe(subject, heartbeat, outage, clock))) {
             @if width > WIDE { span { (took(outage.seconds)) @if heartbeat.workload { " with errors" } @else { " down" } } }
         }
     }
 }
 
 /// The longest outages, with the others folded below them.
-fn outage_list(heartbeat: &Heartbeat, clock: Clock) -> Markup {
+fn outage_list(subject: &Subject, heartbeat: &Heartbeat, clock: Clock) -> Markup {
     let mut outages: Vec<&Outage> = heartbeat.outages.iter().collect();
     outages.sort_by(|a, b| b.seconds.total_cmp(&a.seconds));
-    let line = |it| format!("{}: {}", heartbeat.title, describe(heartbeat, it, clock));
+    let line = |it| {
+        format!(
+            "{}: {}",
+            heartbeat.title,
+            describe(subject, heartbeat, it, clock)
+        )
+    };
     captions(
         if heartbeat.workload {
             "errors"
@@ -191,22 +197,37 @@ fn strikes(subject: &Subject, clock: Clock) -> Markup {
     }
 }
 
-fn describe(heartbeat: &Heartbeat, outage: &Outage, clock: Clock) -> String {
+fn describe(subject: &Subject, heartbeat: &Heartbeat, outage: &Outage, clock: Clock) -> String {
     // In a workload, "lost" would be read as a lost write.
     let (state, result) = if heartbeat.workload {
         ("errors", "failed or unknown")
     } else {
         ("down", "lost")
     };
-    let follows = outage.follows.as_ref();
     format!(
         "{state} for {} from {}, {} {result}{}: {}",
         took(outage.seconds),
         moment(clock.seconds(outage.since)),
         outage.lost,
-        follows.map_or_else(String::new, |fault| format!(", after `{fault}`")),
+        preceding_fault(subject, outage),
         outage.error
     )
+}
+
+/// A fault that had already ended says so, because it may have nothing to do with the outage.
+fn preceding_fault(subject: &Subject, outage: &Outage) -> String {
+    let Some(name) = &outage.follows else {
+        return String::new();
+    };
+    let offset = |at: jiff::Timestamp| at.duration_since(outage.since).as_secs_f64();
+    let fault = subject
+        .faults
+        .iter()
+        .rfind(|it| it.what == *name && offset(it.set) <= outage.seconds);
+    match fault.and_then(|it| it.healed).map(offset) {
+        Some(end) if end < 0.0 => format!(", {} after the end of `{name}`", took(-end)),
+        _ => format!(", after `{name}`"),
+    }
 }
 
 impl Plot {

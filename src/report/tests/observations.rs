@@ -137,6 +137,22 @@ fn large_map_keeps_the_links_with_trouble() {
     assert!(page.contains("37 more members are not drawn") && page.contains("Links (100)"));
 }
 
+#[test]
+fn caption_of_a_workload_claims_no_lost_write_and_no_ended_fault() {
+    let mut sample = faults();
+    for event in &mut sample.events {
+        if let EventKind::HeartbeatFinished { summary, .. } = &mut event.kind {
+            (summary.workload, summary.outages[0].since) = (true, at(9));
+        }
+    }
+    let (_directory, replay) = again(&sample);
+    let page = replay.text(Format::Html).unwrap();
+    assert!(
+        page.contains("9 failed or unknown, 3.0 s after the end of `kill web1`"),
+        "{page}"
+    );
+}
+
 /// Two tests fail in a step inside a block.
 fn failed_tests() -> SampleRun {
     let (block, step) = (|| place("app", "", &[1]), || place("app", "web", &[1, 1]));
