@@ -266,7 +266,7 @@ multisuites:
   - step: exec web1
     command: uptime
     environment: {LANG: C}
-    expect: {exit_code: 0, contains: load, matches: 'load average: \d'}
+    expect: {exit_code: 0, contains: load, matches: 'load average: \d', not_contains: error, not_matches: '^$'}
   # A step can name several suites, a pattern or a role: `converge db1 db2`, `verify role:web`.
   # Expressions: {{peers.SUITE.FACT}}, {{instance.FACT}}, {{cluster.name}}, {{suite.name}},
   # {{platform.name}}; facts are suite, instance, platform, hostname, address, roles. All other

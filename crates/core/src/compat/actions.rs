@@ -48,7 +48,7 @@ conversions! {
     fetch::Fetch { paths } = [Action::Fetch(paths)];
     sleep::Sleep { length } = [Action::Sleep(length)];
     approve::Approve { question } = [Action::Approve(question)];
-    exec::Exec { command, environment, expect } = [Action::Exec { command, environment, expect }];
+    exec::Exec { command, environment, expect } + forbidden = [Action::Exec { command, environment, expect }];
     run::Run { command, cwd, environment } = [Action::Run { command, cwd, environment }];
     wait::Wait { condition, interval } = [Action::Wait { condition, interval }];
     heartbeat::HeartbeatStep { beat } = [Action::Heartbeat(beat)];

@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::collections::HashSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
-use banquet_sdk::{Line, Output};
+use banquet_sdk::{Line, Output, Stream};
 use banquet_sdk_tools::first_line;
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
+use banquet_sdk_tools::tool::shorten_line;
 
 use super::command::{ENVIRONMENT, read_command, read_environment};
+use super::forbidden::{Forbidden, Found, Search};
 use super::http::pattern_of_step;
 use crate::config::Value;
 use crate::matrix::Expect;
@@ -20,6 +22,7 @@ pub(crate) struct Exec {
     pub command: String,
     pub environment: BTreeMap<String, String>,
     pub expect: Expect,
+    pub forbidden: Forbidden,
 }
 
 impl Declare for Exec {
@@ -38,6 +41,10 @@ impl Declare for Exec {
                 contains: TEXT_OR_NUMBER;
                 /// A regular expression that matches the standard output.
                 matches: Text;
+                /// Text that is nowhere in the standard output.
+                not_contains: TEXT_OR_NUMBER;
+                /// A regular expression that matches nowhere in the standard output.
+                not_matches: Text;
             })]), default "0";
             TRANSPORT;
         },
@@ -49,10 +56,14 @@ impl Declare for Exec {
     };
 
     fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        let command = read_command(draft.word, fields)?;
+        let environment = read_environment(fields);
+        let (expect, forbidden) = read_expect(fields);
         Ok(Self {
-            command: read_command(draft.word, fields)?,
-            environment: read_environment(fields),
-            expect: read_expect(fields),
+            command,
+            environment,
+            expect,
+            forbidden,
         })
     }
 }
@@ -74,13 +85,16 @@ impl Describe for Exec {
         let expected = self.expect.contains.iter().chain(&self.expect.matches);
         Some(UserCommand {
             environment: Some(&self.environment),
-            expected: expected.map(String::as_str).collect(),
+            expected: expected
+                .chain(self.forbidden.texts())
+                .map(String::as_str)
+                .collect(),
             ..UserCommand::new(&self.command)
         })
     }
 
     fn has_expectation(&self) -> bool {
-        self.expect != Expect::default()
+        self.expect != Expect::default() || self.forbidden != Forbidden::default()
     }
 
     fn review(&self, step: &Step, path: &[usize], _: &mut HashSet<String>) -> Option<WeakPass> {
@@ -123,6 +137,7 @@ impl Execute for Exec {
         let output = KeptOutput {
             shown: context.output.clone(),
             kept: Collect::default(),
+            search: Mutex::new(self.forbidden.start_search(cx)?),
         };
         let exec = banquet_sdk::Exec::new(line).env(&context.environment);
         let status = connection.exec(&exec, &output).await?;
@@ -135,6 +150,9 @@ impl Execute for Exec {
                 first_line::on_machine(context.shell(), &command, &*connection, status).await,
             );
             return Err(failure);
+        }
+        if let Some(found) = locked(&output.search).finish() {
+            return Err(forbidden_output(cx, &found));
         }
         check_output(
             cx.step,
@@ -170,12 +188,25 @@ fn check_output(
     Ok(())
 }
 
+fn forbidden_output(cx: StepContext<'_>, found: &Found) -> Failure {
+    // Masked first, because the masker does not recognise a part of a secret.
+    let line = cx.report().mask(&found.line);
+    mismatch(
+        cx.step,
+        &format!(
+            "standard output {}: {}",
+            found.description,
+            shorten_line(&line)
+        ),
+    )
+}
+
 fn mismatch(step: &Step, message: &str) -> Failure {
     Failure::verdict(Cause::Verify, format!("{}: {message}", step.text))
 }
 
-fn read_expect(fields: &mut Fields<'_, '_>) -> Expect {
-    let mut expect = Expect::default();
+fn read_expect(fields: &mut Fields<'_, '_>) -> (Expect, Forbidden) {
+    let (mut expect, mut forbidden) = (Expect::default(), Forbidden::default());
     match fields.take("expect").map(|node| &node.value) {
         None => {}
         Some(Value::Scalar(_)) => expect.exit_code = fields.number("expect").unwrap_or_default(),
@@ -184,22 +215,28 @@ fn read_expect(fields: &mut Fields<'_, '_>) -> Expect {
                 expect.exit_code = inner.number("exit_code").unwrap_or_default();
                 expect.contains = inner.text("contains");
                 expect.matches = inner.pattern("matches");
+                forbidden.not_contains = inner.text("not_contains");
+                forbidden.not_matches = inner.pattern("not_matches");
                 inner.finish("`expect`");
             }
         }
     }
-    expect
+    (expect, forbidden)
 }
 
 /// Shows what a command prints, and keeps the end of it for the expectation.
 struct KeptOutput {
     shown: Arc<dyn Output>,
     kept: Collect,
+    search: Mutex<Search>,
 }
 
 #[async_trait]
 impl Output for KeptOutput {
     async fn line(&self, line: Line) {
+        if line.stream == Stream::Out {
+            locked(&self.search).add_line(&line.text);
+        }
         self.kept.line(line.clone()).await;
         self.shown.line(line).await;
     }

@@ -1,6 +1,7 @@
 //! Steps whose result is evidence for the verdict.
 
 mod command;
+mod forbidden;
 mod http;
 
 use crate::step::entry::steps;
