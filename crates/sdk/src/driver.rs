@@ -267,6 +267,11 @@ pub trait Driver: Send + Sync {
         Ok(None)
     }
 
+    /// Whether a machine can come back at another address after it was off.
+    fn may_change_address(&self) -> bool {
+        false
+    }
+
     /// Fails with [`Error::unsupported`] if the kitchen will be unable to connect to ports of the
     /// machine. It is called before a cluster is created, and must create nothing.
     async fn check_port_access(&self, _cx: &Context) -> Result<()> {

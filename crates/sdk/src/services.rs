@@ -2,6 +2,7 @@
 //! shell, and may end when its work is done.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
 use serde_json::Value;
 
@@ -72,6 +73,12 @@ pub trait Services: Send + Sync {
     /// Brings the service to its definition, changed by `settings`, and waits until it is ready. This
     /// is the converge of the provisioner that has the driver's name, and `settings` is its section.
     async fn update(&self, cx: &Context, state: &mut State, settings: &Section) -> Result<Changes>;
+
+    /// How long the service must run after an update to show that it stays up. Zero if a health check
+    /// has shown that.
+    async fn required_uptime(&self, _cx: &Context, _state: &State) -> Result<Duration> {
+        Ok(Duration::ZERO)
+    }
 
     /// The suite of the service with the name `host`, and the address at which this service reaches it
     /// unless it is off. None if no service has that name.

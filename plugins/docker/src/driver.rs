@@ -251,6 +251,10 @@ impl Driver for Docker {
         .await
     }
 
+    fn may_change_address(&self) -> bool {
+        true
+    }
+
     async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
         let engine = self.connect(cx, state).await?;
         let member = self.look_up(&engine, cx, state).await?;

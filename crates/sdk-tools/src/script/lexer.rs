@@ -50,6 +50,9 @@ pub struct Parsed {
     pub commands: Vec<Command>,
     /// Quoted texts, and here-documents that start after a plain LF.
     pub verbatim: Vec<Range<usize>>,
+    /// The words and operators in order, without redirections, patterns of `case`, and the commands
+    /// that are substituted into words.
+    pub tokens: Vec<Range<usize>>,
 }
 
 pub fn parse(code: &[u8]) -> Parsed {
@@ -111,6 +114,7 @@ impl Lexer<'_> {
         self.depth += 1;
         let (mut command, mut in_pattern) = (Command::default(), false);
         while let Some(byte) = self.peek() {
+            let (start, token_count) = (self.at, self.parsed.tokens.len());
             match byte {
                 b' ' | b'\t' | b'\r' => self.at += 1,
                 b'\\' if self.eat("\\\n") => {}
@@ -121,16 +125,26 @@ impl Lexer<'_> {
                 }
                 _ if Some(byte) == end => {
                     self.at += 1;
+                    self.parsed.tokens.push(start..self.at);
                     break;
                 }
-                b'(' if self.eat("((") => self.skip_brackets(b'(', b')', 2),
-                b'<' | b'>' => self.read_redirection(&mut command, end),
+                b'(' if self.eat("((") => {
+                    self.skip_brackets(b'(', b')', 2);
+                    self.parsed.tokens.push(start..self.at);
+                }
+                b'<' | b'>' => {
+                    self.read_redirection(&mut command, end);
+                    self.parsed.tokens.truncate(token_count);
+                }
                 b'\n' | b';' | b'&' | b'|' | b'(' | b')' => {
                     if self.eat(";;&") || self.eat(";;") || self.eat(";&") {
                         in_pattern = true;
-                    } else if !self.eat("||") {
+                    } else if !self.eat("||") && !self.eat("&&") {
                         command.is_piped = byte == b'|';
                         self.at += 1;
+                    }
+                    if !self.code[start..].starts_with(b"&>") {
+                        self.parsed.tokens.push(start..self.at);
                     }
                     self.finish(std::mem::take(&mut command));
                     match byte {
@@ -143,6 +157,10 @@ impl Lexer<'_> {
                     let word = self.read_word(end);
                     let is_descriptor = matches!(self.peek(), Some(b'<' | b'>'))
                         && word.value.bytes().all(|it| it.is_ascii_digit());
+                    self.parsed.tokens.truncate(token_count);
+                    if !is_descriptor && (!in_pattern || word.value == "esac") {
+                        self.parsed.tokens.push(start..self.at);
+                    }
                     if in_pattern {
                         in_pattern = word.value != "esac";
                     } else if word.value == "in"

@@ -9,6 +9,8 @@ mod host;
 mod lexer;
 mod local;
 mod member;
+mod negation;
+mod outline;
 mod sites;
 #[cfg(all(test, unix))]
 mod tests;
@@ -16,6 +18,8 @@ mod upload;
 
 pub use clean::clean_user_data;
 pub use host::{Host, local_command, local_program};
+pub use negation::find_ignored_negation;
+pub use outline::{SimpleCommand, simple_commands};
 pub use upload::{CleanFiles, clean_copy};
 
 /// Defines the shell function `clean_download FILE URL`, which cleans a script that an instance has

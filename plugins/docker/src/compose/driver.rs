@@ -227,6 +227,10 @@ impl Driver for Compose {
         self.docker.network_prefix(&docker_context(cx), state).await
     }
 
+    fn may_change_address(&self) -> bool {
+        true
+    }
+
     async fn has_route(&self, cx: &Context, state: &State) -> Result<Option<bool>> {
         self.docker.has_route(&docker_context(cx), state).await
     }

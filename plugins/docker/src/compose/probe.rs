@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{Exec, Health, Result};
+use banquet_sdk_tools::compose::Lifetime;
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::tool::shorten_line;
 use bollard::models::{ContainerConfig, ContainerInspectResponse};
@@ -15,7 +16,7 @@ use crate::containers::find;
 use crate::engine::client::Engine;
 use crate::engine::errors::gone;
 
-/// A service without a health check must run this long after a restart.
+/// A service without a health check must run this long after a restart or an update.
 const STABLE: Duration = Duration::from_secs(3);
 /// The engine's default for the `timeout` of a health check.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(30);
@@ -57,6 +58,15 @@ pub async fn confirm(engine: &Engine, subject: &Subject) -> Result<Health> {
     Ok(Health::NotReady(format!(
         "is not healthy: its health check {reason}"
     )))
+}
+
+pub async fn required_uptime(engine: &Engine, subject: &Subject) -> Result<Duration> {
+    if subject.allow_exit || subject.lifetime == Lifetime::OneShot {
+        return Ok(Duration::ZERO);
+    }
+    let found = find::inspect(engine, &subject.container).await?;
+    let check = found.and_then(|it| check_command(&it.config?));
+    Ok(check.map_or(STABLE, |_| Duration::ZERO))
 }
 
 /// The health check of the file or of the image, as the engine runs it.

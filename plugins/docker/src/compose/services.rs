@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::time::Duration;
 
 use banquet_sdk::{
     Changes, Context, Error, Health, OutputPosition, Result, Section, Services, State, async_trait,
@@ -98,6 +99,11 @@ impl Services for ComposeServices {
         let changes = cx.bounded("updating the service", updating).await?;
         member::record_addresses(&engine, self.reach(), cx, state).await?;
         Ok(changes)
+    }
+
+    async fn required_uptime(&self, cx: &Context, state: &State) -> Result<Duration> {
+        let engine = self.engine(cx, state).await?;
+        probe::required_uptime(&engine, &member::subject(cx, state)?).await
     }
 
     async fn resolve(
