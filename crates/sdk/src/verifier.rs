@@ -219,6 +219,6 @@ pub trait Verifier: Send + Sync {
 #[async_trait]
 pub trait BatchVerifier: Send + Sync {
     /// Tests the members, and returns one result for each, in order. A member without test cases
-    /// passes if another member has run a test.
+    /// passes with a warning if another member has run a test.
     async fn verify_batch(&self, batch: &Batch<'_>) -> Vec<Result<Vec<TestCase>>>;
 }

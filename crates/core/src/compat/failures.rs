@@ -1,7 +1,8 @@
 //! The kinds for which a released `Failure` or `TestCase` has no field. Records and the plugin
 //! protocol carry them in the message, so these texts are a format and must not change.
 
-use banquet_sdk::TestCase;
+use banquet_sdk::{CaseStatus, TestCase};
+use banquet_sdk_tools::cases::CHECKS_NOTHING;
 
 use crate::event::{Cause, Failure};
 use crate::verdict::text::OTHER_REASON;
@@ -21,6 +22,15 @@ pub(crate) enum FailureKind {
 }
 
 impl Failure {
+    /// The exit code of the command that has failed.
+    pub(crate) fn exit_code(&self) -> Option<i32> {
+        let rest = self.message.rsplit_once("exit code ")?.1;
+        rest.split(|it: char| !it.is_ascii_digit())
+            .next()?
+            .parse()
+            .ok()
+    }
+
     pub(crate) fn kind(&self) -> FailureKind {
         if self.message.starts_with(GATE_REFUSAL) {
             FailureKind::WeakPass
@@ -38,4 +48,9 @@ impl Failure {
 pub(crate) fn exit_code_of(case: &TestCase) -> Option<i32> {
     let line = case.message.as_deref()?.lines().next()?;
     line.strip_prefix("exit code ")?.parse().ok()
+}
+
+/// Whether the case has run, even if it is skipped because it checks nothing.
+pub(crate) fn has_run(case: &TestCase) -> bool {
+    case.status != CaseStatus::Skipped || case.message.as_deref() == Some(CHECKS_NOTHING)
 }

@@ -15,7 +15,7 @@ mod stored;
 mod tests;
 
 pub(crate) use carrier::CARRIER;
-pub(crate) use failures::{FailureKind, GATE_REFUSAL, STALLED, exit_code_of};
+pub(crate) use failures::{FailureKind, GATE_REFUSAL, STALLED, exit_code_of, has_run};
 pub use kinds::ACTIONS;
 pub(crate) use phases::*;
 

@@ -4,6 +4,7 @@
 
 mod api;
 mod checks;
+mod command_text;
 mod commands;
 mod context;
 mod facts;
@@ -26,6 +27,7 @@ pub(crate) use api::fault::{DescribeFault, Persistence};
 pub(crate) use api::requirements::Requirements;
 pub(crate) use checks::expressions::mentions_port;
 pub use checks::expressions::{Misnamed, misnamed};
+pub(crate) use command_text::{host_words, posix_command, runs_one_of};
 pub use commands::cluster::number;
 pub use commands::mutation::Mutation;
 pub use commands::shrink::fewest;
@@ -42,7 +44,7 @@ pub(crate) use ports::{
 };
 pub use render::render;
 pub use task::FoundTests;
-pub(crate) use task::Gap;
+pub(crate) use task::{CommandFacts, Gap};
 pub(crate) use title::TitleUse;
 
 pub use planner::Planner;

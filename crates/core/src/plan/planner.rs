@@ -1,5 +1,6 @@
 //! Makes the plan of a command. The files beside it add how clusters and instances are planned.
 
+use super::command_text::classify_expected_failures;
 use super::facts::Facts;
 use super::request::{Command, Error, Options};
 use super::task::{Plan, Subject};
@@ -58,6 +59,11 @@ impl Planner<'_> {
                 && options.reuse.unwrap_or(self.matrix.keeping.reuse);
             self.look_for_tests(&mut task);
             task.gaps = self.find_gaps(&task, command);
+            task.command_facts = task
+                .cluster
+                .as_deref()
+                .map(classify_expected_failures)
+                .unwrap_or_default();
             self.check(&mut task, command);
             tasks.push(task);
         }

@@ -83,6 +83,8 @@ pub struct Task {
     /// For each verify, the directory whose tests run and the directories that it hides.
     pub(crate) shadowed: HashMap<Verified, (PathBuf, Vec<PathBuf>)>,
     pub(crate) gaps: Vec<Gap>,
+    /// For the steps that must fail, by their paths.
+    pub(crate) command_facts: HashMap<Vec<usize>, CommandFacts>,
     /// A line for each host whose system it replaces.
     pub(crate) hosts: Vec<String>,
     /// The weak passes that the plan alone shows. [`Session::plan`](crate::Session::plan) finds them.
@@ -117,6 +119,22 @@ pub(crate) enum Gap {
         instance: String,
         converge_step: usize,
     },
+    IgnoredNegation {
+        step: Vec<usize>,
+        /// Names the negated command for the user.
+        description: String,
+    },
+}
+
+/// The properties of a check's command or URL that can explain its failure.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CommandFacts {
+    pub misspelt_expression: Option<String>,
+    /// A host that it connects to, and that looks like a member but is none.
+    pub unknown_host: Option<String>,
+    /// Whether its exit code may be that of curl.
+    pub runs_curl: bool,
+    pub named_suites: Vec<String>,
 }
 
 pub(super) fn is_approval(step: &Step) -> bool {
@@ -140,6 +158,7 @@ impl Task {
             refused_settings: Vec::new(),
             shadowed: HashMap::new(),
             gaps: Vec::new(),
+            command_facts: HashMap::new(),
             hosts: Vec::new(),
             weak_passes: Vec::new(),
             resumes: false,

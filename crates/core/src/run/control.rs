@@ -5,6 +5,7 @@ use std::sync::Arc;
 use banquet_sdk::names::RunId;
 use banquet_sdk::{Output, async_trait};
 
+use super::mutation::MutatedRun;
 use crate::event::{Decision, Shard};
 
 /// For [`Session::start_controlled`](crate::Session::start_controlled).
@@ -22,6 +23,8 @@ pub struct Control {
     pub is_stopped_by_signals: bool,
     /// Whether the signal can come seconds after those for the commands, as on Jenkins and GitLab.
     pub is_signalled_last: bool,
+    /// Set if the plan is one task with a [`Mutation`](crate::plan::Mutation).
+    pub mutated_run: Option<MutatedRun>,
 }
 
 /// A way to ask a person.

@@ -34,4 +34,21 @@ pub(crate) enum Observed {
         target: Option<String>,
         passed: bool,
     },
+    /// A verify has passed without a test of this instance.
+    NotTested { member: String },
+    /// A step begins to choose among these faults and instances.
+    FaultsListed {
+        faults: Vec<String>,
+        members: Vec<String>,
+        /// A seed whose schedule has all faults, if that of the step lacks one.
+        better_seed: Option<u64>,
+    },
+    /// It sets one of these faults on this instance for the first time.
+    FaultTried { fault: String, member: String },
+    /// A service has ended after the last step, too soon after its update.
+    ExitAfterUpdate {
+        member: String,
+        /// Continues the sentence "the service …".
+        how: String,
+    },
 }

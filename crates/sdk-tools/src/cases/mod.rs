@@ -15,7 +15,7 @@ use banquet_sdk::{CaseStatus, Error, ExitStatus, Result, TestCase};
 
 use crate::text::{self, Encoding};
 
-/// The message of a skipped case that ran but cannot fail, such as a task that only prints. If a member
+/// The message of a skipped case that ran but cannot fail, such as a task that only prints. If a batch
 /// has no other case, its verify is a weak pass instead of a failure. Plugins send it, so it must not change.
 pub const CHECKS_NOTHING: &str = "it ran, but checks nothing";
 

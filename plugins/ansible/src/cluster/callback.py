@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import time
 from typing import Any
 
@@ -20,6 +21,7 @@ author: Banquet
 """
 
 LONGEST_MESSAGE = 2000
+HOST_SELECTION = re.compile(r"(?<![\w\[])(group_names|inventory_hostname|kitchen_(suite|roles))\b")
 
 
 def list_failed_items(data: dict[str, Any]) -> list[dict[str, Any]]:
@@ -45,6 +47,24 @@ def describe_failure(data: dict[str, Any]) -> str:
     return "\n".join(parts) or "the task failed"
 
 
+def is_false(condition: object) -> bool:
+    return str(condition).strip().lower() in ("false", "no")
+
+
+def describe_failure_rule(task: Any) -> str:
+    """Says what decides whether the task fails."""
+    if task.ignore_errors is True or any(is_false(it) for it in task.failed_when or []):
+        return "never"
+    return "condition" if task.failed_when or task.until else "module"
+
+
+def was_deselected(task: Any, data: dict[str, Any]) -> bool:
+    """Whether a skipped task is switched off, or meant for other hosts."""
+    # Before version 2.15, the result does not name the condition.
+    conditions = [data["false_condition"]] if "false_condition" in data else task.when
+    return any(is_false(it) or HOST_SELECTION.search(str(it)) for it in conditions)
+
+
 class CallbackModule(CallbackBase):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"
@@ -56,6 +76,7 @@ class CallbackModule(CallbackBase):
         self._tasks: list[dict[str, Any]] = []
         self._started: dict[tuple[str, str], float] = {}
         self._last_play_id = ""
+        self._play: Any = None
         # The hosts of the current play, or of its current batch if it has `serial`.
         self._batch: set[str] = set()
         self._has_more_batches = False
@@ -67,6 +88,7 @@ class CallbackModule(CallbackBase):
         self._last_play_id = plays[-1]._uuid if plays else ""
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
+        self._play = play
         self._batch = set()
         self._has_more_batches = bool(play.serial) or play._uuid != self._last_play_id
 
@@ -115,6 +137,19 @@ class CallbackModule(CallbackBase):
             else:
                 task["status"] = "ignored"
 
+    def _list_other_hosts(self, task: Any, data: dict[str, Any]) -> list[str]:
+        """The hosts for which the task stands besides its own."""
+        hosts = [task.delegate_to]
+        items = data.get("results")
+        for item in [data, *(items if isinstance(items, list) else [])]:
+            if isinstance(item, dict):
+                delegation = item.get("_ansible_delegated_vars") or {}
+                hosts.append(delegation.get("ansible_delegated_host"))
+        if task.run_once:
+            inventory = self._play.get_variable_manager()._inventory
+            hosts += [host.get_name() for host in inventory.get_hosts(self._play.hosts)]
+        return sorted({str(host) for host in hosts if host})
+
     def _record(self, result: Any, status: str) -> None:
         # The attributes became public in version 2.19.
         host, task, data = (
@@ -133,6 +168,9 @@ class CallbackModule(CallbackBase):
                 "action": str(task.action).rpartition(".")[2],
                 "status": status,
                 "run_once": bool(task.run_once),
+                "other_hosts": self._list_other_hosts(task, data),
+                "failure_rule": describe_failure_rule(task),
+                "was_deselected": status == "skipped" and was_deselected(task, data),
                 "changed": bool(data.get("changed")),
                 "message": describe_failure(data)[:LONGEST_MESSAGE] if has_failed else None,
                 "is_command_missing": is_command_missing(data),

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use banquet_sdk::{CaseStatus, Changes, Converged, Error, Result, TestCase};
+use banquet_sdk_tools::cases::CHECKS_NOTHING;
 use serde::Deserialize;
 
 /// Messages of Ansible that mean that a task is wrong, and not the host.
@@ -26,6 +27,35 @@ enum Status {
     Unreachable,
 }
 
+/// Modules that print, keep books or collect data. They pass whatever the state of the host is.
+const PASSIVE_MODULES: [&str; 13] = [
+    "debug",
+    "set_fact",
+    "set_stats",
+    "group_by",
+    "meta",
+    "pause",
+    "include",
+    "validate_argument_spec",
+    "stat",
+    "find",
+    "service_facts",
+    "package_facts",
+    "listen_ports_facts",
+];
+
+/// What decides whether a task fails.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum FailureRule {
+    #[default]
+    Module,
+    /// `failed_when` or `until`.
+    Condition,
+    /// `ignore_errors`, or `failed_when: false`.
+    Never,
+}
+
 /// One task on one host.
 #[derive(Debug, Deserialize)]
 struct Task {
@@ -35,6 +65,14 @@ struct Task {
     status: Status,
     changed: bool,
     run_once: bool,
+    /// The hosts of `delegate_to`, and with `run_once` all of its play.
+    #[serde(default)]
+    other_hosts: Vec<String>,
+    #[serde(default)]
+    failure_rule: FailureRule,
+    /// Whether it was skipped because it is switched off, or meant for other hosts.
+    #[serde(default)]
+    was_deselected: bool,
     message: Option<String>,
     /// Whether the task, or the first failed item of its loop, exited with 127.
     #[serde(default)]
@@ -78,6 +116,21 @@ impl Task {
             "add_host",
         ];
         self.has_failed() || !LOADING.contains(&self.action.as_str())
+    }
+
+    /// Whether it has checked something.
+    fn is_test(&self) -> bool {
+        match (self.status, self.failure_rule) {
+            (Status::Failed | Status::Unreachable, _) | (Status::Ok, FailureRule::Condition) => {
+                true
+            }
+            (Status::Ignored, _) | (_, FailureRule::Never) => false,
+            // `fail` with `when` passes by being skipped.
+            (Status::Skipped, _) => self.action == "fail" && !self.was_deselected,
+            (Status::Ok, FailureRule::Module) => {
+                self.is_work() && !PASSIVE_MODULES.contains(&self.action.trim_start_matches("win_"))
+            }
+        }
     }
 
     fn describe_failure(&self) -> String {
@@ -150,11 +203,7 @@ impl Report {
         if let Some(task) = failure.filter(|task| task.status == Status::Unreachable) {
             return Err(Error::machine(task.describe_failure()));
         }
-        // The tests of `localhost` are listed once, but its failures count for every member.
-        let is_first = self.members.first().is_some_and(|first| first == suite);
-        let tasks = self.tasks_for(suite).filter(|task| task.is_work());
-        let tasks = tasks.filter(|task| task.host == suite || is_first || task.has_failed());
-        let mut cases: Vec<TestCase> = tasks.map(Task::to_case).collect();
+        let mut cases = self.list_cases(suite);
         if let Some(cause) = self.stopping_task().filter(|_| failure.is_none()) {
             let case = cause.to_case();
             cases.push(TestCase {
@@ -166,6 +215,45 @@ impl Report {
             });
         }
         Ok(cases)
+    }
+
+    /// A passed case among them means that a task has checked the member.
+    fn list_cases(&self, suite: &str) -> Vec<TestCase> {
+        // The tests of `localhost` are listed once, but its failures count for every member.
+        let is_first = self.members.first().is_some_and(|first| first == suite);
+        let tasks = self.tasks_for(suite).filter(|task| task.is_work());
+        let tasks = tasks.filter(|task| task.host == suite || is_first || task.has_failed());
+        let mut cases: Vec<TestCase> = tasks.map(Task::to_case).collect();
+        let Some(test) = self.find_test(suite) else {
+            for case in cases
+                .iter_mut()
+                .filter(|it| it.status == CaseStatus::Passed)
+            {
+                (case.status, case.message) = (CaseStatus::Skipped, Some(CHECKS_NOTHING.into()));
+            }
+            return cases;
+        };
+        let has_work = || {
+            self.tasks()
+                .iter()
+                .any(|task| task.status == Status::Ok && task.is_work())
+        };
+        if cases.iter().all(|it| it.status == CaseStatus::Skipped) && has_work() {
+            cases.retain(|it| it.name != test.name);
+            cases.push(TestCase::new(&test.name, CaseStatus::Passed));
+        }
+        cases
+    }
+
+    /// A task that has checked the member, perhaps in the name of another host.
+    fn find_test(&self, suite: &str) -> Option<&Task> {
+        let shared = self
+            .tasks()
+            .iter()
+            .filter(|task| !task.has_failed() && task.other_hosts.iter().any(|it| it == suite));
+        self.tasks_for(suite)
+            .chain(shared)
+            .find(|task| task.is_test())
     }
 
     fn converge_error(&self, suite: &str) -> Option<Error> {

@@ -1,13 +1,16 @@
 //! `kitchen test --mutate`: repeats a passing test with one change at a time, and reports the changes
-//! that no check notices.
+//! that no check notices, and the checks that never fail.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::io::{self, Write};
 
 use banquet_core::Session;
+use banquet_core::matrix::WeakPass;
 use banquet_core::plan::{Command, Mutation, Plan, Task};
-use banquet_core::run::{Cause, Control, Options, Outcome, RunHandle, Stop};
+use banquet_core::run::{
+    Cause, CheckCoverage, Control, MutatedRun, Options, Outcome, RunHandle, Stop,
+};
 use banquet_core::verdict::rules::is_weak_pass;
 use serde::Serialize;
 
@@ -45,6 +48,14 @@ struct Report {
     cause: Option<Cause>,
 }
 
+/// A check that no change made fail.
+#[derive(Debug, Serialize)]
+struct Warning {
+    subject: String,
+    #[serde(flatten)]
+    weak_pass: WeakPass,
+}
+
 pub fn mutate(test: &Test) -> Result<Exit, CliError> {
     let (loaded, mut run) = prepare_test(test)?;
     let is_json = test.pace.reporting.format == Some(Shown::Json);
@@ -60,7 +71,13 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
         is_recorded: false,
         ..run.options.clone()
     };
-    let first_run = run.execute(&loaded.session)?.0;
+    let (first_run, summaries) = run.execute(&loaded.session)?;
+    let tasks = Vec::from_iter(
+        tasks
+            .iter()
+            .zip(summaries)
+            .map(|(task, summary)| (task, CheckCoverage::new(task, summary.duration))),
+    );
     let mut reports = Vec::new();
     if first_run == Exit::Success {
         reports = run_mutations(
@@ -72,20 +89,47 @@ pub fn mutate(test: &Test) -> Result<Exit, CliError> {
     } else {
         mask::note("-----> The test must pass before it is mutated.");
     }
+    let warnings = find_warnings(&tasks, &reports);
     if is_json {
-        let result =
-            serde_json::json!({"test_passed": first_run == Exit::Success, "mutations": reports});
+        let result = serde_json::json!({
+            "test_passed": first_run == Exit::Success,
+            "mutations": reports,
+            "warnings": warnings,
+        });
         writeln!(mask::out_as(true), "{}", mask::json(result))?;
     } else if first_run == Exit::Success {
         print_summary(&reports)?;
+        print_warnings(&warnings)?;
     }
-    let is_unnoticed = reports.iter().any(|it| it.result == Finding::Unnoticed);
+    let has_failed = reports.iter().any(|it| it.result == Finding::Unnoticed)
+        || (options.gate && !warnings.is_empty());
     let cause = reports
         .iter()
         .filter_map(|it| it.cause)
-        .chain(is_unnoticed.then_some(Cause::Verify))
+        .chain(has_failed.then_some(Cause::Verify))
         .max();
     Ok(cause.map_or(first_run, Exit::from))
+}
+
+/// Leaves out a task without changes, and one with an undecided change that a check might have noticed.
+fn find_warnings(tasks: &[(&Task, CheckCoverage)], reports: &[Report]) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for (task, coverage) in tasks {
+        let subject = task.subject.name();
+        let mut own = reports.iter().filter(|it| it.subject == subject).peekable();
+        if own.peek().is_some() && own.all(|it| it.result != Finding::Undecided) {
+            warnings.extend(
+                coverage
+                    .warnings(task)
+                    .into_iter()
+                    .map(|weak_pass| Warning {
+                        subject: subject.into(),
+                        weak_pass,
+                    }),
+            );
+        }
+    }
+    warnings
 }
 
 /// The mutations of one task that no worker has taken, each with its index among all.
@@ -97,22 +141,22 @@ struct Runner<'a> {
     options: &'a Options,
     control: &'a Control,
     stop: Stop,
-    queues: Vec<(&'a Task, Queue)>,
+    queues: Vec<(&'a Task, &'a CheckCoverage, Queue)>,
     done: Cell<usize>,
     total: usize,
 }
 
 fn run_mutations(
     session: &Session,
-    tasks: &[Task],
+    tasks: &[(&Task, CheckCoverage)],
     (options, control): (&Options, &Control),
     concurrency: usize,
 ) -> Result<Vec<Report>, CliError> {
     let (mut queues, mut total) = (Vec::new(), 0);
-    for task in tasks {
+    for (task, coverage) in tasks {
         let queue: VecDeque<_> = (total..).zip(Mutation::list(task)).collect();
         total += queue.len();
-        queues.push((task, RefCell::new(queue)));
+        queues.push((*task, coverage, RefCell::new(queue)));
     }
     let runner = Runner {
         session,
@@ -145,14 +189,14 @@ impl Runner<'_> {
         let mut reports = Vec::new();
         // Under other names or beside a twin, a test may fail without any change, for example because of
         // a fixed port. That would count as noticed, so such a worker leaves the work to the first one.
-        for (task, queue) in &self.queues {
+        for (task, coverage, queue) in &self.queues {
             let next = || queue.borrow_mut().pop_front();
             let is_empty = queue.borrow().is_empty();
             if worker > 0 && (is_empty || !self.passes_unchanged(task, &suffix).await) {
                 continue;
             }
             while let Some((index, mutation)) = next() {
-                let report = self.try_mutation(task, mutation, &suffix).await;
+                let report = self.try_mutation(task, coverage, mutation, &suffix).await;
                 self.done.update(|done| done + 1);
                 let (done, total) = (self.done.get(), self.total);
                 mask::note(&format!("       [{done}/{total}] {}", describe(&report)));
@@ -165,17 +209,24 @@ impl Runner<'_> {
     async fn passes_unchanged(&self, task: &Task, suffix: &str) -> bool {
         let mut twin = task.with_name_suffix(suffix);
         twin.cleanup = Some(banquet_core::plan::DestroyPolicy::Always);
-        self.run(twin).await == Outcome::Passed
+        self.run(twin, None).await == Outcome::Passed
     }
 
-    async fn try_mutation(&self, task: &Task, mutation: Mutation, suffix: &str) -> Report {
+    async fn try_mutation(
+        &self,
+        task: &Task,
+        coverage: &CheckCoverage,
+        mutation: Mutation,
+        suffix: &str,
+    ) -> Report {
         let needed = match &mutation {
             Mutation::SkipConverge { suite, .. } => format!("this converge of {suite}"),
             Mutation::SwitchOff { suite, .. } => suite.clone(),
         };
+        let run = Some(coverage.begin_run(&mutation));
         let (result, message, cause) = match mutation.apply(task, self.session.registry()) {
             Err(reason) => (Finding::Skipped, reason, None),
-            Ok(changed) => match self.run(changed.with_name_suffix(suffix)).await {
+            Ok(changed) => match self.run(changed.with_name_suffix(suffix), run).await {
                 Outcome::Failed(failure)
                     if !is_weak_pass(&failure)
                         && matches!(failure.cause, Cause::Verify | Cause::Converge) =>
@@ -198,7 +249,7 @@ impl Runner<'_> {
         }
     }
 
-    async fn run(&self, task: Task) -> Outcome {
+    async fn run(&self, task: Task, mutated: Option<MutatedRun>) -> Outcome {
         if self.stop.soon.is_cancelled() {
             return Outcome::Skipped("the run was interrupted".into());
         }
@@ -206,9 +257,11 @@ impl Runner<'_> {
             command: Command::Test,
             tasks: vec![task],
         };
+        let mut control = self.control.clone();
+        control.mutated_run.clone_from(&mutated);
         let RunHandle { events, stop, run } =
             self.session
-                .start_controlled(plan, self.options.clone(), self.control.clone());
+                .start_controlled(plan, self.options.clone(), control);
         drop(events);
         let forward_signals = async {
             self.stop.soon.cancelled().await;
@@ -221,7 +274,13 @@ impl Runner<'_> {
             summary = run => summary,
             never = forward_signals => never,
         };
-        summary.subjects.remove(0).outcome
+        match mutated.as_ref().and_then(MutatedRun::first_failure) {
+            Some(_) if self.stop.soon.is_cancelled() => {
+                Outcome::Skipped("the run was interrupted".into())
+            }
+            Some(failure) => Outcome::Failed(failure.clone()),
+            None => summary.subjects.remove(0).outcome,
+        }
     }
 }
 
@@ -270,4 +329,24 @@ fn print_summary(reports: &[Report]) -> io::Result<()> {
         )?;
     }
     Ok(())
+}
+
+fn print_warnings(warnings: &[Warning]) -> io::Result<()> {
+    let Some(first) = warnings.first() else {
+        return Ok(());
+    };
+    let mut out = mask::out();
+    writeln!(
+        out,
+        "-----> {} never failed",
+        count_of(warnings.len(), "check")
+    )?;
+    for Warning { subject, weak_pass } in warnings {
+        writeln!(
+            out,
+            "       {}",
+            safe(&format!("{subject}: {weak_pass}"), false)
+        )?;
+    }
+    writeln!(out, "       {}", first.weak_pass.help)
 }

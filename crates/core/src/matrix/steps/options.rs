@@ -52,7 +52,7 @@ pub(crate) const OPTION_KEYS: &[Key] = keys! {
     excludes: NAMES, default "none";
     /// Codes of the warnings about weak passes that are not reported for this step.
     accept_warnings: NAMES;
-    /// `false`: `kitchen test --mutate` never leaves out this step.
+    /// `false`: `kitchen test --mutate` never leaves out this step, and does not expect it to fail.
     mutate: Flag, default "true";
 };
 

@@ -44,6 +44,16 @@ pub(crate) trait Describe: Send + Sync {
         None
     }
 
+    /// For the verdict, which must not see the text.
+    fn has_command(&self) -> bool {
+        self.command().is_some_and(|it| !it.line.is_empty())
+    }
+
+    /// The shell command whose exit code decides its result.
+    fn deciding_command(&self) -> Option<&str> {
+        self.command().map(|it| it.line)
+    }
+
     /// Whether it demands more of its command than the exit code 0.
     fn has_expectation(&self) -> bool {
         false
@@ -105,6 +115,8 @@ pub(crate) struct UserCommand<'a> {
     pub expected: Vec<&'a str>,
     /// Relative to the project.
     pub cwd: Option<&'a str>,
+    /// Whether the step replaces the expressions again when a member gets another address.
+    pub follows_members: bool,
 }
 
 impl<'a> UserCommand<'a> {

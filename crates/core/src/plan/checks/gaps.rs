@@ -8,6 +8,7 @@ use std::sync::Arc;
 use banquet_sdk::Tests;
 use banquet_sdk_tools::lookup::shown;
 
+use super::negations::ignored_negations;
 use crate::matrix::actions::Form;
 use crate::matrix::{Action, Cluster, Instance, Kind, Step, StepNode};
 use crate::plan::lookup::Sought;
@@ -17,7 +18,7 @@ use crate::plan::task::{Gap, Item, Subject, Task};
 
 impl Planner<'_> {
     pub(in crate::plan) fn find_gaps(&self, task: &Task, command: Command) -> Vec<Gap> {
-        let mut gaps = Vec::new();
+        let mut gaps = ignored_negations(self.registry, task);
         for item in &task.items {
             match item {
                 Item::All { action, members } => {

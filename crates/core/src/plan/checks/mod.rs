@@ -7,6 +7,7 @@ pub(super) mod gaps;
 pub(super) mod hosts;
 pub(super) mod living;
 pub(super) mod maker;
+pub(super) mod negations;
 pub(super) mod networks;
 pub(super) mod screening;
 pub(super) mod snapshot;

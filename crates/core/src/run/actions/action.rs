@@ -22,6 +22,7 @@ use crate::run::members::member::Member;
 use crate::run::members::ports::access::Access;
 use crate::run::members::ports::plugins::local_tool;
 use crate::run::observers::observe::blame_timeout;
+use crate::run::observers::pipefail::explain_pipefail;
 use crate::state::unique_id;
 
 /// Does `work`, one action at a time on each member.
@@ -131,6 +132,9 @@ async fn hooked(
     let mut ended = ended.map_err(|mut failure| {
         if job.ended_with_others(&failure) {
             failure.message = BESIDE.into();
+        }
+        if scope.step.is_empty() {
+            failure = explain_pipefail(job, &work.action, Some(&work.instance), None, failure);
         }
         let failure = blame_stall(job, scope, Some(work.action.form()), began, failure);
         blame_timeout(failure, &work.action, Some(member))

@@ -1,8 +1,9 @@
 //! Calls a provisioner or verifier that runs once for all members of a step.
 
-use banquet_sdk::{Batch, CaseStatus, Context, Converged, Error, Output, TestCase};
+use banquet_sdk::{Batch, Context, Converged, Error, Output, TestCase};
 
 use super::machines::ClusterMachines;
+use crate::compat::has_run;
 use crate::event::{Cause, Failure};
 use crate::matrix::Kind;
 use crate::run::engine::job::Job;
@@ -98,7 +99,7 @@ pub(crate) async fn run_batch(
             .verify_batch(&batch)
             .await;
         let mut all_cases = results.iter().flatten().flatten();
-        let has_batch_tests = all_cases.any(|case| case.status != CaseStatus::Skipped);
+        let has_batch_tests = all_cases.any(has_run);
         let reply = |cases| Reply::Verified {
             cases,
             has_batch_tests,

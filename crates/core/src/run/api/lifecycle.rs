@@ -128,7 +128,10 @@ impl<'a> Lifecycle<'a> {
             scope,
             ..
         } = *self.0;
-        if work.action.form().runs_tests && work.instance.has_no_machine() {
+        // See `Job::may_test_without_member`.
+        let is_switched_off =
+            job.run.control.mutated_run.is_some() && job.dialer().is_down(self.0.member);
+        if is_switched_off || (work.action.form().runs_tests && work.instance.has_no_machine()) {
             return Ok(Arc::new(NoMachine));
         }
         let connection = self.0.connect_with(state).await?;

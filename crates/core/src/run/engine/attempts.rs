@@ -13,6 +13,7 @@ use super::cancellation::blame_cancellation;
 use super::group::run_group;
 use super::infrastructure::blame_infrastructure;
 use super::job::Job;
+use super::mutated::run_mutated;
 use super::node::RunNode;
 use super::scope::{Enough, Scope, sleep};
 use super::stalled::blame_stall;
@@ -44,9 +45,16 @@ struct Tries<'a> {
     attempts: AtomicU32,
 }
 
+fn run_node<'a>(job: &'a Job<'a>, node: &'a StepNode, scope: &'a Scope) -> BoxFuture<'a, Outcome> {
+    Tries::of(job, node, scope).run(scope).boxed()
+}
+
 impl RunNode for Job<'_> {
     fn node<'a>(&'a self, node: &'a StepNode, scope: &'a Scope) -> BoxFuture<'a, Outcome> {
-        Tries::of(self, node, scope).run(scope).boxed()
+        match &self.run.control.mutated_run {
+            Some(run) => run_mutated(self, run, node, scope, run_node).boxed(),
+            None => run_node(self, node, scope),
+        }
     }
 
     fn room(&self) -> BoxFuture<'_, ()> {
@@ -211,7 +219,7 @@ impl<'a> Tries<'a> {
         let mut round = 0;
         while repeat.times.is_none_or(|times| round < times)
             && !over()
-            && !(round > 0 && scope.is_cut_off())
+            && !(round > 0 && (scope.is_cut_off() || self.job.has_noticed_mutation()))
         {
             round += 1;
             let title = match repeat.times {

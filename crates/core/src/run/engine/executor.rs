@@ -29,6 +29,7 @@ use crate::run::reuse::freshness;
 use crate::run::reuse::stages::{Reuse, replay};
 use crate::run::services::health::check_services;
 use crate::run::services::output::with_service_output;
+use crate::run::services::uptime::observe_recent_updates;
 use crate::state::Ended;
 use crate::verdict::rules;
 
@@ -119,6 +120,7 @@ impl<'a> Executor<'a> {
     /// Reports the weak passes that the observations show. In a gate they fail the task.
     async fn judge(&self) -> Result<(), Failure> {
         let (job, run) = (&self.job, self.job.run);
+        observe_recent_updates(job).boxed().await?;
         let judgement = job.recorder.read(|evidence, timeline| {
             rules::judge_timeline(job.task, evidence, timeline, run.options.gate)
         });

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-use banquet_sdk::{Driver, Target};
+use banquet_sdk::{Driver, Placement, Target};
 use futures::StreamExt;
 use tokio::time::Instant;
 
@@ -12,7 +12,7 @@ use super::expression::{Expressions, Own};
 use super::scope::Scope;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::expression::Names;
-use crate::matrix::{ActionKind, Instance, Step, StepNode};
+use crate::matrix::{ActionKind, Instance, Kind, Step, StepNode};
 use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
 use crate::registry::Registry;
 use crate::reuse::{Files, Marks, Reader};
@@ -318,7 +318,7 @@ impl<'a> Job<'a> {
         // What is waited for may be that it is on again.
         let waits = step.form().polls;
         let silenced = self.ledger.silenced(&member.instance.name);
-        match silenced.filter(|_| !waits) {
+        match silenced.filter(|_| !waits && !self.may_test_without_member(step)) {
             None => Ok(member),
             Some(broken) => {
                 let how = match broken.impact() {
@@ -330,6 +330,21 @@ impl<'a> Job<'a> {
                 Err(Failure::new(Cause::Verify, message))
             }
         }
+    }
+
+    /// Under `--mutate`, a test on the workstation runs although its member is off, to show that it can fail.
+    pub fn may_test_without_member(&self, step: &Step) -> bool {
+        self.run.control.mutated_run.is_some()
+            && step.form().runs_tests
+            && self.of_step(step).is_ok_and(|member| {
+                let verifier = member.instance.for_step(step).verifier;
+                self.registry().placement(Kind::Verifier, &verifier) == Placement::LocalCommand
+            })
+    }
+
+    pub fn has_noticed_mutation(&self) -> bool {
+        let run = self.run.control.mutated_run.as_ref();
+        run.is_some_and(|it| it.first_failure().is_some())
     }
 
     /// The members of each group of a step; a member that does not exist is an error.

@@ -10,6 +10,7 @@ pub(crate) mod expression;
 pub(crate) mod group;
 pub(crate) mod infrastructure;
 pub(crate) mod job;
+mod mutated;
 pub(crate) mod node;
 mod port_access;
 pub(crate) mod scope;

@@ -14,6 +14,7 @@ use crate::run::fault::cover_new_addresses;
 use crate::run::members::ports::access::{Access, LocalCommand};
 use crate::run::observers::log_marking::mark_before_restart;
 use crate::run::observers::observe::{blame_timeout, can_lose_data};
+use crate::run::observers::pipefail::explain_pipefail;
 use crate::run::services::health::explain_failure;
 
 /// One step, within its limits. An action of an instance limits itself, so that its hooks and
@@ -57,6 +58,8 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         job.recorder.record_change(&step.text);
     }
     if let Err(failure) = result {
+        let instance = cx.member().map(|it| &*it.instance);
+        let failure = explain_pipefail(job, &step.action, instance, Some(step), failure);
         let failure = blame_stall(job, scope, Some(step.form()), began, failure);
         let failure = blame_timeout(failure, &step.action, job.of_step(step).ok());
         return Err(explain_failure(job, step.suite.as_deref(), failure)

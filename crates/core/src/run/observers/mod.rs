@@ -8,6 +8,7 @@ pub(crate) mod log_marks;
 pub(crate) mod misread_script;
 pub(crate) mod mistake;
 pub(crate) mod observe;
+pub(crate) mod pipefail;
 pub(crate) mod probe;
 pub(crate) mod recorder;
 pub(crate) mod stalls;

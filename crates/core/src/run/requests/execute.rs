@@ -16,6 +16,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::fault::ledger::named;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::undo_requested;
+use crate::run::members::ports::access::refresh_forwards;
 use crate::run::mutex::locked;
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::observe::observe;
@@ -207,7 +208,12 @@ impl<'a> Requester<'a> {
         }
         // Reports show the child's failure as allowed: the result of its parent decides.
         let child = allow_failure(node);
-        match self.faults.track(self.job.node(&child, scope)).await {
+        let outcome = self.faults.track(self.job.node(&child, scope)).await;
+        scope
+            .cancel
+            .run_until_cancelled(Box::pin(refresh_forwards(self.job)))
+            .await;
+        match outcome {
             Outcome::Allowed(_) if node.options().allow_failure => Ok(()),
             Outcome::Allowed(failure) | Outcome::Failed(failure) => Err(failure),
             Outcome::Skipped(_) => Err(Failure::interrupted()),

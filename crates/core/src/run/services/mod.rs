@@ -9,3 +9,4 @@ pub(crate) mod output;
 pub(crate) mod ports;
 pub(crate) mod table;
 pub(crate) mod update;
+pub(crate) mod uptime;

@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Mutex;
 
 use tokio::sync::OnceCell;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::addresses::AddressClaims;
@@ -22,6 +23,8 @@ pub(crate) struct ServiceTable {
     /// Set when the masker knows the secrets in the services' variables.
     pub secrets: OnceCell<()>,
     pub addresses: AddressClaims,
+    /// The services that have yet to show that they stay up: until when, and the step of their update.
+    pub recent_updates: Mutex<HashMap<String, (Instant, Vec<usize>)>>,
     facts: Mutex<Facts>,
 }
 

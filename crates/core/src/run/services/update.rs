@@ -4,6 +4,7 @@ use banquet_sdk::{Changes, ErrorKind, State};
 
 use super::faults::report_no_effect;
 use super::health::{mask_variables, service_driver};
+use super::uptime::require_uptime;
 use crate::event::{Cause, Failure};
 use crate::matrix::Kind;
 use crate::run::engine::context::context;
@@ -56,6 +57,7 @@ pub(crate) async fn update_service(
     if changes != Changes::Unchanged {
         rejoin_after_update(job, member, &before, scope).await?;
         *state = member.state();
+        require_uptime(job, member, scope).await?;
         return Ok(Some(changes));
     }
     job.services.addresses.hold(&instance.suite, false);

@@ -6,6 +6,7 @@ use banquet_sdk_tools::lookup::{Lookup, shown};
 use super::verifier::{VERIFIER, VERIFIER_CONFIG, VerifierCall, verifier_failure};
 use crate::event::NO_TEST;
 use crate::step::*;
+use crate::timeline::Observed;
 
 pub(crate) struct Verify;
 
@@ -131,8 +132,11 @@ async fn report_cases(
             report_case(machine, case.clone()).await;
         }
     }
-    if !has_batch_tests && cases.iter().all(|it| it.status == CaseStatus::Skipped) {
-        return handle_no_tests(machine, call, cases).await;
+    if cases.iter().all(|it| it.status == CaseStatus::Skipped) {
+        if !has_batch_tests {
+            return handle_no_tests(machine, call, cases).await;
+        }
+        record_missing_test(machine, call);
     }
     if cases.is_empty() {
         let message = "no test was run on this member, only on others of the step";
@@ -144,6 +148,15 @@ async fn report_cases(
         machine.scope.capture_case(case);
     }
     result
+}
+
+/// For a member whose step ran only tests of others, or only cases that check nothing.
+fn record_missing_test(machine: &Machine<'_>, call: &VerifierCall) {
+    let is_required = machine.options().require_tests || call.keys.require_tests != Some(false);
+    if is_required && !machine.work.tests.allow_empty {
+        let member = machine.instance().name.clone();
+        machine.evidence().record(Observed::NotTested { member });
+    }
 }
 
 /// A verify that ran no test: in a cluster it has failed, else it is warned of, as in Test

@@ -1,14 +1,10 @@
 //! An expected failure must have the right reason, and must concern everything in its block.
 
 use std::collections::{BTreeSet, HashSet};
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::evidence::{Evidence, FailureOutput, FaultClass, Observation};
-use crate::expression::ROOTS;
 use crate::matrix::{Cluster, Step, StepNode, WarningCode, WeakPass};
-use crate::plan::{and_more, title};
+use crate::plan::{CommandFacts, Task, and_more, host_words, title};
 
 /// What common tools print if a name does not resolve.
 const RESOLVER_ERRORS: [&str; 9] = [
@@ -32,7 +28,17 @@ const USAGE_ERRORS: [&str; 5] = [
     ": is unknown",
 ];
 
-pub(super) fn doubtful_failures(cluster: &Cluster, evidence: &Evidence) -> Vec<WeakPass> {
+/// What they print if the host has answered, so its name was resolved.
+const ANSWERS: [&str; 5] = ["refused", "http/1", "returned error", "status ", "denied"];
+
+/// The exit codes by which curl and wget say the same.
+const ANSWER_CODES: [i32; 7] = [7, 8, 22, 35, 52, 56, 60];
+
+pub(super) fn doubtful_failures(
+    task: &Task,
+    cluster: &Cluster,
+    evidence: &Evidence,
+) -> Vec<WeakPass> {
     let mut warnings = Vec::new();
     cluster.visit_nodes(&mut |path, node| {
         let options = node.options();
@@ -47,11 +53,9 @@ pub(super) fn doubtful_failures(cluster: &Cluster, evidence: &Evidence) -> Vec<W
             return;
         }
         if options.failure_reason.is_none() {
-            warnings.extend(
-                inside
-                    .iter()
-                    .find_map(|it| mistake_warning(cluster, evidence, it)),
-            );
+            warnings.extend(inside.iter().find_map(|it| {
+                mistake_warning(cluster, evidence, task.command_facts.get(&it.step)?, it)
+            }));
         }
         if let StepNode::Block(block) = node {
             let unreached = unreached_warning(path, node, &inside);
@@ -111,19 +115,19 @@ fn partial_warning(path: &[usize], observations: &[&Observation]) -> Option<Weak
 fn mistake_warning(
     cluster: &Cluster,
     evidence: &Evidence,
+    command: &CommandFacts,
     observation: &Observation,
 ) -> Option<WeakPass> {
     let failure = observation.failure.as_ref()?;
-    let StepNode::Step(step) = cluster.node_at(&observation.step)? else {
-        return None;
-    };
-    let command = command_of(cluster, step);
     let is_dns_down = evidence.faults.iter().any(|span| {
         span.class == FaultClass::Dns && span.overlaps(observation.began, observation.ended)
     });
-    let mistake = misspelt_expression(&command)
-        .or_else(|| usage_error(&command, failure))
-        .or_else(|| unknown_name(cluster, evidence, &command, failure).filter(|_| !is_dns_down))?;
+    let mistake = command
+        .misspelt_expression
+        .as_ref()
+        .map(|it| format!("`{it}` is not an expression, and stayed in the command as text"))
+        .or_else(|| usage_error(command, failure))
+        .or_else(|| unknown_name(cluster, evidence, command, failure).filter(|_| !is_dns_down))?;
     Some(WeakPass::new(
         WarningCode::FailedByMistake,
         &observation.step,
@@ -139,53 +143,32 @@ pub(super) fn command_of(cluster: &Cluster, step: &Step) -> String {
         .question(member.map(|it| it.for_step(step)).as_ref())
 }
 
-/// Braces with an unknown first word stay in the command as text, for the sake of other tools.
-fn misspelt_expression(command: &str) -> Option<String> {
-    static EXPRESSION: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"(?:^|[^\\])(\{\{\s*([A-Za-z_][\w-]*)\.[\w.-]+\s*\}\})")
-            .expect("a constant pattern")
-    });
-    let found = EXPRESSION
-        .captures_iter(command)
-        .find(|it| &it[2] != "this" && !ROOTS.contains(&&it[2]))?;
-    Some(format!(
-        "`{}` is not an expression, and stayed in the command as text",
-        &found[1]
-    ))
-}
-
-fn usage_error(command: &str, failure: &FailureOutput) -> Option<String> {
+fn usage_error(command: &CommandFacts, failure: &FailureOutput) -> Option<String> {
     if let Some(line) = find_line(&failure.text, &USAGE_ERRORS) {
         return Some(format!("a program refused its arguments: {line}"));
     }
-    let is_curl_usage = has_word(command, "curl") && failure.exit_code == Some(3);
+    let is_curl_usage = command.runs_curl && failure.exit_code == Some(3);
     is_curl_usage.then(|| "the URL is malformed (exit code 3 of curl)".into())
 }
 
 fn unknown_name(
     cluster: &Cluster,
     evidence: &Evidence,
-    command: &str,
+    command: &CommandFacts,
     failure: &FailureOutput,
 ) -> Option<String> {
-    let is_member = |host: &str| {
-        cluster
-            .members
-            .iter()
-            .any(|it| it.suite == host || it.name == host)
-    };
-    if let Some(host) = short_host_names(command).find(|host| !is_member(host)) {
-        let was_resolved =
-            failure.text.to_lowercase().contains("refused") || failure.exit_code == Some(7);
-        if !was_resolved {
-            return Some(format!("`{host}` is not a member of the cluster"));
-        }
+    let has_answer = find_line(&failure.text, &ANSWERS).is_some()
+        || failure
+            .exit_code
+            .is_some_and(|it| ANSWER_CODES.contains(&it));
+    if let Some(host) = command.unknown_host.as_ref().filter(|_| !has_answer) {
+        return Some(format!("`{host}` is not a member of the cluster"));
     }
-    let is_curl_dns = has_word(command, "curl") && failure.exit_code == Some(6);
+    let is_curl_dns = command.runs_curl && failure.exit_code == Some(6);
     let line = find_line(&failure.text, &RESOLVER_ERRORS)
         .or(is_curl_dns.then_some("exit code 6 of curl"))?;
     // The name of a member stops resolving while it is destroyed, and on some engines while it is off.
-    let may_be_absent = cluster.members.iter().filter(|member| {
+    let mut may_be_absent = cluster.members.iter().filter(|member| {
         let is_removed = |step: &Step| step.form().changes_members() && step.is_on(&member.suite);
         let is_switched = |span: &super::FaultSpan| {
             span.class == FaultClass::Machine && span.groups.concat().contains(&member.name)
@@ -193,21 +176,11 @@ fn unknown_name(
         cluster.steps.iter().any(|node| node.has(&is_removed))
             || evidence.faults.iter().any(is_switched)
     });
-    let mut names = may_be_absent.flat_map(|member| [&member.suite, &member.name]);
-    let is_explained = names.any(|name| has_word(command, name) || has_word(line, name));
-    (!is_explained).then(|| format!("a name does not resolve: {line}"))
-}
-
-/// Hosts without a dot in the URLs of a command, which can only be meant as members.
-fn short_host_names(command: &str) -> impl Iterator<Item = &str> {
-    static URL: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"://(?:[^/@\s]*@)?([A-Za-z][\w-]*)(?:[:/\s'"]|$)"#)
-            .expect("a constant pattern")
+    let is_explained = may_be_absent.any(|member| {
+        command.named_suites.contains(&member.suite)
+            || host_words(line).any(|it| it == member.suite || it == member.name)
     });
-    let hosts = URL
-        .captures_iter(command)
-        .filter_map(|found| Some(found.get(1)?.as_str()));
-    hosts.filter(|host| *host != "localhost")
+    (!is_explained).then(|| format!("a name does not resolve: {line}"))
 }
 
 fn find_line<'a>(text: &'a str, needles: &[&str]) -> Option<&'a str> {

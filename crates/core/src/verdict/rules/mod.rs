@@ -9,7 +9,9 @@ mod evidence;
 mod expected_failure;
 mod faults;
 pub(crate) mod heartbeat;
+pub(crate) mod mutation;
 mod plan;
+mod promises;
 mod silences;
 pub(crate) mod stalls;
 pub(crate) mod statistics;
@@ -61,8 +63,9 @@ pub(crate) fn judge_timeline(
     if let Some(cluster) = &task.cluster {
         warnings.extend(faults::unobserved_faults(cluster, evidence));
         warnings.extend(faults::unobserved_converges(cluster, evidence));
-        warnings.extend(expected_failure::doubtful_failures(cluster, evidence));
+        warnings.extend(expected_failure::doubtful_failures(task, cluster, evidence));
     }
+    warnings.extend(promises::unkept_promises(timeline));
     warnings.extend(availability::doubtful_availability(evidence, timeline));
     let warnings = plan::without_accepted(task, warnings);
     let count = warnings.len() + task.weak_passes.len();
@@ -88,7 +91,7 @@ fn is_unfinished_check(task: &Task, evidence: &Evidence, path: &[usize]) -> bool
     };
     let may_be_job = {
         let (form, behavior) = (step.form(), step.behavior());
-        !form.polls && !form.watches && behavior.command().is_some() && !behavior.has_expectation()
+        !form.polls && !form.watches && behavior.has_command() && !behavior.has_expectation()
     };
     let is_during = |length: &usize| {
         let node = task

@@ -76,6 +76,12 @@ fn warning_for_gap(gap: &Gap) -> WeakPass {
             format!("`{ignored}` of {instance} does not run, because `{winner}` is set too"),
             format!("Write `{winner}: null` beside `{ignored}`, or remove one of them."),
         ),
+        Gap::IgnoredNegation { step, description } => WeakPass::new(
+            WarningCode::IgnoredNegation,
+            step,
+            format!("the shell ignores the result of {description}, even with `set -e`"),
+            "Write `! COMMAND || exit 1`, or use `exec` with `expect: {not_contains: TEXT}`.",
+        ),
         Gap::NotConverged {
             instance,
             converge_step,

@@ -19,7 +19,7 @@ const MORE_PLUGINS: &str =
 const OTHER_MEANINGS: [(&str, &str); 4] = [
     // Host names.
     ("plan/ports", "localhost"),
-    ("verdict/rules/expected_failure", "localhost"),
+    ("plan/command_text", "localhost"),
     // The value of `recover`.
     ("plan/checks/check", "reboot"),
     // The word of a command.

@@ -9,6 +9,7 @@ use futures::future::join_all;
 
 use super::address::{Unreachable, find_unreachable};
 use super::forward::Lease;
+use super::restarts::may_overlap_restart;
 use super::serve::check_transport;
 use super::table::Forwarded;
 use crate::event::{Cause, EventKind, Failure};
@@ -16,6 +17,7 @@ use crate::matrix::{Instance, Step};
 use crate::plan::{MemberPort, UserCommand};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::members::member::Member;
 use crate::run::services::ports::refuse_unpublished_ports;
 
 /// A command waits this long for the probes of its ports. Slower probes go on beside it.
@@ -34,6 +36,10 @@ pub(in crate::run) struct LocalCommand<'a> {
     pub unprefixed_ports: BTreeSet<MemberPort>,
     /// See [`Forwarded::is_for_variables_only`].
     pub is_for_variables_only: bool,
+    /// Whether it can call `kitchen step`.
+    pub accepts_requests: bool,
+    /// See [`UserCommand::follows_members`].
+    pub follows_members: bool,
 }
 
 impl<'a> LocalCommand<'a> {
@@ -46,6 +52,8 @@ impl<'a> LocalCommand<'a> {
             texts,
             own,
             cwd,
+            accepts_requests: step.form().accepts_requests,
+            follows_members: command.follows_members,
             ..Self::default()
         })
     }
@@ -134,6 +142,13 @@ impl Access {
     }
 }
 
+/// Opens or closes the local ports after a step that a running command has requested.
+pub(in crate::run) async fn refresh_forwards(job: &Job<'_>) {
+    let forwards = job.ports.all_forwards();
+    let refreshed = join_all(forwards.iter().map(|it| it.refresh()));
+    let _ = tokio::time::timeout(REFRESH_LIMIT, refreshed).await;
+}
+
 async fn lease_ports(
     job: &Job<'_>,
     command: &LocalCommand<'_>,
@@ -145,6 +160,13 @@ async fn lease_ports(
             candidates.push((port, member));
         }
     }
+    let may_move = |member: &Member| {
+        job.driver_of(member)
+            .is_ok_and(|it| it.may_change_address())
+    };
+    let must_follow = !command.follows_members
+        && candidates.iter().any(|(_, member)| may_move(member))
+        && may_overlap_restart(job, &command.texts, command.accepts_requests, scope).await;
     let mut leases = Vec::new();
     for chunk in candidates.chunks(job.run.options.members.max(1)) {
         let mut answers = Vec::new();
@@ -152,8 +174,8 @@ async fn lease_ports(
             let has_prefix = !command.unprefixed_ports.contains(*port);
             answers.push(job.dialer().needs_forward(member, has_prefix, scope));
         }
-        for ((port, _), needs_forward) in chunk.iter().zip(join_all(answers).await) {
-            if needs_forward {
+        for ((port, member), needs_forward) in chunk.iter().zip(join_all(answers).await) {
+            if needs_forward || (must_follow && may_move(member)) {
                 let forward = job.ports.forward(port);
                 let forward = forward.map_err(|error| forward_failed(port, error.into()))?;
                 leases.push(((*port).clone(), Lease::new(forward)));

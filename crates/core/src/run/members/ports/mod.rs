@@ -4,11 +4,13 @@
 //! A step or hook opens an `access` before its command runs. That asks the dialer for routes,
 //! and adds a `forward` to the job's `table` for each port without one. `serve` runs the forwards
 //! beside the executor. `address` finds commands that use an unreachable address, and `plugins`
-//! knows which provisioners and verifiers run on the workstation.
+//! knows which provisioners and verifiers run on the workstation. `restarts` finds the commands that
+//! need a forward in spite of a route.
 
 pub(crate) mod access;
 mod address;
 pub(crate) mod forward;
 pub(crate) mod plugins;
+mod restarts;
 pub(crate) mod serve;
 pub(crate) mod table;

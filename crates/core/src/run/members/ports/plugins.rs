@@ -18,6 +18,7 @@ pub(in crate::run) fn local_tool<'a>(job: &Job<'_>, work: &'a Work) -> Option<Lo
 
     let mut command = LocalCommand {
         own: Some(&work.instance),
+        accepts_requests: work.action.form().accepts_requests,
         ..LocalCommand::default()
     };
     match job.registry().placement(kind, plugin) {

@@ -7,7 +7,7 @@ use std::sync::{Arc, LazyLock, Mutex};
 
 use banquet_sdk::Environment;
 use regex::{Captures, Regex};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, OnceCell};
 
 use super::forward::Forward;
 use crate::plan::{MemberPort, port_variable};
@@ -17,6 +17,8 @@ use crate::run::mutex::locked;
 #[derive(Default)]
 pub(crate) struct PortTable {
     pub routes: RouteCache,
+    /// Whether a file of the project calls `kitchen step`.
+    pub(super) project_requests_steps: OnceCell<bool>,
     forwards: Mutex<HashMap<MemberPort, Arc<Forward>>>,
     unserved: Mutex<Vec<(MemberPort, Arc<Forward>)>>,
     added: Notify,
@@ -34,6 +36,10 @@ impl PortTable {
         locked(&self.unserved).push((port.clone(), forward.clone()));
         self.added.notify_one();
         Ok(forward)
+    }
+
+    pub(super) fn all_forwards(&self) -> Vec<Arc<Forward>> {
+        locked(&self.forwards).values().cloned().collect()
     }
 
     pub(super) fn forward_count(&self) -> usize {

@@ -1,12 +1,16 @@
 //! Follows the schedule of `chaos`.
 
+use std::collections::HashSet;
+
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use tokio::time::Instant;
 
+use super::coverage::{describe_spared, find_better_seed, find_left_out, name_fault};
 use super::schedule::{Strike, needs_other_side, strikes};
 use crate::matrix::Chaos;
 use crate::step::*;
+use crate::timeline::Observed;
 
 /// Fault after fault. One waits where an earlier one takes longer to undo than planned and too
 /// few members would be left in service.
@@ -15,6 +19,8 @@ pub(crate) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Resul
     let groups = cx.cluster().choose_groups().await?;
     let members: Vec<&Member> = groups.into_iter().flatten().collect();
     let suites: Vec<String> = members.iter().map(|it| it.instance.suite.clone()).collect();
+    record_list(cx, chaos, &members, &suites).await;
+    let mut tried = HashSet::new();
     let started = Instant::now();
     let mut down: Vec<String> = Vec::new();
     let mut running = FuturesUnordered::new();
@@ -51,6 +57,9 @@ pub(crate) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Resul
         if ended.is_err() {
             break;
         }
+        if tried.insert((name_fault(&strike.fault), strike.victim.clone())) {
+            record_strike(cx, &strike, &members);
+        }
         down.push(strike.victim.clone());
         let members = &members;
         running.push(async move {
@@ -65,6 +74,32 @@ pub(crate) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Resul
     match ended {
         Ok(()) => scope.limit(&step.text, sleep(rest)).await,
         failed => failed,
+    }
+}
+
+async fn record_list(cx: StepContext<'_>, chaos: &Chaos, members: &[&Member], suites: &[String]) {
+    // `--shrink` leaves faults out on purpose.
+    if chaos.only.is_some() {
+        return;
+    }
+    cx.evidence().record(Observed::FaultsListed {
+        faults: chaos.faults.iter().map(name_fault).collect(),
+        members: members.iter().map(|it| it.instance.name.clone()).collect(),
+        better_seed: find_better_seed(chaos, suites),
+    });
+    if let Some(spared) = describe_spared(&find_left_out(chaos, suites, usize::MAX).1) {
+        cx.report()
+            .note(format!("with seed {}, {spared}", chaos.seed))
+            .await;
+    }
+}
+
+fn record_strike(cx: StepContext<'_>, strike: &Strike, members: &[&Member]) {
+    if let Some(victim) = members.iter().find(|it| it.instance.suite == strike.victim) {
+        cx.evidence().record(Observed::FaultTried {
+            fault: name_fault(&strike.fault),
+            member: victim.instance.name.clone(),
+        });
     }
 }
 

@@ -1,5 +1,6 @@
 //! `chaos`: random faults. The seed decides the `schedule`, which the plan prints and the run follows.
 
+mod coverage;
 mod follow;
 mod keys;
 pub(crate) mod schedule;
@@ -67,6 +68,10 @@ impl Describe for ChaosStep {
         if hidden > 0 {
             lines.push(format!("and {hidden} more"));
         }
+        let (faults, members) = coverage::find_left_out(chaos, &suites, usize::MAX);
+        let faults = faults.into_iter().map(coverage::name_fault);
+        lines.extend(faults.map(|it| format!("never tried: {it}")));
+        lines.extend(coverage::describe_spared(&members));
         lines
     }
 

@@ -110,7 +110,10 @@ impl Describe for HeartbeatStep {
 
     fn command(&self) -> Option<UserCommand<'_>> {
         match &self.beat.probe {
-            Probe::Exec(line) => Some(UserCommand::new(line)),
+            Probe::Exec(line) => Some(UserCommand {
+                follows_members: true,
+                ..UserCommand::new(line)
+            }),
             Probe::Http { .. } | Probe::Tcp(_) => None,
         }
     }

@@ -101,6 +101,13 @@ impl Describe for WorkloadStep {
         Some(UserCommand::new(&self.workload.command))
     }
 
+    fn deciding_command(&self) -> Option<&str> {
+        match &self.workload.check {
+            Checker::Command(command) => Some(command),
+            Checker::BuiltIn(_) => None,
+        }
+    }
+
     fn question(&self, _: Option<&Instance>) -> String {
         // Its result comes from the history, and not from its command.
         String::new()

@@ -1,0 +1,82 @@
+//! Each verified member, each listed fault and each updated service needs evidence of its own.
+
+use std::collections::HashSet;
+
+use crate::matrix::{WarningCode, WeakPass};
+use crate::plan::and_more;
+use crate::timeline::{Entry, Observed};
+
+const MAX_LISTED_NAMES: usize = 8;
+
+/// Names of faults or members, each with the step that has tried it.
+type Tried<'a> = HashSet<(&'a [usize], &'a str)>;
+
+pub(super) fn unkept_promises(timeline: &[Entry]) -> Vec<WeakPass> {
+    let (mut tried, mut hit) = (Tried::new(), Tried::new());
+    for entry in timeline {
+        if let Observed::FaultTried { fault, member } = &entry.observed {
+            tried.insert((&entry.step, fault));
+            hit.insert((&entry.step, member));
+        }
+    }
+    let warning = |Entry { step, observed, .. }: &Entry| match observed {
+        Observed::NotTested { member } => Some(WeakPass::new(
+            WarningCode::MemberNotTested,
+            step,
+            format!("{member} was verified, but no test that can fail ran for it"),
+            "Check the groups and conditions that choose its tests. If it needs none, leave it out of the step, or write `allow_empty: true`.",
+        )),
+        Observed::FaultsListed {
+            faults,
+            members,
+            better_seed,
+        } => Some(untried_warning(
+            step,
+            &list_missing(faults, step, &tried)?,
+            list_missing(members, step, &hit),
+            *better_seed,
+        )),
+        Observed::ExitAfterUpdate { member, how } => Some(WeakPass::new(
+            WarningCode::MemberDown,
+            step,
+            format!("{member} did not stay up after its update: it {how}"),
+            "Fix the service. With a `healthcheck`, the converge itself fails.",
+        )),
+        _ => None,
+    };
+    timeline.iter().filter_map(warning).collect()
+}
+
+fn list_missing(listed: &[String], step: &[usize], tried: &Tried<'_>) -> Option<String> {
+    let mut missing = listed
+        .iter()
+        .filter(|it| !tried.contains(&(step, it.as_str())));
+    let shown = Vec::from_iter(
+        missing
+            .by_ref()
+            .take(MAX_LISTED_NAMES)
+            .map(|it| format!("`{it}`")),
+    );
+    (!shown.is_empty()).then(|| shown.join(", ") + &and_more(missing.count()))
+}
+
+fn untried_warning(
+    step: &[usize],
+    faults: &str,
+    members: Option<String>,
+    better_seed: Option<u64>,
+) -> WeakPass {
+    let members = members
+        .map(|it| format!(", and never hit {it}"))
+        .unwrap_or_default();
+    let help = match better_seed {
+        Some(seed) => format!("Write `seed: {seed}`, whose schedule has every fault, or make `for` longer."),
+        None => "Give it more time, make `every` shorter, or list fewer faults. `kitchen plan` prints the schedule.".into(),
+    };
+    WeakPass::new(
+        WarningCode::FaultNotTried,
+        step,
+        format!("the step never tried {faults}{members}"),
+        help,
+    )
+}
