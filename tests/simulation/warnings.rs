@@ -50,7 +50,10 @@ fn step_accepts_a_warning_by_its_code() {
 #[test]
 fn check_after_a_crash_must_look_at_the_crashed_member() {
     let mut sim = Simulation::default();
-    sim.steps(&["{step: kill a, for: 10s}", "verify a"]);
+    sim.steps_with(
+        "driver: {name: simulation, measure: true}",
+        &["{step: kill a, for: 10s}", "verify a"],
+    );
     sim.kitchen("test --gate --quiet").succeeds();
     sim.edit("verify a", "{step: exec b, command: curl a}");
     sim.kitchen("test --gate --quiet").succeeds();

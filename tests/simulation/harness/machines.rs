@@ -7,8 +7,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use banquet_sdk::monitor::{Ending, Traffic};
 use banquet_sdk::{ExchangeFailure, Filter, Links, Status};
 use tokio_util::sync::CancellationToken;
+
+use super::monitor::{Progress, count_request};
 
 /// All plugins note their calls here. Outside of `.kitchen`, it would count as an input of the steps.
 pub const JOURNAL: &str = ".kitchen/journal";
@@ -34,6 +37,10 @@ pub struct Machine {
     pub address: IpAddr,
     pub status: Status,
     pub service: Service,
+    /// The member that its service asks for each request, and whether it needs the answer.
+    pub backend: Option<(IpAddr, bool)>,
+    pub traffic: Traffic,
+    pub ending: Option<Ending>,
     pub links: Links,
     pub files: Files,
     pub snapshots: BTreeMap<String, Files>,
@@ -85,6 +92,9 @@ impl Machines {
                 address: Ipv4Addr::new(192, 0, 2, u8::try_from(index + 1).unwrap()).into(),
                 status: Status::Absent,
                 service: Service::Running,
+                backend: None,
+                traffic: Traffic::default(),
+                ending: None,
                 links: Links::default(),
                 files: Files::new(),
                 snapshots: BTreeMap::new(),
@@ -112,13 +122,50 @@ impl Machines {
         to: (IpAddr, u16),
         timeout: Duration,
     ) -> Result<(), ExchangeFailure> {
-        let (time, result) = match self.route_request(from, to) {
+        let (time, result) = match self.serve_request(from, to) {
             Ok(time) if time <= timeout => (time, Ok(())),
             Ok(_) | Err(ExchangeFailure::Timeout) => (timeout, Err(ExchangeFailure::Timeout)),
             Err(refusal) => (LATENCY, Err(refusal)),
         };
         tokio::time::sleep(time).await;
         result
+    }
+
+    /// Counts the request, and passes it on if its server has a backend.
+    fn serve_request(
+        &self,
+        from: Option<IpAddr>,
+        to: (IpAddr, u16),
+    ) -> Result<Duration, ExchangeFailure> {
+        let result = self.route_request(from, to);
+        let mut list = self.list.lock().unwrap();
+        let server = list.iter().find(|it| it.address == to.0);
+        let backend = server.and_then(|it| it.backend);
+        let progress = match &result {
+            Err(ExchangeFailure::Connect(_)) => Progress::Refused,
+            Err(_) if server.is_none_or(|it| it.status != Status::Paused) => Progress::Lost,
+            _ => Progress::Delivered,
+        };
+        if let Some(machine) = list
+            .iter_mut()
+            .find(|it| it.address == from.unwrap_or(to.0))
+        {
+            count_request(
+                &mut machine.traffic,
+                from.and(Some(to.0)),
+                from.is_some(),
+                to.1,
+                progress,
+            );
+        }
+        drop(list);
+        let (time, Some((backend, is_needed))) = (result.clone()?, backend) else {
+            return result;
+        };
+        match self.serve_request(Some(to.0), (backend, SERVICE_PORT)) {
+            Err(failure) if is_needed => Err(failure),
+            more => Ok(time + more.unwrap_or_default()),
+        }
     }
 
     /// Returns the time that the answer takes.

@@ -4,6 +4,7 @@
 
 mod command;
 mod machines;
+mod monitor;
 mod plugins;
 mod screen;
 mod shell;

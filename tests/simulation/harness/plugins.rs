@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_core::registry::Registry;
+use banquet_sdk::monitor::{Ending, Monitoring};
 use banquet_sdk::{
     Capabilities, Connection, Context, Disk, DiskAction, DiskFault, Driver, Error, Exchange, Exec,
     ExitStatus, Expand, Hypervisor, Installer, Links, LoginCommand, Output, PluginInfo, PortStream,
@@ -41,6 +42,13 @@ pub fn build_registry(machines: &Machines) -> Registry {
 #[derive(serde::Deserialize, schemars::JsonSchema)]
 struct NoSettings {}
 
+#[derive(Default, serde::Deserialize, schemars::JsonSchema)]
+#[serde(default)]
+pub struct Settings {
+    /// Whether the driver measures ports and traffic.
+    pub measure: bool,
+}
+
 impl Machines {
     async fn change(&self, cx: &Context, verb: &str, apply: impl FnOnce(&mut Machine)) {
         self.record_call(&format!("{verb} {}", cx.identity.instance));
@@ -56,6 +64,7 @@ impl Machines {
 fn reset_machine(machine: &mut Machine) {
     (machine.status, machine.service) = (Status::Running, Service::Running);
     (machine.links, machine.files, machine.counter) = Default::default();
+    (machine.traffic, machine.backend, machine.ending) = Default::default();
 }
 
 /// The first words of the call in the journal.
@@ -73,7 +82,7 @@ fn describe_links(links: &Links) -> String {
 #[async_trait]
 impl Driver for Machines {
     fn info(&self) -> PluginInfo {
-        PluginInfo::of::<NoSettings>("simulation", "simulated machines")
+        PluginInfo::of::<Settings>("simulation", "simulated machines")
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -121,6 +130,7 @@ impl Driver for Machines {
                 Power::Start | Power::Reboot | Power::Resume => Status::Running,
             };
             if !matches!(power, Power::Pause | Power::Resume) {
+                machine.ending = Some(Ending::Outside);
                 machine.links = Links::default();
             }
         };
@@ -193,6 +203,10 @@ impl Driver for Machines {
     }
 
     fn as_hypervisor(&self) -> Option<&dyn Hypervisor> {
+        Some(self)
+    }
+
+    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
         Some(self)
     }
 

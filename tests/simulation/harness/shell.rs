@@ -7,13 +7,17 @@
 //! | `cat` | waits for the end of a workload's input |
 //! | `curl SUITE` | asks the service of a member, for at most a second |
 //! | `service start`, `service stop`, `service loopback` | changes the machine's service |
+//! | `service needs SUITE`, `service tries SUITE` | lets the service ask another one for each request |
+//! | `later SECONDS COMMAND` | runs the command in the background |
+//! | `crash CODE`, `vanish` | ends the machine's main process; removes the machine as a cleanup job would |
 //! | `fail-on NUMBERS` | prints `call N` for its Nth call on the machine, and fails if N is listed |
 //!
 //! Any other command is not found, and exits with 127.
 
 use std::time::Duration;
 
-use banquet_sdk::{ExchangeFailure, Exec, Line, Output, Stdin, Stream};
+use banquet_sdk::monitor::Ending;
+use banquet_sdk::{Discard, ExchangeFailure, Exec, Line, Output, Status, Stdin, Stream};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -71,6 +75,10 @@ impl Shell {
                 Some(size) => text.get(size.parse().ok()?..)?.into(),
                 None => format!("{}\nchecksum\ntime", text.len()),
             });
+        }
+        if let (Some(file), Some(_)) = (exec.environment.get("FILE"), exec.environment.get("COUNT"))
+        {
+            return Some(format!("{file}\n{}", self.read_file(file)?));
         }
         if exec.command.contains("/proc/net/tcp") {
             let is_loopback = self.with_machine(|it| it.service == Service::LoopbackOnly);
@@ -139,10 +147,30 @@ impl Shell {
             ["service", "start"] => self.with_machine(|it| it.service = Service::Running),
             ["service", "stop"] => self.with_machine(|it| it.service = Service::Stopped),
             ["service", "loopback"] => self.with_machine(|it| it.service = Service::LoopbackOnly),
+            ["service", mode @ ("needs" | "tries"), suite] => {
+                let backend = self
+                    .machines
+                    .resolve_suite(suite)
+                    .map(|it| (it, mode == "needs"));
+                self.with_machine(|it| it.backend = backend);
+            }
+            ["later", seconds, ref command @ ..] => self.run_later(seconds, command),
+            ["crash", code] => self.with_machine(|it| {
+                (it.status, it.ending) =
+                    (Status::Stopped, Some(Ending::Exit(code.parse().unwrap())))
+            }),
+            ["vanish"] => self.with_machine(|it| it.status = Status::Absent),
             ["fail-on", ref numbers @ ..] => return self.count_call(numbers),
             _ => return Err((127, format!("sh: {}: not found", words.join(" ")))),
         }
         Ok(String::new())
+    }
+
+    fn run_later(&self, seconds: &str, command: &[&str]) {
+        let shell = Self::new(&self.machines, &self.instance);
+        let script = format!("sleep {seconds}; {}", command.join(" "));
+        // It ends with the runtime of the command.
+        tokio::spawn(async move { shell.run_script(&script, &Discard).await });
     }
 
     fn append(&self, path: &str, text: &str) {

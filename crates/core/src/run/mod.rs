@@ -11,6 +11,7 @@ mod events;
 mod fault;
 mod kitchen;
 mod members;
+mod monitor;
 mod mutation;
 mod mutex;
 mod observers;

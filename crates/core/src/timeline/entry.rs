@@ -2,7 +2,9 @@
 
 use serde::Serialize;
 
+use super::members::MemberChange;
 use super::service::{Availability, NamedOperation};
+use super::traffic::{CheckProperties, FaultTotal, FlowTotal, TrafficPeriod};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
@@ -25,9 +27,26 @@ pub(crate) enum Observed {
     NamedOperations {
         operations: Vec<NamedOperation>,
     },
+    Member(MemberChange),
+    Traffic(TrafficPeriod),
+    Flow(FlowTotal),
+    Fault(FaultTotal),
+    /// The traffic of a member cannot be counted.
+    NotMeasured {
+        member: String,
+        reason: String,
+    },
+    /// The traffic of a member counts as that of `owner`, whose network stack it uses.
+    SharedNetwork {
+        member: String,
+        owner: String,
+    },
     /// One attempt of a check has a result.
     Check {
         began: u64,
+        /// Not stored, because the hash of a command could betray a secret in it.
+        #[serde(skip)]
+        properties: CheckProperties,
         /// An instance, or `None` for the workstation.
         observer: Option<String>,
         /// The instance that was asked, if it is known.
@@ -35,7 +54,9 @@ pub(crate) enum Observed {
         passed: bool,
     },
     /// A verify has passed without a test of this instance.
-    NotTested { member: String },
+    NotTested {
+        member: String,
+    },
     /// A step begins to choose among these faults and instances.
     FaultsListed {
         faults: Vec<String>,
@@ -44,7 +65,10 @@ pub(crate) enum Observed {
         better_seed: Option<u64>,
     },
     /// It sets one of these faults on this instance for the first time.
-    FaultTried { fault: String, member: String },
+    FaultTried {
+        fault: String,
+        member: String,
+    },
     /// A service has ended after the last step, too soon after its update.
     ExitAfterUpdate {
         member: String,

@@ -94,6 +94,7 @@ mod tests {
             step: vec![1],
             observed: Observed::Check {
                 began: 1,
+                properties: Default::default(),
                 observer: None,
                 target: Some("correct-horse".into()),
                 passed: true,

@@ -2,7 +2,9 @@
 
 mod entry;
 mod file;
+pub(crate) mod members;
 mod service;
+pub(crate) mod traffic;
 
 pub(crate) use entry::{Entry, Observed};
 pub(crate) use file::Timeline;

@@ -82,6 +82,11 @@ pub(crate) trait Describe: Send + Sync {
         None
     }
 
+    /// Whether it asks the driver for the health of a service.
+    fn asks_driver(&self) -> bool {
+        false
+    }
+
     /// The one fault that it sets, with the value of `for`.
     fn fault(&self) -> Option<(&dyn DescribeFault, Option<Duration>)> {
         None

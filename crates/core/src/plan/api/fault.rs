@@ -26,6 +26,11 @@ pub(crate) trait DescribeFault: Send + Sync {
         false
     }
 
+    /// Whether programs stand still, while their kernel may go on accepting connections.
+    fn freezes(&self) -> bool {
+        self.impact() == Impact::Paused
+    }
+
     fn persistence(&self) -> Persistence {
         Persistence::Lasting
     }

@@ -24,6 +24,7 @@ use crate::matrix::{FailureReason, Repeat, StepNode, StepOptions, TimeLimit};
 use crate::plan::title;
 use crate::run::fault::requested::RequestedFaults;
 use crate::run::fault::undo_faults_of;
+use crate::run::monitor::{cause, checkpoints};
 use crate::run::observers::clock::micros;
 use crate::run::observers::expected_failure::Captured;
 use crate::run::observers::line_watcher::LineWatcher;
@@ -275,6 +276,11 @@ impl<'a> Tries<'a> {
 
     /// One attempt, with `expect_failure` applied to its result.
     async fn attempt(&self, scope: &Scope) -> Result<(), Failure> {
+        // A step that watches must begin before the steps beside it. Their faults delimit its packets.
+        let is_delimited = matches!(self.node, StepNode::Step(step) if !step.form().watches && (step.checks() || self.options.expect_failure));
+        if is_delimited {
+            checkpoints::delimit_check(self.job).await;
+        }
         let mut scope = scope.within(self.limit_of_attempt());
         let goes_on = scope.may_fail
             || self.options.allow_failure
@@ -313,6 +319,9 @@ impl<'a> Tries<'a> {
             });
         }
         self.record_observation(&scope, began, &ended);
+        if is_delimited {
+            checkpoints::delimit_check(self.job).await;
+        }
         if self.options.expect_failure {
             ended = self.inverted(ended, reason.as_ref(), &output);
             ended = ended.map_err(|it| blame_stall(self.job, &scope, None, began, it));
@@ -323,7 +332,15 @@ impl<'a> Tries<'a> {
         {
             outer.absorb(&output);
         }
-        ended
+        match (ended, self.node) {
+            (Err(failure), StepNode::Step(_)) if !goes_on => {
+                let member = self.job.member_of(self.node);
+                Err(cause::explain(self.job, member, began, failure)
+                    .boxed()
+                    .await)
+            }
+            (ended, _) => ended,
+        }
     }
 
     fn limit_of_attempt(&self) -> Option<&TimeLimit> {

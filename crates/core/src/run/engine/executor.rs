@@ -25,6 +25,7 @@ use crate::run::api::handles::Machine;
 use crate::run::events::summary::StepSummary;
 use crate::run::fault::{none_outlives, nothing_to_heal, undo_all, undo_earlier, warn_of_held};
 use crate::run::members::hypervisor::with_consoles;
+use crate::run::monitor::{cause, checkpoints, conclusion};
 use crate::run::reuse::freshness;
 use crate::run::reuse::stages::{Reuse, replay};
 use crate::run::services::health::check_services;
@@ -66,6 +67,28 @@ impl<'a> Executor<'a> {
             undo_earlier(&self.job).await
         };
         let heals = undone.is_ok();
+        let job = self.job.clone();
+        let ended = checkpoints::with_monitor(&job, self.run_and_judge(undone).boxed())
+            .boxed()
+            .await;
+        self.remember_inputs(&ended).await;
+        let ended = self.clean_up(ended, heals).await;
+        record_stalls(&self.job, &[]);
+        if let Some(error) = run.timeline.take_error() {
+            self.job
+                .warn(&format!("the timeline of the run is incomplete: {error}"))
+                .await;
+        }
+        let outcome = match ended {
+            Ok(()) => Outcome::Passed,
+            Err(failure) => Outcome::Failed(failure),
+        };
+        (outcome, self.steps)
+    }
+
+    /// `undone` is the result of undoing the faults of earlier runs.
+    async fn run_and_judge(&mut self, undone: Result<bool, Failure>) -> Result<(), Failure> {
+        let (run, task) = (self.job.run, self.job.task);
         let mut ended = match undone {
             Ok(_) if self.needs_test() && !task.checks() => Err(self.no_test()),
             Ok(undone) => {
@@ -75,6 +98,9 @@ impl<'a> Executor<'a> {
             }
             Err(failure) => Err(failure),
         };
+        if ended.is_ok() {
+            ended = conclusion::after_last_step(&self.job).boxed().await;
+        }
         if ended.is_ok() {
             ended = confirm_pass(&self.job).boxed().await;
         }
@@ -95,19 +121,10 @@ impl<'a> Executor<'a> {
         } else if ended.is_ok() {
             ended = self.judge().await;
         }
-        self.remember_inputs(&ended).await;
-        let ended = self.clean_up(ended, heals).await;
-        record_stalls(&self.job, &[]);
-        if let Some(error) = run.timeline.take_error() {
-            self.job
-                .warn(&format!("the timeline of the run is incomplete: {error}"))
-                .await;
+        match ended {
+            Ok(()) => Ok(()),
+            Err(failure) => Err(cause::explain_once(&self.job, failure).boxed().await),
         }
-        let outcome = match ended {
-            Ok(()) => Outcome::Passed,
-            Err(failure) => Outcome::Failed(failure),
-        };
-        (outcome, self.steps)
     }
 
     /// Leaves the faults of `kitchen step` in force, also for later commands.
@@ -270,6 +287,8 @@ impl<'a> Executor<'a> {
             let Some(done) = reuse.point.stages.get(index) else {
                 reuse.before(&self.job, index).await?;
                 self.each(stage.items, scope, false).await?;
+                // A checkpoint stops the members for a moment.
+                let _saving = checkpoints::intervene(&self.job, self.job.members.iter());
                 reuse.after(&self.job, index, scope).await?;
                 continue;
             };
@@ -295,9 +314,13 @@ impl<'a> Executor<'a> {
             if scope.cancel.is_cancelled() {
                 return Err(Failure::interrupted());
             }
-            if matches!(item, Item::Step { .. }) {
-                self.job.services.start();
-            }
+            let job = self.job.clone();
+            let _changing = if matches!(item, Item::Step { .. }) {
+                job.services.start();
+                None
+            } else {
+                checkpoints::intervene(&job, job.members.iter())
+            };
             match item {
                 Item::Gossip(members) => {
                     check_port_access(&self.job).boxed().await?;
@@ -324,11 +347,18 @@ impl<'a> Executor<'a> {
 
     /// A numbered step, and a note of how it ended.
     async fn step(&mut self, number: usize, node: &StepNode, scope: &Scope) -> Result<(), Failure> {
+        checkpoints::before_top_level_step(&self.job, number)
+            .boxed()
+            .await;
         let started = Instant::now();
         record_stalls(&self.job, &[]);
         let outcome = self.job.node(node, &scope.at(number)).await;
         record_stalls(&self.job, &[number]);
-        self.ended(number, node, outcome, started.elapsed())
+        self.ended(number, node, outcome, started.elapsed())?;
+        checkpoints::after_top_level_step(&self.job, node)
+            .boxed()
+            .await;
+        Ok(())
     }
 
     fn ended(

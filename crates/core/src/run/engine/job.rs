@@ -24,6 +24,7 @@ use crate::run::kitchen::Run;
 use crate::run::members::member::Member;
 use crate::run::members::ports::table::PortTable;
 use crate::run::members::roster::Members;
+use crate::run::monitor::state::ClusterMonitor;
 use crate::run::mutex::locked;
 use crate::run::observers::clock::Clock;
 use crate::run::observers::log_marks::LogMarks;
@@ -55,6 +56,7 @@ pub(crate) struct Job<'a> {
     pub clock: Clock,
     pub stalls: Stalls,
     pub recorder: Recorder,
+    pub monitor: ClusterMonitor,
     pub log_marks: LogMarks,
     pub baselines: Baselines,
     pub ports: PortTable,
@@ -169,6 +171,7 @@ impl<'a> Job<'a> {
             clock,
             stalls: Stalls::start(clock),
             recorder: Recorder::new(clock),
+            monitor: ClusterMonitor::default(),
             log_marks: LogMarks::default(),
             baselines: Baselines::default(),
             ports: PortTable::default(),

@@ -39,6 +39,8 @@ pub(crate) struct Scope {
     pub captured: Option<Captured>,
     /// Whether the test goes on after a failure, so that nothing may delay it.
     pub may_fail: bool,
+    /// For a step that polls: it looks only once, and leaves no evidence.
+    pub is_single_probe: bool,
     /// Set in a check: looks at its output for a script that the shell has misread.
     pub misread: Option<LineWatcher>,
     /// Set if it is one member's part of a step with several members.
@@ -72,6 +74,7 @@ impl Scope {
             mistake: None,
             captured: None,
             may_fail: false,
+            is_single_probe: false,
             misread: None,
             seat: None,
             forwarded: None,

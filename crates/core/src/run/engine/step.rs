@@ -12,6 +12,7 @@ use crate::run::api::handles::StepContext;
 use crate::run::api::traits::Execute;
 use crate::run::fault::cover_new_addresses;
 use crate::run::members::ports::access::{Access, LocalCommand};
+use crate::run::monitor::checkpoints;
 use crate::run::observers::log_marking::mark_before_restart;
 use crate::run::observers::observe::{blame_timeout, can_lose_data};
 use crate::run::observers::pipefail::explain_pipefail;
@@ -39,6 +40,7 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
     let span = is_upgrade.then(|| job.recorder.converge_began(&scope.step, &step.text));
     let began = job.clock.now();
     let (behavior, cx) = (step.behavior(), StepContext { job, step, scope });
+    let changing = checkpoints::intervene_by_step(job, step);
     let result = match behavior
         .command()
         .and_then(|it| LocalCommand::of_step(job, step, &it))
@@ -50,6 +52,7 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         }
         None => perform_action(&*behavior, cx).await,
     };
+    drop(changing);
     if let Some(span) = span {
         job.recorder.converge_ended(span);
     }
@@ -66,6 +69,7 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
             .boxed()
             .await);
     }
+    checkpoints::step_passed(job, step);
     if step.form().can_add_addresses {
         let covered = cover_new_addresses(job, job.of_step(step)?, scope);
         covered.boxed().await.map_err(|it| it.of_driver(step))?;

@@ -5,22 +5,25 @@ use tokio::time::Instant;
 use crate::event::{EventKind, Place};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::monitor::checkpoints;
 use crate::state::Broken;
 
 pub(super) async fn report_set(job: &Job<'_>, broken: &Broken, started: Instant, scope: &Scope) {
-    job.recorder.fault_set(broken, &scope.step);
+    let took = started.elapsed();
+    checkpoints::delimit_fault(job).await;
+    checkpoints::fault_set(job, broken, &scope.step);
     job.send(EventKind::FaultSet {
         place: place_of(job, broken, scope),
         fault: broken.id,
         what: broken.step.clone(),
         members: broken.instances().cloned().collect(),
-        took: started.elapsed(),
+        took,
     })
     .await;
 }
 
 pub(super) async fn report_healed(job: &Job<'_>, broken: &Broken, started: Instant, scope: &Scope) {
-    job.recorder.fault_undone(broken);
+    checkpoints::fault_undone(job, broken);
     job.send(EventKind::FaultHealed {
         place: place_of(job, broken, scope),
         fault: broken.id,

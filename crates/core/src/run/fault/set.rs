@@ -16,6 +16,7 @@ use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
 use crate::run::members::member::names;
 use crate::run::members::service;
+use crate::run::monitor::checkpoints;
 use crate::run::services::faults::affected_groups;
 use crate::state::{Broken, Impact, Site};
 
@@ -31,9 +32,15 @@ pub(in crate::run) async fn set_fault(
         return Ok(Vec::new());
     };
     let text = &fault.label(text);
+    if fault.persistence() == Persistence::Repair {
+        checkpoints::delimit_fault(job).await;
+    } else {
+        checkpoints::before_fault(job).await;
+    }
     if fault.impact().is_links() {
         return Ok(vec![break_links(job, text, fault, groups, scope).await?]);
     }
+    let _changing = checkpoints::intervene(job, groups.iter().flatten().copied());
     let mut work = Vec::new();
     for member in groups.iter().flatten() {
         let machine = Machine::new(job, member, scope);
@@ -79,7 +86,7 @@ async fn set_on_member(
         set_or_roll_back(fault, target, &broken).await?;
         report_set(job, &broken, started, scope).await;
     } else {
-        job.recorder.fault_set(&broken, &scope.step);
+        checkpoints::fault_set(job, &broken, &scope.step);
         set_or_roll_back(fault, target, &broken).await?;
     }
     if fault.impact() == Impact::Off {

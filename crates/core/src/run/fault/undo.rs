@@ -13,6 +13,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::ledger::left;
 use crate::run::members::service::ready;
+use crate::run::monitor::checkpoints;
 use crate::state::{Broken, Site};
 
 impl Failure {
@@ -81,6 +82,7 @@ async fn in_service(job: &Job<'_>, mended: &[Broken], scope: &Scope) -> Result<(
 /// tried; what could not be undone stays on the record.
 async fn mend(job: &Job<'_>, broken: Vec<Broken>, scope: &Scope) -> Result<(), Failure> {
     job.recorder.undo_began(&broken);
+    checkpoints::delimit_fault(job).await;
     let (power, others): (Vec<_>, Vec<_>) =
         broken.into_iter().partition(|it| it.impact().is_power());
     let (links, commands): (Vec<_>, Vec<_>) =

@@ -10,12 +10,14 @@ use crate::matrix::actions::Form;
 use crate::run::api::handles::StepContext;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
+use crate::run::monitor::checkpoints;
 use crate::run::observers::observe::{blame_timeout, observe};
 use crate::run::services::health::is_service;
 use crate::verdict::rules::Timing;
 
 /// Runs the commands of `start`.
 pub(crate) async fn start(job: &Job<'_>, member: &Member, scope: &Scope) -> Result<(), Failure> {
+    let _changing = checkpoints::intervene(job, [member].into_iter());
     for step in member
         .instance
         .service
@@ -49,6 +51,7 @@ pub(crate) async fn ready(job: &Job<'_>, member: &Member, scope: &Scope) -> Resu
     };
     let waited = step.behavior().run(cx).await;
     waited.map_err(|failure| no_recovery(failure, step, member))?;
+    checkpoints::ready_has_held(job, member);
     observe(
         job,
         &scope,

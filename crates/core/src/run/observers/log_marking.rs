@@ -52,7 +52,7 @@ async fn describe_logs(job: &Job<'_>, member: &Member, scope: &Scope) -> Marks {
     marks
 }
 
-fn awaited_logs(job: &Job<'_>, member: &Member) -> BTreeSet<String> {
+pub(crate) fn awaited_logs(job: &Job<'_>, member: &Member) -> BTreeSet<String> {
     let mut files = BTreeSet::new();
     let mut add_file = |step: &Step| {
         if step.is_on(&member.instance.suite)

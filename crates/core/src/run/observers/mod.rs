@@ -10,5 +10,6 @@ pub(crate) mod mistake;
 pub(crate) mod observe;
 pub(crate) mod pipefail;
 pub(crate) mod probe;
+mod properties;
 pub(crate) mod recorder;
 pub(crate) mod stalls;

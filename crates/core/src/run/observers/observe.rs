@@ -1,5 +1,6 @@
 //! Turns attempts of steps into evidence, and gives a time limit's failure its right cause.
 
+use super::properties::describe_check;
 use crate::compat::FailureKind;
 use crate::event::{Cause, Failure};
 use crate::matrix::actions::Effect;
@@ -52,6 +53,7 @@ pub(crate) fn observe(
     job.record(
         &scope.step,
         Observed::Check {
+            properties: describe_check(job, &scope.step),
             began,
             observer: viewpoint.observer.clone(),
             target: viewpoint.target.clone(),

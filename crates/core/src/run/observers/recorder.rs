@@ -52,7 +52,8 @@ impl Recorder {
         self.state().timeline.push(entry);
     }
 
-    pub fn fault_set(&self, broken: &Broken, step: &[usize]) {
+    /// Returns the index of the span.
+    pub fn fault_set(&self, broken: &Broken, step: &[usize]) -> usize {
         let class = match broken.link_effect().map(|it| it.peers) {
             Some(PeerSet::NameServers) => FaultClass::Dns,
             Some(_) => FaultClass::Network,
@@ -60,6 +61,7 @@ impl Recorder {
         };
         let index = self.begin_span(step, &broken.step, class, broken.groups.clone());
         self.state().spans.insert(broken.id, index);
+        index
     }
 
     /// Returns the index of the span, for [`Recorder::converge_ended`].

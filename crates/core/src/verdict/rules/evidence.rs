@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use crate::timeline::Period;
+
 #[derive(Clone, Debug, Default)]
 pub struct Evidence {
     /// In the order in which they were set.
@@ -43,12 +45,38 @@ pub enum FaultClass {
 impl FaultSpan {
     /// Whether something that ran from `began` to `ended` certainly overlapped the fault.
     pub fn overlaps(&self, began: u64, ended: u64) -> bool {
-        // A machine stays down while it boots. A network works as soon as the first rule is gone.
-        let until = match self.class {
+        ended >= self.from && self.certain_end().is_none_or(|until| began <= until)
+    }
+
+    /// A machine stays down while it boots. A network works as soon as the first rule is gone.
+    pub(super) fn certain_end(&self) -> Option<u64> {
+        match self.class {
             FaultClass::Machine | FaultClass::Converge => self.until,
             FaultClass::Network | FaultClass::Dns => self.undo_began.or(self.until),
+        }
+    }
+
+    pub(super) fn period(&self) -> Period {
+        Period::new(self.from, self.certain_end().unwrap_or(u64::MAX))
+    }
+
+    pub(crate) fn concerns(&self, instance: &str) -> bool {
+        self.groups.iter().flatten().any(|it| it == instance)
+    }
+
+    /// For a network fault: whether it acts on the link between two instances.
+    pub(super) fn lies_between(&self, a: &str, b: &str) -> bool {
+        let side = |name| {
+            self.groups
+                .iter()
+                .position(|group| group.iter().any(|it| it == name))
         };
-        ended >= self.from && until.is_none_or(|until| began <= until)
+        a != b
+            && match (side(a), side(b)) {
+                (from, to) if self.groups.len() == 1 => from.or(to).is_some(),
+                (Some(from), Some(to)) => from != to,
+                _ => false,
+            }
     }
 
     /// Whether the kitchen had begun to undo the fault at `moment`.

@@ -1,139 +1,193 @@
-//! A check must meet the fault: it runs while the fault is in force, from a place that it can affect.
+//! Each fault needs a check that meets it, and each check beside faults must run while they are in force.
 
 use std::collections::BTreeMap;
 
-use super::evidence::{Evidence, FaultClass, FaultSpan, Observation, Timing, Viewpoint};
-use super::expected_failure::{command_of, has_word};
+use super::contact::{Contact, IndexedSpan, contact_after, contact_during};
+use super::evidence::{Evidence, FaultClass, FaultSpan, Observation, Timing};
+use super::traffic::Measurements;
 use crate::matrix::{Cluster, StepNode, WarningCode, WeakPass};
-use crate::plan::Persistence;
+use crate::timeline::Entry;
 
 /// A converge that takes fewer microseconds may fall between two requests.
 const SHORT_CONVERGE: u64 = 250_000;
 
-/// One step's faults with their indices in the evidence. Rounds and `chaos` give several.
-type Spans<'a> = Vec<(usize, &'a FaultSpan)>;
-
-/// The best that the observations of a check say about a fault, from worst to best.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Contact {
-    Missed,
-    PassedAfterwards,
-    OutOfReach,
-    Met,
+#[derive(Default)]
+pub(crate) struct FaultReview {
+    pub warnings: Vec<WeakPass>,
+    /// The texts of the faults that count as met without a measurement.
+    pub assumed: Vec<String>,
 }
 
-pub(super) fn unobserved_faults(cluster: &Cluster, evidence: &Evidence) -> Vec<WeakPass> {
-    let mut faults: BTreeMap<&[usize], Spans<'_>> = BTreeMap::new();
+pub(crate) fn review_faults(
+    cluster: &Cluster,
+    evidence: &Evidence,
+    timeline: &[Entry],
+) -> FaultReview {
+    // Rounds and `chaos` give one step several faults.
+    let mut faults: BTreeMap<&[usize], Vec<IndexedSpan<'_>>> = BTreeMap::new();
     let spans = evidence.faults.iter().enumerate();
     for (index, span) in spans.filter(|(_, span)| span.class != FaultClass::Converge) {
         faults.entry(&span.step).or_default().push((index, span));
     }
-    let mut checks: BTreeMap<&[usize], Vec<&Observation>> = BTreeMap::new();
-    for observation in evidence
-        .observations
-        .iter()
-        .filter(|it| it.timing != Timing::Recovery)
-    {
-        checks
-            .entry(&observation.step)
-            .or_default()
-            .push(observation);
+    let mut review = FaultReview::default();
+    if faults.is_empty() {
+        return review;
     }
-
-    let mut warnings = Vec::new();
+    let checks = Checks::new(cluster, evidence, timeline);
     let mut reported = Vec::new();
-    for (check, observations) in &checks {
+    for (check, observations) in &checks.by_step {
         let is_continuous = matches!(observations[0].timing, Timing::Continuous(_));
         let paired = faults
             .iter()
             .filter(|(fault, _)| is_continuous || !is_requested(cluster, fault))
             .filter(|(fault, _)| run_side_by_side(cluster, check, fault));
-        let contacts: Vec<_> = paired
-            .map(|(_, spans)| (spans[0].1, best_contact(observations, spans)))
-            .collect();
+        let contacts = Vec::from_iter(
+            paired.map(|(_, spans)| (spans[0].1, checks.best_contact(spans, |it| it == *check))),
+        );
         if let Some((span, contact)) = worst_pairing(&contacts, is_continuous) {
-            warnings.push(warning(check, span, contact));
+            review.warnings.push(warning(check, span, contact));
             reported.push(&span.step);
         }
     }
-    for (fault, spans) in faults
-        .iter()
-        .filter(|(_, spans)| !reported.contains(&&spans[0].1.step))
+    for spans in faults
+        .values()
+        .filter(|it| !reported.contains(&&it[0].1.step))
     {
-        let paired: Vec<_> = checks
+        checks.review_step(spans, &mut review);
+    }
+    review
+}
+
+struct Checks<'a> {
+    cluster: &'a Cluster,
+    evidence: &'a Evidence,
+    measurements: Measurements<'a>,
+    by_step: BTreeMap<&'a [usize], Vec<&'a Observation>>,
+}
+
+impl<'a> Checks<'a> {
+    fn new(cluster: &'a Cluster, evidence: &'a Evidence, timeline: &'a [Entry]) -> Self {
+        let mut by_step: BTreeMap<&[usize], Vec<_>> = BTreeMap::new();
+        for observation in evidence
+            .observations
             .iter()
-            .filter(|_| !is_requested(cluster, fault))
-            .filter(|(check, _)| run_side_by_side(cluster, check, fault))
-            .collect();
-        let candidates: Vec<_> = if paired.is_empty() {
-            checks.iter().collect()
-        } else {
-            paired.clone()
-        };
-        let contacts = candidates
+            .filter(|it| it.timing != Timing::Recovery)
+        {
+            by_step
+                .entry(&observation.step)
+                .or_default()
+                .push(observation);
+        }
+        Self {
+            cluster,
+            evidence,
+            measurements: Measurements::new(evidence, timeline),
+            by_step,
+        }
+    }
+
+    fn best_contact(
+        &self,
+        spans: &[IndexedSpan<'a>],
+        is_selected: impl Fn(&[usize]) -> bool,
+    ) -> Contact {
+        let observations = self
+            .by_step
             .iter()
-            .map(|(_, observations)| best_contact(observations, spans));
-        let contact = contacts.max().unwrap_or(Contact::Missed);
-        let is_recovery_checked = paired.is_empty()
-            && spans.iter().any(|(_, span)| {
-                let mut observations = evidence.observations.iter();
-                observations.any(|it| checks_recovery(cluster, span, it))
-            });
-        let is_accepted_by_check = candidates.iter().any(|(check, observations)| {
-            cluster.accepts(WarningCode::FaultOutOfReach, check)
-                && best_contact(observations, spans) == Contact::OutOfReach
-        });
-        match contact {
-            _ if is_recovery_checked || is_accepted_by_check => {}
-            Contact::Met => {}
-            Contact::OutOfReach => warnings.push(warning(fault, spans[0].1, contact)),
-            Contact::Missed | Contact::PassedAfterwards => {
-                warnings.push(warning(fault, spans[0].1, Contact::Missed));
+            .filter(|(step, _)| is_selected(step))
+            .flat_map(|(_, all)| all);
+        Contact::best(observations.flat_map(|it| {
+            spans
+                .iter()
+                .map(|span| contact_during(&self.measurements, it, *span))
+        }))
+    }
+
+    /// Each kind of fault that one step sets needs evidence of its own.
+    fn review_step(&self, spans: &[IndexedSpan<'a>], review: &mut FaultReview) {
+        let mut by_word: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for span in spans {
+            by_word
+                .entry(self.measurements.fault(span.0).map(|it| &it.word))
+                .or_default()
+                .push(*span);
+        }
+        let contacts = Vec::from_iter(by_word.values().map(|it| (it, self.contact_of_fault(it))));
+        let best = Contact::best(contacts.iter().map(|(_, contact)| *contact));
+        if !best.is_evidence() && best != Contact::NotMet {
+            let (span, contact) = (
+                spans[0].1,
+                if best == Contact::OutOfReach {
+                    best
+                } else {
+                    Contact::Missed
+                },
+            );
+            if !self.is_accepted_by_check(spans, WarningCode::FaultOutOfReach) {
+                review.warnings.push(warning(&span.step, span, contact));
+            }
+            return;
+        }
+        for (spans, contact) in contacts {
+            let span = spans[0].1;
+            if contact == Contact::Assumed {
+                review.assumed.push(span.text.clone());
+            } else if contact != Contact::Met && !self.accepts_unmet_fault(spans) {
+                review
+                    .warnings
+                    .push(warning(&span.step, span, Contact::NotMet));
             }
         }
     }
-    warnings
+
+    fn contact_of_fault(&self, spans: &[IndexedSpan<'a>]) -> Contact {
+        let (cluster, fault) = (self.cluster, &spans[0].1.step);
+        let is_paired = |check: &[usize]| {
+            !is_requested(cluster, fault) && run_side_by_side(cluster, check, fault)
+        };
+        if self.by_step.keys().any(|it| is_paired(it)) {
+            return match self.best_contact(spans, is_paired) {
+                // The check beside it may show that a bystander is unaffected, while another one meets it.
+                Contact::NotMet => Some(self.best_contact(spans, |_| true))
+                    .filter(|it| it.is_evidence())
+                    .unwrap_or(Contact::NotMet),
+                contact => contact,
+            };
+        }
+        let later = self.evidence.observations.iter().flat_map(|it| {
+            spans
+                .iter()
+                .map(move |(_, span)| contact_after(cluster, &self.measurements, it, span))
+        });
+        Contact::best(
+            [self.best_contact(spans, |_| true)]
+                .into_iter()
+                .chain(later),
+        )
+    }
+
+    /// Whether a check that ran under the fault accepts `code`.
+    fn is_accepted_by_check(&self, spans: &[IndexedSpan<'a>], code: WarningCode) -> bool {
+        self.best_contact(spans, |check| self.cluster.accepts(code, check)) >= Contact::NotMet
+    }
+
+    /// A file that accepts one of the wider codes has already said that no check needs to meet the fault.
+    fn accepts_unmet_fault(&self, spans: &[IndexedSpan<'a>]) -> bool {
+        let codes = [
+            WarningCode::FaultNotMet,
+            WarningCode::FaultOutOfReach,
+            WarningCode::FaultNotObserved,
+        ];
+        codes.into_iter().any(|code| {
+            self.cluster.accepts(code, &spans[0].1.step) || self.is_accepted_by_check(spans, code)
+        })
+    }
 }
 
 /// Whether a test has set the fault with `kitchen step`. It is meant for that test, and not for the
 /// checks that happen to run beside it.
 fn is_requested(cluster: &Cluster, fault: &[usize]) -> bool {
     !fault.is_empty() && cluster.node_at(fault).is_none()
-}
-
-/// A crash leaves traces, so a later check of the same member is a test of it. A network fault does not.
-fn checks_recovery(cluster: &Cluster, span: &FaultSpan, observation: &Observation) -> bool {
-    if span.class != FaultClass::Machine || observation.ended < span.from {
-        return false;
-    }
-    let step_at = |path| match cluster.node_at(path) {
-        Some(StepNode::Step(step)) => Some(step),
-        _ => None,
-    };
-    // A reboot ends with its step, so it can only be meant as a test of the recovery.
-    let is_momentary = step_at(&span.step).is_some_and(|step| {
-        step.behavior()
-            .fault()
-            .is_some_and(|(fault, _)| fault.persistence() == Persistence::Momentary)
-    });
-    let command = step_at(&observation.step)
-        .map(|step| command_of(cluster, step))
-        .unwrap_or_default();
-    let names = span.groups.concat();
-    let Viewpoint {
-        observer, target, ..
-    } = &observation.viewpoint;
-    is_momentary
-        || names.is_empty()
-        || [observer, target]
-            .into_iter()
-            .flatten()
-            .any(|it| names.contains(it))
-        || cluster
-            .members
-            .iter()
-            .filter(|it| names.contains(&it.name))
-            .any(|member| has_word(&command, &member.suite) || has_word(&command, &member.name))
 }
 
 /// Heartbeats and workloads that sent no request during a converge beside them.
@@ -176,7 +230,9 @@ fn worst_pairing<'a>(
             .copied()
             .find(|(_, contact)| *contact == wanted)
     };
-    let has_met_one = find(Contact::Met).is_some();
+    let has_met_one = contacts
+        .iter()
+        .any(|(_, it)| it.is_evidence() || *it == Contact::NotMet);
     if is_continuous {
         find(Contact::Missed).or_else(|| find(Contact::OutOfReach).filter(|_| !has_met_one))
     } else {
@@ -203,65 +259,6 @@ pub(super) fn run_side_by_side(cluster: &Cluster, first: &[usize], second: &[usi
             .is_none_or(|it| *a.min(b) <= it.len())
 }
 
-fn best_contact(observations: &[&Observation], spans: &Spans<'_>) -> Contact {
-    let mut best = Contact::Missed;
-    for observation in observations {
-        for (index, span) in spans {
-            best = best.max(contact(observation, *index, span));
-            if best == Contact::Met {
-                return best;
-            }
-        }
-    }
-    best
-}
-
-fn contact(observation: &Observation, index: usize, span: &FaultSpan) -> Contact {
-    let Observation { began, ended, .. } = *observation;
-    let passed_afterwards = observation.failure.is_none() && span.had_ended(ended);
-    let overlaps = match &observation.timing {
-        Timing::Continuous(met) => met.contains(&index),
-        Timing::LastProbe if passed_afterwards => return Contact::PassedAfterwards,
-        // A command that was already running, such as a load generator, saw all of the fault.
-        Timing::Once if passed_afterwards && began >= span.from => {
-            return Contact::PassedAfterwards;
-        }
-        Timing::Once | Timing::LastProbe | Timing::Recovery => span.overlaps(began, ended),
-    };
-    match overlaps {
-        true if can_affect(span, observation) => Contact::Met,
-        true => Contact::OutOfReach,
-        false => Contact::Missed,
-    }
-}
-
-/// A fault between two other members counts, because the target may need one of them to answer.
-fn can_affect(span: &FaultSpan, observation: &Observation) -> bool {
-    if span.class == FaultClass::Machine {
-        return true;
-    }
-    let viewpoint = &observation.viewpoint;
-    let Some(observer) = &viewpoint.observer else {
-        return false;
-    };
-    let Some(target) = viewpoint
-        .target
-        .as_ref()
-        .filter(|_| span.class == FaultClass::Network)
-    else {
-        return true;
-    };
-    let side = |name: &String| span.groups.iter().position(|group| group.contains(name));
-    let is_on_path = observer != target
-        && match (side(observer), side(target)) {
-            (from, to) if span.groups.len() == 1 => from.or(to).is_some(),
-            (Some(from), Some(to)) => from != to,
-            _ => false,
-        };
-    let asks_itself_under_own_fault = observer == target && span.groups == [[observer.clone()]];
-    is_on_path || !(viewpoint.only_connects || asks_itself_under_own_fault)
-}
-
 fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {
     let fault = &span.text;
     let (code, message, help) = match contact {
@@ -275,9 +272,21 @@ fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {
             format!(
                 "`{fault}` acts only on packets between members, and the check's own packets pass by it"
             ),
-            "Check from a member on the other side: `from: MEMBER`, `exec MEMBER`, or `remote_exec: true`. If the member that is asked needs the broken link, accept this warning.",
+            "Check from a member on the other side: `from: MEMBER`, `exec MEMBER`, or `remote_exec: true`. If the member that is asked needs the broken link and its traffic is not measured, accept this warning.",
         ),
-        Contact::Missed | Contact::Met => (
+        Contact::NotMet if span.class == FaultClass::Machine => (
+            WarningCode::FaultNotMet,
+            format!(
+                "no check under `{fault}` sent a request to its member, or to a service that uses it"
+            ),
+            "Ask that member, or a service that needs it. A paused member still accepts connections, so use `http` and not `tcp` or `port`.",
+        ),
+        Contact::NotMet => (
+            WarningCode::FaultNotMet,
+            format!("`{fault}` hit no packet that a check caused"),
+            "Send a request that needs the broken link while the fault is in force. The HTML report shows who talked to whom.",
+        ),
+        Contact::Missed | Contact::Assumed | Contact::Met => (
             WarningCode::FaultNotObserved,
             format!("no request or probe ran while `{fault}` was in force"),
             "Run a check beside the fault with `during`. A heartbeat needs an `every` that is shorter than the fault.",

@@ -5,16 +5,19 @@
 //! events, from which every report and the exit code are made.
 
 mod availability;
+mod contact;
 mod evidence;
 mod expected_failure;
-mod faults;
+pub(crate) mod faults;
 pub(crate) mod heartbeat;
+pub(crate) mod members;
 pub(crate) mod mutation;
 mod plan;
 mod promises;
 mod silences;
 pub(crate) mod stalls;
 pub(crate) mod statistics;
+pub(crate) mod traffic;
 pub(crate) mod trouble;
 pub(crate) mod workload;
 
@@ -60,8 +63,16 @@ pub(crate) fn judge_timeline(
     let mut warnings: Vec<_> = facts
         .map(|(step, fact)| warning_for_fact(step, fact))
         .collect();
+    let mut interference = None;
     if let Some(cluster) = &task.cluster {
-        warnings.extend(faults::unobserved_faults(cluster, evidence));
+        let breakdowns = members::list_breakdowns(cluster, evidence, timeline);
+        interference = members::blame_interference(cluster, &breakdowns);
+        warnings.extend(
+            breakdowns
+                .iter()
+                .map(|it| members::warn_of_breakdown(cluster, it)),
+        );
+        warnings.extend(faults::review_faults(cluster, evidence, timeline).warnings);
         warnings.extend(faults::unobserved_converges(cluster, evidence));
         warnings.extend(expected_failure::doubtful_failures(task, cluster, evidence));
     }
@@ -76,6 +87,7 @@ pub(crate) fn judge_timeline(
         verdict: false,
     });
     let failure = stalls::explain_warnings(task, evidence, timeline, &warnings, gate).or(failure);
+    let failure = failure.map(|it| interference.unwrap_or(it));
     Judgement { warnings, failure }
 }
 

@@ -60,7 +60,15 @@ struct MemberUpstream<'a> {
 #[async_trait]
 impl Upstream for MemberUpstream<'_> {
     async fn dial(&self) -> Result<Box<dyn PortStream>, DialError> {
-        self.job.dialer().dial_port(self.member, self.port).await
+        let count = self
+            .job
+            .monitor
+            .count_forwarded(&self.member.instance.name, self.port);
+        self.job
+            .dialer()
+            .dial_port(self.member, self.port)
+            .await
+            .map(count)
     }
 
     async fn probe(&self) -> Result<(), DialError> {

@@ -148,6 +148,10 @@ impl Describe for Wait {
         }
     }
 
+    fn asks_driver(&self) -> bool {
+        matches!(&self.condition, Condition::Command(line) if line.is_empty())
+    }
+
     fn awaited_log(&self) -> Option<&str> {
         match &self.condition {
             Condition::Log { file, .. } if !file.is_empty() => Some(file),

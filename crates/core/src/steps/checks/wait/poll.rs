@@ -68,6 +68,12 @@ pub(crate) async fn wait(
         wanted,
         addresses,
     };
+    if scope.is_single_probe {
+        return match scope.limit(&step.text, waiter.look(LOOK)).await? {
+            Look::Lacks(seen) => Err(Failure::verdict(Cause::Verify, seen.text)),
+            Look::Holds | Look::OldLine => Ok(()),
+        };
+    }
     waiter.poll(interval, &step.text).await?;
     waiter.check_listeners().await;
     Ok(())

@@ -34,10 +34,15 @@ pub(crate) async fn wait_for_service(
             let health = machine.service_health().await?;
             let lack = match &mut search {
                 Some(search) => search.look(machine).await?,
-                None if health == Health::Ready => describe_lack(confirm_health(machine).await?),
+                None if health == Health::Ready && !scope.is_single_probe => {
+                    describe_lack(confirm_health(machine).await?)
+                }
                 None => describe_lack(health),
             };
             let Some(lack) = lack else { return Ok(()) };
+            if scope.is_single_probe {
+                return Err(Failure::verdict(Cause::Verify, lack));
+            }
             last_seen = lack;
             tokio::time::sleep(pause).await;
             pause = (pause * 2).min(interval);

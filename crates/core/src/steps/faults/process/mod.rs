@@ -16,6 +16,10 @@ impl DescribeFault for Signal {
         Impact::At(Site::Processes)
     }
 
+    fn freezes(&self) -> bool {
+        self.signal == "STOP"
+    }
+
     fn require(&self, abilities: &Abilities<'_>) -> Result<(), Error> {
         abilities.require_linux_machine()?;
         if !abilities.is_candidate {

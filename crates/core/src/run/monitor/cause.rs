@@ -1,0 +1,309 @@
+//! Looks at the cluster after a failure, and adds to it what else has changed there.
+
+use std::collections::{BTreeMap, HashSet};
+use std::time::Duration;
+
+use banquet_sdk::monitor::Ending;
+use banquet_sdk::{Exec, Shell, wording};
+use banquet_sdk_tools::escapes;
+use banquet_sdk_tools::tool::shorten_line;
+use tokio::time::{Instant, timeout};
+
+use super::readiness::probe_all;
+use super::state::{Depth, READ_LIMIT};
+use super::traffic::Refusal;
+use crate::event::Failure;
+use crate::matrix::Cluster;
+use crate::plan::DestroyPolicy;
+use crate::run::engine::context::quiet_context;
+use crate::run::engine::infrastructure::check_infrastructure;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::members::member::Member;
+use crate::run::members::runner::Runner;
+use crate::run::observers::log_marking::awaited_logs;
+use crate::timeline::members::Change;
+use crate::verdict::rules::members::{Incident, attribute_failure, list_incidents, suite_of};
+use crate::verdict::rules::{Evidence, FaultClass, is_weak_pass};
+use crate::verdict::text::count_of;
+
+const SHOWN_FINDINGS: usize = 6;
+const SHOWN_CLIENTS: usize = 3;
+const SHOWN_MEMBERS: usize = 2;
+const SHOWN_FILES: usize = 3;
+const SHOWN_LINES: usize = 5;
+const LOG_LIMIT: Duration = Duration::from_secs(5);
+
+/// Prints the name and the end of the text file `$FILE`, or of the newest file in that directory.
+/// It drops a line that the limit of bytes has cut, in which the masker could miss a secret.
+const READ_TAIL: &str = r#"[ ! -d "$FILE" ] || FILE=$FILE/$(ls -t "$FILE" | head -n 1)
+[ -f "$FILE" ] && echo "$FILE" && { echo; tail -c 16384 "$FILE"; } | tail -c 16384 | tail -n +2 | tail -n "$COUNT""#;
+
+/// One line of the explanation, and the instance that it is about.
+struct Finding {
+    instance: String,
+    text: String,
+}
+
+/// For the failure of a step on `member` that ran since `began`.
+pub(crate) async fn explain(
+    job: &Job<'_>,
+    member: Option<&Member>,
+    began: u64,
+    failure: Failure,
+) -> Failure {
+    let is_wanted =
+        job.monitor.is_active() && failure.may_pass() && !job.run.stop.soon.is_cancelled();
+    let Some(cluster) = job.task.cluster.as_ref().filter(|_| is_wanted) else {
+        return failure;
+    };
+    let failed_at = job.clock.now();
+    // An engine that restarts ends all containers, and says so by itself.
+    if check_infrastructure(job, None).await.is_err() {
+        return failure;
+    }
+    let refusals = examine(job, is_weak_pass(&failure)).await;
+    let (mut failure, findings) = job.recorder.read(|evidence, timeline| {
+        let member = member.map(|it| it.instance.name.as_str());
+        let mut incidents = list_incidents(timeline);
+        incidents.retain(|it| is_relevant(it, evidence, began));
+        let findings = list_findings(cluster, incidents, refusals, (began, failed_at));
+        (
+            attribute_failure(cluster, timeline, member, failure),
+            findings,
+        )
+    });
+    if !findings.is_empty() {
+        add_findings(job, &findings, &mut failure).await;
+    }
+    failure
+}
+
+/// For a failure of the whole run, unless it is that of a step.
+pub(crate) async fn explain_once(job: &Job<'_>, failure: Failure) -> Failure {
+    if job.monitor.examined_at.lock().await.is_some() {
+        return failure;
+    }
+    explain(job, None, job.clock.now(), failure).await
+}
+
+/// Reads and probes all members, unless the timeline `is_complete`. Returns the refusals before the probes.
+async fn examine(job: &Job<'_>, is_complete: bool) -> Vec<Refusal> {
+    let asked_at = Instant::now();
+    if !is_complete {
+        job.monitor.read(Depth::AllDrivers, READ_LIMIT).await;
+    }
+    let refusals = job.monitor.tracks().traffic.list_refusals();
+    let mut examined_at = job.monitor.examined_at.lock().await;
+    if !is_complete && examined_at.is_none_or(|it| it < asked_at) {
+        probe_all(job).await;
+        *examined_at = Some(Instant::now());
+    }
+    refusals
+}
+
+/// Leaves out what was over before the failed step, and what the file itself says.
+fn is_relevant(incident: &Incident<'_>, evidence: &Evidence, began: u64) -> bool {
+    let state = incident.state;
+    let is_fault = || {
+        evidence.faults.iter().any(|span| {
+            span.class == FaultClass::Machine
+                && span.concerns(&state.member)
+                && span.until.is_none_or(|it| it >= incident.at)
+        })
+    };
+    match state.change {
+        Change::PortClosed {
+            is_service: false, ..
+        } => false,
+        Change::Ended(Some(Ending::Exit(0))) if state.may_exit => false,
+        change if state.is_planned => {
+            incident.end.is_none() && !change.is_from_outside() && !is_fault()
+        }
+        Change::Ended(_) | Change::Restarted(_) => true,
+        _ => incident.end.is_none_or(|(end, _)| end > began),
+    }
+}
+
+fn list_findings(
+    cluster: &Cluster,
+    mut incidents: Vec<Incident<'_>>,
+    refusals: Vec<Refusal>,
+    (began, failed_at): (u64, u64),
+) -> Vec<Finding> {
+    let mut by_port: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for refusal in refusals {
+        by_port
+            .entry((refusal.server.clone(), refusal.port))
+            .or_default()
+            .push(refusal);
+    }
+    // Of a change that repeats itself, the last one is shown. The earliest surprise comes first.
+    let mut seen = HashSet::new();
+    incidents.reverse();
+    incidents.retain(|it| seen.insert(it.describe(cluster)));
+    incidents.sort_by_key(|it| {
+        (
+            matches!(it.state.change, Change::NotReady { .. }),
+            it.state.is_planned,
+            it.at,
+        )
+    });
+    let mut findings = Vec::new();
+    for incident in incidents {
+        let (instance, mut text) = (incident.state.member.clone(), incident.describe(cluster));
+        let tenths = failed_at.saturating_sub(incident.at) / 100_000;
+        if tenths > 0 {
+            text += &format!(
+                ", {} earlier",
+                wording::time(Duration::from_millis(tenths * 100))
+            );
+        }
+        if let Change::PortClosed { port, .. } = incident.state.change
+            && let Some(refusals) = by_port.remove(&(instance.clone(), port))
+        {
+            text += &format!("; {}", describe_refusals(cluster, &refusals, "there"));
+        }
+        findings.push(Finding { instance, text });
+    }
+    for ((instance, port), mut refusals) in by_port {
+        // The failure itself tells of a refusal that the kitchen or a local test has met.
+        refusals.retain(|it| it.last_at > began && it.client.is_some());
+        if !refusals.is_empty() {
+            let text = describe_refusals(
+                cluster,
+                &refusals,
+                &format!("on port {port} of {}", suite_of(cluster, &instance)),
+            );
+            findings.push(Finding { instance, text });
+        }
+    }
+    findings
+}
+
+fn describe_refusals(cluster: &Cluster, refusals: &[Refusal], place: &str) -> String {
+    let texts = refusals.iter().rev().take(SHOWN_CLIENTS).map(|refusal| {
+        let client = refusal
+            .client
+            .as_ref()
+            .map_or("the workstation", |it| suite_of(cluster, it));
+        match refusal.count {
+            1 => format!("{client} was refused {place} once"),
+            count => format!("{client} was refused {place} {count} times"),
+        }
+    });
+    Vec::from_iter(texts).join("; ")
+}
+
+async fn add_findings(job: &Job<'_>, findings: &[Finding], failure: &mut Failure) {
+    let mut hints = vec!["Observed in the cluster:".to_owned()];
+    hints.extend(
+        findings
+            .iter()
+            .take(SHOWN_FINDINGS)
+            .map(|it| format!("  {}", it.text)),
+    );
+    if findings.len() > SHOWN_FINDINGS {
+        hints.push(format!(
+            "  and {}",
+            count_of(findings.len() - SHOWN_FINDINGS, "other change")
+        ));
+    }
+    let mut seen = HashSet::new();
+    let instances = findings.iter().filter(|it| seen.insert(&it.instance));
+    let members = Vec::from_iter(
+        instances
+            .filter_map(|it| job.members.named(&it.instance))
+            .take(SHOWN_MEMBERS),
+    );
+    for member in &members {
+        for (title, lines) in timeout(LOG_LIMIT, read_logs(job, member))
+            .await
+            .unwrap_or_default()
+        {
+            let lines = format_log(job, member, &lines);
+            // The failure of a service may already have its output.
+            let is_shown = |line: &String| failure.hints.contains(line);
+            if !lines.iter().all(is_shown) {
+                hints.push(format!("The end of {}:", escapes::shown(&title)));
+                hints.extend(lines);
+            }
+        }
+    }
+    if let Some(member) = members.first().filter(|it| can_run_commands(job, it)) {
+        let condition = if job.task.cleanup == Some(DestroyPolicy::Always) {
+            ", after a run without `--destroy=always`"
+        } else {
+            ""
+        };
+        hints.push(format!(
+            "Log in there with `kitchen login {}`{condition}.",
+            member.instance.name
+        ));
+    }
+    failure.hints.extend(hints);
+}
+
+fn format_log(job: &Job<'_>, member: &Member, lines: &[String]) -> Vec<String> {
+    let lines = lines.iter().filter(|it| !it.trim().is_empty()).map(|line| {
+        // Masked before it is shortened: the masker would not know a part of a secret.
+        let masked = job.run.sink.secrets.mask(line);
+        format!(
+            "  {} | {}",
+            member.instance.suite,
+            shorten_line(&escapes::shown(&masked))
+        )
+    });
+    lines.collect()
+}
+
+fn can_run_commands(job: &Job<'_>, member: &Member) -> bool {
+    let name = &member.instance.name;
+    job.ledger.silenced(name).is_none() && job.monitor.tracks().member(name).is_running()
+}
+
+/// The output of the member, and the files that `collect` and waits name, each with a title.
+async fn read_logs(job: &Job<'_>, member: &Member) -> Vec<(String, Vec<String>)> {
+    let (instance, mut logs) = (&member.instance, Vec::new());
+    if let Some(monitor) = job.monitor.instruments.lock().await.get_mut(&instance.name) {
+        let lines = monitor
+            .last_lines(&quiet_context(job, member), &member.state(), SHOWN_LINES)
+            .await;
+        logs.push((format!("the output of {}", instance.suite), lines));
+    }
+    let mut files = awaited_logs(job, member);
+    files.extend(
+        instance
+            .service
+            .collect
+            .iter()
+            .filter(|it| is_log(it))
+            .cloned(),
+    );
+    if files.is_empty() || instance.shell() != Shell::Posix || !can_run_commands(job, member) {
+        return logs;
+    }
+    let Ok(runner) = Runner::new(job, Some(member), &Scope::new(&job.run.stop.soon)).await else {
+        return logs;
+    };
+    for file in files.iter().take(SHOWN_FILES) {
+        let exec = Exec::new(READ_TAIL)
+            .var("FILE", file)
+            .var("COUNT", SHOWN_LINES.to_string());
+        let text = runner.ask(exec, LOG_LIMIT).await.unwrap_or_default();
+        if let Some((path, tail)) = text.split_once('\n').filter(|_| !text.contains('\0')) {
+            logs.push((path.into(), tail.lines().map(String::from).collect()));
+        }
+    }
+    logs
+}
+
+/// `collect` can also name configuration and keys, whose secrets the masker does not know.
+fn is_log(path: &str) -> bool {
+    path.split(['/', '.', '-', '_']).any(|it| {
+        matches!(
+            it,
+            "log" | "logs" | "out" | "err" | "output" | "stdout" | "stderr"
+        )
+    })
+}

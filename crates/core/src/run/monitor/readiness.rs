@@ -1,0 +1,208 @@
+//! Asks again the `ready` of the members for which it has held.
+
+use std::time::Duration;
+
+use futures::FutureExt;
+use tokio::time::{Instant, sleep};
+
+use super::state::Tracks;
+use crate::matrix::{Step, TimeLimit};
+use crate::run::api::handles::StepContext;
+use crate::run::engine::job::Job;
+use crate::run::engine::scope::Scope;
+use crate::run::members::member::Member;
+use crate::timeline::Observed;
+use crate::timeline::members::Change;
+
+/// The time limit of a probe that must not hold up the test.
+const QUICK_LIMIT: Duration = Duration::from_secs(2);
+/// At the end, a member gets this long to recover. After a fault, it gets the `timeout` of its `ready`.
+const RECOVERY_LIMIT: Duration = Duration::from_secs(5);
+const PAUSE: Duration = Duration::from_millis(250);
+
+pub(super) fn record_ready(job: &Job<'_>, member: &Member) {
+    let (name, tracks) = (&member.instance.name, &mut *job.monitor.tracks());
+    let track = tracks.members.entry(name.clone()).or_default();
+    let is_news = track.ready != Some(true);
+    track.confirm_ready(job.clock.now());
+    if is_news {
+        job.record(
+            &tracks.step,
+            Observed::Member(track.apply(name, Change::Ready, true)),
+        );
+    }
+}
+
+fn record_not_ready(job: &Job<'_>, member: &Member, is_final: bool) {
+    let (name, tracks) = (&member.instance.name, &mut *job.monitor.tracks());
+    let is_planned = is_excused(job, tracks, member);
+    let track = tracks.members.entry(name.clone()).or_default();
+    if track.ready.replace(false) == Some(true) || (is_final && !is_planned) {
+        job.record(
+            &tracks.step,
+            Observed::Member(track.apply(name, Change::NotReady { is_final }, is_planned)),
+        );
+    }
+}
+
+/// Whether a fault, a step or the lack of another member can be the reason why `member` is not ready.
+fn is_excused(job: &Job<'_>, tracks: &Tracks, member: &Member) -> bool {
+    let name = member.instance.name.as_str();
+    let Some(own) = tracks.members.get(name) else {
+        return true;
+    };
+    let mut needed: Vec<&str> = vec![name];
+    if tracks.unmeasured.contains(name) || !tracks.is_measuring {
+        needed.extend(
+            tracks
+                .members
+                .keys()
+                .map(String::as_str)
+                .filter(|it| *it != name),
+        );
+    } else {
+        let mut next = 0;
+        while let Some(client) = needed.get(next).copied() {
+            let servers = Vec::from_iter(
+                tracks
+                    .traffic
+                    .servers_of(client)
+                    .filter(|it| !needed.contains(it)),
+            );
+            needed.extend(servers);
+            next += 1;
+        }
+    }
+    let mut others = needed[1..].iter().filter_map(|it| tracks.members.get(*it));
+    own.interventions.reach_beyond(own.ready_at)
+        || !job.ledger.broken().is_empty()
+        || others.any(|it| {
+            it.is_out_of_service()
+                || (it.is_changed_by_check && it.interventions.reach_beyond(own.ready_at))
+        })
+}
+
+/// The running members whose `ready` has held, and can stop holding: a line stays in its log.
+fn list_candidates<'a>(job: &'a Job<'_>) -> Vec<(&'a Member, &'a Step)> {
+    // After the exit of a service, each wait fails with that exit.
+    if job.services.check_exits().is_err() {
+        return Vec::new();
+    }
+    let tracks = job.monitor.tracks();
+    let candidates = job.members.living().filter_map(|member| {
+        let (name, ready) = (
+            &member.instance.name,
+            member.instance.service.ready.as_ref()?,
+        );
+        let track = tracks.members.get(name)?;
+        let can_answer = track.is_running() && !job.ledger.is_down(name);
+        (track.ready.is_some() && can_answer && ready.behavior().awaited_log().is_none())
+            .then_some((member, ready))
+    });
+    candidates.collect()
+}
+
+/// One probe. It is no evidence for the verdict.
+async fn holds(job: &Job<'_>, step: &Step, limit: Duration) -> bool {
+    let mut scope =
+        Scope::new(&job.run.stop.soon).within(Some(&TimeLimit::new(limit, "that of one probe")));
+    scope.is_single_probe = true;
+    step.behavior()
+        .run(StepContext {
+            job,
+            step,
+            scope: &scope,
+        })
+        .await
+        .is_ok()
+}
+
+async fn probe(job: &Job<'_>, (member, ready): (&Member, &Step)) {
+    let began = job.clock.now();
+    if !holds(job, ready, QUICK_LIMIT).await {
+        return record_not_ready(job, member, false);
+    }
+    // A service that a step has just told to stop may still answer.
+    let is_settled = !job
+        .monitor
+        .tracks()
+        .member(&member.instance.name)
+        .interventions
+        .reach_beyond(began);
+    if is_settled {
+        record_ready(job, member);
+    }
+}
+
+/// Probes each member once, without waiting for it to recover.
+pub(super) async fn probe_all(job: &Job<'_>) {
+    let _ = job
+        .for_each(list_candidates(job), |it| probe(job, it).map(Ok))
+        .boxed()
+        .await;
+}
+
+/// Probes a member once after steps have changed it, so that they do not excuse a later crash. Never returns.
+pub(super) async fn keep_confirming(job: &Job<'_>) {
+    if job
+        .members
+        .iter()
+        .all(|it| it.instance.service.ready.is_none())
+    {
+        return std::future::pending().await;
+    }
+    loop {
+        sleep(PAUSE).await;
+        let mut due = list_candidates(job);
+        due.retain(|(member, _)| {
+            let mut tracks = job.monitor.tracks();
+            let track = tracks.member(&member.instance.name);
+            track.ready == Some(true)
+                && track.interventions.reach_beyond(track.ready_at)
+                && !track.interventions.reach_beyond(job.clock.now())
+        });
+        // Under a fault, the packets of a probe could be taken for those of a check.
+        if job.ledger.broken().is_empty() {
+            let _ = job.for_each(due, |it| probe(job, it).map(Ok)).boxed().await;
+        }
+    }
+}
+
+/// After the last step: finds the members that should be ready, and do not recover.
+pub(super) async fn probe_at_end(job: &Job<'_>) {
+    let _ = job
+        .for_each(list_candidates(job), |it| await_recovery(job, it).map(Ok))
+        .boxed()
+        .await;
+}
+
+async fn await_recovery(job: &Job<'_>, (member, ready): (&Member, &Step)) {
+    let timeout = ready
+        .options
+        .limit
+        .as_ref()
+        .map_or(RECOVERY_LIMIT, |it| it.length);
+    let patience = {
+        let tracks = job.monitor.tracks();
+        if is_excused(job, &tracks, member) {
+            return;
+        }
+        if tracks.faults.is_empty() {
+            timeout.min(RECOVERY_LIMIT)
+        } else {
+            timeout
+        }
+    };
+    let started = Instant::now();
+    while !job.run.stop.soon.is_cancelled() {
+        // The last probe begins after the limit, so that a stall of the kitchen cannot use up the time.
+        let is_last = started.elapsed() >= patience;
+        if holds(job, ready, if is_last { timeout } else { patience }).await {
+            return record_ready(job, member);
+        }
+        if is_last {
+            return record_not_ready(job, member, true);
+        }
+        sleep(PAUSE).await;
+    }
+}

@@ -1,0 +1,293 @@
+//! Reads all members, regularly and on request, and adds the results to the timeline.
+
+use std::collections::{HashMap, HashSet};
+use std::time::Duration;
+
+use banquet_sdk::Status;
+use banquet_sdk::monitor::{Effort, Ending, Monitor, Reading};
+use futures::{FutureExt, StreamExt};
+use tokio::time::{Instant, timeout};
+
+use super::state::{Depth, READ_LIMIT, Tracks};
+use crate::run::engine::context::quiet_context;
+use crate::run::engine::job::Job;
+use crate::run::members::member::Member;
+use crate::run::services::health::network_owner;
+use crate::timeline::Observed;
+use crate::timeline::members::Change;
+use crate::timeline::traffic::Gap;
+
+const MIN_PAUSE: Duration = Duration::from_millis(250);
+const MAX_PAUSE: Duration = Duration::from_secs(5);
+/// A pause is this many times as long as the quickest reading, so that a large cluster is read less often.
+const PAUSE_FACTOR: u32 = 20;
+const CLOSE_LIMIT: Duration = Duration::from_secs(5);
+const CONCURRENT_READINGS: usize = 16;
+
+pub(super) async fn open_monitors(job: &Job<'_>, effort: Effort) {
+    let mut instruments = job.monitor.instruments.lock().await;
+    for member in job.members.iter() {
+        let driver = job.registry().builtin_driver(&member.instance.driver.name);
+        if let Some(monitoring) = driver.and_then(|it| it.as_monitoring()) {
+            instruments.insert(member.instance.name.clone(), monitoring.monitor(effort));
+        }
+    }
+    let mut tracks = job.monitor.tracks();
+    tracks.is_measuring = !instruments.is_empty();
+    tracks.traffic.end_period(job.clock.now());
+}
+
+pub(super) async fn close_monitors(job: &Job<'_>) {
+    let mut closing = Vec::new();
+    for (name, mut monitor) in job.monitor.instruments.lock().await.drain() {
+        if let Some(member) = job.members.named(&name) {
+            closing.push(async move {
+                monitor
+                    .close(&quiet_context(job, member), &member.state())
+                    .await
+            });
+        }
+    }
+    let _ = timeout(CLOSE_LIMIT, futures::future::join_all(closing)).await;
+}
+
+/// Never returns.
+pub(super) async fn keep_sampling(job: &Job<'_>) {
+    let (monitor, mut quickest) = (&job.monitor, None::<Duration>);
+    let mut pause = MIN_PAUSE;
+    loop {
+        let (request, is_measuring) = (
+            monitor.has_request.notified(),
+            monitor.tracks().is_measuring,
+        );
+        if is_measuring {
+            let _ = timeout(pause, request).await;
+        } else {
+            request.await;
+        }
+        let requests = std::mem::take(&mut monitor.tracks().requests);
+        let depth = requests.iter().map(|(depth, _)| *depth).max();
+        let started = Instant::now();
+        sample(job, depth.unwrap_or(Depth::Monitors)).await;
+        // The first reading also sets up the counters, and says nothing about the cost of the others.
+        let took = started.elapsed();
+        if let Some(before) = quickest.replace(quickest.map_or(took, |it| it.min(took))) {
+            pause = (before.min(took) * PAUSE_FACTOR).clamp(MIN_PAUSE, MAX_PAUSE);
+        }
+        for (_, done) in requests {
+            let _ = done.send(());
+        }
+    }
+}
+
+async fn sample(job: &Job<'_>, depth: Depth) {
+    let began = job.clock.now();
+    let mut faulty = list_faulty(job);
+    let readings = read_all(job, depth).await;
+    faulty.extend(list_faulty(job));
+    let tracks = &mut *job.monitor.tracks();
+    for (member, reading) in &readings {
+        assign_addresses(job, tracks, member, reading.as_ref().ok());
+    }
+    for (member, reading) in &readings {
+        count_traffic(job, tracks, member, reading);
+    }
+    for (member, reading) in &readings {
+        if let Ok(reading) = reading {
+            record_changes(job, tracks, member, reading, &faulty);
+            tracks.member(&member.instance.name).read_at = began;
+        }
+    }
+    if depth >= Depth::Period && tracks.is_measuring {
+        job.record(&[], Observed::Traffic(tracks.traffic.end_period(began)));
+    }
+}
+
+/// The instances with a fault that can end their programs.
+fn list_faulty(job: &Job<'_>) -> HashSet<String> {
+    let faults = job
+        .ledger
+        .broken()
+        .into_iter()
+        .filter(|it| !it.impact().is_links());
+    faults.flat_map(|it| it.groups).flatten().collect()
+}
+
+/// An error is the reason why a member has no reading.
+async fn read_all<'a>(
+    job: &'a Job<'_>,
+    depth: Depth,
+) -> Vec<(&'a Member, Result<Reading, String>)> {
+    let mut instruments = job.monitor.instruments.lock().await;
+    let mut monitors: HashMap<_, _> = instruments.iter_mut().collect();
+    let mut readings = Vec::new();
+    for member in job.members.iter() {
+        let monitor = monitors.remove(&member.instance.name);
+        let reading = async move {
+            let reading =
+                timeout(READ_LIMIT, read_member(job, member, monitor, depth).boxed()).await;
+            (
+                member,
+                reading.unwrap_or_else(|_| Err("its driver did not answer in time".into())),
+            )
+        };
+        readings.push(reading.boxed());
+    }
+    futures::stream::iter(readings)
+        .buffered(CONCURRENT_READINGS)
+        .collect::<Vec<_>>()
+        .boxed()
+        .await
+}
+
+async fn read_member(
+    job: &Job<'_>,
+    member: &Member,
+    monitor: Option<&mut Box<dyn Monitor>>,
+    depth: Depth,
+) -> Result<Reading, String> {
+    if !member.lives() {
+        return Ok(Reading::new(Status::Absent));
+    }
+    if monitor.is_none() && (depth < Depth::AllDrivers || job.is_workstation(&member.instance)) {
+        return Err("its driver counts no packets".into());
+    }
+    let (cx, state) = (quiet_context(job, member), member.state());
+    let reading = async {
+        match monitor {
+            Some(monitor) => monitor.read(&cx, &state).await.map_err(|it| it.message),
+            None => {
+                let driver = job.driver_of(member).map_err(|it| it.message)?;
+                driver
+                    .status(&cx, &state)
+                    .await
+                    .map(Reading::new)
+                    .map_err(|it| it.message)
+            }
+        }
+    };
+    let reading = job.run.stop.soon.run_until_cancelled(reading).await;
+    reading.unwrap_or_else(|| Err("the run was interrupted".into()))
+}
+
+/// A member that is off keeps its addresses until another one takes them.
+fn assign_addresses(
+    job: &Job<'_>,
+    tracks: &mut Tracks,
+    member: &Member,
+    reading: Option<&Reading>,
+) {
+    let is_off = reading.is_some_and(|it| matches!(it.status, Status::Stopped | Status::Absent));
+    if is_off || network_owner(job, member).is_some() {
+        return;
+    }
+    let mut addresses = reading.map(|it| it.addresses.clone()).unwrap_or_default();
+    if addresses.is_empty() {
+        addresses.extend(
+            member
+                .peer()
+                .address
+                .and_then(|it| it.parse::<std::net::IpAddr>().ok()),
+        );
+    }
+    for address in addresses {
+        tracks
+            .traffic
+            .assign_address(address, &member.instance.name);
+    }
+}
+
+fn count_traffic(
+    job: &Job<'_>,
+    tracks: &mut Tracks,
+    member: &Member,
+    reading: &Result<Reading, String>,
+) {
+    let name = &member.instance.name;
+    if let Some(owner) = network_owner(job, member) {
+        if tracks.unmeasured.insert(name.clone()) {
+            job.record(
+                &[],
+                Observed::SharedNetwork {
+                    member: name.clone(),
+                    owner: owner.instance.name.clone(),
+                },
+            );
+        }
+        return;
+    }
+    let reason = match reading {
+        Ok(Reading {
+            traffic: Ok(traffic),
+            listeners,
+            ..
+        }) => {
+            if !traffic.counts_loopback || listeners.as_ref().is_some_and(|it| it.has_unix_socket) {
+                tracks.traffic.add_gap(name, Gap::Local);
+            }
+            return tracks
+                .traffic
+                .add_reading(name, traffic.clone(), job.clock.now());
+        }
+        Ok(Reading {
+            traffic: Err(reason),
+            ..
+        })
+        | Err(reason) => reason,
+    };
+    let is_off = reading
+        .as_ref()
+        .is_ok_and(|it| matches!(it.status, Status::Stopped | Status::Absent));
+    if is_off || job.dialer().is_down(member) {
+        return tracks.traffic.add_gap(name, Gap::Off);
+    }
+    tracks.traffic.add_gap(name, Gap::All);
+    if tracks.unmeasured.insert(name.clone()) {
+        job.record(
+            &[],
+            Observed::NotMeasured {
+                member: name.clone(),
+                reason: reason.clone(),
+            },
+        );
+    }
+}
+
+fn record_changes(
+    job: &Job<'_>,
+    tracks: &mut Tracks,
+    member: &Member,
+    reading: &Reading,
+    faulty: &HashSet<String>,
+) {
+    let name = &member.instance.name;
+    let read_at = tracks.member(name).read_at;
+    let is_owner_changed = network_owner(job, member).is_some_and(|owner| {
+        let name = &owner.instance.name;
+        faulty.contains(name) || tracks.member(name).interventions.reach_beyond(read_at)
+    });
+    let is_excused = is_owner_changed || faulty.contains(name) || !member.lives();
+    let track = tracks.members.entry(name.clone()).or_default();
+    if track.status.is_none() && !member.lives() {
+        return;
+    }
+    for change in track.compare(reading, |port| {
+        tracks.traffic.count_accepted(name, port) > 1
+    }) {
+        let can_be_command = change.is_from_outside()
+            || matches!(
+                change,
+                Change::Ended(None) | Change::Restarted(Some(Ending::Outside))
+            );
+        let is_planned = is_excused
+            || track.explains(change)
+            || (can_be_command && tracks.workstation.reach_beyond(read_at));
+        if let Change::PortOpened(port) = change {
+            tracks.traffic.forget_refusals(name, port);
+        }
+        job.record(
+            &tracks.step,
+            Observed::Member(track.apply(name, change, is_planned)),
+        );
+    }
+}

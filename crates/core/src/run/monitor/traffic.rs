@@ -1,0 +1,409 @@
+//! Turns the counters of all members into periods and flows between named nodes.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::net::IpAddr;
+
+use banquet_sdk::monitor::{Endpoint, Flow, PacketCounts, Protocol, Traffic};
+
+use crate::timeline::traffic::{FlowTotal, Gap, Link, Node, TrafficPeriod};
+
+/// The record has this many ports for each pair of nodes, and one sum for all others.
+const MAX_PORTS: usize = 32;
+const DNS_PORT: u16 = 53;
+
+/// One number as the sender and as the receiver have counted it. Either can miss packets: a
+/// receiver that is off, or a sender that uses an address of which the kitchen does not know.
+#[derive(Clone, Copy, Default)]
+struct Count([u64; 2]);
+
+impl Count {
+    fn add(&mut self, is_sender: bool, amount: u64) {
+        self.0[usize::from(is_sender)] += amount;
+    }
+
+    fn get(self) -> u64 {
+        self.0[0].max(self.0[1])
+    }
+}
+
+#[derive(Default)]
+struct LinkCount {
+    packets: Count,
+    attempts: Count,
+    messages: Count,
+}
+
+#[derive(Default)]
+struct PortCount {
+    attempts: Count,
+    refused: Count,
+    /// The refusals since the port last opened.
+    recently_refused: Count,
+    refused_at: u64,
+}
+
+type Ports = BTreeMap<(Protocol, Option<u16>), PortCount>;
+
+/// The attempts that a port has refused since it last opened.
+pub(super) struct Refusal {
+    pub client: Node,
+    pub server: String,
+    pub port: u16,
+    pub count: u64,
+    pub last_at: u64,
+}
+
+#[derive(Default)]
+pub(super) struct TrafficTrack {
+    /// The member that last had each address.
+    owners: HashMap<IpAddr, String>,
+    last_readings: HashMap<String, Traffic>,
+    /// The open period, without its links.
+    period: TrafficPeriod,
+    /// By sender and receiver.
+    links: BTreeMap<(Node, Node), LinkCount>,
+    /// By server, and then by client.
+    flows: BTreeMap<String, BTreeMap<Node, Ports>>,
+}
+
+impl TrafficTrack {
+    pub fn assign_address(&mut self, address: IpAddr, member: &str) {
+        self.owners.insert(address.to_canonical(), member.into());
+    }
+
+    pub fn add_gap(&mut self, member: &str, gap: Gap) {
+        self.period.gaps.insert((member.into(), gap));
+    }
+
+    /// Adds what the counters of `member` have gained since its last reading.
+    pub fn add_reading(&mut self, member: &str, traffic: Traffic, now: u64) {
+        let last = self
+            .last_readings
+            .remove(member)
+            .filter(|it| it.epoch == traffic.epoch)
+            .unwrap_or_default();
+        let clients: HashSet<_> = traffic
+            .flows
+            .keys()
+            .filter(|it| !it.is_outgoing)
+            .map(|it| it.remote)
+            .collect();
+        let own = Some(member.to_owned());
+        let local_lookups = self.add_flows(member, &traffic, &last, now);
+        let mut own_packets = PacketCounts::default();
+        for (remote, counts) in &traffic.peers {
+            let is_client =
+                clients.contains(remote) || counts.received.attempts > counts.sent.attempts;
+            let Some(peer) = self.identify(member, *remote, is_client) else {
+                continue;
+            };
+            let before = last.peers.get(remote).copied().unwrap_or_default();
+            let sent = subtract(counts.sent, before.sent);
+            if peer == own {
+                own_packets.packets += sent.packets;
+                own_packets.attempts += sent.attempts;
+                own_packets.messages += sent.messages;
+                continue;
+            }
+            if let Some(server) = peer
+                .as_ref()
+                .filter(|_| traffic.is_truncated && sent.attempts > 0)
+            {
+                self.count_port(&own, server, Protocol::Tcp, None);
+            }
+            self.add_packets((own.clone(), peer.clone()), true, sent);
+            self.add_packets(
+                (peer, own.clone()),
+                false,
+                subtract(counts.received, before.received),
+            );
+        }
+        // A query to a local name server and its answer are not requests to the member's service.
+        let mut lookups = PacketCounts::default();
+        [lookups.packets, lookups.attempts, lookups.messages] = [2 * local_lookups; 3];
+        self.add_packets((own.clone(), own), true, subtract(own_packets, lookups));
+        self.last_readings.insert(member.into(), traffic);
+    }
+
+    /// Returns the number of new queries to a name server on loopback.
+    fn add_flows(&mut self, member: &str, traffic: &Traffic, last: &Traffic, now: u64) -> u64 {
+        let mut local_lookups = 0;
+        for (flow, counts) in traffic
+            .flows
+            .iter()
+            .filter(|(flow, counts)| last.flows.get(flow) != Some(counts))
+        {
+            let before = last.flows.get(flow).copied().unwrap_or_default();
+            let attempts = counts.attempts.saturating_sub(before.attempts);
+            if flow.is_outgoing && flow.port == DNS_PORT && attempts > 0 {
+                let lookups = self.period.lookups.entry(member.into()).or_default();
+                if is_loopback(flow.remote) {
+                    lookups.local += attempts;
+                    local_lookups += attempts;
+                } else {
+                    lookups.remote += attempts;
+                }
+            }
+            let Some((client, server)) = self.find_roles(member, flow) else {
+                continue;
+            };
+            let count = self.count_port(&client, &server, flow.protocol, Some(flow.port));
+            count.attempts.add(flow.is_outgoing, attempts);
+            if counts.refused > before.refused {
+                count
+                    .refused
+                    .add(flow.is_outgoing, counts.refused - before.refused);
+                count
+                    .recently_refused
+                    .add(flow.is_outgoing, counts.refused - before.refused);
+                count.refused_at = now;
+            }
+        }
+        local_lookups
+    }
+
+    /// The client and the server, if the server is a member.
+    fn find_roles(&self, member: &str, flow: &Flow) -> Option<(Node, String)> {
+        let peer = self.identify(member, flow.remote, !flow.is_outgoing)?;
+        Some(if flow.is_outgoing {
+            (Some(member.into()), peer?)
+        } else {
+            (peer, member.into())
+        })
+    }
+
+    /// `None` for a server outside of the cluster. An unknown client is the workstation.
+    fn identify(&self, member: &str, remote: Endpoint, is_client: bool) -> Option<Node> {
+        match remote {
+            _ if is_loopback(remote) => Some(Some(member.into())),
+            Endpoint::Address(address) => match self.owners.get(&address.to_canonical()) {
+                Some(owner) => Some(Some(owner.clone())),
+                None => is_client.then_some(None),
+            },
+            _ => Some(None),
+        }
+    }
+
+    fn count_port(
+        &mut self,
+        client: &Node,
+        server: &str,
+        protocol: Protocol,
+        port: Option<u16>,
+    ) -> &mut PortCount {
+        let ports = self
+            .flows
+            .entry(server.into())
+            .or_default()
+            .entry(client.clone())
+            .or_default();
+        let has_room = ports.len() < MAX_PORTS || ports.contains_key(&(protocol, port));
+        ports
+            .entry((protocol, port.filter(|_| has_room)))
+            .or_default()
+    }
+
+    fn add_packets(&mut self, link: (Node, Node), is_sender: bool, counts: PacketCounts) {
+        if counts != PacketCounts::default() {
+            let link = self.links.entry(link).or_default();
+            link.packets.add(is_sender, counts.packets);
+            link.attempts.add(is_sender, counts.attempts);
+            link.messages.add(is_sender, counts.messages);
+        }
+    }
+
+    /// Counts what the kitchen has forwarded from the workstation. The member may not see it as such.
+    pub fn add_forwarded(&mut self, member: &str, port: u16, counts: PacketCounts) {
+        self.count_port(&None, member, Protocol::Tcp, Some(port))
+            .attempts
+            .add(true, counts.attempts);
+        self.add_packets((None, Some(member.into())), true, counts);
+    }
+
+    /// Returns the open period, and begins the next one at `moment`.
+    pub fn end_period(&mut self, moment: u64) -> TrafficPeriod {
+        let links = std::mem::take(&mut self.links)
+            .into_iter()
+            .map(|((from, to), count)| Link {
+                from,
+                to,
+                packets: count.packets.get(),
+                attempts: count.attempts.get(),
+                messages: count.messages.get(),
+            });
+        let next = TrafficPeriod {
+            began: moment,
+            ..TrafficPeriod::default()
+        };
+        TrafficPeriod {
+            links: links.collect(),
+            ..std::mem::replace(&mut self.period, next)
+        }
+    }
+
+    pub fn count_accepted(&self, server: &str, port: u16) -> u64 {
+        let clients = self
+            .flows
+            .get(server)
+            .into_iter()
+            .flat_map(BTreeMap::values);
+        let counts = clients.filter_map(|it| it.get(&(Protocol::Tcp, Some(port))));
+        counts
+            .map(|it| it.attempts.get().saturating_sub(it.refused.get()))
+            .sum()
+    }
+
+    pub fn forget_refusals(&mut self, server: &str, port: u16) {
+        let clients = self
+            .flows
+            .get_mut(server)
+            .into_iter()
+            .flat_map(BTreeMap::values_mut);
+        for count in clients.filter_map(|it| it.get_mut(&(Protocol::Tcp, Some(port)))) {
+            count.recently_refused = Count::default();
+        }
+    }
+
+    pub fn servers_of(&self, client: &str) -> impl Iterator<Item = &str> {
+        let client = Some(client.to_owned());
+        self.flows
+            .iter()
+            .filter(move |(_, clients)| clients.contains_key(&client))
+            .map(|(server, _)| server.as_str())
+    }
+
+    /// Without those of a member to itself.
+    fn each_flow(&self) -> impl Iterator<Item = (FlowTotal, &PortCount)> {
+        let pairs = self
+            .flows
+            .iter()
+            .flat_map(|(server, clients)| clients.iter().map(move |it| (server, it)));
+        pairs
+            .filter(|(server, (client, _))| client.as_ref() != Some(server))
+            .flat_map(|(server, (client, ports))| {
+                ports.iter().map(|(&(protocol, port), count)| {
+                    let (from, to) = (client.clone(), Some(server.clone()));
+                    let (attempts, refused) = (count.attempts.get(), count.refused.get());
+                    (
+                        FlowTotal {
+                            from,
+                            to,
+                            protocol,
+                            port,
+                            attempts,
+                            refused,
+                        },
+                        count,
+                    )
+                })
+            })
+    }
+
+    pub fn list_flows(&self) -> Vec<FlowTotal> {
+        self.each_flow().map(|(flow, _)| flow).collect()
+    }
+
+    pub fn list_refusals(&self) -> Vec<Refusal> {
+        let refusals = self.each_flow().filter_map(|(flow, count)| {
+            Some(Refusal {
+                client: flow.from,
+                server: flow.to?,
+                port: flow.port?,
+                count: count.recently_refused.get(),
+                last_at: count.refused_at,
+            })
+        });
+        refusals.filter(|it| it.count > 0).collect()
+    }
+}
+
+fn is_loopback(remote: Endpoint) -> bool {
+    matches!(remote, Endpoint::Address(it) if it.to_canonical().is_loopback())
+}
+
+fn subtract(mut counts: PacketCounts, other: PacketCounts) -> PacketCounts {
+    counts.packets = counts.packets.saturating_sub(other.packets);
+    counts.attempts = counts.attempts.saturating_sub(other.attempts);
+    counts.messages = counts.messages.saturating_sub(other.messages);
+    counts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn address(host: u8) -> IpAddr {
+        [192, 0, 2, host].into()
+    }
+
+    fn track() -> TrafficTrack {
+        let mut track = TrafficTrack::default();
+        track.assign_address(address(1), "web");
+        track.assign_address(address(2), "db");
+        track
+    }
+
+    fn attempts(host: u8, is_outgoing: bool, ports: impl IntoIterator<Item = u16>) -> Traffic {
+        let (mut traffic, remote) = (Traffic::default(), Endpoint::Address(address(host)));
+        for port in ports {
+            let protocol = Protocol::Tcp;
+            traffic
+                .flows
+                .entry(Flow {
+                    remote,
+                    is_outgoing,
+                    protocol,
+                    port,
+                })
+                .or_default()
+                .attempts += 1;
+            let peer = traffic.peers.entry(remote).or_default();
+            let counts = if is_outgoing {
+                &mut peer.sent
+            } else {
+                &mut peer.received
+            };
+            counts.packets += 1;
+            counts.attempts += 1;
+        }
+        traffic
+    }
+
+    #[test]
+    fn packet_that_both_sides_see_counts_once() {
+        let mut track = track();
+        track.add_reading("web", attempts(2, true, [80, 80]), 1);
+        track.add_reading("db", attempts(1, false, [80, 80]), 1);
+        assert_eq!(track.end_period(2).links[0].packets, 2);
+        assert_eq!(track.count_accepted("db", 80), 2);
+        track.add_reading("web", attempts(2, true, [80, 80]), 3);
+        assert!(track.end_period(4).links.is_empty());
+    }
+
+    #[test]
+    fn counts_continue_after_a_restart() {
+        let (mut track, mut restarted) = (track(), attempts(2, true, [80]));
+        restarted.epoch = 1;
+        track.add_reading("web", attempts(2, true, [80, 80]), 1);
+        track.add_reading("web", restarted, 2);
+        assert_eq!(track.count_accepted("db", 80), 3);
+    }
+
+    #[test]
+    fn unknown_client_is_the_workstation_and_unknown_server_is_left_out() {
+        let mut track = track();
+        track.add_reading("web", attempts(9, false, [80]), 1);
+        track.add_reading("db", attempts(8, true, [443]), 1);
+        let pairs = Vec::from_iter(track.list_flows().into_iter().map(|it| (it.from, it.to)));
+        assert_eq!(pairs, [(None, Some("web".into()))]);
+    }
+
+    #[test]
+    fn port_scan_adds_a_limited_number_of_flows() {
+        let mut track = track();
+        track.add_reading("web", attempts(2, true, 1..=5000), 1);
+        let flows = track.list_flows();
+        assert_eq!(flows.len(), MAX_PORTS + 1);
+        assert_eq!(flows.iter().map(|it| it.attempts).sum::<u64>(), 5000);
+    }
+}

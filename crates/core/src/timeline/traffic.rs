@@ -1,0 +1,104 @@
+//! The track of the traffic. It has counts, and no payload.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use banquet_sdk::monitor::Protocol;
+use serde::Serialize;
+
+/// The name of an instance, or `None` for the workstation.
+pub(crate) type Node = Option<String>;
+
+/// The traffic between two readings of all members. From the first fault on, a period ends whenever
+/// a fault or a check begins or ends.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct TrafficPeriod {
+    pub began: u64,
+    pub links: Vec<Link>,
+    /// The members that have asked a name server.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub lookups: BTreeMap<String, Lookups>,
+    /// The members whose counts are incomplete.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub gaps: BTreeSet<(String, Gap)>,
+}
+
+/// The packets in one direction. The counts are those of [`PacketCounts`](banquet_sdk::monitor::PacketCounts).
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Link {
+    pub from: Node,
+    pub to: Node,
+    pub packets: u64,
+    pub attempts: u64,
+    pub messages: u64,
+}
+
+/// The queries of a member to name servers.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+pub(crate) struct Lookups {
+    /// At a loopback address, where a container engine resolves the names of running members.
+    pub local: u64,
+    pub remote: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Gap {
+    /// It ran without counters.
+    All,
+    /// Its programs can talk to each other without a counted packet.
+    Local,
+    /// It was off, and the attempts of the workstation to reach it were not counted.
+    Off,
+}
+
+/// All traffic of a client to one port of a server.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct FlowTotal {
+    pub from: Node,
+    pub to: Node,
+    pub protocol: Protocol,
+    /// `None` stands for all ports beyond the limit of the record.
+    pub port: Option<u16>,
+    pub attempts: u64,
+    pub refused: u64,
+}
+
+/// One fault with its real length, and the packets that were exposed to it.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct FaultTotal {
+    pub text: String,
+    pub class: &'static str,
+    pub groups: Vec<Vec<String>>,
+    pub began: u64,
+    pub ended: Option<u64>,
+    /// `None` if they were not measured.
+    pub packets: Option<u64>,
+    pub links: Vec<Link>,
+    #[serde(flatten)]
+    pub properties: FaultProperties,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct FaultProperties {
+    /// The index of its span in the evidence.
+    #[serde(skip)]
+    pub index: usize,
+    /// Tells the faults of one step apart, such as those of `chaos`.
+    pub word: String,
+    /// Whether programs stand still while their kernel accepts connections.
+    pub freezes: bool,
+    pub is_one_way: bool,
+    /// Whether it is a command of the workstation, which can act on anything.
+    pub is_unconfined: bool,
+}
+
+/// The facts about a check that decide which packets can be its own.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CheckProperties {
+    /// Hashes of what it asks, and of the answer that it demands.
+    pub identity: Option<(u64, u64)>,
+    /// Whether a part of it can run on the workstation, although it has a member.
+    pub uses_workstation: bool,
+    /// The instances whose addresses or ports it gets from expressions.
+    pub peers: Vec<String>,
+}

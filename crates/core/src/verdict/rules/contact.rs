@@ -1,0 +1,158 @@
+//! Compares one observation with one fault: by their times, by the measured traffic, and without a
+//! measurement by the places that the plan gives them.
+
+use super::evidence::{FaultClass, FaultSpan, Observation, Timing, Viewpoint};
+use super::traffic::{Finding, Measurements, find_contact};
+use crate::matrix::{Cluster, StepNode};
+use crate::plan::Persistence;
+use crate::timeline::Period;
+
+/// A fault with its index in the evidence.
+pub(super) type IndexedSpan<'a> = (usize, &'a FaultSpan);
+
+/// What an observation says about a fault, from worst to best.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Contact {
+    Missed,
+    PassedAfterwards,
+    /// It ran at the right time and place, but did not reach the fault.
+    NotMet,
+    OutOfReach,
+    /// It ran at the right time and place, and its packets were not counted.
+    Assumed,
+    Met,
+}
+
+impl Contact {
+    pub fn is_evidence(self) -> bool {
+        self >= Self::Assumed
+    }
+
+    /// Stops at the first contact that nothing can surpass.
+    pub fn best(contacts: impl IntoIterator<Item = Self>) -> Self {
+        let mut best = Self::Missed;
+        for contact in contacts {
+            best = best.max(contact);
+            if best == Self::Met {
+                break;
+            }
+        }
+        best
+    }
+}
+
+/// The contact while the fault was in force.
+pub(super) fn contact_during<'a>(
+    measurements: &Measurements<'a>,
+    observation: &'a Observation,
+    (index, span): IndexedSpan<'a>,
+) -> Contact {
+    let Observation { began, ended, .. } = *observation;
+    let passed_afterwards = observation.failure.is_none() && span.had_ended(ended);
+    let overlaps = match &observation.timing {
+        Timing::Continuous(met) => met.contains(&index),
+        Timing::LastProbe if passed_afterwards => return Contact::PassedAfterwards,
+        // A command that was already running, such as a load generator, saw all of the fault.
+        Timing::Once if passed_afterwards && began >= span.from => {
+            return Contact::PassedAfterwards;
+        }
+        Timing::Once | Timing::LastProbe | Timing::Recovery => span.overlaps(began, ended),
+    };
+    if !overlaps {
+        return Contact::Missed;
+    }
+    if measurements.has_result_changed(observation, span) {
+        return Contact::Met;
+    }
+    let properties = measurements.fault(index);
+    let needs_message = properties.is_some_and(|it| it.freezes) && observation.failure.is_none();
+    if needs_message && observation.viewpoint.only_connects {
+        return Contact::NotMet;
+    }
+    match find_contact(
+        measurements,
+        observation,
+        span,
+        span.period(),
+        needs_message,
+    ) {
+        Finding::Met => Contact::Met,
+        _ if !can_affect(span, &observation.viewpoint) => Contact::OutOfReach,
+        Finding::NotMet if !properties.is_some_and(|it| it.is_unconfined) => Contact::NotMet,
+        Finding::NotMet | Finding::NotMeasured => Contact::Assumed,
+    }
+}
+
+/// A crash leaves traces, so a later check that reaches the member tests its recovery. A network
+/// fault leaves none.
+pub(super) fn contact_after<'a>(
+    cluster: &Cluster,
+    measurements: &Measurements<'a>,
+    observation: &'a Observation,
+    span: &'a FaultSpan,
+) -> Contact {
+    let end = span
+        .undo_began
+        .or(span.until)
+        .filter(|end| *end <= observation.ended);
+    let is_recovery = observation.timing == Timing::Recovery;
+    let Some(end) = end.filter(|_| span.class == FaultClass::Machine) else {
+        return Contact::Missed;
+    };
+    let Viewpoint {
+        observer, target, ..
+    } = &observation.viewpoint;
+    if is_momentary(cluster, span)
+        || span.groups.iter().all(Vec::is_empty)
+        || [observer, target]
+            .into_iter()
+            .flatten()
+            .any(|it| span.concerns(it))
+    {
+        return Contact::Met;
+    }
+    if is_recovery {
+        return Contact::Missed;
+    }
+    match find_contact(
+        measurements,
+        observation,
+        span,
+        Period::new(end, u64::MAX),
+        false,
+    ) {
+        Finding::Met => Contact::Met,
+        Finding::NotMeasured if target.is_none() => Contact::Assumed,
+        Finding::NotMeasured | Finding::NotMet => Contact::Missed,
+    }
+}
+
+/// A reboot ends with its step, so it can only be meant as a test of the recovery.
+fn is_momentary(cluster: &Cluster, span: &FaultSpan) -> bool {
+    let Some(StepNode::Step(step)) = cluster.node_at(&span.step) else {
+        return false;
+    };
+    let behavior = step.behavior();
+    behavior
+        .fault()
+        .is_some_and(|(fault, _)| fault.persistence() == Persistence::Momentary)
+}
+
+/// A fault between two other members counts, because the target may need one of them to answer.
+fn can_affect(span: &FaultSpan, viewpoint: &Viewpoint) -> bool {
+    if span.class == FaultClass::Machine {
+        return true;
+    }
+    let Some(observer) = &viewpoint.observer else {
+        return false;
+    };
+    let Some(target) = viewpoint
+        .target
+        .as_ref()
+        .filter(|_| span.class == FaultClass::Network)
+    else {
+        return true;
+    };
+    let asks_itself_under_own_fault = observer == target && span.groups == [[observer.clone()]];
+    span.lies_between(observer, target) || !(viewpoint.only_connects || asks_itself_under_own_fault)
+}

@@ -1,0 +1,192 @@
+//! Arranges the entries of a timeline for the questions of the rules.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use banquet_sdk::monitor::PacketCounts;
+
+use super::dependencies::{Dependencies, Node};
+use crate::timeline::traffic::{CheckProperties, FaultProperties, Gap, Lookups, TrafficPeriod};
+use crate::timeline::{Entry, Observed, Period};
+use crate::verdict::rules::evidence::{Evidence, FaultClass, FaultSpan, Observation};
+
+/// The sum of the periods that overlap a window.
+#[derive(Default)]
+pub(super) struct Activity<'a> {
+    pub links: BTreeMap<(Node<'a>, Node<'a>), PacketCounts>,
+    pub lookups: BTreeMap<Node<'a>, Lookups>,
+    pub gaps: BTreeSet<(Node<'a>, Gap)>,
+}
+
+impl<'a> Activity<'a> {
+    pub fn count(&self, from: Node<'a>, to: Node<'a>) -> PacketCounts {
+        self.links.get(&(from, to)).copied().unwrap_or_default()
+    }
+
+    pub fn has_packets(&self, a: Node<'a>, b: Node<'a>) -> bool {
+        self.count(a, b).packets + self.count(b, a).packets > 0
+    }
+
+    pub fn has_messages(&self, a: Node<'a>, b: Node<'a>) -> bool {
+        self.count(a, b).messages + self.count(b, a).messages > 0
+    }
+}
+
+/// Whether a check passed, and the hash of what it demanded.
+type Answer = (bool, u64);
+
+pub(crate) struct Measurements<'a> {
+    /// In order, each with its end.
+    periods: Vec<(&'a TrafficPeriod, u64)>,
+    /// By the step and the start of the attempt.
+    checks: HashMap<(&'a [usize], u64), &'a CheckProperties>,
+    /// By the hash of the question.
+    answers: HashMap<u64, BTreeMap<Answer, Vec<&'a Observation>>>,
+    faults: HashMap<usize, &'a FaultProperties>,
+    network_owners: HashMap<&'a str, &'a str>,
+    pub(super) dependencies: Dependencies<'a>,
+}
+
+impl<'a> Measurements<'a> {
+    pub fn new(evidence: &'a Evidence, timeline: &'a [Entry]) -> Self {
+        let mut index = Self {
+            periods: Vec::new(),
+            checks: HashMap::new(),
+            answers: HashMap::new(),
+            faults: HashMap::new(),
+            network_owners: HashMap::new(),
+            dependencies: Dependencies::new(timeline),
+        };
+        for entry in timeline {
+            match &entry.observed {
+                Observed::Traffic(period) => index.periods.push((period, entry.at)),
+                Observed::Check {
+                    began, properties, ..
+                } => {
+                    index.checks.insert((&entry.step, *began), properties);
+                }
+                Observed::Fault(fault) => {
+                    index
+                        .faults
+                        .insert(fault.properties.index, &fault.properties);
+                }
+                Observed::SharedNetwork { member, owner } => {
+                    index.network_owners.insert(member, owner);
+                }
+                _ => {}
+            }
+        }
+        for observation in &evidence.observations {
+            if let Some((question, answer)) = index.answer_of(observation) {
+                index
+                    .answers
+                    .entry(question)
+                    .or_default()
+                    .entry(answer)
+                    .or_default()
+                    .push(observation);
+            }
+        }
+        index
+    }
+
+    pub fn fault(&self, index: usize) -> Option<&'a FaultProperties> {
+        self.faults.get(&index).copied()
+    }
+
+    pub(super) fn check(&self, observation: &Observation) -> Option<&'a CheckProperties> {
+        self.checks
+            .get(&(&observation.step[..], observation.began))
+            .copied()
+    }
+
+    fn answer_of(&self, observation: &Observation) -> Option<(u64, Answer)> {
+        let (question, demand) = self.check(observation)?.identity?;
+        Some((question, (observation.failure.is_none(), demand)))
+    }
+
+    /// Whether the same question had another answer just before the fault, or else just after it.
+    pub fn has_result_changed(&self, observation: &Observation, span: &FaultSpan) -> bool {
+        let Some((question, own)) = self.answer_of(observation) else {
+            return false;
+        };
+        let Some(answers) = self.answers.get(&question).filter(|it| it.len() > 1) else {
+            return false;
+        };
+        let all = || {
+            answers
+                .iter()
+                .flat_map(|(answer, all)| all.iter().map(move |it| (*it, *answer)))
+        };
+        let before = all()
+            .filter(|(it, _)| it.ended <= span.from)
+            .max_by_key(|(it, _)| it.ended);
+        let after = || {
+            all()
+                .filter(|(it, _)| span.had_ended(it.began))
+                .min_by_key(|(it, _)| it.began)
+        };
+        before
+            .or_else(after)
+            .is_some_and(|(_, answer)| answer != own)
+    }
+
+    /// The node whose counters have the packets of `instance`.
+    pub(super) fn node(&self, instance: &'a str) -> Node<'a> {
+        Some(
+            self.network_owners
+                .get(instance)
+                .copied()
+                .unwrap_or(instance),
+        )
+    }
+
+    /// `None` if nothing was measured in that time.
+    pub(super) fn activity(
+        &self,
+        Period {
+            began: from,
+            ended: until,
+        }: Period,
+    ) -> Option<Activity<'a>> {
+        let first = self.periods.partition_point(|(_, ended)| *ended <= from);
+        let later = self.periods.get(first..).filter(|it| !it.is_empty())?;
+        let mut sum = Activity::default();
+        for (period, _) in later
+            .iter()
+            .take_while(|(it, _)| it.began < until.max(from + 1))
+        {
+            for link in &period.links {
+                let count = sum
+                    .links
+                    .entry((link.from.as_deref(), link.to.as_deref()))
+                    .or_default();
+                count.packets += link.packets;
+                count.attempts += link.attempts;
+                count.messages += link.messages;
+            }
+            for (member, lookup) in &period.lookups {
+                let count = sum.lookups.entry(Some(member)).or_default();
+                count.local += lookup.local;
+                count.remote += lookup.remote;
+            }
+            sum.gaps.extend(
+                period
+                    .gaps
+                    .iter()
+                    .map(|(member, gap)| (Some(member.as_str()), *gap)),
+            );
+        }
+        Some(sum)
+    }
+
+    /// Whether the packets from one node to another are exposed to a fault.
+    pub(super) fn is_exposed(&self, span: &'a FaultSpan, from: Node<'a>, to: Node<'a>) -> bool {
+        match span.class {
+            FaultClass::Network => from
+                .zip(to)
+                .is_some_and(|(from, to)| span.lies_between(from, to)),
+            FaultClass::Machine => span.groups.iter().flatten().any(|it| self.node(it) == to),
+            FaultClass::Dns | FaultClass::Converge => false,
+        }
+    }
+}

@@ -1,0 +1,13 @@
+//! Decides from the counted packets whether a check has met a fault.
+//!
+//! `index` arranges the timeline, `dependencies` finds who uses whom, and `reach` follows the packets
+//! of one check. `totals` counts the packets of each fault.
+
+mod dependencies;
+mod index;
+mod reach;
+mod totals;
+
+pub(super) use index::Measurements;
+pub(super) use reach::{Finding, find_contact};
+pub(crate) use totals::count_fault_packets;

@@ -1,0 +1,231 @@
+//! Follows the packets of one check through the cluster, and compares them with a fault.
+
+use std::collections::BTreeSet;
+
+use super::dependencies::Node;
+use super::index::{Activity, Measurements};
+use crate::timeline::Period;
+use crate::timeline::traffic::Gap;
+use crate::verdict::rules::evidence::{FaultClass, FaultSpan, Observation, Timing};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Finding {
+    Met,
+    NotMet,
+    /// The packets that would decide it were not counted.
+    NotMeasured,
+}
+
+/// Whether a check has met a fault within `window`. With `needs_message`, a bare connection is not enough.
+pub(crate) fn find_contact<'a>(
+    measurements: &Measurements<'a>,
+    observation: &'a Observation,
+    span: &'a FaultSpan,
+    window: Period,
+    needs_message: bool,
+) -> Finding {
+    let whole = Period::new(observation.began, observation.ended);
+    let window = Period::new(window.began.max(whole.began), window.ended.min(whole.ended));
+    let (Some(activity), Some(whole)) =
+        (measurements.activity(window), measurements.activity(whole))
+    else {
+        return Finding::NotMeasured;
+    };
+    let mut reach = Reach {
+        measurements,
+        observation,
+        span,
+        activity,
+        observer: observation
+            .viewpoint
+            .observer
+            .as_deref()
+            .and_then(|it| measurements.node(it)),
+        links: BTreeSet::new(),
+        services: BTreeSet::new(),
+    };
+    reach.follow_requests(&whole);
+    if reach.meets_fault(needs_message) {
+        return Finding::Met;
+    }
+    if reach.is_command() && reach.activity.gaps.contains(&(reach.observer, Gap::Local)) {
+        reach.follow_service(reach.observer);
+    }
+    if reach.meets_fault(needs_message) || reach.has_gap() || reach.may_have_asked_stopped_member()
+    {
+        Finding::NotMeasured
+    } else {
+        Finding::NotMet
+    }
+}
+
+struct Reach<'m, 'a> {
+    measurements: &'m Measurements<'a>,
+    observation: &'a Observation,
+    span: &'a FaultSpan,
+    activity: Activity<'a>,
+    observer: Node<'a>,
+    /// The links that have carried packets of the check, or of a service that it has asked.
+    links: BTreeSet<(Node<'a>, Node<'a>)>,
+    /// The members whose programs it has asked, directly or through others.
+    services: BTreeSet<Node<'a>>,
+}
+
+impl<'a> Reach<'_, 'a> {
+    /// Whether the kitchen does not know whom the check asks.
+    fn is_command(&self) -> bool {
+        let viewpoint = &self.observation.viewpoint;
+        viewpoint.target.is_none() && !viewpoint.only_connects
+    }
+
+    fn has_failed(&self) -> bool {
+        self.observation.failure.is_some()
+    }
+
+    fn uses_workstation(&self) -> bool {
+        self.observer.is_none()
+            || self
+                .measurements
+                .check(self.observation)
+                .is_some_and(|it| it.uses_workstation)
+    }
+
+    fn is_victim(&self, node: Node<'a>) -> bool {
+        self.span
+            .groups
+            .iter()
+            .flatten()
+            .any(|it| self.measurements.node(it) == node)
+    }
+
+    /// `whole` covers all of the check, which may have connected before the fault.
+    fn follow_requests(&mut self, whole: &Activity<'a>) {
+        let viewpoint = &self.observation.viewpoint;
+        if let Some(target) = &viewpoint.target {
+            return self.follow_request(self.observer, self.measurements.node(target), true);
+        }
+        for (&(from, to), count) in &whole.links {
+            // A new process must open a connection. Packets of older ones belong to a service.
+            let is_own = count.attempts > 0
+                && (from == self.observer || (from.is_none() && self.uses_workstation()));
+            if is_own && self.activity.has_packets(from, to) {
+                self.follow_request(
+                    from,
+                    to,
+                    self.has_failed() || self.activity.has_messages(from, to),
+                );
+            }
+        }
+        // A wait can watch a log or a file, in which the member's service shows its state.
+        if self.observation.timing == Timing::LastProbe {
+            self.follow_service(self.observer);
+        }
+    }
+
+    fn follow_request(&mut self, from: Node<'a>, to: Node<'a>, has_message: bool) {
+        self.links.insert((from, to));
+        if has_message && !self.observation.viewpoint.only_connects {
+            self.follow_service(to);
+        }
+    }
+
+    fn follow_service(&mut self, first: Node<'a>) {
+        let mut pending = vec![first];
+        while let Some(service) = pending.pop() {
+            if service.is_none() || !self.services.insert(service) {
+                continue;
+            }
+            for used in self.measurements.dependencies.used_by(service) {
+                if self.activity.has_packets(service, used) {
+                    self.links.insert((service, used));
+                    // The answer to the check is not a request to its member.
+                    pending.extend((used != self.observer).then_some(used));
+                }
+            }
+        }
+    }
+
+    fn meets_fault(&self, needs_message: bool) -> bool {
+        let is_or_uses_victim = |node| self.is_victim(node) || self.uses_victim(node);
+        match self.span.class {
+            FaultClass::Network => self
+                .links
+                .iter()
+                .any(|(from, to)| self.measurements.is_exposed(self.span, *from, *to)),
+            FaultClass::Dns => self.senders().any(|it| {
+                self.is_victim(it) && (self.has_failed() || self.activity.lookups.contains_key(&it))
+            }),
+            FaultClass::Machine | FaultClass::Converge => {
+                let has_connected = self.links.iter().any(|(_, to)| {
+                    self.is_victim(*to)
+                        || (!self.is_command() && *to != self.observer && self.uses_victim(*to))
+                });
+                let is_bare = !self.links.is_empty() && self.services.is_empty();
+                self.services.iter().copied().any(is_or_uses_victim)
+                    || (!needs_message && has_connected)
+                    || (self.is_victim(self.observer) && !(needs_message && is_bare))
+            }
+        }
+    }
+
+    fn uses_victim(&self, node: Node<'a>) -> bool {
+        self.measurements
+            .dependencies
+            .used_by(node)
+            .any(|it| self.is_victim(it))
+    }
+
+    /// The nodes that can have sent packets for the check.
+    fn senders(&self) -> impl Iterator<Item = Node<'a>> {
+        self.services.iter().copied().chain([self.observer])
+    }
+
+    fn has_gap(&self) -> bool {
+        let can_ask_anybody = self.is_command() && self.uses_workstation();
+        let mut gaps = self.activity.gaps.iter();
+        gaps.any(|(node, gap)| {
+            *gap == Gap::All
+                && (can_ask_anybody
+                    || self.is_victim(*node)
+                    || self.senders().any(|it| it == *node))
+        })
+    }
+
+    /// A container that is off has no counters, and its name may not resolve. So a request for it can
+    /// leave no packet but a lookup.
+    fn may_have_asked_stopped_member(&self) -> bool {
+        let is_off = self
+            .activity
+            .gaps
+            .iter()
+            .any(|(node, gap)| *gap == Gap::Off && self.is_victim(*node));
+        let mut peers = self
+            .measurements
+            .check(self.observation)
+            .into_iter()
+            .flat_map(|it| &it.peers);
+        let has_address =
+            self.uses_workstation() && peers.any(|it| self.is_victim(self.measurements.node(it)));
+        if self.span.class != FaultClass::Machine {
+            return false;
+        }
+        if !is_off {
+            // A forwarded port refuses on the workstation while the member's port is closed.
+            return has_address && self.has_failed();
+        }
+        let has_sent = |node| {
+            self.links
+                .iter()
+                .any(|(from, to)| *from == node && *to != node)
+        };
+        let may_have_looked_up = |node| {
+            self.activity.lookups.get(&node).is_some_and(|lookup| {
+                lookup.remote > 0 || self.has_failed() || !has_sent(node) || self.uses_victim(node)
+            })
+        };
+        let may_come_from_workstation = self.is_command()
+            && self.uses_workstation()
+            && (self.has_failed() || (has_sent(None) && self.uses_victim(None)) || has_address);
+        may_come_from_workstation || self.senders().any(may_have_looked_up)
+    }
+}

@@ -1,0 +1,129 @@
+//! Members that go down by themselves, and the causes below a failure.
+
+use insta::assert_snapshot;
+
+use crate::harness::Simulation;
+
+const SETTINGS: &str = "\
+driver: {name: simulation, measure: true}
+suites: [{name: a}, {name: b, ready: {file: /up}, collect: [/db.log]}, {name: c}]";
+const START: [&str; 3] = [
+    "converge a b c",
+    "{step: exec b, command: touch /up}",
+    "wait b",
+];
+
+fn project(command_of_b: &str, steps: &[&str]) -> Simulation {
+    let (mut sim, first) = (
+        Simulation::default(),
+        format!("{{step: exec b, command: {command_of_b}}}"),
+    );
+    sim.steps_with(
+        SETTINGS,
+        &[&START[..], &[&first, "sleep 5s"], steps].concat(),
+    );
+    sim
+}
+
+#[test]
+fn late_crash_is_a_weak_pass() {
+    for (command, text) in [
+        ("service stop", "b stopped listening on 80"),
+        ("crash 3", "b exited with code 3"),
+        ("rm /up", "b was no longer `ready`"),
+    ] {
+        let mut sim = project(&format!("later 2 {command}"), &[]);
+        sim.kitchen("test")
+            .succeeds()
+            .prints("warning[member-down]")
+            .prints(text);
+        sim.kitchen("test --gate").exits(10).prints(text);
+        sim.edit("- name: m", "- name: m\n  accept_warnings: [member-down]");
+        sim.kitchen("test --gate").succeeds();
+    }
+}
+
+#[test]
+fn change_by_a_step_is_allowed() {
+    for command in [
+        "service stop",
+        "crash 3",
+        "rm /up",
+        "later 0.2 service stop",
+    ] {
+        project(command, &[]).kitchen("test --gate").succeeds();
+    }
+    for steps in [
+        &["destroy b"][..],
+        &["snapshot s", "restore s"],
+        &["{step: kill b, for: 1s}"],
+        &["reboot b"],
+    ] {
+        project("'true'", steps).kitchen("test --gate").succeeds();
+    }
+}
+
+#[test]
+fn member_may_recover_by_itself() {
+    project("later 2 rm /up; later 7 touch /up", &[])
+        .kitchen("test --gate")
+        .succeeds();
+    project("later 2 service stop; later 6 service start", &[])
+        .kitchen("test --gate")
+        .succeeds();
+}
+
+#[test]
+fn later_restart_does_not_hide_a_crash() {
+    let mut sim = project(
+        "later 2 service stop",
+        &["{step: exec b, command: service start}"],
+    );
+    sim.kitchen("test --gate --quiet").exits(10);
+    assert_snapshot!(sim);
+}
+
+#[test]
+fn crash_is_the_failure_of_the_system_and_removal_that_of_the_infrastructure() {
+    for check in [
+        "{step: exec b, command: 'true'}",
+        "{step: exec a, command: curl b}",
+    ] {
+        project("later 2 crash 3", &[check])
+            .kitchen("test")
+            .exits(10)
+            .prints("b exited with code 3");
+        project("later 2 vanish", &[check])
+            .kitchen("test")
+            .exits(20)
+            .prints("b was removed");
+    }
+    let mut sim = project("later 2 vanish", &[]);
+    sim.kitchen("test")
+        .succeeds()
+        .prints("warning[member-down]");
+    sim.kitchen("test --gate").exits(20);
+}
+
+#[test]
+fn failure_shows_its_cause() {
+    let mut sim = project(
+        "echo disk is full >> /db.log; later 2 service stop",
+        &[
+            "{step: exec a, command: service needs b}",
+            "{step: exec c, command: curl a || curl a}",
+        ],
+    );
+    sim.kitchen("test --quiet")
+        .exits(10)
+        .prints("earlier; a was refused there 2 times")
+        .prints("b | disk is full")
+        .prints("kitchen login b-host");
+    assert_snapshot!(sim);
+}
+
+#[test]
+fn failure_in_a_healthy_cluster_names_no_cause() {
+    let mut sim = project("'true'", &["kill c", "{step: exec a, command: 'false'}"]);
+    sim.kitchen("test").exits(10).prints_no("Observed");
+}
