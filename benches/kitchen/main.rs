@@ -13,6 +13,7 @@ mod growth;
 mod list;
 #[cfg(target_os = "linux")]
 mod metal;
+mod monitor;
 mod no_route;
 #[cfg(unix)]
 mod openstack;
@@ -110,6 +111,14 @@ fn main() {
         workload::process_fault(&mut table, "sandbox", "sandbox", 30.0);
         if has_docker {
             workload::process_fault(&mut table, &driver, "Docker", 150.0);
+        }
+    }
+    if cfg!(target_os = "linux") && wanted("monitor") {
+        monitor::hello_db(&mut table, runs);
+        monitor::throughput(&mut table, runs, size(4000));
+        monitor::growth(&mut table, runs.min(5), size(100));
+        if has_docker {
+            monitor::containers(&mut table, &driver, runs);
         }
     }
     if has_docker && wanted("docker") {
