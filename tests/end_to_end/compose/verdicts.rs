@@ -98,3 +98,48 @@ fn variable_that_no_file_uses_is_reported() {
         assert!(!transcript.contains("variable `TAG`"), "{transcript}");
     }
 }
+
+#[test]
+fn services_are_measured_beside_a_finished_job_and_a_sidecar() {
+    if !needs("compose") {
+        return;
+    }
+    let services = "
+services:
+  job: {<<: *base, command: 'true'}
+  db: {<<: *base, command: httpd -f -p 80 -h /etc, depends_on: {job: {condition: service_completed_successfully}}}
+  sidecar: {<<: *image, command: sleep 3600, network_mode: 'service:db'}
+  web: *idle";
+    let fetch = "{step: exec web, command: 'wget -qO- http://db/hostname'}";
+    let blocked = "{step: exec web, command: nc -w 1 db 80, expect_failure: true}";
+    let steps = [fetch, "partition web | db", blocked, "heal", fetch];
+    let project = with_steps(services, &steps.join("\n"));
+    project.kitchen("test --gate").succeeds();
+    let runs = std::fs::read_dir(project.path().join(".kitchen/runs")).unwrap();
+    let mut files = runs.flatten().map(|run| run.path().join("timeline.jsonl"));
+    let timeline = files
+        .find_map(|file| std::fs::read_to_string(file).ok())
+        .unwrap();
+    let has_line = |parts: &[&str]| {
+        timeline
+            .lines()
+            .any(|line| parts.iter().all(|part| line.contains(part)))
+    };
+    assert!(
+        has_line(&[
+            r#""flow""#,
+            r#""from":"main-web"#,
+            r#""to":"main-db"#,
+            r#""port":80"#
+        ]),
+        "{timeline}"
+    );
+    assert!(
+        has_line(&[r#""member":"main-db"#, r#""ports":[80]"#]),
+        "{timeline}"
+    );
+    assert!(
+        has_line(&[r#""member":"main-sidecar"#, r#""ports":null"#]),
+        "{timeline}"
+    );
+}
