@@ -6,6 +6,7 @@
 #![cfg(unix)]
 
 mod attempts;
+mod availability;
 mod blocks;
 mod expected_failures;
 mod faults;
@@ -17,5 +18,6 @@ mod observers;
 mod partial_runs;
 mod refusals;
 mod reports;
+mod stalls;
 mod traffic;
 mod warnings;

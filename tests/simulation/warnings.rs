@@ -68,9 +68,9 @@ fn check_after_a_crash_must_look_at_the_crashed_member() {
 #[test]
 fn heartbeat_must_ask_during_a_converge_beside_it() {
     let mut sim = Simulation::default();
-    sim.steps(&["{during: {heartbeat: {from: b, exec: curl a, every: 1s}}, steps: [sleep 1500ms, converge a, sleep 1s]}"]);
+    sim.steps(&["{during: {heartbeat: {from: b, exec: curl a, every: 200ms}}, steps: [sleep 1500ms, converge a, sleep 1s]}"]);
     sim.kitchen("test --gate").succeeds();
-    sim.edit("every: 1s", "every: 1h")
+    sim.edit("every: 200ms", "every: 1h")
         .kitchen("test --gate")
         .exits(10)
         .prints("no request ran during `converge a`");

@@ -9,4 +9,5 @@ pub(crate) mod html;
 pub(crate) mod identities;
 pub(crate) mod one_check;
 pub(crate) mod report;
+pub(crate) mod stalls;
 pub(crate) mod verdict;

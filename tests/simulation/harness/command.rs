@@ -28,6 +28,7 @@ use super::screen::Screen;
 
 /// In simulated time, so a run that is stuck fails at once.
 const DEADLINE: Duration = Duration::from_secs(2 * 60 * 60);
+const STALL: Duration = Duration::from_secs(4);
 
 #[derive(Parser)]
 struct Arguments {
@@ -51,6 +52,9 @@ struct Arguments {
     quiet: bool,
     #[arg(long, default_value_t = 1)]
     seed: u32,
+    /// Only in the simulation: after so many milliseconds, everything stands still for [`STALL`].
+    #[arg(long)]
+    stall_at: Option<u64>,
 }
 
 /// Returns the exit code and the simulated duration.
@@ -164,6 +168,12 @@ async fn execute(
     } = session.start_controlled(plan, options, control);
     let mut report = open_report(arguments, session, screen);
     let (start_time, started) = (Timestamp::now(), Instant::now());
+    if let Some(moment) = arguments.stall_at {
+        tokio::spawn(async move {
+            tokio::time::sleep(Duration::from_millis(moment)).await;
+            tokio::time::advance(STALL).await;
+        });
+    }
     let show_events = async {
         while let Some(mut event) = events.recv().await {
             // These two come from clocks that are not paused.

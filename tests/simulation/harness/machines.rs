@@ -1,5 +1,6 @@
 //! The state of the simulated machines and of the network between them.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::net::{IpAddr, Ipv4Addr};
@@ -46,6 +47,9 @@ pub struct Machine {
     pub snapshots: BTreeMap<String, Files>,
     /// How often `fail-on` has run.
     pub counter: u32,
+    /// Its service refuses each request whose number is a multiple of this, unless it is 0.
+    pub lose_every: u32,
+    requests: Cell<u32>,
     /// Cancelled when the input of its workload is closed.
     pub end_of_input: CancellationToken,
 }
@@ -99,6 +103,8 @@ impl Machines {
                 files: Files::new(),
                 snapshots: BTreeMap::new(),
                 counter: 0,
+                lose_every: 0,
+                requests: Cell::new(0),
                 end_of_input: CancellationToken::new(),
             });
         }
@@ -187,6 +193,10 @@ impl Machines {
         }
         if port != SERVICE_PORT || target.service != Service::Running {
             return Err(ExchangeFailure::Connect("Connection refused".into()));
+        }
+        target.requests.set(target.requests.get() + 1);
+        if target.requests.get().is_multiple_of(target.lose_every) {
+            return Err(ExchangeFailure::Connect("Connection reset".into()));
         }
         Ok(time)
     }

@@ -62,6 +62,7 @@ impl Machines {
 }
 
 fn reset_machine(machine: &mut Machine) {
+    machine.lose_every = 0;
     (machine.status, machine.service) = (Status::Running, Service::Running);
     (machine.links, machine.files, machine.counter) = Default::default();
     (machine.traffic, machine.backend, machine.ending) = Default::default();

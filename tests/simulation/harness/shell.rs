@@ -5,6 +5,8 @@
 //! | `true`, `false`, `exit CODE`, `sleep SECONDS`, `test A = B`, `test A != B` | as in `sh` |
 //! | `echo WORDS [>> FILE]`, `touch FILE`, `rm FILE`, `cat FILE`, `test -e FILE` | as in `sh` |
 //! | `cat` | waits for the end of a workload's input |
+//! | `count-on SUITE` | a whole workload for `counter`, whose writes need the service of a member |
+//! | `lose-every N` | lets the machine's service lose each Nth request; 0 ends that |
 //! | `curl SUITE` | asks the service of a member, for at most a second |
 //! | `service start`, `service stop`, `service loopback` | changes the machine's service |
 //! | `service needs SUITE`, `service tries SUITE` | lets the service ask another one for each request |
@@ -62,6 +64,9 @@ impl Shell {
             self.with_machine(|it| it.end_of_input = CancellationToken::new());
             // The kitchen kills the first of these process ids to close the client's input.
             print_result(Ok("kitchen-workload 1 2".into()), output).await;
+            if let Some(suite) = client.strip_prefix("count-on ") {
+                return self.run_counter(suite, output).await;
+            }
             return self.run_script(client, output).await;
         }
         self.run_script(&exec.command, output).await
@@ -100,6 +105,23 @@ impl Shell {
         self.machines.record_call(&call);
         let needs_start = function == "undo_signal" && !arguments.ends_with("STOP");
         Some(if needs_start { "start" } else { "" }.into())
+    }
+
+    async fn run_counter(&self, suite: &str, output: &dyn Output) -> i32 {
+        let mut sum = 0;
+        loop {
+            let is_last = self.with_machine(|it| it.end_of_input.is_cancelled());
+            print_result(Ok("invoke 1 add k 1".into()), output).await;
+            let is_added = self.request_service(suite).await.is_ok();
+            sum += u32::from(is_added);
+            let result = if is_added { "ok" } else { "fail" };
+            let lines = format!("{result} 1 add k 1\ninvoke 1 read k\nok 1 read k {sum}");
+            print_result(Ok(lines), output).await;
+            if is_last {
+                return 0;
+            }
+            sleep(Duration::from_millis(100)).await;
+        }
     }
 
     async fn run_script(&self, script: &str, output: &dyn Output) -> i32 {
@@ -143,6 +165,7 @@ impl Shell {
                     .cancelled()
                     .await;
             }
+            ["lose-every", nth] => self.with_machine(|it| it.lose_every = nth.parse().unwrap()),
             ["curl", suite] => return self.request_service(suite).await,
             ["service", "start"] => self.with_machine(|it| it.service = Service::Running),
             ["service", "stop"] => self.with_machine(|it| it.service = Service::Stopped),

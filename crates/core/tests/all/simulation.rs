@@ -22,6 +22,8 @@ pub struct Service {
     pub is_redundant: bool,
     /// The time that it stays down after a fault. `None` is for ever.
     pub recovery: Option<Duration>,
+    /// After a fault, it loses one of so many requests for ever.
+    pub loses_one_in: Option<usize>,
     /// It forgets its newest value if `server` is killed.
     pub loses_data: bool,
     /// Time between the operations of the workload.
@@ -90,7 +92,12 @@ impl Simulation {
                 .is_none_or(|time| ended.elapsed() < time)
         });
         let is_affected = !self.service.is_redundant && (truth.is_fault_on_path || needs_backend);
-        let is_answered = !(is_affected && (is_during_fault || is_recovering));
+        let is_dropped = truth.fault_ended.is_some()
+            && self
+                .service
+                .loses_one_in
+                .is_some_and(|nth| truth.requests.len().is_multiple_of(nth));
+        let is_answered = !(is_dropped || (is_affected && (is_during_fault || is_recovering)));
         truth.requests.push(Request {
             is_answered,
             is_during_fault,
@@ -122,7 +129,12 @@ impl Simulation {
         if self.service.reads_at_end {
             tokio::time::sleep(Duration::from_secs(4)).await;
             print("invoke 1 read key".into()).await;
-            let kind = if self.answer(true) { "ok" } else { "fail" };
+            // The second attempt gets past a partial loss.
+            let kind = if self.answer(true) || self.answer(true) {
+                "ok"
+            } else {
+                "fail"
+            };
             let values = self.truth.lock().unwrap().values.join(" ");
             print(format!("{kind} 1 read key {values}")).await;
         }

@@ -18,6 +18,8 @@ enum Verdict {
     Green,
     Weak,
     Red,
+    /// A timeout, which build servers retry.
+    Undecided,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +50,8 @@ struct Case {
     fault_ms: u64,
     after_ms: u64,
     gate: bool,
+    /// When the kitchen stands still, and for how long.
+    stall_ms: Option<(u64, u64)>,
 }
 
 /// Requests come at multiples of 100 ms and faults never do, so the truth has no ties.
@@ -87,6 +91,7 @@ fn cases() -> impl Strategy<Value = Case> {
             |(is_redundant, recovery, loses_data, interval, reads_at_end)| Service {
                 is_redundant,
                 recovery: recovery.map(Duration::from_millis),
+                loses_one_in: None,
                 loses_data,
                 write_interval: Duration::from_millis(interval),
                 reads_at_end,
@@ -111,11 +116,40 @@ fn cases() -> impl Strategy<Value = Case> {
                 fault_ms: fault_ms + 20,
                 after_ms: after + 11,
                 gate,
+                stall_ms: None,
             },
         )
 }
 
+/// The service comes back, but goes on losing some requests, for longer than any `max_outage`.
+fn cases_with_partial_loss() -> impl Strategy<Value = Case> {
+    let watching = cases().prop_filter("one request says nothing about a share", |it| {
+        matches!(
+            it.check,
+            Check::Heartbeat {
+                limit: Limit::NoLoss | Limit::AnyLoss | Limit::LongOutage,
+                ..
+            } | Check::Workload
+        )
+    });
+    (watching, 2..=10_usize).prop_map(|(mut case, nth)| {
+        case.service.loses_one_in = Some(nth);
+        case.service.recovery.get_or_insert_default();
+        case.after_ms += 2 * case.outage_ms().next_multiple_of(100) + 50 * case.interval_ms();
+        case
+    })
+}
+
 impl Case {
+    /// Whether the heartbeat asks too rarely for its limit.
+    fn has_too_few_requests(&self, limit: Limit, requests: usize) -> bool {
+        match (limit, self.max_outage_ms(limit)) {
+            (Limit::AnyLoss, _) => false,
+            (Limit::NoLoss, _) | (_, 0) => requests < 5 && self.interval_ms() > 500,
+            (_, max_outage) => self.interval_ms() > max_outage,
+        }
+    }
+
     fn interval_ms(&self) -> u64 {
         self.service.write_interval.as_millis().try_into().unwrap()
     }
@@ -211,7 +245,15 @@ impl Case {
             ),
             Check::Wait { .. } | Check::Exec => (!last.is_answered, last.is_during_fault),
         };
-        match (is_broken, could_see) {
+        let is_unsteady = self.service.loses_one_in.is_some();
+        let is_doubtful = match self.check {
+            Check::Heartbeat { limit, .. } => {
+                (is_unsteady && limit != Limit::AnyLoss)
+                    || self.has_too_few_requests(limit, requests.len())
+            }
+            _ => is_unsteady,
+        };
+        match (is_broken, could_see && !is_doubtful) {
             (true, _) => Verdict::Red,
             (false, false) => Verdict::Weak,
             (false, true) => Verdict::Green,
@@ -219,6 +261,7 @@ impl Case {
     }
 
     /// Runs the test, and checks that only a gate fails because of a weak pass.
+    #[tokio::main(flavor = "current_thread", start_paused = true)]
     async fn actual_verdict(&self, simulation: &Simulation) -> (Verdict, Outcome) {
         let project = Project::with_whole_file(&self.configuration());
         let session = open_session(project.directory.path(), |registry| {
@@ -235,6 +278,12 @@ impl Case {
         let RunHandle {
             mut events, run, ..
         } = session.start(plan.unwrap(), options);
+        if let Some((moment, length)) = self.stall_ms {
+            tokio::spawn(async move {
+                tokio::time::sleep(Duration::from_millis(moment)).await;
+                tokio::time::advance(Duration::from_millis(length)).await;
+            });
+        }
         let find_warning = async {
             let mut has_warning = false;
             while let Some(event) = events.recv().await {
@@ -255,16 +304,22 @@ impl Case {
             {
                 Verdict::Red
             }
+            Outcome::Failed(failure) if failure.cause == Cause::Timeout => Verdict::Undecided,
             other => panic!("{other:?}\n{}", self.configuration()),
         };
         (verdict, outcome)
     }
 }
 
-#[test]
-fn verdict_agrees_with_the_simulated_service() {
+/// Runs `test` on generated values. Each of the `expected` verdicts must come in a tenth of them.
+fn check_property<T: std::fmt::Debug>(
+    values: &impl Strategy<Value = T>,
+    cases: u32,
+    expected: &[Verdict],
+    test: impl Fn(T) -> Result<Verdict, TestCaseError>,
+) {
     let config = Config {
-        cases: 500,
+        cases,
         max_shrink_iters: 100,
         failure_persistence: None,
         ..Config::default()
@@ -272,25 +327,9 @@ fn verdict_agrees_with_the_simulated_service() {
     let mut runner =
         TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha));
     let counts = RefCell::new(BTreeMap::new());
-    let result = runner.run(&cases(), |case| {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .start_paused(true)
-            .build()
-            .unwrap();
-        let simulation = Simulation::new(case.service);
-        let (actual, outcome) = runtime.block_on(case.actual_verdict(&simulation));
-        let expected = case.expected_verdict(&simulation.truth.lock().unwrap());
-        let requests = simulation.truth.lock().unwrap().requests.clone();
-        prop_assert_eq!(
-            actual,
-            expected,
-            "{:?}\n{}{:?}",
-            outcome,
-            case.configuration(),
-            requests
-        );
-        *counts.borrow_mut().entry(actual).or_insert(0) += 1;
+    let result = runner.run(values, |value| {
+        let verdict = test(value)?;
+        *counts.borrow_mut().entry(verdict).or_insert(0) += 1;
         Ok(())
     });
     if let Err(error) = result {
@@ -298,7 +337,63 @@ fn verdict_agrees_with_the_simulated_service() {
     }
     let counts = counts.into_inner();
     assert!(
-        counts.len() == 3 && counts.values().all(|count| *count >= 50),
+        expected
+            .iter()
+            .all(|it| counts.get(it) >= Some(&(cases / 10))),
         "the generator is one-sided: {counts:?}"
     );
+}
+
+fn compare_with_truth(case: &Case) -> Result<Verdict, TestCaseError> {
+    let simulation = Simulation::new(case.service);
+    let (actual, outcome) = case.actual_verdict(&simulation);
+    let truth = simulation.truth.lock().unwrap();
+    let expected = case.expected_verdict(&truth);
+    prop_assert_eq!(
+        actual,
+        expected,
+        "{:?}\n{}{:?}",
+        outcome,
+        case.configuration(),
+        truth.requests
+    );
+    Ok(actual)
+}
+
+#[test]
+fn verdict_agrees_with_the_simulated_service() {
+    let expected = [Verdict::Green, Verdict::Weak, Verdict::Red];
+    check_property(&cases(), 500, &expected, |case| compare_with_truth(&case));
+}
+
+#[test]
+fn partial_losses_pass_only_if_they_are_allowed() {
+    let expected = [Verdict::Weak, Verdict::Red];
+    check_property(&cases_with_partial_loss(), 100, &expected, |case| {
+        compare_with_truth(&case)
+    });
+}
+
+#[test]
+fn stall_neither_causes_nor_hides_a_failure() {
+    let values = (cases(), 1..4000_u64, 1000..5000_u64);
+    let expected = [Verdict::Green, Verdict::Red, Verdict::Undecided];
+    check_property(&values, 200, &expected, |(mut case, moment, length)| {
+        let (usual, _) = case.actual_verdict(&Simulation::new(case.service));
+        case.stall_ms = Some((moment, length));
+        let (stalled, outcome) = case.actual_verdict(&Simulation::new(case.service));
+        let is_right = match usual {
+            _ if stalled == Verdict::Undecided => true,
+            Verdict::Green => outcome == Outcome::Passed,
+            Verdict::Red => outcome != Outcome::Passed,
+            // Its check saw nothing, and may see more at another time.
+            _ => true,
+        };
+        prop_assert!(
+            is_right,
+            "{usual:?} became {outcome:?}\n{}",
+            case.configuration()
+        );
+        Ok(stalled)
+    });
 }

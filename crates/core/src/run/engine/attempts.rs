@@ -19,6 +19,7 @@ use super::scope::{Enough, Scope, sleep};
 use super::stalled::blame_stall;
 use super::step::perform;
 use super::step::prepare_watchers;
+use crate::compat::FailureKind;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
 use crate::matrix::{FailureReason, Repeat, StepNode, StepOptions, TimeLimit};
 use crate::plan::title;
@@ -361,7 +362,8 @@ impl<'a> Tries<'a> {
             observe_check(self.job, step, scope, began, result);
         }
         // A verify counts its tests by itself.
-        let has_verdict = result.as_ref().map_or_else(|it| it.verdict, |()| true);
+        let has_run = |it: &Failure| it.verdict || it.kind() == FailureKind::Stalled;
+        let has_verdict = result.as_ref().map_or_else(has_run, |()| true);
         if step.checks() && !step.form().runs_tests && has_verdict {
             self.job.tested();
         }

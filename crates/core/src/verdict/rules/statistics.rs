@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hdrhistogram::Histogram;
 
-use super::silences::Silences;
+use super::silences::{Silence, Silences};
 use super::stalls::{SHORTEST_STALL, undisturbed_time};
 use super::trouble::Trouble;
 use crate::event::{HeartbeatSummary, Outage, Sample};
@@ -46,8 +46,6 @@ pub struct Statistics {
 pub struct Undisturbed {
     pub lost: u64,
     took: Quantiles,
-    /// A touched request counts here as if it had been answered at once.
-    silences: Silences,
 }
 
 impl Undisturbed {
@@ -55,16 +53,7 @@ impl Undisturbed {
         self.took.at(0.99)
     }
 
-    fn add(&mut self, sample: &Sample, is_disturbed: bool) {
-        if is_disturbed {
-            return self.silences.add(&Sample {
-                late: 0,
-                took: 0,
-                error: None,
-                ..*sample
-            });
-        }
-        self.silences.add(sample);
+    fn add(&mut self, sample: &Sample) {
         match sample.error {
             Some(_) => self.lost += 1,
             None => self.took.add(sample.took),
@@ -96,10 +85,7 @@ impl Statistics {
             newest: 0,
             silences: Silences::new(every),
             tolerated_silence: u64::MAX,
-            undisturbed: Undisturbed {
-                silences: Silences::new(every),
-                ..Undisturbed::default()
-            },
+            undisturbed: Undisturbed::default(),
             delayed: 0,
         }
     }
@@ -141,8 +127,11 @@ impl Statistics {
     /// Takes a sample; they come in the order in which they ended. `is_disturbed` says that a stall
     /// has touched it.
     pub fn add(&mut self, sample: &Sample, is_disturbed: bool) {
-        self.undisturbed.add(sample, is_disturbed);
-        self.delayed += u64::from(is_disturbed && sample.late >= SHORTEST_STALL);
+        if is_disturbed {
+            self.delayed += u64::from(sample.late >= SHORTEST_STALL);
+        } else {
+            self.undisturbed.add(sample);
+        }
         self.sent += 1;
         self.newest = self.newest.max(sample.number);
         self.late.add(sample.late);
@@ -210,7 +199,8 @@ impl Statistics {
             .into_iter()
             .filter(|_| self.undisturbed.lost > 0);
         let lengths = outages.map(|it| undisturbed_time(stalls, it.period));
-        let silence = Some(self.undisturbed.silences.longest.lasted);
+        let Silence { since, lasted } = self.silences.longest;
+        let silence = Some(undisturbed_time(stalls, Period::new(since, since + lasted)));
         lengths
             .chain(silence.filter(|it| *it > self.tolerated_silence))
             .max()

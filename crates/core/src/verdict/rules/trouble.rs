@@ -1,7 +1,7 @@
 //! The measure of availability that heartbeats and workloads share: trouble begins with a lost
 //! request, and lasts until the answers are steady again. Times are microseconds.
 
-use super::stalls::undisturbed_time;
+use super::stalls::{undisturbed_time, with_aftermath};
 use crate::timeline::{Period, Unsteady};
 
 /// A change can cause the loss of a request that was sent this much earlier.
@@ -110,6 +110,12 @@ impl Trouble {
     /// Whether the losses still come at their usual rate after `sent` requests.
     pub fn is_recurring(&self, sent: u64) -> bool {
         !self.is_unusual(self.answers_until(sent))
+    }
+
+    pub fn touches(&self, stalls: &[Period]) -> bool {
+        stalls
+            .iter()
+            .any(|it| with_aftermath(*it).overlaps(self.period))
     }
 
     pub fn exceeds(&self, limit: u64, stalls: &[Period]) -> bool {

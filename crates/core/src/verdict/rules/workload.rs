@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::availability::describe_losses;
 use super::heartbeat::{RECOVERY_LIMIT, failure};
-use super::stalls::{blame, format_time, undisturbed_time, with_aftermath};
+use super::stalls::{blame, format_time, undisturbed_time};
 use super::trouble::{ALL_PATTERNS, Circumstances, Trouble, find_troubles, find_unfinished};
 use crate::event::Failure;
 use crate::timeline::{Period, Unsteady};
@@ -232,10 +232,6 @@ impl Operations {
 
     pub fn has_loss_during(&self, stalls: &[Period]) -> bool {
         let mut outages = self.kinds.values().flat_map(|it| &it.outages);
-        outages.any(|outage| {
-            stalls
-                .iter()
-                .any(|it| with_aftermath(*it).overlaps(outage.period))
-        })
+        outages.any(|it| it.touches(stalls))
     }
 }

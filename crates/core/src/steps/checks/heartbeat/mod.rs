@@ -200,7 +200,8 @@ impl HeartbeatStep {
         let unsteady = find_unsteady(beat, statistics, &around);
         let blind = find_blind_stalls(beat, statistics, &around);
         let unobserved = blind.iter().map(|it| it.length()).sum();
-        if unsteady.is_none() && evidence.was_fault_in_force(&blind) {
+        let hit_an_outage = statistics.outages().iter().any(|it| it.touches(&blind));
+        if unsteady.is_none() && (hit_an_outage || evidence.was_fault_in_force(&blind)) {
             return Err(undecided("the heartbeat kept its limits", unobserved));
         }
         evidence.record(Observed::Availability(Box::new(Availability {
