@@ -75,20 +75,21 @@ impl Excerpts {
     }
 }
 
-/// Reads the list of the section "Warning codes". Each item has codes, a colon and their meaning.
+/// Reads the section "Warning codes". Each code is a heading, and the next paragraph is its meaning.
 fn read_warnings(page: &str) -> BTreeMap<String, String> {
     let section = page
         .split("\n## ")
         .find(|it| it.starts_with("Warning codes"));
-    let section = section.unwrap_or_default().replace("\n  ", " ");
-    let items = section
-        .lines()
-        .filter_map(|it| it.strip_prefix("- ")?.split_once(": "));
-    let entries = items.flat_map(|(codes, meaning)| {
-        let codes = codes.split('`').skip(1).step_by(2);
-        codes.map(|code| (code.to_owned(), meaning.to_owned()))
-    });
-    entries.collect()
+    let entries = section.unwrap_or_default().split("\n### `").skip(1);
+    entries
+        .filter_map(|entry| {
+            let (code, rest) = entry.split_once('`')?;
+            // The help prints it after a colon.
+            let mut meaning = rest.split("\n\n").nth(1)?.replace('\n', " ");
+            meaning.get_mut(..1)?.make_ascii_lowercase();
+            Some((code.to_owned(), meaning))
+        })
+        .collect()
 }
 
 pub fn readme_path(technology: &str) -> String {

@@ -330,7 +330,8 @@ fn no_line_of_prose_stands_twice_on_a_page() {
 /// (`.ci/readme-commands`); code that is not run says what it is.
 #[test]
 fn every_block_says_what_it_is() {
-    const KNOWN: [&str; 22] = [
+    const KNOWN: [&str; 23] = [
+        "diff",
         "text output",
         "clojure",
         "sh",

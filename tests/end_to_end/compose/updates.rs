@@ -78,3 +78,22 @@ fn converge_applies_a_change_of_the_source() {
         .prints("BUILD=second");
     project.kitchen("gc --yes --all").succeeds();
 }
+
+#[test]
+fn upgrade_without_a_health_check_must_stay_up() {
+    if !needs("compose") {
+        return;
+    }
+    let services = "services: {web: {<<: *base, command: 'sh -c \"sleep ${LIFE:-3600}; exit 4\"'}}";
+    let project = with_steps(
+        services,
+        "wait web\n{step: converge web, environment: {LIFE: 2}}",
+    );
+    let ran = project.kitchen("test --gate --destroy=always");
+    // A slow engine finds the exit earlier, so only the message is certain.
+    assert_ne!(ran.code, Some(0));
+    ran.prints("exit code 4");
+    project
+        .kitchen("test --destroy=always")
+        .prints("exit code 4");
+}

@@ -28,7 +28,7 @@ fn play(hosts: &str, tasks: &str) -> String {
 
 #[test]
 fn files_large_output_and_delegation_pass_through_the_transport() {
-    let Some(project) = cluster("  - create db*\n  - converge db1\n  - verify db*\n") else {
+    let Some(project) = cluster("  - create db*\n  - converge db1\n  - verify db2\n") else {
         return;
     };
     let bytes: Vec<u8> = (0..=255).cycle().take(200_000).collect();
@@ -131,6 +131,46 @@ fn playbooks_that_prove_nothing_fail() {
             .file("play.yml", &playbook)
             .kitchen("test --destroy=always");
         ran.exits(code).complains(message);
+    }
+}
+
+#[test]
+fn only_a_task_that_can_fail_tests_its_members() {
+    let playbooks = [
+        ("db", "{set_fact: {a: 1}}", 2),
+        ("db", "{raw: 'false', failed_when: false}", 2),
+        ("db", "{fail: {}, when: \"'dbs' in group_names\"}", 2),
+        ("db1", "{raw: 'true', run_once: true}", 1),
+        ("db", "{raw: 'true', run_once: true}", 0),
+        ("db", "{debug: {}, failed_when: 1 > 2}", 0),
+        ("db", "{fail: {}, when: 1 > 2}", 0),
+        (
+            "db1",
+            "{raw: 'true', delegate_to: '{{ item }}', loop: [db2, db1]}",
+            0,
+        ),
+        ("localhost", "{assert: {that: 1 < 2}}", 0),
+    ];
+    let steps = (1..=playbooks.len())
+        .map(|it| format!("  - {{step: verify db1 db2, playbook: {it}.yml}}\n"));
+    let Some(project) = cluster(&String::from_iter(steps)) else {
+        return;
+    };
+    for ((hosts, task, _), number) in playbooks.iter().zip(1..) {
+        project.write(
+            &format!("{number}.yml"),
+            &play(hosts, &format!("  - debug: {{}}\n  - {task}\n")),
+        );
+    }
+    let output = project.kitchen("test").succeeds().transcript();
+    for ((_, task, untested), number) in playbooks.iter().zip(1..) {
+        let is_untested =
+            |member: &u8| output.contains(&format!("[member-not-tested]: step {number}.{member}"));
+        assert_eq!(
+            (1..=2).filter(is_untested).count(),
+            *untested,
+            "{task}\n{output}"
+        );
     }
 }
 

@@ -118,6 +118,30 @@ fn mutate_skips_exempt_suites_and_needs_a_passing_test() {
     ran.complains("must pass before it is mutated");
 }
 
+#[test]
+fn mutate_reports_a_check_that_never_failed_and_fails_only_a_gate() {
+    if !needs("sandbox") {
+        return;
+    }
+    let steps = "  - {step: exec web, command: cat /installed}
+  - {step: verify web, verifier: shell, command: 'true'}
+";
+    let config = CARELESS.replace("  - converge db\n", "") + steps;
+    let project = Project::new().file("kitchen.yml", &config);
+    let ran = project.kitchen("test shop --mutate").succeeds();
+    ran.prints("noticed 2 of 2 changes")
+        .prints("1 check never failed");
+
+    let output = project
+        .command("test shop --mutate --gate --format json")
+        .output()
+        .unwrap();
+    assert_eq!(output.status.code(), Some(10));
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(report["warnings"][0]["code"], "check-never-failed");
+    assert_eq!(report["warnings"][0]["step"][0], 4);
+}
+
 /// Members that are the workstation, with `steps`, tested as a gate.
 fn gate(steps: &str) -> Ran {
     workstation("verifier: dummy", steps).kitchen("test --gate")
@@ -128,7 +152,9 @@ fn gate_notices_a_failure_on_the_left_of_a_pipe() {
     if !needs("bash") {
         return;
     }
-    gate("  - {step: run, command: 'false | cat'}\n").exits(10);
+    gate("  - {step: run, command: 'false | cat'}\n")
+        .exits(10)
+        .complains("`pipefail`");
     let quoted = r#"  - {step: run, command: "echo 'a  $1\\tb' $# | cat"}"#;
     gate(quoted).succeeds().prints("a  $1\tb 0");
 }

@@ -10,9 +10,9 @@ use std::time::Duration;
 use banquet_core::config::{self, LoadOptions, Problem, Problems};
 use banquet_core::event::Decision;
 use banquet_core::inspect::{Validation, obstacle_problems};
-use banquet_core::plan::{self, Command, DestroyPolicy, Plan};
+use banquet_core::plan::{self, Command, DestroyPolicy, Mutation, Plan, Task};
 use banquet_core::record::Keep;
-use banquet_core::run::{self, Approver, Control, EventKind, RunHandle};
+use banquet_core::run::{self, Approver, CheckCoverage, Control, EventKind, RunHandle};
 use banquet_core::{Environment, Session, SessionOptions};
 use banquet_sdk::{Output, async_trait};
 use banquet_sdk_tools::cleanup;
@@ -47,6 +47,8 @@ struct Arguments {
     #[arg(long)]
     gate: bool,
     #[arg(long)]
+    mutate: bool,
+    #[arg(long)]
     require_tests: bool,
     #[arg(long)]
     quiet: bool,
@@ -77,6 +79,11 @@ pub fn run(call: &str, root: &Path, machines: &Machines, screen: &Screen) -> (Ex
         Ok((_, plan)) if arguments.command == "plan" => {
             write!(screen.stdout(), "{}", plan::render(&plan)).unwrap();
             (Exit::Success, Duration::ZERO)
+        }
+        Ok((session, plan)) if arguments.mutate => {
+            let (exit, took) = execute(&arguments, &session, plan.clone(), screen);
+            mutate(&session, &plan.tasks[0], took, screen);
+            (exit, took)
         }
         Ok((session, plan)) => execute(&arguments, &session, plan, screen),
         Err(error) => {
@@ -189,6 +196,28 @@ async fn execute(
     assert!(has_ended, "the run did not end:\n{}", screen.take().all);
     let exit = report.cause().map_or(Exit::Success, Exit::from);
     (exit, started.elapsed())
+}
+
+/// Prints the checks that no mutation makes fail. `took` is the time of the unchanged test.
+#[tokio::main(flavor = "current_thread", start_paused = true)]
+async fn mutate(session: &Session, task: &Task, took: Duration, screen: &Screen) {
+    let coverage = CheckCoverage::new(task, took);
+    for mutation in Mutation::list(task) {
+        let mut control = Control::default();
+        control.mutated_run = Some(coverage.begin_run(&mutation));
+        let plan = Plan {
+            command: Command::Test,
+            tasks: vec![mutation.apply(task, session.registry()).unwrap()],
+        };
+        let RunHandle { events, run, .. } =
+            session.start_controlled(plan, run::Options::default(), control);
+        drop(events);
+        let ended = tokio::time::timeout(DEADLINE, cleanup::complete(run)).await;
+        assert!(ended.is_ok(), "the run with {mutation:?} did not end");
+    }
+    for warning in coverage.warnings(task) {
+        writeln!(screen.stdout(), "{warning}").unwrap();
+    }
 }
 
 fn open_report(arguments: &Arguments, session: &Session, screen: &Screen) -> Report {

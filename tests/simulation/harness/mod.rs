@@ -5,6 +5,7 @@
 mod command;
 mod machines;
 mod monitor;
+mod playbooks;
 mod plugins;
 mod screen;
 mod shell;

@@ -36,6 +36,7 @@ pub fn build_registry(machines: &Machines) -> Registry {
     registry.add_provisioner(banquet_shell::provisioner::Shell);
     registry.add_verifier(banquet_shell::verifier::Shell);
     registry.add_verifier(banquet_busser::Busser::new());
+    registry.add_verifier(super::playbooks::Playbooks);
     registry
 }
 

@@ -121,3 +121,18 @@ fn steps_do_not_see_the_job() {
         assert!(!job.is_match(&file.text), "{}", file.module.join("/"));
     }
 }
+
+/// The planner or the step classifies a command, and the verdict gets the result as data.
+#[test]
+fn verdict_reads_no_command_text() {
+    let text = Regex::new(
+        r#"\b(command|deciding_command|posix_command|question|expression_texts|section_texts)\(|\.overrides\b|(get\(|\[)"command""#,
+    )
+    .unwrap();
+    let mut files = files_in(&LAYERS);
+    files.retain(|it| text.is_match(&it.text));
+    assert!(files.iter().any(|it| it.module[0] == "plan"));
+    for file in files {
+        assert_ne!(file.module[0], "verdict", "{}", file.module.join("/"));
+    }
+}
