@@ -47,6 +47,14 @@ def describe_failure(data: dict[str, Any]) -> str:
     return "\n".join(parts) or "the task failed"
 
 
+def unpack(result: Any) -> list[Any]:
+    # The attributes became public in version 2.19.
+    return [
+        getattr(result, name) if hasattr(result, name) else getattr(result, f"_{name}")
+        for name in ("host", "task", "result")
+    ]
+
+
 def is_false(condition: object) -> bool:
     return str(condition).strip().lower() in ("false", "no")
 
@@ -75,6 +83,8 @@ class CallbackModule(CallbackBase):
         super().__init__()
         self._tasks: list[dict[str, Any]] = []
         self._started: dict[tuple[str, str], float] = {}
+        # The hosts to which the items of a running loop were delegated.
+        self._delegates: dict[tuple[str, str], set[str]] = {}
         self._last_play_id = ""
         self._play: Any = None
         # The hosts of the current play, or of its current batch if it has `serial`.
@@ -101,6 +111,11 @@ class CallbackModule(CallbackBase):
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._record(result, "ok")
+
+    def v2_runner_item_on_ok(self, result: Any) -> None:
+        host, task, _ = unpack(result)
+        if task.delegate_to:
+            self._delegates.setdefault((host.get_name(), task._uuid), set()).add(task.delegate_to)
 
     def v2_runner_on_skipped(self, result: Any) -> None:
         self._record(result, "skipped")
@@ -137,25 +152,16 @@ class CallbackModule(CallbackBase):
             else:
                 task["status"] = "ignored"
 
-    def _list_other_hosts(self, task: Any, data: dict[str, Any]) -> list[str]:
-        """The hosts for which the task stands besides its own."""
-        hosts = [task.delegate_to]
-        items = data.get("results")
-        for item in [data, *(items if isinstance(items, list) else [])]:
-            if isinstance(item, dict):
-                delegation = item.get("_ansible_delegated_vars") or {}
-                hosts.append(delegation.get("ansible_delegated_host"))
+    def _list_other_hosts(self, name: str, task: Any) -> list[str]:
+        """The hosts for which the task stands besides the host `name`."""
+        hosts = [task.delegate_to, *self._delegates.pop((name, task._uuid), ())]
         if task.run_once:
             inventory = self._play.get_variable_manager()._inventory
             hosts += [host.get_name() for host in inventory.get_hosts(self._play.hosts)]
         return sorted({str(host) for host in hosts if host})
 
     def _record(self, result: Any, status: str) -> None:
-        # The attributes became public in version 2.19.
-        host, task, data = (
-            getattr(result, name) if hasattr(result, name) else getattr(result, f"_{name}")
-            for name in ("host", "task", "result")
-        )
+        host, task, data = unpack(result)
         name = host.get_name()
         has_failed = status not in ("ok", "skipped")
         if status in ("failed", "unreachable") and (task.run_once or task.any_errors_fatal):
@@ -168,7 +174,7 @@ class CallbackModule(CallbackBase):
                 "action": str(task.action).rpartition(".")[2],
                 "status": status,
                 "run_once": bool(task.run_once),
-                "other_hosts": self._list_other_hosts(task, data),
+                "other_hosts": self._list_other_hosts(name, task),
                 "failure_rule": describe_failure_rule(task),
                 "was_deselected": status == "skipped" and was_deselected(task, data),
                 "changed": bool(data.get("changed")),

@@ -31,8 +31,7 @@ pub(super) async fn run_mutated(
     if run.first_failure().is_some() && is_skipped(run, step, scope) {
         return Outcome::Skipped("the change has been noticed".into());
     }
-    let is_unlimited = step.options.limit.is_none() && scope.enough.is_none();
-    let scope = &scope.within(is_unlimited.then_some(&run.coverage.step_limit));
+    let scope = &limit_step(run, step, scope);
     let has_time = scope.deadline.is_none_or(|it| it > Instant::now());
     let can_start = has_time && job.services.check_exits().is_ok();
     let was_off = is_member_off(job, step);
@@ -58,6 +57,17 @@ pub(super) async fn run_mutated(
         outcome = Outcome::Failed(Failure::new(Cause::Verify, message));
     }
     defer_failure(run, node, scope, outcome)
+}
+
+fn limit_step(run: &MutatedRun, step: &Step, scope: &Scope) -> Scope {
+    let mut scope = scope.clone();
+    if run.first_failure().is_some() {
+        // Failed checks may have used up the time of their block.
+        (scope.deadline, scope.limit) = (None, None);
+    }
+    let ends_with_others = step.form().watches && scope.enough.is_some();
+    let is_unlimited = step.options.limit.is_none() && !ends_with_others;
+    scope.within(is_unlimited.then_some(&run.coverage.step_limit))
 }
 
 /// A wait that has failed before would only use up its time, and a fault could undo the change.
