@@ -136,13 +136,6 @@ fn mistake_warning(
     ))
 }
 
-/// The command or URL of a check, as written.
-pub(super) fn command_of(cluster: &Cluster, step: &Step) -> String {
-    let member = step.suite.as_ref().and_then(|suite| cluster.member(suite));
-    step.behavior()
-        .question(member.map(|it| it.for_step(step)).as_ref())
-}
-
 fn usage_error(command: &CommandFacts, failure: &FailureOutput) -> Option<String> {
     if let Some(line) = find_line(&failure.text, &USAGE_ERRORS) {
         return Some(format!("a program refused its arguments: {line}"));
@@ -189,9 +182,4 @@ fn find_line<'a>(text: &'a str, needles: &[&str]) -> Option<&'a str> {
         needles.iter().any(|needle| line.contains(needle))
     };
     text.lines().rfind(has_needle).map(str::trim)
-}
-
-pub(super) fn has_word(text: &str, word: &str) -> bool {
-    text.split(|it: char| !it.is_alphanumeric() && it != '-' && it != '_')
-        .any(|it| it == word)
 }

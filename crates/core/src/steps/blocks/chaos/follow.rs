@@ -19,7 +19,7 @@ pub(crate) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Resul
     let groups = cx.cluster().choose_groups().await?;
     let members: Vec<&Member> = groups.into_iter().flatten().collect();
     let suites: Vec<String> = members.iter().map(|it| it.instance.suite.clone()).collect();
-    record_list(cx, chaos, &members, &suites).await;
+    record_list(cx, chaos, &members, &suites);
     let mut tried = HashSet::new();
     let started = Instant::now();
     let mut down: Vec<String> = Vec::new();
@@ -71,13 +71,12 @@ pub(crate) async fn follow_schedule(cx: StepContext<'_>, chaos: &Chaos) -> Resul
         ended = ended.and(struck);
     }
     let rest = (started + chaos.lasts).saturating_duration_since(Instant::now());
-    match ended {
-        Ok(()) => scope.limit(&step.text, sleep(rest)).await,
-        failed => failed,
-    }
+    ended?;
+    note_spared_members(cx, chaos, &suites).await;
+    scope.limit(&step.text, sleep(rest)).await
 }
 
-async fn record_list(cx: StepContext<'_>, chaos: &Chaos, members: &[&Member], suites: &[String]) {
+fn record_list(cx: StepContext<'_>, chaos: &Chaos, members: &[&Member], suites: &[String]) {
     // `--shrink` leaves faults out on purpose.
     if chaos.only.is_some() {
         return;
@@ -87,6 +86,9 @@ async fn record_list(cx: StepContext<'_>, chaos: &Chaos, members: &[&Member], su
         members: members.iter().map(|it| it.instance.name.clone()).collect(),
         better_seed: find_better_seed(chaos, suites),
     });
+}
+
+async fn note_spared_members(cx: StepContext<'_>, chaos: &Chaos, suites: &[String]) {
     if let Some(spared) = describe_spared(&find_left_out(chaos, suites, usize::MAX).1) {
         cx.report()
             .note(format!("with seed {}, {spared}", chaos.seed))
