@@ -181,7 +181,7 @@ fn mutate_gives_each_sound_check_its_turn() {
         "{steps: [CHECK, CHECK], until: failure, timeout: 1s}",
         "steps: [kill b, start b, CHECK]",
         "steps: [converge b, CHECK]",
-        "rolling: {over: [a, b], steps: [CHECK], on_failure: back, back: [verify a]}",
+        "rolling: {over: '*', steps: [CHECK], on_failure: back, back: [verify a]}",
         "{during: {heartbeat: {from: a, tcp: 'b:80', max_outage: 9s}}, steps: [reboot b, CHECK]}",
         "{during: {heartbeat: {from: a, tcp: 'b:80', max_outage: 9s}}, steps: [reboot b]}",
         "{step: exec a, command: curl b || sleep 100000}",
