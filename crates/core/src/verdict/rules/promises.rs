@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use super::members::list_incidents;
 use crate::matrix::{WarningCode, WeakPass};
 use crate::plan::and_more;
 use crate::timeline::{Entry, Observed};
@@ -36,15 +37,23 @@ pub(super) fn unkept_promises(timeline: &[Entry]) -> Vec<WeakPass> {
             list_missing(members, step, &hit),
             *better_seed,
         )),
-        Observed::ExitAfterUpdate { member, how } => Some(WeakPass::new(
-            WarningCode::MemberDown,
-            step,
-            format!("{member} did not stay up after its update: it {how}"),
-            "Fix the service. With a `healthcheck`, the converge itself fails.",
-        )),
+        Observed::ExitAfterUpdate { member, how } if !has_known_crash(timeline, member) => {
+            Some(WeakPass::new(
+                WarningCode::MemberDown,
+                step,
+                format!("{member} did not stay up after its update: it {how}").replace('\n', " "),
+                "Fix the service. With a `healthcheck`, the converge itself fails.",
+            ))
+        }
         _ => None,
     };
     timeline.iter().filter_map(warning).collect()
+}
+
+/// Such a crash has a warning of its own.
+fn has_known_crash(timeline: &[Entry], member: &str) -> bool {
+    let mut states = list_incidents(timeline).into_iter().map(|it| it.state);
+    states.any(|it| it.member == member && !it.is_planned && it.change.is_crash())
 }
 
 fn list_missing(listed: &[String], step: &[usize], tried: &Tried<'_>) -> Option<String> {
