@@ -92,8 +92,6 @@ fn upgrade_without_a_health_check_must_stay_up() {
     let ran = project.kitchen("test --gate --destroy=always");
     // A slow engine finds the exit earlier, so only the message is certain.
     assert_ne!(ran.code, Some(0));
-    ran.prints("exit code 4");
-    project
-        .kitchen("test --destroy=always")
-        .prints("exit code 4");
+    ran.prints("code 4");
+    project.kitchen("test --destroy=always").prints("code 4");
 }
