@@ -7,6 +7,7 @@ pub(crate) mod gate;
 pub(crate) mod history;
 pub(crate) mod html;
 pub(crate) mod identities;
+mod observed;
 pub(crate) mod one_check;
 pub(crate) mod report;
 pub(crate) mod stalls;
