@@ -29,6 +29,10 @@ fn project(command_of_b: &str, steps: &[&str]) -> Simulation {
 fn late_crash_is_a_weak_pass() {
     for (command, text) in [
         ("service stop", "b stopped listening on 80"),
+        (
+            "service stop; later 4 service start",
+            "b stopped listening on 80",
+        ),
         ("crash 3", "b exited with code 3"),
         ("rm /up", "b was no longer `ready`"),
     ] {
@@ -68,7 +72,7 @@ fn member_may_recover_by_itself() {
     project("later 2 rm /up; later 7 touch /up", &[])
         .kitchen("test --gate")
         .succeeds();
-    project("later 2 service stop; later 6 service start", &[])
+    project("later 2 service stop; later 2.3 service start", &[])
         .kitchen("test --gate")
         .succeeds();
 }

@@ -159,3 +159,18 @@ fn plan_decides_without_a_measurement() {
     sim.kitchen("test --gate").succeeds().prints("not measured");
     assert_snapshot!(sim);
 }
+
+#[test]
+fn quick_command_does_not_own_the_unanswered_requests_beside_it() {
+    let chatter = "{step: exec a, command: later 1.05 curl b}";
+    assert_weak(
+        &[
+            chatter,
+            "partition a | b",
+            "sleep 1s",
+            "{step: exec a, command: sleep 0.06}",
+        ],
+        "fault-not-met",
+    );
+    assert_met(&["partition a | b", "{step: exec a, command: curl b || true}"]);
+}

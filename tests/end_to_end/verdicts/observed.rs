@@ -42,7 +42,11 @@ fn assert_stall_is_not_blamed(project: &Project, freezes_members: bool) {
     let running = project.start(GATE);
     until("the heartbeat runs", || project.has("now"));
     sleep(Duration::from_millis(500));
-    let frozen = if freezes_members { find_all_processes(project, running.id()) } else { vec![running.id()] };
+    let frozen = if freezes_members {
+        find_all_processes(project, running.id())
+    } else {
+        vec![running.id()]
+    };
     send_signal("STOP", &frozen);
     sleep(Duration::from_secs(4));
     send_signal("CONT", &frozen);
@@ -52,144 +56,192 @@ fn assert_stall_is_not_blamed(project: &Project, freezes_members: bool) {
 
 #[test]
 fn task_that_only_prints_is_no_test() {
-let project = case!("ansible-debug-is-the-only-test", "sandbox", "ansible");
-assert_weak_pass(&project, "member-not-tested", 10);
+    let project = case!("ansible-debug-is-the-only-test", "sandbox", "ansible");
+    assert_weak_pass(&project, "member-not-tested", 10);
 }
 
 #[test]
 fn each_verified_member_needs_a_test() {
-let project = case!("ansible-member-without-a-test", "sandbox", "ansible");
-project.kitchen(GATE).exits(10); assert_weak_pass(&project.env("MEMBERS", "web1 db1"), "member-not-tested", 10);
+    let project = case!("ansible-member-without-a-test", "sandbox", "ansible");
+    project.kitchen(GATE).exits(10);
+    assert_weak_pass(&project.env("MEMBERS", "web1 db1"), "member-not-tested", 10);
 }
 
 #[test]
 fn dead_canary_is_noticed() {
-let project = case!("canary-is-dead-at-the-end", "sandbox");
-assert_shows(&project.kitchen(GATE).exits(10), "web1 stopped listening on 8080");
+    let project = case!("canary-is-dead-at-the-end", "sandbox");
+    assert_shows(
+        &project.kitchen(GATE).exits(10),
+        "web1 stopped listening on 8080",
+    );
 }
 
 #[test]
 fn chaos_must_try_each_fault() {
-let project = case!("chaos-leaves-out-a-listed-fault", "sandbox");
-let ran = project.kitchen(GATE); assert!(matches!(ran.code, Some(3 | 10))); assert_shows(&ran, "warning[fault-not-tried]");
+    let project = case!("chaos-leaves-out-a-listed-fault", "sandbox");
+    let ran = project.kitchen(GATE);
+    assert!(matches!(ran.code, Some(3 | 10)));
+    assert_shows(&ran, "warning[fault-not-tried]");
 }
 
 #[test]
 fn allowed_exits_are_reported() {
-let project = case!("compose-crashes-go-unreported", "compose");
-project.kitchen("init --compose").succeeds(); let written = project.read("kitchen.yml"); let (head, _) = written.split_once("\nmultisuites:").unwrap(); let steps = "\nmultisuites: [{name: m, steps: [wait all, sleep 12s, wait all]}]"; project.write("kitchen.yml", &format!("{head}{steps}")); project.kitchen(GATE).succeeds().prints("worker exited with code 42");
+    let project = case!("compose-crashes-go-unreported", "compose");
+    project.kitchen("init --compose").succeeds();
+    let written = project.read("kitchen.yml");
+    let (head, _) = written.split_once("\nmultisuites:").unwrap();
+    let steps = "\nmultisuites: [{name: m, steps: [wait all, sleep 12s, wait all]}]";
+    project.write("kitchen.yml", &format!("{head}{steps}"));
+    project
+        .kitchen(GATE)
+        .succeeds()
+        .prints("worker exited with code 42");
 }
 
 #[test]
 fn partition_is_met_through_another_member() {
-let project = case!("compose-partition-seen-through-the-front-door", "compose", "curl");
-project.kitchen(GATE).succeeds().prints_no("not measured");
+    let project = case!(
+        "compose-partition-seen-through-the-front-door",
+        "compose",
+        "curl"
+    );
+    project.kitchen(GATE).succeeds().prints_no("not measured");
 }
 
 #[test]
 fn port_follows_its_service() {
-let project = case!("compose-port-leads-to-another-service", "compose", "curl");
-project.kitchen(TEST).succeeds().prints("answered by shop");
+    let project = case!("compose-port-leads-to-another-service", "compose", "curl");
+    project.kitchen(TEST).succeeds().prints("answered by shop");
 }
 
 #[test]
 fn upgraded_service_must_stay_up() {
-let project = case!("compose-upgrade-that-dies-at-once", "compose");
-let ran = project.kitchen(GATE); assert!(matches!(ran.code, Some(10 | 11))); assert_shows(&ran, "cannot start");
+    let project = case!("compose-upgrade-that-dies-at-once", "compose");
+    let ran = project.kitchen(GATE);
+    assert!(matches!(ran.code, Some(10 | 11)));
+    assert_shows(&ran, "cannot start");
 }
 
 #[test]
 fn crash_of_a_container_fails_the_test() {
-let project = case!("crash-of-a-container-is-infrastructure", "docker");
-let ran = project.kitchen(GATE).exits(10); assert_shows(&ran, "a exited with code 1"); assert_shows(&ran, "a | assertion failed");
+    let project = case!("crash-of-a-container-is-infrastructure", "docker");
+    let ran = project.kitchen(GATE).exits(10);
+    assert_shows(&ran, "a exited with code 1");
+    assert_shows(&ran, "a | assertion failed");
 }
 
 #[test]
 fn failure_names_the_dead_member() {
-let project = case!("failure-does-not-name-the-dead-member", "sandbox", "curl", "python3");
-for ran in [project.kitchen(TEST).exits(10), project.kitchen("report")] { assert_shows(&ran, "store stopped listening on 7000"); assert_shows(&ran, "web was refused there once"); assert_shows(&ran, "store | FATAL: reason 42"); }
+    let project = case!(
+        "failure-does-not-name-the-dead-member",
+        "sandbox",
+        "curl",
+        "python3"
+    );
+    for ran in [project.kitchen(TEST).exits(10), project.kitchen("report")] {
+        assert_shows(&ran, "store stopped listening on 7000");
+        assert_shows(&ran, "web was refused there once");
+        assert_shows(&ran, "store | FATAL: reason 42");
+    }
 }
 
 #[test]
 fn prolonged_fault_is_not_blamed_on_the_service() {
-let project = case!("fault-lasts-longer-than-its-for", "sandbox");
-assert_stall_is_not_blamed(&project, false);
+    let project = case!("fault-lasts-longer-than-its-for", "sandbox");
+    assert_stall_is_not_blamed(&project, false);
 }
 
 #[test]
 fn frozen_machine_is_not_blamed_on_the_service() {
-let project = case!("stalled-machine-loses-requests", "sandbox");
-assert_stall_is_not_blamed(&project.file("data/slow", ""), true);
+    let project = case!("stalled-machine-loses-requests", "sandbox");
+    assert_stall_is_not_blamed(&project.file("data/slow", ""), true);
 }
 
 #[test]
 fn failure_by_pipefail_says_so() {
-let project = case!("grep-q-fails-only-in-a-gate", "sandbox", "bash");
-project.kitchen(TEST).succeeds(); assert_shows(&project.kitchen(GATE).exits(10), "pipefail");
+    let project = case!("grep-q-fails-only-in-a-gate", "sandbox", "bash");
+    project.kitchen(TEST).succeeds();
+    assert_shows(&project.kitchen(GATE).exits(10), "pipefail");
 }
 
 #[test]
 fn every_second_answer_is_no_recovery() {
-let project = case!("half-of-the-requests-lost", "sandbox");
-assert_weak_pass(&project, "unsteady-service", 10);
+    let project = case!("half-of-the-requests-lost", "sandbox");
+    assert_weak_pass(&project, "unsteady-service", 10);
 }
 
 #[test]
 fn hanging_service_gave_no_answer() {
-let project = case!("hanging-service-had-no-time-to-look", "sandbox");
-assert_shows(&project.file("data/hangs", "").kitchen(GATE).exits(10), "no answer");
+    let project = case!("hanging-service-had-no-time-to-look", "sandbox");
+    assert_shows(
+        &project.file("data/hangs", "").kitchen(GATE).exits(10),
+        "no answer",
+    );
 }
 
 #[test]
 fn mutation_reaches_the_check_behind_a_wait() {
-let project = case!("mutate-stops-at-the-first-wait", "sandbox");
-assert_shows(&project.kitchen(&format!("{GATE} --mutate")).exits(10), "check-never-failed");
+    let project = case!("mutate-stops-at-the-first-wait", "sandbox");
+    assert_shows(
+        &project.kitchen(&format!("{GATE} --mutate")).exits(10),
+        "check-never-failed",
+    );
 }
 
 #[test]
 fn ignored_negation_is_weak() {
-let project = case!("negated-line-is-ignored", "sandbox");
-assert_weak_pass(&project, "ignored-negation", 3);
+    let project = case!("negated-line-is-ignored", "sandbox");
+    assert_weak_pass(&project, "ignored-negation", 3);
 }
 
 #[test]
 fn writes_must_come_back() {
-let project = case!("no-write-after-the-upgrade", "sandbox");
-project.kitchen(GATE).succeeds(); assert_weak_pass(&project.env("UPGRADE", "touch /tmp/read-only"), "unsteady-service", 10);
+    let project = case!("no-write-after-the-upgrade", "sandbox");
+    project.kitchen(GATE).succeeds();
+    assert_weak_pass(
+        &project.env("UPGRADE", "touch /tmp/read-only"),
+        "unsteady-service",
+        10,
+    );
 }
 
 #[test]
 fn three_requests_are_too_few() {
-let project = case!("outage-between-two-default-requests", "sandbox");
-assert_shows(&project.kitchen(GATE).exits(10), "warning[");
+    let project = case!("outage-between-two-default-requests", "sandbox");
+    assert_shows(&project.kitchen(GATE).exits(10), "warning[");
 }
 
 #[test]
 fn local_verifier_does_not_meet_a_partition() {
-let project = case!("plugin-verifier-on-the-workstation", "sandbox", "nftables", "python3");
-assert_weak_pass(&project, "fault-not-met", 10);
+    let project = case!(
+        "plugin-verifier-on-the-workstation",
+        "sandbox",
+        "nftables",
+        "python3"
+    );
+    assert_weak_pass(&project, "fault-not-met", 10);
 }
 
 #[test]
 fn heartbeat_follows_a_container() {
-let project = case!("swapped-address-fails-a-healthy-service", "docker");
-project.kitchen(GATE).succeeds();
+    let project = case!("swapped-address-fails-a-healthy-service", "docker");
+    project.kitchen(GATE).succeeds();
 }
 
 #[test]
 fn bare_connection_does_not_meet_a_pause() {
-let project = case!("tcp-heartbeat-beside-a-pause", "sandbox");
-assert_weak_pass(&project, "fault-not-met", 10);
+    let project = case!("tcp-heartbeat-beside-a-pause", "sandbox");
+    assert_weak_pass(&project, "fault-not-met", 10);
 }
 
 #[test]
 fn url_in_a_pattern_is_no_host() {
-let project = case!("url-in-a-pattern-fails-the-gate", "sandbox");
-project.kitchen(GATE).succeeds();
+    let project = case!("url-in-a-pattern-fails-the-gate", "sandbox");
+    project.kitchen(GATE).succeeds();
 }
 
 #[test]
 fn word_in_a_command_is_no_evidence() {
-let project = case!("word-in-a-command-counts-as-evidence", "sandbox");
-assert_weak_pass(&project, "fault-not-met", 10);
+    let project = case!("word-in-a-command-counts-as-evidence", "sandbox");
+    assert_weak_pass(&project, "fault-not-met", 10);
 }

@@ -87,6 +87,8 @@ pub(crate) struct FaultProperties {
     pub word: String,
     /// Whether programs stand still while their kernel accepts connections.
     pub freezes: bool,
+    /// Whether requests across it get no answer at all, so that a client must wait for a timeout.
+    pub is_silent: bool,
     pub is_one_way: bool,
     /// Whether it is a command of the workstation, which can act on anything.
     pub is_unconfined: bool,

@@ -121,7 +121,7 @@ fn is_relevant(incident: &Incident<'_>, evidence: &Evidence, began: u64) -> bool
             incident.end.is_none() && !change.is_from_outside() && !is_fault()
         }
         Change::Ended(_) | Change::Restarted(_) => true,
-        _ => incident.end.is_none_or(|(end, _)| end > began),
+        _ => incident.is_breakdown(evidence) || incident.end.is_none_or(|(end, _)| end > began),
     }
 }
 

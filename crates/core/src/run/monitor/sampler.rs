@@ -222,6 +222,13 @@ fn count_traffic(
             listeners,
             ..
         }) => {
+            // Its firewall has removed the counters, or it has restarted between two readings.
+            if tracks.traffic.has_new_epoch(name, traffic)
+                && tracks.member(name).is_running()
+                && !job.dialer().is_down(member)
+            {
+                tracks.traffic.add_gap(name, Gap::All);
+            }
             if !traffic.counts_loopback || listeners.as_ref().is_some_and(|it| it.has_unix_socket) {
                 tracks.traffic.add_gap(name, Gap::Local);
             }

@@ -1,7 +1,7 @@
 //! Turns the counters of all members into periods and flows between named nodes.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
 use banquet_sdk::monitor::{Endpoint, Flow, PacketCounts, Protocol, Traffic};
 
@@ -75,6 +75,12 @@ impl TrafficTrack {
         self.period.gaps.insert((member.into(), gap));
     }
 
+    pub fn has_new_epoch(&self, member: &str, traffic: &Traffic) -> bool {
+        self.last_readings
+            .get(member)
+            .is_some_and(|it| it.epoch != traffic.epoch)
+    }
+
     /// Adds what the counters of `member` have gained since its last reading.
     pub fn add_reading(&mut self, member: &str, traffic: Traffic, now: u64) {
         let last = self
@@ -89,8 +95,7 @@ impl TrafficTrack {
             .map(|it| it.remote)
             .collect();
         let own = Some(member.to_owned());
-        let local_lookups = self.add_flows(member, &traffic, &last, now);
-        let mut own_packets = PacketCounts::default();
+        self.add_flows(member, &traffic, &last, now);
         for (remote, counts) in &traffic.peers {
             let is_client =
                 clients.contains(remote) || counts.received.attempts > counts.sent.attempts;
@@ -100,9 +105,9 @@ impl TrafficTrack {
             let before = last.peers.get(remote).copied().unwrap_or_default();
             let sent = subtract(counts.sent, before.sent);
             if peer == own {
-                own_packets.packets += sent.packets;
-                own_packets.attempts += sent.attempts;
-                own_packets.messages += sent.messages;
+                if !is_local_name_server(&traffic, *remote) {
+                    self.add_packets((own.clone(), peer), true, sent);
+                }
                 continue;
             }
             if let Some(server) = peer
@@ -118,16 +123,10 @@ impl TrafficTrack {
                 subtract(counts.received, before.received),
             );
         }
-        // A query to a local name server and its answer are not requests to the member's service.
-        let mut lookups = PacketCounts::default();
-        [lookups.packets, lookups.attempts, lookups.messages] = [2 * local_lookups; 3];
-        self.add_packets((own.clone(), own), true, subtract(own_packets, lookups));
         self.last_readings.insert(member.into(), traffic);
     }
 
-    /// Returns the number of new queries to a name server on loopback.
-    fn add_flows(&mut self, member: &str, traffic: &Traffic, last: &Traffic, now: u64) -> u64 {
-        let mut local_lookups = 0;
+    fn add_flows(&mut self, member: &str, traffic: &Traffic, last: &Traffic, now: u64) {
         for (flow, counts) in traffic
             .flows
             .iter()
@@ -139,7 +138,6 @@ impl TrafficTrack {
                 let lookups = self.period.lookups.entry(member.into()).or_default();
                 if is_loopback(flow.remote) {
                     lookups.local += attempts;
-                    local_lookups += attempts;
                 } else {
                     lookups.remote += attempts;
                 }
@@ -159,7 +157,6 @@ impl TrafficTrack {
                 count.refused_at = now;
             }
         }
-        local_lookups
     }
 
     /// The client and the server, if the server is a member.
@@ -319,6 +316,19 @@ impl TrafficTrack {
 
 fn is_loopback(remote: Endpoint) -> bool {
     matches!(remote, Endpoint::Address(it) if it.to_canonical().is_loopback())
+}
+
+/// A query to a resolver at an address of its own is not a request to the member's service.
+fn is_local_name_server(traffic: &Traffic, remote: Endpoint) -> bool {
+    let query = Flow {
+        remote,
+        is_outgoing: true,
+        protocol: Protocol::Udp,
+        port: DNS_PORT,
+    };
+    is_loopback(remote)
+        && remote != Endpoint::Address(Ipv4Addr::LOCALHOST.into())
+        && traffic.flows.contains_key(&query)
 }
 
 fn subtract(mut counts: PacketCounts, other: PacketCounts) -> PacketCounts {

@@ -69,13 +69,7 @@ pub(super) fn contact_during<'a>(
     if needs_message && observation.viewpoint.only_connects {
         return Contact::NotMet;
     }
-    match find_contact(
-        measurements,
-        observation,
-        span,
-        span.period(),
-        needs_message,
-    ) {
+    match find_contact(measurements, observation, span, span.period(), properties) {
         Finding::Met => Contact::Met,
         _ if !can_affect(span, &observation.viewpoint) => Contact::OutOfReach,
         Finding::NotMet if !properties.is_some_and(|it| it.is_unconfined) => Contact::NotMet,
@@ -119,7 +113,7 @@ pub(super) fn contact_after<'a>(
         observation,
         span,
         Period::new(end, u64::MAX),
-        false,
+        None,
     ) {
         Finding::Met => Contact::Met,
         Finding::NotMeasured if target.is_none() => Contact::Assumed,

@@ -4,14 +4,17 @@ use std::collections::{BTreeMap, HashSet};
 
 use banquet_sdk::Status;
 
-use super::evidence::{Evidence, FaultClass};
+use super::evidence::{Evidence, FaultClass, FaultSpan};
 use crate::event::{Cause, Failure};
 use crate::matrix::{Cluster, WarningCode, WeakPass};
 use crate::timeline::members::{Change, MemberChange};
 use crate::timeline::{Entry, Observed};
 
 /// A port that is closed for fewer microseconds may belong to a server that listens anew for each client.
-const BRIEF_CLOSURE: u64 = 1_000_000;
+const BRIEF_CLOSURE: u64 = 700_000;
+
+/// A change this many microseconds after a fault may be a part of the recovery.
+const AFTER_FAULT: u64 = 30_000_000;
 
 /// A change for the worse.
 #[derive(Clone, Copy)]
@@ -51,9 +54,14 @@ impl Incident<'_> {
                 _,
             ) => false,
             (Change::PortClosed { .. }, _) if self.is_cut_off(evidence) => false,
-            // A step that starts the service again must not hide its crash.
+            // A restart must not hide a crash. But a service may restart itself to recover from a fault.
             (Change::PortClosed { .. }, Some((end, is_planned))) => {
-                is_planned && end - self.at >= BRIEF_CLOSURE
+                let is_fault = |it: &FaultSpan| {
+                    it.class != FaultClass::Converge
+                        && it.overlaps(self.at.saturating_sub(AFTER_FAULT), self.at)
+                };
+                end - self.at >= BRIEF_CLOSURE
+                    && (is_planned || !evidence.faults.iter().any(is_fault))
             }
             (Change::NotReady { is_final }, _) => is_final,
             _ => true,
@@ -125,6 +133,8 @@ pub(crate) fn list_breakdowns<'a>(
     timeline: &'a [Entry],
 ) -> Vec<Incident<'a>> {
     let (mut incidents, mut seen) = (list_incidents(timeline), HashSet::new());
+    // A member that is stopped from the outside closes its ports first.
+    incidents.sort_by_key(|it| !it.is_interference());
     incidents.retain(|it| it.is_breakdown(evidence) && seen.insert(&it.state.member));
     incidents.retain(|it| !cluster.accepts(WarningCode::MemberDown, it.step));
     incidents

@@ -5,8 +5,11 @@ use std::collections::BTreeSet;
 use super::dependencies::Node;
 use super::index::{Activity, Measurements};
 use crate::timeline::Period;
-use crate::timeline::traffic::Gap;
+use crate::timeline::traffic::{FaultProperties, Gap};
 use crate::verdict::rules::evidence::{FaultClass, FaultSpan, Observation, Timing};
+
+/// No command gives up on a request in fewer microseconds.
+const SHORTEST_TIMEOUT: u64 = 90_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Finding {
@@ -16,14 +19,17 @@ pub(crate) enum Finding {
     NotMeasured,
 }
 
-/// Whether a check has met a fault within `window`. With `needs_message`, a bare connection is not enough.
+/// Whether a check has met a fault within `window`. `effect` is `None` for the time after the fault.
 pub(crate) fn find_contact<'a>(
     measurements: &Measurements<'a>,
     observation: &'a Observation,
     span: &'a FaultSpan,
     window: Period,
-    needs_message: bool,
+    effect: Option<&FaultProperties>,
 ) -> Finding {
+    let effect = effect.filter(|_| observation.failure.is_none());
+    let needs_message = effect.is_some_and(|it| it.freezes);
+    let is_quick = observation.ended.saturating_sub(observation.began) < SHORTEST_TIMEOUT;
     let whole = Period::new(observation.began, observation.ended);
     let window = Period::new(window.began.max(whole.began), window.ended.min(whole.ended));
     let (Some(activity), Some(whole)) =
@@ -44,7 +50,7 @@ pub(crate) fn find_contact<'a>(
         links: BTreeSet::new(),
         services: BTreeSet::new(),
     };
-    reach.follow_requests(&whole);
+    reach.follow_requests(&whole, is_quick && effect.is_some_and(|it| it.is_silent));
     if reach.meets_fault(needs_message) {
         return Finding::Met;
     }
@@ -98,8 +104,9 @@ impl<'a> Reach<'_, 'a> {
             .any(|it| self.measurements.node(it) == node)
     }
 
-    /// `whole` covers all of the check, which may have connected before the fault.
-    fn follow_requests(&mut self, whole: &Activity<'a>) {
+    /// `whole` covers all of the check, which may have connected before the fault. If it
+    /// `has_not_waited`, the unanswered packets are those of a service beside it.
+    fn follow_requests(&mut self, whole: &Activity<'a>, has_not_waited: bool) {
         let viewpoint = &self.observation.viewpoint;
         if let Some(target) = &viewpoint.target {
             return self.follow_request(self.observer, self.measurements.node(target), true);
@@ -108,7 +115,10 @@ impl<'a> Reach<'_, 'a> {
             // A new process must open a connection. Packets of older ones belong to a service.
             let is_own = count.attempts > 0
                 && (from == self.observer || (from.is_none() && self.uses_workstation()));
-            if is_own && self.activity.has_packets(from, to) {
+            let is_foreign = has_not_waited
+                && from.is_some()
+                && self.measurements.is_exposed(self.span, from, to);
+            if is_own && !is_foreign && self.activity.has_packets(from, to) {
                 self.follow_request(
                     from,
                     to,
