@@ -33,6 +33,10 @@ fn late_crash_is_a_weak_pass() {
             "service stop; later 4 service start",
             "b stopped listening on 80",
         ),
+        (
+            "service stop; later 2.3 service start",
+            "b stopped listening on 80",
+        ),
         ("crash 3", "b exited with code 3"),
         ("rm /up", "b was no longer `ready`"),
     ] {
@@ -72,9 +76,12 @@ fn member_may_recover_by_itself() {
     project("later 2 rm /up; later 7 touch /up", &[])
         .kitchen("test --gate")
         .succeeds();
-    project("later 2 service stop; later 2.3 service start", &[])
-        .kitchen("test --gate")
-        .succeeds();
+    project(
+        "later 1.99 curl b; later 2 service stop; later 2.3 service start",
+        &[],
+    )
+    .kitchen("test --gate")
+    .succeeds();
 }
 
 #[test]
@@ -130,4 +137,22 @@ fn failure_shows_its_cause() {
 fn failure_in_a_healthy_cluster_names_no_cause() {
     let mut sim = project("'true'", &["kill c", "{step: exec a, command: 'false'}"]);
     sim.kitchen("test").exits(10).prints_no("Observed");
+}
+
+#[test]
+fn command_on_a_member_does_not_excuse_its_removal() {
+    let steps = ["{step: exec b, command: sleep 3; false}"];
+    project("later 6 vanish", &steps).kitchen("test").exits(20);
+}
+
+#[test]
+fn wait_after_a_command_allows_a_slow_shutdown() {
+    let steps = [
+        "{step: exec b, command: later 3 service stop; later 3 touch /down}",
+        "{step: wait b, file: /down}",
+    ];
+    project("'true'", &steps)
+        .kitchen("test --gate")
+        .succeeds()
+        .prints("taken as intended");
 }

@@ -174,3 +174,22 @@ fn quick_command_does_not_own_the_unanswered_requests_beside_it() {
     );
     assert_met(&["partition a | b", "{step: exec a, command: curl b || true}"]);
 }
+
+#[test]
+fn request_of_an_earlier_check_is_not_one_of_its_member() {
+    assert_weak(
+        &["kill a", "{step: exec b, command: curl c}"],
+        "fault-not-met",
+    );
+}
+
+#[test]
+fn service_may_use_the_link_between_two_checks() {
+    let background = "{step: exec b, command: later 1 curl c}";
+    assert_met(&[
+        background,
+        "partition b | c",
+        "sleep 3s",
+        "{step: exec a, command: curl b}",
+    ]);
+}

@@ -12,7 +12,7 @@ use crate::error::Finding;
 use crate::monitor::Monitoring;
 use crate::{
     Context, Disk, DiskAction, Error, Hypervisor, Identity, Installer, LinkFault, Links, Peers,
-    PluginInfo, Relay, RelayPlace, Result, Services, Snapshots, State, async_trait,
+    PluginInfo, Relay, RelayPlace, Result, Services, Snapshots, State, Status, async_trait,
 };
 
 /// What a driver can do; the plan refuses what it cannot before anything runs.
@@ -70,20 +70,6 @@ pub enum InsideFault {
     Signal,
     /// The disk of this directory is filled. It must not be a disk of the host.
     Fill(String),
-}
-
-/// Whether a machine exists.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Status {
-    /// The machine does not exist.
-    Absent,
-    /// The machine is on and not paused.
-    Running,
-    /// The machine exists, and is off.
-    Stopped,
-    /// The machine exists, and is paused.
-    Paused,
 }
 
 /// A resource that bears this program's labels.

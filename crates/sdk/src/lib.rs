@@ -31,6 +31,7 @@ mod section;
 mod services;
 mod snapshot;
 mod state;
+mod status;
 mod target;
 mod transport;
 pub mod values;
@@ -42,7 +43,7 @@ pub use batch::{Batch, Machines};
 pub use context::{Context, Mask, Platform, Plugins, Shell};
 #[expect(deprecated)]
 pub use deprecated::{Dialed, Fault, Limit};
-pub use driver::{Capabilities, Driver, InsideFault, Orphan, Power, Status};
+pub use driver::{Capabilities, Driver, InsideFault, Orphan, Power};
 pub use environment::{Environment, Variables};
 pub use error::Finding;
 pub use error::{Error, ErrorKind, Residue, Result};
@@ -64,6 +65,7 @@ pub use services::{
 };
 pub use snapshot::{Disk, DiskAction, Reads, Snapshots};
 pub use state::{MemoryStore, State, StateStore};
+pub use status::Status;
 pub use target::{ContainerTarget, SshTarget, Target, WinrmTarget};
 pub use transport::{Connection, Exec, ExitStatus, LoginCommand, PortStream, Stdin, Transport};
 pub use verifier::{BatchVerifier, CaseStatus, TestCase, Tests, Verifier, VerifierKeys};

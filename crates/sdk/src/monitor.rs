@@ -25,7 +25,7 @@ pub enum Effort {
     High,
 }
 
-/// Measures one instance, also across its restarts. Dropping it ends the counting.
+/// Measures one instance, also across its restarts. [`Monitor::close`] ends the counting.
 ///
 /// It must not change what the machine or its peers can do. In particular, it must not keep the
 /// network of a machine alive that was switched off.

@@ -5,7 +5,7 @@
 use std::thread::sleep;
 use std::time::Duration;
 
-use banquet_test_kit::{repository, until};
+use banquet_test_kit::repository;
 
 use super::stalls::find_all_processes;
 use crate::support::{Project, Ran, needs, send_signal};
@@ -39,8 +39,7 @@ fn assert_weak_pass(project: &Project, code: &str, gate_exit: i32) {
 
 #[track_caller]
 fn assert_stall_is_not_blamed(project: &Project, freezes_members: bool) {
-    let running = project.start(GATE);
-    until("the heartbeat runs", || project.has("now"));
+    let running = project.start(GATE).until("Finished step 3.2");
     sleep(Duration::from_millis(500));
     let frozen = if freezes_members {
         find_all_processes(project, running.id())

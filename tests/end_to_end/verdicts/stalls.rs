@@ -54,7 +54,7 @@ fn healthy_project() -> Project {
 }
 
 /// The kitchen, the sandboxes of its project, and all that descends from them.
-fn find_all_processes(project: &Project, kitchen: u32) -> Vec<u32> {
+pub(super) fn find_all_processes(project: &Project, kitchen: u32) -> Vec<u32> {
     let sandboxes = find_processes(&format!("--project={}", project_id(project.path())));
     let mut found = vec![kitchen];
     found.extend(sandboxes.iter().map(|it| it.0));

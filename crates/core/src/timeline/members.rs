@@ -38,6 +38,8 @@ pub(crate) enum Change {
         port: u16,
         /// False for a listener that may be meant to end, such as that of `nc -l` in a test.
         is_service: bool,
+        /// Whether it certainly had no new client. Some servers listen anew after each one.
+        was_idle: bool,
     },
     Ready,
     NotReady {

@@ -8,7 +8,7 @@ use serde::Serialize;
 /// The name of an instance, or `None` for the workstation.
 pub(crate) type Node = Option<String>;
 
-/// The traffic between two readings of all members. From the first fault on, a period ends whenever
+/// The traffic between two readings of all members. In a test with faults, a period ends whenever
 /// a fault or a check begins or ends.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct TrafficPeriod {
@@ -99,6 +99,8 @@ pub(crate) struct FaultProperties {
 pub(crate) struct CheckProperties {
     /// Hashes of what it asks, and of the answer that it demands.
     pub identity: Option<(u64, u64)>,
+    /// Whether periods begin and end with it.
+    pub is_delimited: bool,
     /// Whether a part of it can run on the workstation, although it has a member.
     pub uses_workstation: bool,
     /// The instances whose addresses or ports it gets from expressions.

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use banquet_sdk::monitor::{Effort, Ending, Monitor, Monitoring, Reading};
 use banquet_sdk::{
     Capabilities, Connection, Context, Driver, Error, Exec, ExitStatus, Line, Links, LoginCommand,
     Output, PluginInfo, PortStream, Power, Result, State, Status, Stream, Transport, async_trait,
@@ -55,6 +56,8 @@ pub struct Truth {
 pub struct Simulation {
     service: Service,
     pub truth: Arc<Mutex<Truth>>,
+    /// This long after its first reading, `spare1` ends for this reason.
+    pub crash: Option<(Duration, Ending)>,
     end_of_input: CancellationToken,
 }
 
@@ -68,6 +71,7 @@ impl Simulation {
         Self {
             service,
             truth: Arc::default(),
+            crash: None,
             end_of_input: CancellationToken::new(),
         }
     }
@@ -193,6 +197,10 @@ impl Driver for Simulation {
         Ok(())
     }
 
+    fn as_monitoring(&self) -> Option<&dyn Monitoring> {
+        self.crash.is_some().then_some(self)
+    }
+
     async fn links(&self, cx: &Context, _state: &mut State, wanted: &Links) -> Result<bool> {
         let instance = &cx.identity.instance;
         self.set_broken(instance, !wanted.is_empty());
@@ -200,6 +208,28 @@ impl Driver for Simulation {
             self.truth.lock().unwrap().is_fault_on_path = true;
         }
         Ok(true)
+    }
+}
+
+impl Monitoring for Simulation {
+    fn monitor(&self, _effort: Effort) -> Box<dyn Monitor> {
+        Box::new(CrashMonitor(self.clone(), Instant::now()))
+    }
+}
+
+struct CrashMonitor(Simulation, Instant);
+
+#[async_trait]
+impl Monitor for CrashMonitor {
+    async fn read(&mut self, cx: &Context, state: &State) -> Result<Reading> {
+        let mut reading = Reading::new(self.0.status(cx, state).await?);
+        if let Some((delay, ending)) = self.0.crash
+            && cx.identity.instance.starts_with("spare1")
+            && self.1.elapsed() >= delay
+        {
+            (reading.status, reading.ending) = (Status::Stopped, Some(ending));
+        }
+        Ok(reading)
     }
 }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use banquet_core::plan::{self, Command};
 use banquet_core::run::{self, Cause, EventKind, Outcome, RunHandle};
 use banquet_core::verdict::rules::is_weak_pass;
+use banquet_sdk::monitor::Ending;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 
@@ -237,7 +238,9 @@ impl Case {
                 limit,
             } => (
                 never_recovers || has_loss && matches!(limit, Limit::NoLoss | Limit::ShortOutage),
-                has_met_fault && (truth.is_fault_on_path || !only_connects),
+                has_met_fault
+                    && (!only_connects
+                        || (truth.is_fault_on_path && !self.fault.starts_with("pause"))),
             ),
             Check::Workload => (
                 truth.has_lost_data || never_recovers || !self.service.reads_at_end,
@@ -304,7 +307,12 @@ impl Case {
             {
                 Verdict::Red
             }
-            Outcome::Failed(failure) if failure.cause == Cause::Timeout => Verdict::Undecided,
+            Outcome::Failed(failure)
+                if failure.cause == Cause::Timeout
+                    || (failure.cause == Cause::Infrastructure && simulation.crash.is_some()) =>
+            {
+                Verdict::Undecided
+            }
             other => panic!("{other:?}\n{}", self.configuration()),
         };
         (verdict, outcome)
@@ -396,4 +404,30 @@ fn stall_neither_causes_nor_hides_a_failure() {
         );
         Ok(stalled)
     });
+}
+
+#[test]
+fn late_crash_of_a_member_that_nobody_asks_is_never_a_clean_pass() {
+    let endings =
+        prop::sample::select(&[Ending::Exit(1), Ending::OutOfMemory, Ending::Outside][..]);
+    let expected = [Verdict::Weak, Verdict::Red, Verdict::Undecided];
+    check_property(
+        &(cases(), 800..3000_u64, endings),
+        100,
+        &expected,
+        |(mut case, moment, ending)| {
+            case.members = MEMBERS.len();
+            case.before_ms += moment.next_multiple_of(100);
+            let (usual, _) = case.actual_verdict(&Simulation::new(case.service));
+            let mut simulation = Simulation::new(case.service);
+            simulation.crash = Some((Duration::from_millis(moment), ending));
+            let (actual, outcome) = case.actual_verdict(&simulation);
+            let wanted = match ending {
+                Ending::Outside if case.gate || usual == Verdict::Red => Verdict::Undecided,
+                _ => usual.max(Verdict::Weak),
+            };
+            prop_assert_eq!(actual, wanted, "{:?}\n{}", outcome, case.configuration());
+            Ok(actual)
+        },
+    );
 }

@@ -240,8 +240,8 @@ impl Table {
         self.destination.is_none()
     }
 
-    fn messages(&self) -> nftables::Table<'_> {
-        nftables::Table {
+    fn messages(&self) -> nftables::NamedTable<'_> {
+        nftables::NamedTable {
             name: &self.name,
             family: INET,
             flags: 0,

@@ -30,15 +30,18 @@ pub const ACCEPT: i32 = 1;
 /// The encoded expressions of a rule, or some of them.
 pub type Expressions = Vec<u8>;
 
+/// A table with a constant name.
+pub type Table = NamedTable<'static>;
+
 /// Makes the messages about one table.
-pub struct Table<'a> {
+pub struct NamedTable<'a> {
     pub name: &'a str,
     pub family: u8,
     /// Flags for every message, such as [`ACKNOWLEDGE`](super::ACKNOWLEDGE).
     pub flags: u16,
 }
 
-impl Table<'_> {
+impl NamedTable<'_> {
     pub fn request(&self, kind: u8, flags: u16, attributes: &[Vec<u8>]) -> Vec<u8> {
         let kind = u16::from_be_bytes([SUBSYSTEM, kind]);
         let (header, name) = ([self.family, 0, 0, 0], text(1, self.name));

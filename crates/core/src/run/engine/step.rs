@@ -52,13 +52,15 @@ pub(crate) async fn perform(job: &Job<'_>, step: &Step, scope: &Scope) -> Result
         }
         None => perform_action(&*behavior, cx).await,
     };
-    drop(changing);
     if let Some(span) = span {
         job.recorder.converge_ended(span);
     }
     // A step that is cut off ends at the same time as the workload beside it.
     if is_change && !scope.cancel.is_cancelled() {
         job.recorder.record_change(&step.text);
+    }
+    if let Some(changing) = changing {
+        changing.finish().await;
     }
     if let Err(failure) = result {
         let instance = cx.member().map(|it| &*it.instance);

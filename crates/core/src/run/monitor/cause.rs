@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use banquet_sdk::monitor::Ending;
 use banquet_sdk::{Exec, Shell, wording};
-use banquet_sdk_tools::escapes;
 use banquet_sdk_tools::tool::shorten_line;
+use banquet_sdk_tools::{Gather, Secrets, escapes};
 use tokio::time::{Instant, timeout};
 
 use super::readiness::probe_all;
@@ -57,7 +57,8 @@ pub(crate) async fn explain(
     let Some(cluster) = job.task.cluster.as_ref().filter(|_| is_wanted) else {
         return failure;
     };
-    let failed_at = job.clock.now();
+    // A gate fails at no particular moment.
+    let failed_at = (!is_weak_pass(&failure)).then(|| job.clock.now());
     // An engine that restarts ends all containers, and says so by itself.
     if check_infrastructure(job, None).await.is_err() {
         return failure;
@@ -73,6 +74,15 @@ pub(crate) async fn explain(
             findings,
         )
     });
+    if let Some(faults) = failed_at
+        .filter(|_| failure.verdict)
+        .map(|it| job.ledger.at(it))
+        .filter(|it| !it.is_empty())
+    {
+        failure
+            .hints
+            .push(format!("Faults at that time: {}.", faults.join("; ")));
+    }
     if !findings.is_empty() {
         add_findings(job, &findings, &mut failure).await;
     }
@@ -129,7 +139,7 @@ fn list_findings(
     cluster: &Cluster,
     mut incidents: Vec<Incident<'_>>,
     refusals: Vec<Refusal>,
-    (began, failed_at): (u64, u64),
+    (began, failed_at): (u64, Option<u64>),
 ) -> Vec<Finding> {
     let mut by_port: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for refusal in refusals {
@@ -152,7 +162,10 @@ fn list_findings(
     let mut findings = Vec::new();
     for incident in incidents {
         let (instance, mut text) = (incident.state.member.clone(), incident.describe(cluster));
-        let tenths = failed_at.saturating_sub(incident.at) / 100_000;
+        let tenths = failed_at.map_or(0, |it| it.saturating_sub(incident.at)) / 100_000;
+        if incident.state.is_planned && !matches!(incident.state.change, Change::NotReady { .. }) {
+            text += " while a step was acting on it";
+        }
         if tenths > 0 {
             text += &format!(
                 ", {} earlier",
@@ -247,7 +260,7 @@ async fn add_findings(job: &Job<'_>, findings: &[Finding], failure: &mut Failure
 fn format_log(job: &Job<'_>, member: &Member, lines: &[String]) -> Vec<String> {
     let lines = lines.iter().filter(|it| !it.trim().is_empty()).map(|line| {
         // Masked before it is shortened: the masker would not know a part of a secret.
-        let masked = job.run.sink.secrets.mask(line);
+        let masked = mask_apparent_secrets(&job.run.sink.secrets.mask(line));
         format!(
             "  {} | {}",
             member.instance.suite,
@@ -255,6 +268,22 @@ fn format_log(job: &Job<'_>, member: &Member, lines: &[String]) -> Vec<String> {
         )
     });
     lines.collect()
+}
+
+/// Nobody has asked for these lines, and a member can make secrets that the run does not know.
+fn mask_apparent_secrets(line: &str) -> String {
+    let mut found = Gather::default();
+    for word in line
+        .replace(['"', '\''], "")
+        .replace(": ", "=")
+        .split([' ', ',', '{', '}'])
+    {
+        found.variable("", word);
+        for (name, value) in word.split('=').zip(word.split('=').skip(1)) {
+            found.variable(name, value);
+        }
+    }
+    Secrets::of(found).mask(line).into_owned()
 }
 
 fn can_run_commands(job: &Job<'_>, member: &Member) -> bool {
@@ -306,4 +335,22 @@ fn is_log(path: &str) -> bool {
             "log" | "logs" | "out" | "err" | "output" | "stdout" | "stderr"
         )
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_secrets_in_a_log_are_masked() {
+        for line in [
+            "FATAL: postgres://shop:correct-horse@db/ is down",
+            "env: API_TOKEN=correct-horse",
+            r#"{"password": "correct-horse"}"#,
+        ] {
+            assert!(!mask_apparent_secrets(line).contains("horse"), "{line}");
+        }
+        let plain = "FATAL: password authentication failed";
+        assert_eq!(mask_apparent_secrets(plain), plain);
+    }
 }

@@ -9,7 +9,7 @@ use futures::FutureExt;
 use super::conclusion::record_totals;
 use super::readiness::{keep_confirming, probe_all, record_ready};
 use super::sampler::{close_monitors, keep_sampling, open_monitors};
-use super::state::{Depth, Intervention, READ_LIMIT};
+use super::state::{Depth, Intervention, Means, READ_LIMIT};
 use crate::matrix::{Kind, Step, StepNode};
 use crate::plan::{Command, Request, Subject};
 use crate::run::engine::job::Job;
@@ -122,16 +122,35 @@ pub(crate) fn intervene_by_step<'a>(job: &'a Job<'_>, step: &Step) -> Option<Int
     if form.stops_all_members {
         return intervene(job, job.members.iter());
     }
-    if !job.monitor.is_active() || form.is_read_only || form.keeps_data || form.sets_faults {
+    if !job.monitor.is_active() || form.keeps_data || form.sets_faults {
         return None;
     }
-    let instances = Vec::from_iter(job.of_step(step).map(|it| it.instance.name.as_str()));
+    let member = job.of_step(step).ok();
+    if form.is_read_only && !member.is_some_and(|it| awaits_command(job, step, it)) {
+        return None;
+    }
+    let means = match member {
+        Some(member) if form.provisions && !is_service(job, member) => Means::Provisioner,
+        _ if step.checks() && !form.provisions => Means::Check,
+        _ => Means::Driver,
+    };
+    let instances = Vec::from_iter(member.map(|it| it.instance.name.as_str()));
     Some(Intervention::begin(
         &job.monitor,
         job.clock,
         instances,
-        step.checks(),
+        means,
     ))
+}
+
+/// Whether `step` may wait for the effect of the command before it, such as a slow shutdown.
+fn awaits_command(job: &Job<'_>, step: &Step, member: &Member) -> bool {
+    let mut tracks = job.monitor.tracks();
+    let track = tracks.member(&member.instance.name);
+    step.form().polls
+        && step.behavior().request().is_none()
+        && track.is_changed_by_check
+        && track.interventions.reach_beyond(job.clock.now())
 }
 
 pub(crate) fn intervene<'a>(
@@ -140,13 +159,13 @@ pub(crate) fn intervene<'a>(
 ) -> Option<Intervention<'a>> {
     job.monitor.is_active().then(|| {
         let instances = members.map(|it| it.instance.name.as_str()).collect();
-        Intervention::begin(&job.monitor, job.clock, instances, false)
+        Intervention::begin(&job.monitor, job.clock, instances, Means::Driver)
     })
 }
 
 /// Separates the packets of a check from those before or after it. Without a fault, nobody needs that.
 pub(crate) async fn delimit_check(job: &Job<'_>) {
-    if !job.monitor.tracks().faults.is_empty() {
+    if job.monitor.expects_faults() {
         job.monitor.read(Depth::Period, READ_LIMIT).await;
     }
 }
@@ -191,7 +210,9 @@ pub(crate) async fn delimit_fault(job: &Job<'_>) {
 
 pub(crate) fn fault_set(job: &Job<'_>, broken: &Broken, step: &[usize]) {
     let (index, fault) = (job.recorder.fault_set(broken, step), broken.decode().fault);
-    job.monitor.tracks().faults.push(FaultProperties {
+    let mut tracks = job.monitor.tracks();
+    tracks.expects_faults = true;
+    tracks.faults.push(FaultProperties {
         index,
         word: fault.to_planned().word().into(),
         freezes: fault.freezes(),

@@ -76,7 +76,7 @@ pub(super) fn record_totals(job: &Job<'_>) {
     }
 }
 
-/// The exits that the file allows, and the faults whose evidence is not measured.
+/// The exits and closed ports that the file allows, and the faults whose evidence is not measured.
 fn list_notes(job: &Job<'_>) -> Vec<String> {
     let Some(cluster) = job
         .task
@@ -108,6 +108,26 @@ fn list_notes(job: &Job<'_>) -> Vec<String> {
                 count_of(count, "exit")
             )
         }));
+        // A crash during an `exec` looks like its purpose, so the user must judge.
+        for incident in list_incidents(timeline) {
+            let is_lost = matches!(
+                incident.state.change,
+                Change::PortClosed {
+                    is_service: true,
+                    ..
+                }
+            ) && incident.end.is_none();
+            let has_fault = evidence
+                .faults
+                .iter()
+                .any(|it| it.concerns(&incident.state.member));
+            if is_lost && incident.state.is_planned && !has_fault {
+                notes.push(format!(
+                    "{} while a step was acting on it; taken as intended",
+                    incident.describe(cluster)
+                ));
+            }
+        }
         let assumed = review_faults(cluster, evidence, timeline).assumed;
         if let Some(first) = assumed.first() {
             let others = and_more(assumed.len() - 1);

@@ -32,15 +32,29 @@ impl Interventions {
         self.last_end = Some(now);
     }
 
+    pub fn is_running(self) -> bool {
+        self.running > 0
+    }
+
     /// Whether one of them can have had its effect after `moment`.
     pub fn reach_beyond(self, moment: u64) -> bool {
         self.running > 0 || self.last_end.is_some_and(|end| end + GRACE >= moment)
     }
 }
 
+#[derive(Clone, Copy, Default)]
+struct Port {
+    /// Whether it looks like the port of a lasting service.
+    is_lasting: bool,
+    /// The connections that it had accepted at the reading.
+    accepted: u64,
+}
+
 #[derive(Default)]
 pub(super) struct MemberTrack {
     pub interventions: Interventions,
+    /// Those of them in which the driver can switch or remove the machine.
+    pub driver_calls: Interventions,
     /// Whether the last intervention was a check, whose listeners may be temporary.
     pub is_changed_by_check: bool,
     /// The ports that a `wait` has asked.
@@ -54,15 +68,14 @@ pub(super) struct MemberTrack {
     pub status: Option<Status>,
     restarts: u64,
     may_exit: bool,
-    /// With whether each looks like the port of a lasting service.
-    ports: Option<BTreeMap<u16, bool>>,
+    ports: Option<BTreeMap<u16, Port>>,
     /// The ports of services that have closed, with whether that was planned.
     lost_ports: BTreeMap<u16, bool>,
 }
 
 impl MemberTrack {
-    /// Returns the changes since the last reading. `is_used` says whether a port has had several clients.
-    pub fn compare(&mut self, reading: &Reading, is_used: impl Fn(u16) -> bool) -> Vec<Change> {
+    /// Returns the changes since the last reading. `accepted` counts the connections of a port.
+    pub fn compare(&mut self, reading: &Reading, accepted: impl Fn(u16) -> u64) -> Vec<Change> {
         let before = self.status.replace(reading.status);
         let mut changes = Vec::from_iter(match reading.status {
             status if before == Some(status) => None,
@@ -83,14 +96,18 @@ impl MemberTrack {
             self.ports.iter_mut().for_each(BTreeMap::clear);
             self.lost_ports.clear();
         } else if let Some(listeners) = &reading.listeners {
-            let mut ports: BTreeMap<u16, bool> = BTreeMap::new();
+            let mut ports: BTreeMap<u16, Port> = BTreeMap::new();
             for address in &listeners.tcp {
                 let is_public = !address.ip().to_canonical().is_loopback()
                     && address.port() < FIRST_EPHEMERAL_PORT;
-                *ports.entry(address.port()).or_default() |= is_public && !self.is_changed_by_check;
+                let port = ports.entry(address.port()).or_default();
+                port.accepted = accepted(address.port());
+                port.is_lasting |= is_public && !self.is_changed_by_check;
             }
-            let port_changes =
-                self.compare_ports(ports.into_iter().take(MAX_PORTS).collect(), is_used);
+            let port_changes = self
+                .compare_ports(ports.into_iter().take(MAX_PORTS).collect(), |port| {
+                    reading.traffic.is_ok().then(|| accepted(port))
+                });
             changes.extend(port_changes.into_iter().filter(|_| before.is_some()));
         }
         changes
@@ -98,18 +115,24 @@ impl MemberTrack {
 
     fn compare_ports(
         &mut self,
-        mut now: BTreeMap<u16, bool>,
-        is_used: impl Fn(u16) -> bool,
+        mut now: BTreeMap<u16, Port>,
+        accepted: impl Fn(u16) -> Option<u64>,
     ) -> Vec<Change> {
         let before = self.ports.take().unwrap_or_default();
         let opened = now.keys().filter(|it| !before.contains_key(it));
         let mut changes = Vec::from_iter(opened.map(|it| Change::PortOpened(*it)));
-        for (port, is_lasting) in before {
+        for (port, last) in before {
             if let Some(kept) = now.get_mut(&port) {
-                *kept = is_lasting;
+                kept.is_lasting = last.is_lasting;
             } else {
-                let is_service = is_lasting || self.awaited_ports.contains(&port) || is_used(port);
-                changes.push(Change::PortClosed { port, is_service });
+                let is_service = last.is_lasting
+                    || self.awaited_ports.contains(&port)
+                    || accepted(port) > Some(1);
+                changes.push(Change::PortClosed {
+                    port,
+                    is_service,
+                    was_idle: accepted(port) == Some(last.accepted),
+                });
             }
         }
         self.lost_ports.retain(|port, _| !now.contains_key(port));
@@ -119,6 +142,9 @@ impl MemberTrack {
 
     /// Whether a step on the member explains a change since the last reading.
     pub fn explains(&self, change: Change) -> bool {
+        if change.is_from_outside() {
+            return self.driver_calls.reach_beyond(self.read_at);
+        }
         // An orderly shutdown can take much longer than the command that has begun it.
         let is_orderly = matches!(
             change,
@@ -149,6 +175,7 @@ impl MemberTrack {
         if let Change::PortClosed {
             port,
             is_service: true,
+            ..
         } = change
         {
             self.lost_ports.insert(port, is_planned);
@@ -161,7 +188,8 @@ impl MemberTrack {
             restarts: self.restarts,
             may_exit: self.may_exit,
             is_planned,
-            is_healthy: self.is_running()
+            is_healthy: (self.is_running()
+                || (self.may_exit && change == Change::Ended(Some(Ending::Exit(0)))))
                 && self.ready != Some(false)
                 && self.lost_ports.values().all(|it| *it),
             change,

@@ -278,17 +278,15 @@ fn record_changes(
     if track.status.is_none() && !member.lives() {
         return;
     }
-    for change in track.compare(reading, |port| {
-        tracks.traffic.count_accepted(name, port) > 1
-    }) {
-        let can_be_command = change.is_from_outside()
-            || matches!(
-                change,
-                Change::Ended(None) | Change::Restarted(Some(Ending::Outside))
-            );
-        let is_planned = is_excused
-            || track.explains(change)
-            || (can_be_command && tracks.workstation.reach_beyond(read_at));
+    for change in track.compare(reading, |port| tracks.traffic.count_accepted(name, port)) {
+        let is_local_command = match change {
+            Change::Paused
+            | Change::Ended(Some(Ending::Outside))
+            | Change::Restarted(Some(Ending::Outside)) => tracks.workstation.is_running(),
+            Change::Ended(None) => tracks.workstation.reach_beyond(read_at),
+            _ => false,
+        };
+        let is_planned = is_excused || is_local_command || track.explains(change);
         if let Change::PortOpened(port) = change {
             tracks.traffic.forget_refusals(name, port);
         }

@@ -120,26 +120,45 @@ impl ClusterMonitor {
     }
 }
 
+/// The way in which a step acts on a member.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Means {
+    Check,
+    Provisioner,
+    Driver,
+}
+
 /// While it lives, changes of its members are made on purpose.
 pub(crate) struct Intervention<'a> {
     monitor: &'a ClusterMonitor,
     clock: Clock,
+    means: Means,
     /// Empty for a command of the workstation.
     instances: Vec<&'a str>,
 }
 
 impl<'a> Intervention<'a> {
+    /// A reading shows what a command of the workstation has done, so it excuses nothing after its end.
+    pub async fn finish(self) {
+        if self.instances.is_empty() {
+            self.monitor.read(Depth::Monitors, READ_LIMIT).await;
+        }
+    }
+
     pub(super) fn begin(
         monitor: &'a ClusterMonitor,
         clock: Clock,
         instances: Vec<&'a str>,
-        is_check: bool,
+        means: Means,
     ) -> Self {
         let mut tracks = monitor.tracks();
         for instance in &instances {
             let member = tracks.member(instance);
             member.interventions.begin();
-            member.is_changed_by_check = is_check;
+            member.is_changed_by_check = means == Means::Check;
+            if means == Means::Driver {
+                member.driver_calls.begin();
+            }
         }
         if instances.is_empty() {
             tracks.workstation.begin();
@@ -147,6 +166,7 @@ impl<'a> Intervention<'a> {
         Self {
             monitor,
             clock,
+            means,
             instances,
         }
     }
@@ -156,7 +176,11 @@ impl Drop for Intervention<'_> {
     fn drop(&mut self) {
         let (mut tracks, now) = (self.monitor.tracks(), self.clock.now());
         for instance in &self.instances {
-            tracks.member(instance).interventions.end(now);
+            let member = tracks.member(instance);
+            member.interventions.end(now);
+            if self.means == Means::Driver {
+                member.driver_calls.end(now);
+            }
         }
         if self.instances.is_empty() {
             tracks.workstation.end(now);

@@ -272,19 +272,19 @@ fn warning(step: &[usize], span: &FaultSpan, contact: Contact) -> WeakPass {
             format!(
                 "`{fault}` acts only on packets between members, and the check's own packets pass by it"
             ),
-            "Check from a member on the other side: `from: MEMBER`, `exec MEMBER`, or `remote_exec: true`. If the member that is asked needs the broken link and its traffic is not measured, accept this warning.",
+            "Send a request for which a service needs the broken link, or check from a member on the other side: `from: MEMBER`, `exec MEMBER`, or `remote_exec: true`. If the driver measures no traffic and the service needs the link, accept this warning.",
         ),
         Contact::NotMet if span.class == FaultClass::Machine => (
             WarningCode::FaultNotMet,
             format!(
                 "no check under `{fault}` sent a request to its member, or to a service that uses it"
             ),
-            "Ask that member, or a service that needs it. A paused member still accepts connections, so use `http` and not `tcp` or `port`.",
+            "Ask that member, or a service that needs it; read the log of such a service with `wait`. A paused member still accepts connections, so use `http` and not `tcp` or `port`.",
         ),
         Contact::NotMet => (
             WarningCode::FaultNotMet,
             format!("`{fault}` hit no packet that a check caused"),
-            "Send a request that needs the broken link while the fault is in force. The HTML report shows who talked to whom.",
+            "Send a request that needs the broken link while the fault is in force, and give background work time to use it. The HTML report shows who talked to whom.",
         ),
         Contact::Missed | Contact::Assumed | Contact::Met => (
             WarningCode::FaultNotObserved,

@@ -55,12 +55,12 @@ impl Incident<'_> {
             ) => false,
             (Change::PortClosed { .. }, _) if self.is_cut_off(evidence) => false,
             // A restart must not hide a crash. But a service may restart itself to recover from a fault.
-            (Change::PortClosed { .. }, Some((end, is_planned))) => {
+            (Change::PortClosed { was_idle, .. }, Some((end, is_planned))) => {
                 let is_fault = |it: &FaultSpan| {
                     it.class != FaultClass::Converge
                         && it.overlaps(self.at.saturating_sub(AFTER_FAULT), self.at)
                 };
-                end - self.at >= BRIEF_CLOSURE
+                (was_idle || end - self.at >= BRIEF_CLOSURE)
                     && (is_planned || !evidence.faults.iter().any(is_fault))
             }
             (Change::NotReady { is_final }, _) => is_final,

@@ -1,24 +1,44 @@
-//! Finds out from the flows of a run which members a service uses.
+//! Finds out from the traffic of a run which members a service uses.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::timeline::traffic::{FlowTotal, Gap, TrafficPeriod};
 use crate::timeline::{Entry, Observed};
 
 /// An instance, or `None` for the workstation.
 pub(super) type Node<'a> = Option<&'a str>;
+/// A sender and a receiver.
+type Pair<'a> = (Node<'a>, Node<'a>);
 
-/// A client that sends this many messages for each connection keeps its connections open.
-const MESSAGES_OF_STANDING_CONNECTION: u64 = 3;
+/// A connection with this many messages is kept open, and is not one for a single request.
+const MESSAGES_OF_STANDING_CONNECTION: u64 = 6;
 
-pub(super) struct Dependencies<'a>(BTreeMap<Node<'a>, BTreeSet<Node<'a>>>);
+#[derive(Default)]
+pub(super) struct Dependencies<'a> {
+    uses: BTreeMap<Node<'a>, BTreeSet<Node<'a>>>,
+    /// In both directions.
+    replications: BTreeSet<Pair<'a>>,
+    habits: BTreeMap<Pair<'a>, Habit>,
+}
+
+/// How one node has talked to another during the whole run.
+#[derive(Clone, Copy, Default)]
+struct Habit {
+    attempts: u64,
+    /// The attempts in periods with a message. Those that a fault has swallowed opened no connection.
+    connections: u64,
+    messages: u64,
+    /// Whether it has sent anything that a check on its member cannot explain.
+    is_of_service: bool,
+    /// Whether it has connected without a check on its member, and without being asked.
+    is_spontaneous: bool,
+}
 
 impl<'a> Dependencies<'a> {
-    /// A client uses its server. A server also uses two kinds of clients, which work for it: a worker,
-    /// which listens on no port, and a replica, which stays connected to a port that it has too.
-    pub fn new(timeline: &'a [Entry]) -> Self {
+    /// `periods` are those of `timeline`, each with its end.
+    pub fn new(timeline: &'a [Entry], periods: &[(&'a TrafficPeriod, u64)]) -> Self {
         let mut ports: BTreeMap<Node<'_>, BTreeSet<u16>> = BTreeMap::new();
-        let mut totals: BTreeMap<_, (u64, u64)> = BTreeMap::new();
-        let mut flows = Vec::new();
+        let (mut flows, mut observers) = (Vec::new(), vec![BTreeSet::new(); periods.len()]);
         for entry in timeline {
             match &entry.observed {
                 Observed::Member(it) if it.ports.is_some() => {
@@ -27,42 +47,119 @@ impl<'a> Dependencies<'a> {
                         .or_default()
                         .extend(it.ports.iter().flatten());
                 }
-                Observed::Traffic(period) => {
-                    for link in &period.links {
-                        let total = totals.entry((&link.from, &link.to)).or_default();
-                        *total = (total.0 + link.attempts, total.1 + link.messages);
+                Observed::Check {
+                    began,
+                    observer: Some(observer),
+                    properties,
+                    ..
+                } if properties.is_delimited => {
+                    let first = periods.partition_point(|(_, ended)| ended <= began);
+                    for index in
+                        (first..periods.len()).take_while(|it| periods[*it].0.began < entry.at)
+                    {
+                        observers[index].insert(observer.as_str());
                     }
                 }
                 Observed::Flow(flow) => flows.push(flow),
                 _ => {}
             }
         }
-        let mut uses: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-        for flow in flows {
-            let (client, server) = (flow.from.as_deref(), flow.to.as_deref());
-            uses.entry(client).or_default().insert(server);
-            let (attempts, messages) = totals
-                .get(&(&flow.from, &flow.to))
-                .copied()
-                .unwrap_or_default();
-            let is_standing = flow.attempts == 0
-                || messages
-                    >= MESSAGES_OF_STANDING_CONNECTION
-                        * attempts.saturating_sub(flow.refused).max(1);
-            let works_for_server = match ports.get(&client) {
-                Some(own) => {
-                    own.is_empty() || (is_standing && flow.port.is_some_and(|it| own.contains(&it)))
-                }
-                None => client.is_some() && is_standing,
-            };
-            if works_for_server {
-                uses.entry(server).or_default().insert(client);
-            }
+        let mut dependencies = Self::default();
+        let clients = flows
+            .iter()
+            .map(|it| (it.from.as_deref(), it.to.as_deref()))
+            .collect();
+        for ((period, _), observers) in periods.iter().zip(&observers) {
+            dependencies.add_period(period, observers, &clients);
         }
-        Self(uses)
+        for flow in flows {
+            dependencies.add_flow(flow, ports.get(&flow.from.as_deref()));
+        }
+        dependencies
+    }
+
+    /// `observers` are the members on which a check ran.
+    fn add_period(
+        &mut self,
+        period: &'a TrafficPeriod,
+        observers: &BTreeSet<&str>,
+        clients: &BTreeSet<Pair<'a>>,
+    ) {
+        let links = || {
+            let active = period
+                .links
+                .iter()
+                .filter(|it| it.attempts + it.messages > 0);
+            active.map(|it| ((it.from.as_deref(), it.to.as_deref()), it))
+        };
+        let requests = links().filter(|(pair, _)| pair.0 == pair.1 || clients.contains(pair));
+        let mut asked: BTreeSet<_> = requests.map(|((_, server), _)| server).collect();
+        asked.extend(
+            period
+                .gaps
+                .iter()
+                .filter(|it| it.1 == Gap::Local)
+                .map(|it| Some(it.0.as_str())),
+        );
+        for (pair, link) in links() {
+            let (has_check, is_asked) = (
+                pair.0.is_some_and(|it| observers.contains(it)),
+                asked.contains(&pair.0),
+            );
+            let habit = self.habits.entry(pair).or_default();
+            habit.attempts += link.attempts;
+            habit.connections += link.attempts.min(link.messages);
+            habit.messages += link.messages;
+            habit.is_of_service |= is_asked || !has_check;
+            habit.is_spontaneous |= link.attempts > 0 && !is_asked && !has_check;
+        }
+    }
+
+    /// A client uses its server. A server also uses two kinds of clients, which work for it: a worker,
+    /// which listens on no port, and a replica, which stays connected to a port that it has too.
+    fn add_flow(&mut self, flow: &'a FlowTotal, client_ports: Option<&BTreeSet<u16>>) {
+        let (client, server) = (flow.from.as_deref(), flow.to.as_deref());
+        let (requests, answers) = (self.habit(client, server), self.habit(server, client));
+        let is_older_than_counters = flow.attempts == 0;
+        let is_standing = is_older_than_counters
+            || requests.messages + answers.messages
+                >= MESSAGES_OF_STANDING_CONNECTION
+                    * (requests.connections + answers.connections).max(1);
+        if !requests.is_of_service && !is_standing {
+            return;
+        }
+        self.uses.entry(client).or_default().insert(server);
+        let is_replica = is_standing
+            && client_ports
+                .zip(flow.port)
+                .is_some_and(|(own, port)| own.contains(&port));
+        if is_replica {
+            self.replications
+                .extend([(client, server), (server, client)]);
+        }
+        if is_replica || client_ports.map_or(client.is_some() && is_standing, BTreeSet::is_empty) {
+            self.uses.entry(server).or_default().insert(client);
+        }
+    }
+
+    fn habit(&self, from: Node<'a>, to: Node<'a>) -> Habit {
+        self.habits.get(&(from, to)).copied().unwrap_or_default()
     }
 
     pub fn used_by(&self, node: Node<'a>) -> impl Iterator<Item = Node<'a>> {
-        self.0.get(&node).into_iter().flatten().copied()
+        self.uses.get(&node).into_iter().flatten().copied()
+    }
+
+    pub fn are_replicas(&self, a: Node<'a>, b: Node<'a>) -> bool {
+        self.replications.contains(&(a, b))
+    }
+
+    /// Whether any program of `from` has ever tried to reach `to`.
+    pub fn has_connected(&self, from: Node<'a>, to: Node<'a>) -> bool {
+        self.habit(from, to).attempts > 0
+    }
+
+    pub fn connects_in_background(&self, from: Node<'a>, to: Node<'a>) -> bool {
+        from.is_some() && from != to && self.habit(from, to).is_spontaneous
     }
 }

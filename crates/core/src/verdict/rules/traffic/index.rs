@@ -42,6 +42,8 @@ pub(crate) struct Measurements<'a> {
     /// By the hash of the question.
     answers: HashMap<u64, BTreeMap<Answer, Vec<&'a Observation>>>,
     faults: HashMap<usize, &'a FaultProperties>,
+    /// By the index of the fault: the traffic of all its time.
+    fault_activities: HashMap<usize, Activity<'a>>,
     network_owners: HashMap<&'a str, &'a str>,
     pub(super) dependencies: Dependencies<'a>,
 }
@@ -54,7 +56,8 @@ impl<'a> Measurements<'a> {
             answers: HashMap::new(),
             faults: HashMap::new(),
             network_owners: HashMap::new(),
-            dependencies: Dependencies::new(timeline),
+            dependencies: Dependencies::default(),
+            fault_activities: HashMap::new(),
         };
         for entry in timeline {
             match &entry.observed {
@@ -75,6 +78,15 @@ impl<'a> Measurements<'a> {
                 _ => {}
             }
         }
+        index.dependencies = Dependencies::new(timeline, &index.periods);
+        let spans = evidence
+            .faults
+            .iter()
+            .enumerate()
+            .filter(|(_, it)| it.class == FaultClass::Network);
+        index.fault_activities = spans
+            .filter_map(|(number, it)| Some((number, index.activity(it.period())?)))
+            .collect();
         for observation in &evidence.observations {
             if let Some((question, answer)) = index.answer_of(observation) {
                 index
@@ -91,6 +103,10 @@ impl<'a> Measurements<'a> {
 
     pub fn fault(&self, index: usize) -> Option<&'a FaultProperties> {
         self.faults.get(&index).copied()
+    }
+
+    pub(super) fn activity_under(&self, fault: &FaultProperties) -> Option<&Activity<'a>> {
+        self.fault_activities.get(&fault.index)
     }
 
     pub(super) fn check(&self, observation: &Observation) -> Option<&'a CheckProperties> {

@@ -27,6 +27,7 @@ pub(crate) fn find_contact<'a>(
     window: Period,
     effect: Option<&FaultProperties>,
 ) -> Finding {
+    let under_fault = effect.and_then(|it| measurements.activity_under(it));
     let effect = effect.filter(|_| observation.failure.is_none());
     let needs_message = effect.is_some_and(|it| it.freezes);
     let is_quick = observation.ended.saturating_sub(observation.began) < SHORTEST_TIMEOUT;
@@ -42,6 +43,8 @@ pub(crate) fn find_contact<'a>(
         observation,
         span,
         activity,
+        under_fault,
+        doubtful: Vec::new(),
         observer: observation
             .viewpoint
             .observer
@@ -53,6 +56,13 @@ pub(crate) fn find_contact<'a>(
     reach.follow_requests(&whole, is_quick && effect.is_some_and(|it| it.is_silent));
     if reach.meets_fault(needs_message) {
         return Finding::Met;
+    }
+    for to in std::mem::take(&mut reach.doubtful) {
+        reach.follow_request(
+            reach.observer,
+            to,
+            reach.activity.has_messages(reach.observer, to),
+        );
     }
     if reach.is_command() && reach.activity.gaps.contains(&(reach.observer, Gap::Local)) {
         reach.follow_service(reach.observer);
@@ -70,6 +80,11 @@ struct Reach<'m, 'a> {
     observation: &'a Observation,
     span: &'a FaultSpan,
     activity: Activity<'a>,
+    /// For a network fault: all of its time. A service can pass on a write after it has answered, or
+    /// answer from what it has failed to fetch before.
+    under_fault: Option<&'m Activity<'a>>,
+    /// The members to which either the check or a service beside it has connected.
+    doubtful: Vec<Node<'a>>,
     observer: Node<'a>,
     /// The links that have carried packets of the check, or of a service that it has asked.
     links: BTreeSet<(Node<'a>, Node<'a>)>,
@@ -118,7 +133,17 @@ impl<'a> Reach<'_, 'a> {
             let is_foreign = has_not_waited
                 && from.is_some()
                 && self.measurements.is_exposed(self.span, from, to);
-            if is_own && !is_foreign && self.activity.has_packets(from, to) {
+            if !is_own || is_foreign || !self.activity.has_packets(from, to) {
+                continue;
+            }
+            if !self.has_failed()
+                && self
+                    .measurements
+                    .dependencies
+                    .connects_in_background(from, to)
+            {
+                self.doubtful.push(to);
+            } else {
                 self.follow_request(
                     from,
                     to,
@@ -146,7 +171,12 @@ impl<'a> Reach<'_, 'a> {
                 continue;
             }
             for used in self.measurements.dependencies.used_by(service) {
-                if self.activity.has_packets(service, used) {
+                if self
+                    .under_fault
+                    .unwrap_or(&self.activity)
+                    .has_packets(service, used)
+                    || self.measurements.dependencies.are_replicas(service, used)
+                {
                     self.links.insert((service, used));
                     // The answer to the check is not a request to its member.
                     pending.extend((used != self.observer).then_some(used));
@@ -223,6 +253,14 @@ impl<'a> Reach<'_, 'a> {
             // A forwarded port refuses on the workstation while the member's port is closed.
             return has_address && self.has_failed();
         }
+        let knows_victim = |node| {
+            let mut victims = self.span.groups.iter().flatten();
+            victims.any(|it| {
+                self.measurements
+                    .dependencies
+                    .has_connected(node, self.measurements.node(it))
+            })
+        };
         let has_sent = |node| {
             self.links
                 .iter()
@@ -230,12 +268,12 @@ impl<'a> Reach<'_, 'a> {
         };
         let may_have_looked_up = |node| {
             self.activity.lookups.get(&node).is_some_and(|lookup| {
-                lookup.remote > 0 || self.has_failed() || !has_sent(node) || self.uses_victim(node)
+                lookup.remote > 0 || self.has_failed() || !has_sent(node) || knows_victim(node)
             })
         };
         let may_come_from_workstation = self.is_command()
             && self.uses_workstation()
-            && (self.has_failed() || (has_sent(None) && self.uses_victim(None)) || has_address);
+            && (self.has_failed() || (has_sent(None) && knows_victim(None)) || has_address);
         may_come_from_workstation || self.senders().any(may_have_looked_up)
     }
 }
