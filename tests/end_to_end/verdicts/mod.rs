@@ -9,6 +9,7 @@ pub(crate) mod html;
 pub(crate) mod identities;
 mod observed;
 pub(crate) mod one_check;
+mod pairs;
 pub(crate) mod report;
 pub(crate) mod stalls;
 pub(crate) mod verdict;
