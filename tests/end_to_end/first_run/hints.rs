@@ -66,7 +66,7 @@ fn suggestions_keep_the_meaning() {
         ("{step: verify db, until: success}", "use `retries`"),
         ("reboot db for 2s", "`kitchen help reboot`"),
         (
-            "{step: exec db, command: id, expect: {not_contains: a}}",
+            "{step: exec db, command: id, expect: {not_exit_code: 1}}",
             "Known are",
         ),
     ] {

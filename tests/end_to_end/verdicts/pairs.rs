@@ -65,3 +65,26 @@ pairs! { shop:
     store_upgrade_random_losses
     udp_drop
 }
+
+pairs! { tickets:
+    breaker_closes
+    chaos_loses_tickets
+    client_library_failover
+    compose_archive_unhealthy
+    compose_history_survives
+    compose_honest_errors
+    compose_upgrade_refuses
+    docker_archive_catches_up
+    docker_lock_after_power_cut
+    docker_rolling_restart
+    drain_and_scale_in
+    frozen_middle_tier
+    index_crashes_late
+    leader_steps_down
+    lossy_gossip
+    pool_after_reboot
+    restore_counts_once
+    stale_cache
+    storage_goes_away
+    subscriber_returns
+}

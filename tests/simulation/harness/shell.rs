@@ -180,7 +180,7 @@ impl Shell {
             ["later", seconds, ref command @ ..] => self.run_later(seconds, command),
             ["crash", code] => self.with_machine(|it| {
                 (it.status, it.ending) =
-                    (Status::Stopped, Some(Ending::Exit(code.parse().unwrap())))
+                    (Status::Stopped, Some(Ending::Exit(code.parse().unwrap())));
             }),
             ["vanish"] => self.with_machine(|it| it.status = Status::Absent),
             ["fail-on", ref numbers @ ..] => return self.count_call(numbers),

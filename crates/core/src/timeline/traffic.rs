@@ -89,6 +89,8 @@ pub(crate) struct FaultProperties {
     pub freezes: bool,
     /// Whether requests across it get no answer at all, so that a client must wait for a timeout.
     pub is_silent: bool,
+    /// Whether it ends with its step, like a reboot.
+    pub is_momentary: bool,
     pub is_one_way: bool,
     /// Whether it is a command of the workstation, which can act on anything.
     pub is_unconfined: bool,
@@ -99,6 +101,8 @@ pub(crate) struct FaultProperties {
 pub(crate) struct CheckProperties {
     /// Hashes of what it asks, and of the answer that it demands.
     pub identity: Option<(u64, u64)>,
+    /// Whether it writes data and reads it back.
+    pub has_history: bool,
     /// Whether periods begin and end with it.
     pub is_delimited: bool,
     /// Whether a part of it can run on the workstation, although it has a member.

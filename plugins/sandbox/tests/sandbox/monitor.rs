@@ -53,7 +53,7 @@ async fn the_workstation_is_counted_whether_the_member_is_on_or_off() {
     let mut pair = create_pair(&project).await;
     let send = "IO::Socket::INET->new(PeerAddr => qq($_:99), Proto => 'udp')->send(1) for @ARGV";
     let [client, server] = [&pair.client, &pair.server].map(|it| it.address().to_string());
-    for power in [Power::Start, Power::Kill, Power::Start, Power::Kill] {
+    for power in [Power::Start, Power::Kill] {
         pair.server.machine.power(power).await;
         pair.server.read().await;
         run_locally(

@@ -39,6 +39,9 @@ const LOG_LIMIT: Duration = Duration::from_secs(5);
 const READ_TAIL: &str = r#"[ ! -d "$FILE" ] || FILE=$FILE/$(ls -t "$FILE" | head -n 1)
 [ -f "$FILE" ] && echo "$FILE" && { echo; tail -c 16384 "$FILE"; } | tail -c 16384 | tail -n +2 | tail -n "$COUNT""#;
 
+/// The title and the last lines of each.
+type Logs = Vec<(String, Vec<String>)>;
+
 /// One line of the explanation, and the instance that it is about.
 struct Finding {
     instance: String,
@@ -85,6 +88,9 @@ pub(crate) async fn explain(
     }
     if !findings.is_empty() {
         add_findings(job, &findings, &mut failure).await;
+    } else if let Some(member) = member.filter(|_| failure.verdict) {
+        let hints = describe_logs(job, member, read_files(job, member), &failure).await;
+        failure.hints.extend(hints);
     }
     failure
 }
@@ -164,7 +170,7 @@ fn list_findings(
         let (instance, mut text) = (incident.state.member.clone(), incident.describe(cluster));
         let tenths = failed_at.map_or(0, |it| it.saturating_sub(incident.at)) / 100_000;
         if incident.state.is_planned && !matches!(incident.state.change, Change::NotReady { .. }) {
-            text += " while a step was acting on it";
+            text += " during or just after a step on it";
         }
         if tenths > 0 {
             text += &format!(
@@ -230,18 +236,8 @@ async fn add_findings(job: &Job<'_>, findings: &[Finding], failure: &mut Failure
             .take(SHOWN_MEMBERS),
     );
     for member in &members {
-        for (title, lines) in timeout(LOG_LIMIT, read_logs(job, member))
-            .await
-            .unwrap_or_default()
-        {
-            let lines = format_log(job, member, &lines);
-            // The failure of a service may already have its output.
-            let is_shown = |line: &String| failure.hints.contains(line);
-            if !lines.iter().all(is_shown) {
-                hints.push(format!("The end of {}:", escapes::shown(&title)));
-                hints.extend(lines);
-            }
-        }
+        hints.extend(describe_logs(job, member, read_output(job, member), failure).await);
+        hints.extend(describe_logs(job, member, read_files(job, member), failure).await);
     }
     if let Some(member) = members.first().filter(|it| can_run_commands(job, it)) {
         let condition = if job.task.cleanup == Some(DestroyPolicy::Always) {
@@ -255,6 +251,24 @@ async fn add_findings(job: &Job<'_>, findings: &[Finding], failure: &mut Failure
         ));
     }
     failure.hints.extend(hints);
+}
+
+async fn describe_logs(
+    job: &Job<'_>,
+    member: &Member,
+    logs: impl Future<Output = Logs>,
+    failure: &Failure,
+) -> Vec<String> {
+    let mut hints = Vec::new();
+    for (title, lines) in timeout(LOG_LIMIT, logs).await.unwrap_or_default() {
+        let lines = format_log(job, member, &lines);
+        // The failure of a service may already have its output.
+        if !lines.iter().all(|line| failure.hints.contains(line)) {
+            hints.push(format!("The end of {}:", escapes::shown(&title)));
+            hints.extend(lines);
+        }
+    }
+    hints
 }
 
 fn format_log(job: &Job<'_>, member: &Member, lines: &[String]) -> Vec<String> {
@@ -291,8 +305,7 @@ fn can_run_commands(job: &Job<'_>, member: &Member) -> bool {
     job.ledger.silenced(name).is_none() && job.monitor.tracks().member(name).is_running()
 }
 
-/// The output of the member, and the files that `collect` and waits name, each with a title.
-async fn read_logs(job: &Job<'_>, member: &Member) -> Vec<(String, Vec<String>)> {
+async fn read_output(job: &Job<'_>, member: &Member) -> Logs {
     let (instance, mut logs) = (&member.instance, Vec::new());
     if let Some(monitor) = job.monitor.instruments.lock().await.get_mut(&instance.name) {
         let lines = monitor
@@ -300,6 +313,12 @@ async fn read_logs(job: &Job<'_>, member: &Member) -> Vec<(String, Vec<String>)>
             .await;
         logs.push((format!("the output of {}", instance.suite), lines));
     }
+    logs
+}
+
+/// The files that `collect` and waits name.
+async fn read_files(job: &Job<'_>, member: &Member) -> Logs {
+    let (instance, mut logs) = (&member.instance, Vec::new());
     let mut files = awaited_logs(job, member);
     files.extend(
         instance

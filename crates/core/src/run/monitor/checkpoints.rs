@@ -217,6 +217,7 @@ pub(crate) fn fault_set(job: &Job<'_>, broken: &Broken, step: &[usize]) {
         word: fault.to_planned().word().into(),
         freezes: fault.freezes(),
         is_silent: broken.impact().is_power() || fault.link_effect().is_some_and(|it| it.is_cut),
+        is_momentary: !fault.lasts(),
         is_one_way: fault.is_one_way(),
         is_unconfined: broken.impact() == Impact::At(Site::Workstation),
     });

@@ -1,9 +1,10 @@
 //! The last readings of a run, and the totals that end its timeline.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use banquet_sdk::monitor::Ending;
+use tokio::time::Instant;
 
 use super::readiness::probe_at_end;
 use super::state::{Depth, READ_LIMIT};
@@ -18,8 +19,8 @@ use crate::verdict::rules::members::{list_breakdowns, list_incidents};
 use crate::verdict::rules::traffic::count_fault_packets;
 use crate::verdict::text::count_of;
 
-/// At the end, a closed port is read this often, with this pause, before it counts as lost.
-const PORT_READINGS: u32 = 12;
+/// At the end, a closed port gets this long to open again.
+const PORT_LIMIT: Duration = Duration::from_secs(3);
 const PORT_PAUSE: Duration = Duration::from_millis(250);
 
 /// After all steps have passed: compares the members with the plan, and completes the timeline.
@@ -32,8 +33,12 @@ pub(crate) async fn after_last_step(job: &Job<'_>) -> Result<(), Failure> {
     {
         job.monitor.read(Depth::AllDrivers, READ_LIMIT).await;
         job.monitor.tracks().step.clear();
+        let started = Instant::now();
         probe_at_end(job).await;
-        for _ in 0..PORT_READINGS {
+        // The last reading begins after the limit, even if the probes or a stall have used up the time.
+        let mut is_last = false;
+        while !is_last {
+            is_last = started.elapsed() >= PORT_LIMIT;
             let lacks_port = job.recorder.read(|evidence, timeline| {
                 let mut breakdowns = list_breakdowns(cluster, evidence, timeline).into_iter();
                 breakdowns.any(|it| {
@@ -108,6 +113,7 @@ fn list_notes(job: &Job<'_>) -> Vec<String> {
                 count_of(count, "exit")
             )
         }));
+        let mut named = BTreeSet::new();
         // A crash during an `exec` looks like its purpose, so the user must judge.
         for incident in list_incidents(timeline) {
             let is_lost = matches!(
@@ -115,15 +121,19 @@ fn list_notes(job: &Job<'_>) -> Vec<String> {
                 Change::PortClosed {
                     is_service: true,
                     ..
-                }
+                } | Change::NotReady { .. }
             ) && incident.end.is_none();
             let has_fault = evidence
                 .faults
                 .iter()
                 .any(|it| it.concerns(&incident.state.member));
-            if is_lost && incident.state.is_planned && !has_fault {
+            if is_lost
+                && incident.state.is_planned
+                && !has_fault
+                && named.insert(&incident.state.member)
+            {
                 notes.push(format!(
-                    "{} while a step was acting on it; taken as intended",
+                    "{}, which a step can have caused; taken as intended",
                     incident.describe(cluster)
                 ));
             }

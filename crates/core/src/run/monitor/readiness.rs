@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use banquet_sdk::wording;
 use futures::FutureExt;
 use tokio::time::{Instant, sleep};
 
@@ -170,6 +171,9 @@ pub(super) async fn keep_confirming(job: &Job<'_>) {
 
 /// After the last step: finds the members that should be ready, and do not recover.
 pub(super) async fn probe_at_end(job: &Job<'_>) {
+    if !job.ledger.broken().is_empty() {
+        return;
+    }
     let _ = job
         .for_each(list_candidates(job), |it| await_recovery(job, it).map(Ok))
         .boxed()
@@ -182,17 +186,21 @@ async fn await_recovery(job: &Job<'_>, (member, ready): (&Member, &Step)) {
         .limit
         .as_ref()
         .map_or(RECOVERY_LIMIT, |it| it.length);
-    let patience = {
+    let (is_excused, has_faults) = {
         let tracks = job.monitor.tracks();
-        if is_excused(job, &tracks, member) {
-            return;
-        }
-        if tracks.faults.is_empty() {
-            timeout.min(RECOVERY_LIMIT)
-        } else {
-            timeout
-        }
+        (is_excused(job, &tracks, member), !tracks.faults.is_empty())
     };
+    if is_excused {
+        return probe(job, (member, ready)).await;
+    }
+    let (patience, mut is_announced) = (
+        if has_faults {
+            timeout
+        } else {
+            timeout.min(RECOVERY_LIMIT)
+        },
+        false,
+    );
     let started = Instant::now();
     while !job.run.stop.soon.is_cancelled() {
         // The last probe begins after the limit, so that a stall of the kitchen cannot use up the time.
@@ -202,6 +210,14 @@ async fn await_recovery(job: &Job<'_>, (member, ready): (&Member, &Step)) {
         }
         if is_last {
             return record_not_ready(job, member, true);
+        }
+        if !std::mem::replace(&mut is_announced, true) {
+            let text = format!(
+                "{} is no longer `ready`; waiting up to {}",
+                member.instance.suite,
+                wording::time(patience)
+            );
+            job.note(&Scope::new(&job.run.stop.soon), text).await;
         }
         sleep(PAUSE).await;
     }

@@ -44,7 +44,7 @@ pub(super) async fn close_monitors(job: &Job<'_>) {
             closing.push(async move {
                 monitor
                     .close(&quiet_context(job, member), &member.state())
-                    .await
+                    .await;
             });
         }
     }

@@ -51,6 +51,7 @@ async fn check_fails_only_while_the_fault_is_in_force() {
     assert_eq!(lines[0], json!({"timeline": 1}));
     let checks = lines[1..]
         .iter()
+        .filter(|it| it["kind"] == "check")
         .map(|it| json!([it["kind"], it["step"], it["observer"], it["passed"]]));
     assert_eq!(
         Value::from_iter(checks),

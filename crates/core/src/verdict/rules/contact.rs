@@ -58,6 +58,26 @@ pub(super) fn contact_during<'a>(
         }
         Timing::Once | Timing::LastProbe | Timing::Recovery => span.overlaps(began, ended),
     };
+    // A workload that writes before a reboot and reads after it needs no operation in between.
+    let tests_durability = measurements.fault(index).is_some_and(|it| it.is_momentary)
+        && measurements
+            .check(observation)
+            .is_some_and(|it| it.has_history)
+        && began <= span.from
+        && span.had_ended(ended);
+    if tests_durability {
+        match find_contact(
+            measurements,
+            observation,
+            span,
+            Period::new(span.from, ended),
+            None,
+        ) {
+            Finding::Met => return Contact::Met,
+            Finding::NotMeasured => return Contact::Assumed,
+            Finding::NotMet => {}
+        }
+    }
     if !overlaps {
         return Contact::Missed;
     }

@@ -68,7 +68,7 @@ fn find_misses(
         misses.push(Miss {
             message,
             is_certain,
-        })
+        });
     };
     if lost > allowed {
         add(

@@ -34,9 +34,7 @@ pub(crate) async fn wait_for_service(
             let health = machine.service_health().await?;
             let lack = match &mut search {
                 Some(search) => search.look(machine).await?,
-                None if health == Health::Ready && !scope.is_single_probe => {
-                    describe_lack(confirm_health(machine).await?)
-                }
+                None if health == Health::Ready => describe_lack(confirm_health(machine).await?),
                 None => describe_lack(health),
             };
             let Some(lack) = lack else { return Ok(()) };
@@ -62,12 +60,15 @@ pub(crate) async fn wait_for_service(
 }
 
 async fn confirm_health(machine: &Machine<'_>) -> Result<Health, Failure> {
-    match machine.as_service() {
-        Some((services, cx)) => Ok(services
-            .confirm_health(&cx, &machine.member.state())
-            .await?),
-        None => Ok(Health::Ready),
+    let Some((services, cx)) = machine.as_service() else {
+        return Ok(Health::Ready);
+    };
+    let state = machine.member.state();
+    // Without a health check, the confirmation only waits.
+    if machine.scope.is_single_probe && !services.required_uptime(&cx, &state).await?.is_zero() {
+        return Ok(Health::Ready);
     }
+    Ok(services.confirm_health(&cx, &state).await?)
 }
 
 fn describe_lack(health: Health) -> Option<String> {

@@ -109,7 +109,7 @@ impl<'a> Measurements<'a> {
         self.fault_activities.get(&fault.index)
     }
 
-    pub(super) fn check(&self, observation: &Observation) -> Option<&'a CheckProperties> {
+    pub fn check(&self, observation: &Observation) -> Option<&'a CheckProperties> {
         self.checks
             .get(&(&observation.step[..], observation.began))
             .copied()

@@ -1,0 +1,22 @@
+x-chat: &chat
+  image: banquet/busybox:1
+  pull_policy: never
+  command: [sh, /app/chat.sh]
+  volumes: ["./data:/app:ro"]
+  healthcheck:
+    test: [CMD, wget, -qO-, "http://127.0.0.1:8080/health"]
+    interval: 1s
+    timeout: 3s
+    retries: 3
+services:
+  room1:
+    <<: *chat
+    environment: {BUG: "${BUG:-none}"}
+  room2:
+    <<: *chat
+    environment: {BUG: "${BUG:-none}"}
+  gateway:
+    <<: *chat
+    environment: {BUG: "${BUG:-none}", PEERS: room1 room2}
+networks:
+  default: {internal: true}
