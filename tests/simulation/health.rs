@@ -156,3 +156,15 @@ fn wait_after_a_command_allows_a_slow_shutdown() {
         .succeeds()
         .prints("taken as intended");
 }
+
+#[test]
+fn verifier_may_restart_the_service_but_not_leave_it_down() {
+    let (stop, steps) = ("later 6 service stop", ["{step: verify b, sleep: 4}"]);
+    project(&format!("{stop}; later 8 service start"), &steps)
+        .kitchen("test --gate")
+        .succeeds();
+    project(stop, &steps)
+        .kitchen("test --gate")
+        .exits(10)
+        .prints("member-down");
+}

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use banquet_sdk::Status;
 
-use super::evidence::{Evidence, FaultClass, FaultSpan};
+use super::evidence::{Evidence, FaultClass, FaultSpan, Timing};
 use crate::event::{Cause, Failure};
 use crate::matrix::{Cluster, WarningCode, WeakPass};
 use crate::timeline::members::{Change, MemberChange};
@@ -54,6 +54,7 @@ impl Incident<'_> {
                 _,
             ) => false,
             (Change::PortClosed { .. }, _) if self.is_cut_off(evidence) => false,
+            (Change::PortClosed { .. }, Some(_)) if self.is_during_test(evidence) => false,
             // A restart must not hide a crash. But a service may restart itself to recover from a fault.
             (Change::PortClosed { was_idle, .. }, Some((end, is_planned))) => {
                 let is_fault = |it: &FaultSpan| {
@@ -66,6 +67,19 @@ impl Incident<'_> {
             (Change::NotReady { is_final }, _) => is_final,
             _ => true,
         }
+    }
+
+    /// A verifier, or a command on the workstation, may restart a service as a part of its test.
+    fn is_during_test(&self, evidence: &Evidence) -> bool {
+        evidence.observations.iter().any(|it| {
+            it.timing == Timing::Once
+                && (it.began..=it.ended + BRIEF_CLOSURE).contains(&self.at)
+                && it
+                    .viewpoint
+                    .observer
+                    .as_ref()
+                    .is_none_or(|name| *name == self.state.member)
+        })
     }
 
     /// Some services close their port on purpose for as long as they cannot reach their peers.
