@@ -3,6 +3,7 @@
 use tokio::time::Instant;
 
 use crate::event::{EventKind, Place};
+use crate::plan::Persistence;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::monitor::checkpoints;
@@ -11,7 +12,7 @@ use crate::state::Broken;
 pub(super) async fn report_set(job: &Job<'_>, broken: &Broken, started: Instant, scope: &Scope) {
     let took = started.elapsed();
     checkpoints::delimit_fault(job).await;
-    checkpoints::fault_set(job, broken, &scope.step);
+    checkpoints::fault_set(job, broken, Persistence::Lasting, &scope.step);
     job.send(EventKind::FaultSet {
         place: place_of(job, broken, scope),
         fault: broken.id,

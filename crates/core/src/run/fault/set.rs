@@ -86,7 +86,7 @@ async fn set_on_member(
         set_or_roll_back(fault, target, &broken).await?;
         report_set(job, &broken, started, scope).await;
     } else {
-        checkpoints::fault_set(job, &broken, &scope.step);
+        checkpoints::fault_set(job, &broken, fault.persistence(), &scope.step);
         set_or_roll_back(fault, target, &broken).await?;
     }
     if fault.impact() == Impact::Off {

@@ -11,7 +11,7 @@ use super::readiness::{keep_confirming, probe_all, record_ready};
 use super::sampler::{close_monitors, keep_sampling, open_monitors};
 use super::state::{Depth, Intervention, Means, READ_LIMIT};
 use crate::matrix::{Kind, Step, StepNode};
-use crate::plan::{Command, Request, Subject};
+use crate::plan::{Command, Persistence, Request, Subject};
 use crate::run::engine::job::Job;
 use crate::run::members::dialer::parse_target;
 use crate::run::members::member::Member;
@@ -208,7 +208,8 @@ pub(crate) async fn delimit_fault(job: &Job<'_>) {
     job.monitor.read(Depth::Period, FAULT_DELAY).await;
 }
 
-pub(crate) fn fault_set(job: &Job<'_>, broken: &Broken, step: &[usize]) {
+/// `broken` does not show its `persistence`: a reboot is stored as a member that is off.
+pub(crate) fn fault_set(job: &Job<'_>, broken: &Broken, persistence: Persistence, step: &[usize]) {
     let (index, fault) = (job.recorder.fault_set(broken, step), broken.decode().fault);
     let mut tracks = job.monitor.tracks();
     tracks.expects_faults = true;
@@ -217,7 +218,7 @@ pub(crate) fn fault_set(job: &Job<'_>, broken: &Broken, step: &[usize]) {
         word: fault.to_planned().word().into(),
         freezes: fault.freezes(),
         is_silent: broken.impact().is_power() || fault.link_effect().is_some_and(|it| it.is_cut),
-        is_momentary: !fault.lasts(),
+        is_momentary: persistence == Persistence::Momentary,
         is_one_way: fault.is_one_way(),
         is_unconfined: broken.impact() == Impact::At(Site::Workstation),
     });

@@ -28,6 +28,10 @@ struct Habit {
     /// The attempts in periods with a message. Those that a fault has swallowed opened no connection.
     connections: u64,
     messages: u64,
+    /// The periods with messages since the other side last connected. One can be a late answer.
+    late_periods: u64,
+    /// Whether it has kept sending over a connection that the other side had opened.
+    is_pushing: bool,
     /// Whether it has sent anything that a check on its member cannot explain.
     is_of_service: bool,
     /// Whether it has connected without a check on its member, and without being asked.
@@ -112,6 +116,17 @@ impl<'a> Dependencies<'a> {
             habit.messages += link.messages;
             habit.is_of_service |= is_asked || !has_check;
             habit.is_spontaneous |= link.attempts > 0 && !is_asked && !has_check;
+            habit.late_periods += u64::from(link.attempts == 0);
+        }
+        for ((client, server), _) in links().filter(|(_, link)| link.attempts > 0) {
+            self.habits
+                .entry((server, client))
+                .or_default()
+                .late_periods = 0;
+        }
+        for (pair, _) in links() {
+            let habit = self.habits.entry(pair).or_default();
+            habit.is_pushing |= habit.late_periods > 1;
         }
     }
 
@@ -122,6 +137,7 @@ impl<'a> Dependencies<'a> {
         let (requests, answers) = (self.habit(client, server), self.habit(server, client));
         let is_older_than_counters = flow.attempts == 0;
         let is_standing = is_older_than_counters
+            || answers.is_pushing
             || requests.messages + answers.messages
                 >= MESSAGES_OF_STANDING_CONNECTION
                     * (requests.connections + answers.connections).max(1);

@@ -170,6 +170,7 @@ impl<'a> Reach<'_, 'a> {
             if service.is_none() || !self.services.insert(service) {
                 continue;
             }
+            self.follow_pushes(service);
             for used in self.measurements.dependencies.used_by(service) {
                 if self
                     .under_fault
@@ -181,6 +182,20 @@ impl<'a> Reach<'_, 'a> {
                     // The answer to the check is not a request to its member.
                     pending.extend((used != self.observer).then_some(used));
                 }
+            }
+        }
+    }
+
+    /// A service can also send to a client that has not just asked, such as a subscriber.
+    fn follow_pushes(&mut self, service: Node<'a>) {
+        let activity = self.under_fault.unwrap_or(&self.activity);
+        let sent = activity
+            .links
+            .range((service, None)..)
+            .take_while(|(link, _)| link.0 == service);
+        for (&(_, client), count) in sent {
+            if count.messages > 0 && activity.count(client, service).messages == 0 {
+                self.links.insert((service, client));
             }
         }
     }
