@@ -42,7 +42,8 @@ impl<'a> Dependencies<'a> {
     /// `periods` are those of `timeline`, each with its end.
     pub fn new(timeline: &'a [Entry], periods: &[(&'a TrafficPeriod, u64)]) -> Self {
         let mut ports: BTreeMap<Node<'_>, BTreeSet<u16>> = BTreeMap::new();
-        let (mut flows, mut observers) = (Vec::new(), vec![BTreeSet::new(); periods.len()]);
+        let (mut flows, mut observers) =
+            (Vec::new(), vec![BTreeMap::<_, bool>::new(); periods.len()]);
         for entry in timeline {
             match &entry.observed {
                 Observed::Member(it) if it.ports.is_some() => {
@@ -56,12 +57,13 @@ impl<'a> Dependencies<'a> {
                     observer: Some(observer),
                     properties,
                     ..
-                } if properties.is_delimited => {
+                } => {
                     let first = periods.partition_point(|(_, ended)| ended <= began);
                     for index in
                         (first..periods.len()).take_while(|it| periods[*it].0.began < entry.at)
                     {
-                        observers[index].insert(observer.as_str());
+                        *observers[index].entry(observer.as_str()).or_default() |=
+                            properties.is_delimited;
                     }
                 }
                 Observed::Flow(flow) => flows.push(flow),
@@ -82,11 +84,11 @@ impl<'a> Dependencies<'a> {
         dependencies
     }
 
-    /// `observers` are the members on which a check ran.
+    /// `observers` are the members on which a check ran, each with whether it delimits the period.
     fn add_period(
         &mut self,
         period: &'a TrafficPeriod,
-        observers: &BTreeSet<&str>,
+        observers: &BTreeMap<&str, bool>,
         clients: &BTreeSet<Pair<'a>>,
     ) {
         let links = || {
@@ -106,16 +108,16 @@ impl<'a> Dependencies<'a> {
                 .map(|it| Some(it.0.as_str())),
         );
         for (pair, link) in links() {
-            let (has_check, is_asked) = (
-                pair.0.is_some_and(|it| observers.contains(it)),
+            let (check, is_asked) = (
+                pair.0.and_then(|it| observers.get(it)),
                 asked.contains(&pair.0),
             );
             let habit = self.habits.entry(pair).or_default();
             habit.attempts += link.attempts;
             habit.connections += link.attempts.min(link.messages);
             habit.messages += link.messages;
-            habit.is_of_service |= is_asked || !has_check;
-            habit.is_spontaneous |= link.attempts > 0 && !is_asked && !has_check;
+            habit.is_of_service |= is_asked || check != Some(&true);
+            habit.is_spontaneous |= link.attempts > 0 && !is_asked && check.is_none();
             habit.late_periods += u64::from(link.attempts == 0);
         }
         for ((client, server), _) in links().filter(|(_, link)| link.attempts > 0) {
