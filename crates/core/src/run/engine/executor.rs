@@ -355,7 +355,7 @@ impl<'a> Executor<'a> {
         let outcome = self.job.node(node, &scope.at(number)).await;
         record_stalls(&self.job, &[number]);
         self.ended(number, node, outcome, started.elapsed())?;
-        checkpoints::after_top_level_step(&self.job, node)
+        checkpoints::after_top_level_step(&self.job, node, started.elapsed())
             .boxed()
             .await;
         Ok(())

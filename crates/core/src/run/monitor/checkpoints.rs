@@ -10,8 +10,9 @@ use super::conclusion::record_totals;
 use super::readiness::{keep_confirming, probe_all, record_ready};
 use super::sampler::{close_monitors, keep_sampling, open_monitors};
 use super::state::{Depth, Intervention, Means, READ_LIMIT};
+use crate::event::Failure;
 use crate::matrix::{Kind, Step, StepNode};
-use crate::plan::{Command, Persistence, Request, Subject};
+use crate::plan::{Command, DestroyPolicy, Persistence, Request, Subject};
 use crate::run::engine::job::Job;
 use crate::run::members::dialer::parse_target;
 use crate::run::members::member::Member;
@@ -21,11 +22,16 @@ use crate::timeline::traffic::FaultProperties;
 
 /// With the value `off`, nothing is measured.
 const SWITCH_VARIABLE: &str = "KITCHEN_MONITOR";
+/// After a shorter block, the next step does not wait for the reading.
+const SHORT_BLOCK: Duration = Duration::from_millis(500);
 /// A reading may make a fault this much longer.
 const FAULT_DELAY: Duration = Duration::from_millis(50);
 
 /// Watches the cluster from its first step until `work` has ended.
-pub(crate) async fn with_monitor<T>(job: &Job<'_>, work: impl Future<Output = T>) -> T {
+pub(crate) async fn with_monitor(
+    job: &Job<'_>,
+    work: impl Future<Output = Result<(), Failure>>,
+) -> Result<(), Failure> {
     let is_enabled = matches!(job.task.subject, Subject::Cluster(_))
         && matches!(
             job.run.command,
@@ -52,7 +58,17 @@ pub(crate) async fn with_monitor<T>(job: &Job<'_>, work: impl Future<Output = T>
     };
     job.monitor.tracks().is_enabled = false;
     record_totals(job);
-    close_monitors(job).await;
+    if result.is_ok()
+        && job
+            .task
+            .cleanup
+            .is_some_and(|it| it != DestroyPolicy::Never)
+    {
+        // The counters are destroyed with their machines.
+        job.monitor.instruments.lock().await.clear();
+    } else {
+        close_monitors(job).await;
+    }
     result
 }
 
@@ -62,18 +78,26 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
     if monitor.started.is_cancelled() || !monitor.tracks().is_enabled {
         return;
     }
-    let mut nodes = job.task.cluster.iter().flat_map(|it| &it.steps);
-    let has_faults = nodes.any(|node| node.has(&|step| can_set_faults(job, step)));
+    let has = |is_wanted: &dyn Fn(&Step) -> bool| {
+        job.task
+            .cluster
+            .iter()
+            .flat_map(|it| &it.steps)
+            .any(|node| node.has(&|step| is_wanted(step)))
+    };
+    let has_faults = has(&|step| step.form().sets_faults);
+    let expects_faults = has_faults || has(&|step| can_request_faults(job, step));
     open_monitors(
         job,
-        if has_faults {
+        if expects_faults {
             Effort::High
         } else {
             Effort::Low
         },
     )
     .await;
-    monitor.tracks().expects_faults = has_faults;
+    monitor.tracks().expects_faults = expects_faults;
+    monitor.tracks().has_faults = has_faults;
     monitor.started.cancel();
     if has_faults {
         monitor.read(Depth::Monitors, READ_LIMIT).await;
@@ -95,22 +119,25 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
 }
 
 /// A test on the workstation can ask for faults with `kitchen step`.
-fn can_set_faults(job: &Job<'_>, step: &Step) -> bool {
+fn can_request_faults(job: &Job<'_>, step: &Step) -> bool {
     let is_local = |member: &Member| {
         let instance = member.instance.for_step(step);
         job.registry().placement(Kind::Verifier, &instance.verifier) != Placement::Member
     };
-    step.form().sets_faults
-        || (step.form().accepts_requests && job.of_step(step).ok().is_none_or(is_local))
+    step.form().accepts_requests && job.of_step(step).ok().is_none_or(is_local)
 }
 
-pub(crate) async fn after_top_level_step(job: &Job<'_>, node: &StepNode) {
+pub(crate) async fn after_top_level_step(job: &Job<'_>, node: &StepNode, took: Duration) {
     if !job.monitor.is_active()
         || !matches!(node, StepNode::Block(it) if it.options.group.is_none())
     {
         return;
     }
-    job.monitor.read(Depth::Monitors, READ_LIMIT).await;
+    if took < SHORT_BLOCK {
+        job.monitor.request(Depth::Monitors);
+    } else {
+        job.monitor.read(Depth::Monitors, READ_LIMIT).await;
+    }
     if job.ledger.broken().is_empty() {
         probe_all(job).await;
     }
@@ -165,8 +192,11 @@ pub(crate) fn intervene<'a>(
 
 /// Separates the packets of a check from those before or after it. Without a fault, nobody needs that.
 pub(crate) async fn delimit_check(job: &Job<'_>) {
-    if job.monitor.expects_faults() {
+    if job.monitor.has_faults() {
         job.monitor.read(Depth::Period, READ_LIMIT).await;
+    } else if job.monitor.expects_faults() && !job.monitor.tracks().has_reading {
+        // A test that will ask for a fault may first show who uses whom.
+        job.monitor.read(Depth::Monitors, READ_LIMIT).await;
     }
 }
 
@@ -212,7 +242,7 @@ pub(crate) async fn delimit_fault(job: &Job<'_>) {
 pub(crate) fn fault_set(job: &Job<'_>, broken: &Broken, persistence: Persistence, step: &[usize]) {
     let (index, fault) = (job.recorder.fault_set(broken, step), broken.decode().fault);
     let mut tracks = job.monitor.tracks();
-    tracks.expects_faults = true;
+    (tracks.expects_faults, tracks.has_faults) = (true, true);
     tracks.faults.push(FaultProperties {
         index,
         word: fault.to_planned().word().into(),

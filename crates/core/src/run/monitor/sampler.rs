@@ -86,6 +86,7 @@ async fn sample(job: &Job<'_>, depth: Depth) {
     let readings = read_all(job, depth).await;
     faulty.extend(list_faulty(job));
     let tracks = &mut *job.monitor.tracks();
+    tracks.has_reading = true;
     for (member, reading) in &readings {
         assign_addresses(job, tracks, member, reading.as_ref().ok());
     }

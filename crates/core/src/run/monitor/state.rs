@@ -41,6 +41,9 @@ pub(super) struct Tracks {
     pub has_totals: bool,
     /// Whether a step or a test can set a fault.
     pub expects_faults: bool,
+    /// Whether the plan has a fault, or a test has set one.
+    pub has_faults: bool,
+    pub has_reading: bool,
     pub members: HashMap<String, MemberTrack>,
     pub traffic: TrafficTrack,
     pub faults: Vec<FaultProperties>,
@@ -76,6 +79,10 @@ impl ClusterMonitor {
 
     pub(super) fn is_active(&self) -> bool {
         self.started.is_cancelled() && self.tracks().is_enabled
+    }
+
+    pub fn has_faults(&self) -> bool {
+        self.tracks().has_faults
     }
 
     pub fn expects_faults(&self) -> bool {

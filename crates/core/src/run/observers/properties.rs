@@ -49,7 +49,7 @@ pub(super) fn describe_check(job: &Job<'_>, path: &[usize]) -> CheckProperties {
             hash(has_demand.then_some(&demand)),
         )),
         has_history: step.form().watches && step.form().keeps_data,
-        is_delimited: step.checks() && !step.form().watches,
+        is_delimited: job.monitor.has_faults() && step.checks() && !step.form().watches,
         // A plugin in another process need not say where it runs its tests.
         uses_workstation: step.form().runs_tests,
         peers: named.map(|it| it.name.clone()).collect(),
