@@ -6,6 +6,11 @@
 
 #![warn(missing_docs)]
 
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub mod copier;
+#[doc(hidden)]
+pub mod copy_protocol;
 pub mod frame;
 #[cfg(target_os = "linux")]
 #[doc(hidden)]

@@ -1,6 +1,10 @@
 //! The helper program. See the library of this crate.
 
 #[cfg(target_os = "linux")]
+mod copier;
+#[cfg(target_os = "linux")]
+mod copy_protocol;
+#[cfg(target_os = "linux")]
 mod frame;
 #[cfg(target_os = "linux")]
 mod holder;
@@ -18,6 +22,7 @@ fn main() -> std::io::Result<()> {
     return match &Vec::from_iter(std::env::args())[..] {
         [_, mode, container] if mode == "processes" => processes::serve(container),
         [_, mode, chain] if mode == "hold" => program::hold(chain),
+        [_, mode, transfers @ ..] if mode == "copy" => copier::serve(transfers),
         _ => program::serve(),
     };
     #[cfg(not(target_os = "linux"))]
