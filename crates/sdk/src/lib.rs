@@ -27,6 +27,7 @@ mod output;
 mod peers;
 mod placement;
 pub mod power_control;
+pub mod project_copy;
 mod provisioner;
 mod relay;
 mod retry;
@@ -63,8 +64,8 @@ pub use relay::{Exchange, ExchangeFailure, Relay, RelayPlace};
 pub use retry::Retry;
 pub use section::{Alternative, Origin, PluginInfo, Section, WeakSetting};
 pub use services::{
-    Health, NETWORK_OWNER, OutputPosition, SERVICE_ADDRESSES, SERVICE_OUTPUT_NOTE, Services,
-    UNPUBLISHED_PORTS,
+    CRASH_LOOP, Health, NETWORK_OWNER, OutputPosition, SERVICE_ADDRESSES, SERVICE_OUTPUT_NOTE,
+    Services, UNPUBLISHED_PORTS,
 };
 pub use snapshot::{Disk, DiskAction, Reads, Snapshots};
 pub use state::{MemoryStore, State, StateStore};

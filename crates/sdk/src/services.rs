@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use crate::project_copy::ProjectCopy;
 use crate::{Changes, Context, Result, Section, State, async_trait};
 
 /// Key of the state: the suite whose network stack the member uses, if it has none of its own.
@@ -20,6 +21,9 @@ pub const SERVICE_ADDRESSES: &str = "service_addresses";
 
 /// The note that precedes the output of a service in a run. Reports keep what follows off the terminal.
 pub const SERVICE_OUTPUT_NOTE: &str = "output of the service:";
+
+/// Begins the text of [`Health::Exited`] for a service that has used up its restarts.
+pub const CRASH_LOOP: &str = "crashes in a loop";
 
 /// The condition of a service. Each text continues the sentence "the service …".
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +57,11 @@ pub enum OutputPosition {
 /// See [`Driver::as_services`](crate::Driver::as_services). All calls get the driver's context.
 #[async_trait]
 pub trait Services: Send + Sync {
+    /// Set if the cluster is a copy of a project that the user also runs by hand.
+    fn as_project_copy(&self) -> Option<&dyn ProjectCopy> {
+        None
+    }
+
     /// The condition of the service now.
     async fn health(&self, cx: &Context, state: &State) -> Result<Health>;
 

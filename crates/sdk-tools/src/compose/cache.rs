@@ -16,7 +16,7 @@ use crate::files::locate;
 use crate::{private, text};
 
 /// An entry of another format is computed again.
-const FORMAT: u32 = 1;
+const FORMAT: u32 = 2;
 /// Limits of the search for inputs. Beyond them nothing is cached.
 const LARGEST_FILE: u64 = 8 << 20;
 const MOST_FILES: usize = 500;
@@ -111,6 +111,7 @@ fn hash_inputs(
     Some(hash(&(
         env!("CARGO_PKG_VERSION"),
         project,
+        root.to_string_lossy(),
         contents,
         variables,
     )))
@@ -129,7 +130,15 @@ fn find_inputs(
     let mut pending: Vec<PathBuf> = named.map(|file| locate(file, root)).collect();
     pending.push(directory.join(".env"));
     let mut contents = BTreeMap::new();
-    let mut names = BTreeSet::from(["COMPOSE_PROFILES", "COMPOSE_ENV_FILES"].map(String::from));
+    let mut names = BTreeSet::from(
+        [
+            "COMPOSE_PROFILES",
+            "COMPOSE_ENV_FILES",
+            "COMPOSE_PROJECT_NAME",
+            "HOME",
+        ]
+        .map(String::from),
+    );
     // Variables can name files, as in `include: ["${PART}"]`.
     let mut values: Vec<String> = project.environment.values().cloned().collect();
     while let Some(file) = pending.pop() {

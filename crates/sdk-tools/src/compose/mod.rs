@@ -2,14 +2,25 @@
 //! starts them. Compose itself parses the files.
 
 mod cache;
+mod copy;
+mod model;
 mod outline;
+mod ports;
 mod program;
 mod project;
+mod storage;
 
 pub use cache::{read_outline, unused_variables};
+pub use copy::CopyOptions;
 pub use outline::{Lifetime, Outline, Service};
+pub use ports::Port;
 pub use program::Program;
 pub use project::Project;
+#[doc(hidden)]
+pub use storage::Storage;
 
 /// The name of the key in `kitchen.yml`, of the driver and of the provisioner.
 pub const NAME: &str = "compose";
+
+/// Begins the error of a member that was not created because of another one, whose error has the details.
+pub const NOT_STARTED: &str = "the cluster did not start: ";

@@ -8,6 +8,10 @@ use banquet_sdk::{Error, ErrorKind, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::model::entries;
+use super::ports::{Port, read_ports};
+use super::storage::{Storage, read_writable_storage};
+
 /// Docker's default of `interval` and `timeout` in a health check.
 const PROBE_DEFAULT: Duration = Duration::from_secs(30);
 const DEFAULT_RETRIES: u64 = 3;
@@ -21,6 +25,12 @@ const MOST_REPLICAS: u64 = 1000;
 pub struct Outline {
     /// The services of the active profiles.
     pub services: Vec<Service>,
+    /// The name of the user's own project.
+    #[serde(default)]
+    pub name: String,
+    /// The engine's names of the external networks, by their names in the file.
+    #[serde(default)]
+    pub external_networks: BTreeMap<String, String>,
 }
 
 /// How long a service is meant to run.
@@ -59,6 +69,18 @@ pub struct Service {
     pub published_ports: BTreeMap<String, u64>,
     /// Whether it has `pid: host`.
     pub shares_host_processes: bool,
+    /// Whether it has `restart: "no"`, and not just no policy.
+    #[serde(default)]
+    pub forbids_restarts: bool,
+    /// Its `container_name`.
+    #[serde(default)]
+    pub container_name: Option<String>,
+    /// Its `ports` and `expose`.
+    #[serde(default)]
+    pub ports: Vec<Port>,
+    #[doc(hidden)]
+    #[serde(default)]
+    pub writable_storage: Vec<Storage>,
 }
 
 impl Outline {
@@ -73,6 +95,11 @@ impl Outline {
             .map(|(name, service)| Service::new(name, service, model, awaited.contains(name)));
         let outline = Self {
             services: services.collect::<Result<_>>()?,
+            name: model["name"].as_str().unwrap_or_default().into(),
+            external_networks: entries(&model["networks"])
+                .filter(|(_, it)| it["external"] == true)
+                .map(|(key, it)| (key.clone(), it["name"].as_str().unwrap_or(key).into()))
+                .collect(),
         };
         let mut names = HashSet::new();
         if let Some((_, member)) = outline.members().find(|(_, member)| !names.insert(*member)) {
@@ -150,6 +177,10 @@ impl Service {
                 .filter_map(|it| Some((it["published"].as_str()?.into(), it["target"].as_u64()?)))
                 .collect(),
             shares_host_processes: service["pid"] == "host",
+            forbids_restarts: service["restart"] == "no" || restart == "none",
+            container_name: service["container_name"].as_str().map(String::from),
+            ports: read_ports(service),
+            writable_storage: read_writable_storage(service, model),
         })
     }
 }
@@ -166,10 +197,6 @@ fn ready_limit(check: Option<&Value>) -> Duration {
         .saturating_add(time("timeout").unwrap_or(PROBE_DEFAULT))
         .saturating_add(time("start_period").unwrap_or_default());
     limit.clamp(Duration::from_secs(60), Duration::from_secs(3600))
-}
-
-fn entries(map: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    map.as_object().into_iter().flatten()
 }
 
 #[cfg(test)]

@@ -77,15 +77,19 @@ impl Program {
     /// The model of `project` with everything resolved, and Compose's warnings. In the model, each
     /// `$` is written `$$`, so Compose can read it again. It can contain secrets.
     pub async fn resolve(&self, project: &Project, root: &Path) -> Result<(Value, Vec<String>)> {
-        let mut command = self.command_for(project, root);
-        for file in &project.files {
-            command.arg("--file").arg(locate(file, root));
-        }
-        for profile in &project.profiles {
-            command.arg(format!("--profile={profile}"));
-        }
-        command.args(["config", "--format", "json"]);
-        let output = capture(command).await?;
+        let print = |format: &str| {
+            let mut command = self.command_for(project, root);
+            for file in &project.files {
+                command.arg("--file").arg(locate(file, root));
+            }
+            for profile in &project.profiles {
+                command.arg(format!("--profile={profile}"));
+            }
+            command.args(["config", "--format", format]);
+            capture(command)
+        };
+        let (json, yaml) = tokio::try_join!(print("json"), print("yaml"))?;
+        let output = if json.status.success() { &json } else { &yaml };
         let printed = String::from_utf8_lossy(&output.stderr);
         let lines = printed.lines().filter(|line| !line.trim().is_empty());
         let (warnings, errors): (Vec<_>, Vec<_>) = lines.partition(|it| warning_text(it).is_some());
@@ -97,8 +101,8 @@ impl Program {
         if !output.status.success() {
             return Err(refusal(errors.join("\n")).with_hints(warnings));
         }
-        let model = serde_json::from_slice(&output.stdout);
-        let model = model.map_err(|error| refusal(format!("it printed no JSON ({error})")))?;
+        let model = super::model::combine(&json.stdout, &yaml.stdout);
+        let model = model.ok_or_else(|| refusal("it printed neither JSON nor YAML".into()))?;
         Ok((model, warnings))
     }
 }

@@ -9,6 +9,8 @@ mod cmd;
 mod interpreter;
 mod names;
 mod networks;
+#[doc(hidden)]
+pub mod ports;
 #[cfg(unix)]
 mod unix;
 #[cfg(windows)]

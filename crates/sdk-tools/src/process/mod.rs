@@ -15,7 +15,7 @@ use tokio::process::Command;
 
 pub use ends::{Ends, kill, kill_group};
 pub use output::{Collect, LineSplitter, LineWriter, MAX_LINE, forward};
-pub use start::{Bond, Started, path, spawn, start};
+pub use start::{Bond, PATH_PREFIX, Started, path, spawn, start};
 
 use banquet_sdk::{Context, Error, ExitStatus, Output, Result, Stdin, Stream};
 

@@ -68,6 +68,29 @@ pub(crate) fn led(command: &mut Command) {
     {
         command.env("PATH", path);
     }
+    apply_path_prefix(command);
+}
+
+/// The variable of a command with a directory that comes first in its `PATH`. Unlike `PATH` itself, it
+/// does no harm if a plugin passes it on to a machine.
+#[doc(hidden)]
+pub const PATH_PREFIX: &str = "KITCHEN_PATH_PREFIX";
+
+fn apply_path_prefix(command: &mut Command) {
+    let read = |name: &str| {
+        let mut variables = command.as_std().get_envs();
+        variables.find(|it| it.0 == name)?.1.map(OsString::from)
+    };
+    let Some(prefix) = read(PATH_PREFIX) else {
+        return;
+    };
+    let rest = read("PATH")
+        .or_else(|| std::env::var_os("PATH"))
+        .unwrap_or_default();
+    let directories = std::iter::once(prefix.into()).chain(std::env::split_paths(&rest));
+    if let Ok(path) = std::env::join_paths(directories) {
+        command.env("PATH", path).env_remove(PATH_PREFIX);
+    }
 }
 
 /// `PATH` of commands of the workstation; none where they simply inherit it.

@@ -1,0 +1,16 @@
+//! The keys of `compose` that say how a cluster is kept apart from the user's own project.
+
+use serde::{Deserialize, Serialize};
+
+/// The keys `mounts`, `shared` and `ports` for one platform.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct CopyOptions {
+    /// `mounts: private`.
+    pub has_private_mounts: bool,
+    /// The paths, volumes and networks that stay shared.
+    pub shared: Vec<String>,
+    /// `ports: publish`.
+    pub publishes_ports: bool,
+}

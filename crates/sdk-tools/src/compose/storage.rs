@@ -1,0 +1,88 @@
+//! The storage of a service that exists outside of its project. A new project name does not separate it.
+
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::model::items;
+
+/// The source of a mount. `key` is the name of a volume in the Compose file.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[doc(hidden)]
+pub enum Storage {
+    Bind(PathBuf),
+    /// A volume whose `driver_opts` name a directory of the engine's host.
+    DirectoryVolume {
+        key: String,
+        path: PathBuf,
+    },
+    /// A volume whose `driver_opts` name another device, such as an NFS export.
+    DeviceVolume {
+        key: String,
+    },
+    ExternalVolume {
+        key: String,
+        name: String,
+    },
+    /// All volumes of a container of another project.
+    Container(String),
+}
+
+impl Storage {
+    /// For an entry of a service's `volumes`. None if only the project has it.
+    pub fn of_mount(mount: &Value, model: &Value) -> Option<Self> {
+        let source = read_text(&mount["source"])?;
+        match mount["type"].as_str()? {
+            "bind" => Some(Self::Bind(source.into())),
+            "volume" => Self::of_volume(source.clone(), &model["volumes"][source]),
+            _ => None,
+        }
+    }
+
+    fn of_volume(key: String, volume: &Value) -> Option<Self> {
+        if volume["external"] == true {
+            let name = read_text(&volume["name"]).unwrap_or_else(|| key.clone());
+            return Some(Self::ExternalVolume { key, name });
+        }
+        let options = &volume["driver_opts"];
+        if volume["driver"].as_str().is_some_and(|it| it != "local") {
+            // This is the option of the plugin local-persist.
+            let path = read_text(&options["mountpoint"])?.into();
+            return Some(Self::DirectoryVolume { key, path });
+        }
+        let path = read_text(&options["device"])?.into();
+        let mut flags = options["o"].as_str().unwrap_or_default().split(',');
+        if flags.any(|it| ["bind", "rbind"].contains(&it.trim())) {
+            return Some(Self::DirectoryVolume { key, path });
+        }
+        (options["type"] != "tmpfs" && options["type"] != "ramfs")
+            .then_some(Self::DeviceVolume { key })
+    }
+}
+
+pub(super) fn read_writable_storage(service: &Value, model: &Value) -> Vec<Storage> {
+    let mounts = items(&service["volumes"]).filter(|it| it["read_only"] != true);
+    let is_own = |name: &str| {
+        super::model::entries(&model["services"]).any(|(_, it)| it["container_name"] == name)
+    };
+    let containers = items(&service["volumes_from"])
+        .filter_map(|it| {
+            Some(
+                it.as_str()?
+                    .strip_prefix("container:")?
+                    .trim_end_matches(":rw"),
+            )
+        })
+        .filter(|name| !name.ends_with(":ro") && !is_own(name))
+        .map(|name| Storage::Container(name.into()));
+    mounts
+        .filter_map(|it| Storage::of_mount(it, model))
+        .chain(containers)
+        .collect()
+}
+
+fn read_text(value: &Value) -> Option<String> {
+    Some(value.as_str()?.replace("$$", "$"))
+}
