@@ -3,6 +3,11 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    // Tests on a Compose cluster call this program as `docker`.
+    #[cfg(feature = "docker")]
+    if let Some(code) = banquet_docker::wrapper_main(std::env::args_os()) {
+        return code;
+    }
     // The sandbox executes this same program anew inside the namespaces of an instance.
     #[cfg(feature = "sandbox")]
     if let Some(code) = banquet_sandbox::helper_main(std::env::args_os().skip(1)) {

@@ -19,6 +19,6 @@ mod networks;
 mod power;
 
 pub use access::transport::{DockerTransport, TransportSettings};
-pub use compose::{Compose, ComposeProvisioner};
+pub use compose::{Compose, ComposeProvisioner, wrapper_main};
 pub use config::settings::Settings;
 pub use driver::Docker;

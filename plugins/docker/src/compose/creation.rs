@@ -5,25 +5,24 @@
 use std::time::Duration;
 
 use banquet_sdk::{Error, ErrorKind, Result};
-use banquet_sdk_tools::compose::Lifetime;
+use banquet_sdk_tools::compose::{Lifetime, NOT_STARTED};
 use futures::future::join_all;
 use serde_json::Value;
 use tokio::time::Instant;
 
 use super::explain::StartError;
 use super::health::{Subject, find_culprit, settle};
-use super::isolation::container_name;
 use super::shared::{Outcome, Queue};
 use super::stack::Stack;
-use super::{cleanup, explain, output};
+use super::{cleanup, output};
 
 /// Creates the member of `stack.cx`, unless an earlier request has done it.
-pub async fn create(stack: &Stack<'_>, allow_exit: bool, limit: Duration) -> Result<()> {
+pub async fn create(stack: &Stack<'_>, subject: Subject, limit: Duration) -> Result<()> {
     let suite = &stack.cx.identity.suite;
     let mut queue = stack.cluster.queue.lock().await;
     if !queue.results.contains_key(suite) {
-        if !queue.pending.iter().any(|(pending, _)| pending == suite) {
-            queue.pending.push((suite.clone(), allow_exit));
+        if !queue.pending.iter().any(|it| it.suite == *suite) {
+            queue.pending.push(subject);
         }
         let instance = stack.cx.identity.instance.clone();
         queue.instances.insert(suite.clone(), instance);
@@ -46,20 +45,22 @@ async fn create_pending(stack: &Stack<'_>, queue: &mut Queue, limit: Duration) -
     for warning in &resolved.warnings {
         cx.note(format!("warning of Compose: {warning}")).await;
     }
-    let subject = |(suite, allow_exit): &(String, bool)| Subject {
-        suite: suite.clone(),
-        container: container_name(&cx.identity, suite),
+    let subject = |pending: &Subject| Subject {
         lifetime: resolved
             .outline
-            .service_of(suite)
+            .service_of(&pending.suite)
             .map_or(Lifetime::Unknown, |it| it.lifetime),
-        allow_exit: *allow_exit,
+        ..pending.clone()
     };
     let subjects: Vec<Subject> = queue.pending.iter().map(subject).collect();
     let members: Vec<&str> = subjects.iter().map(|it| it.suite.as_str()).collect();
-    let model = stack.define(&resolved, queue.instances.clone(), &members, |_| {})?;
-    explain::warn_of_shared_directories(engine, cx, &model, &members).await;
-    let result = start(stack, &model, &subjects, &["--no-recreate"], limit).await;
+    let result = match stack
+        .define(&resolved, queue.instances.clone(), &members, |_| {})
+        .await
+    {
+        Ok(model) => start(stack, &model, &subjects, &["--no-recreate"], limit).await,
+        Err(error) => Err(error.into()),
+    };
     let service = result.as_ref().err().and_then(|it| it.service.as_deref());
     let blamed = members.iter().position(|member| Some(*member) == service);
     let result = result.map_err(Error::from);
@@ -100,7 +101,7 @@ async fn create_pending(stack: &Stack<'_>, queue: &mut Queue, limit: Duration) -
 fn shorten(error: &Error) -> Error {
     let first_line = error.message.lines().next().unwrap_or_default();
     let reason = first_line.split("; ").next().unwrap_or_default();
-    Error::new(error.kind, format!("the cluster did not start: {reason}"))
+    Error::new(error.kind, format!("{NOT_STARTED}{reason}"))
 }
 
 /// Builds and starts `subjects`, and waits until they are ready. `options` are those of `compose up`.

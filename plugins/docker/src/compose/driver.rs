@@ -14,13 +14,14 @@ use banquet_sdk_tools::compose::{NAME, Program};
 
 use super::isolation::container_name;
 use super::monitor::ServiceMonitor;
+use super::mounts::sharing;
 use super::services::ComposeServices;
 use super::settings::{Settings, docker_context, no_service};
 use super::stack::read_file;
 use super::{cleanup, creation, member, names};
 use crate::containers::power::switch;
 use crate::containers::volumes::remove_volumes_by_name;
-use crate::containers::{container, find, replace};
+use crate::containers::{container, find, replace, volume_marker};
 use crate::driver::Docker;
 use crate::engine::client::Engine;
 use crate::power::switcher::Switcher;
@@ -130,15 +131,33 @@ impl Driver for Compose {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        cx.config::<Settings>()?.project(cx).map(drop)
+        let settings: Settings = cx.config()?;
+        let policy = settings.policy(cx)?;
+        let service = policy
+            .options
+            .has_private_mounts
+            .then(|| settings.service(cx).ok())
+            .flatten();
+        service.map_or(Ok(()), |it| sharing::check_service(&policy, &it))
     }
 
     fn warnings(&self, cx: &Context) -> Vec<Error> {
-        let Ok(service) = cx.config::<Settings>().and_then(|it| it.service(cx)) else {
+        let read = |it: Settings| Ok((it.policy(cx)?, it.outline(cx)?));
+        let Ok((policy, outline)) = cx.config().and_then(read) else {
+            return Vec::new();
+        };
+        let Some(service) = outline.service_of(&cx.identity.suite) else {
             return Vec::new();
         };
         let on_host = (service.network_mode.as_deref() == Some("host")).then_some("of the host");
         let external = service.external_networks.iter().map(String::as_str);
+        let external = external.filter(|key| {
+            let name = outline
+                .external_networks
+                .get(*key)
+                .map_or(*key, String::as_str);
+            !policy.options.has_private_mounts && !policy.lists(&[key, name])
+        });
         let warning = |network| {
             let name = &service.name;
             let message = format!(
@@ -146,7 +165,12 @@ impl Driver for Compose {
             );
             Error::config("/name", message)
         };
-        on_host.into_iter().chain(external).map(warning).collect()
+        on_host
+            .into_iter()
+            .chain(external)
+            .map(warning)
+            .chain(sharing::warn_of_unused_entries(&policy, &outline))
+            .collect()
     }
 
     async fn gossip(&self, cx: &Context, peers: &Peers, state: &mut State) -> Result<()> {
@@ -165,8 +189,8 @@ impl Driver for Compose {
             .map(|it| (it.suite.clone(), it.instance.clone()))
             .collect();
         queue.results.remove(suite);
-        queue.pending.retain(|(pending, _)| pending != suite);
-        queue.pending.push((suite.clone(), settings.allow_exit));
+        queue.pending.retain(|it| it.suite != *suite);
+        queue.pending.push(member::subject(cx, state)?);
         Ok(())
     }
 
@@ -180,7 +204,11 @@ impl Driver for Compose {
         let resolved = cluster.resolved(cx, project).await?;
         member::announce(&engine, cx, &resolved.model, state)?;
         let stack = self.services.stack(cx, &engine, &cluster, project);
-        let creating = creation::create(&stack, settings.allow_exit, settings.start_timeout());
+        let creating = creation::create(
+            &stack,
+            member::subject(cx, state)?,
+            settings.start_timeout(),
+        );
         let created = cx.bounded("creating the services", creating).await;
         if created.is_err() && read_file(cx)?.is_none() {
             // All was removed, so `destroy` need not wait for this container to appear.
@@ -194,9 +222,7 @@ impl Driver for Compose {
         member::record_service(service, &model, suite, state);
         if state.get(banquet_sdk::NETWORK_OWNER).is_some() {
             // It is replaced together with its owner, in a call that does not have this state.
-            let subject = member::subject(cx, state)?;
-            member::record_anonymous_volumes(&engine, &subject, &model["services"][suite], state)
-                .await?;
+            member::record_anonymous_volumes(&engine, cx, &model["services"][suite], state).await?;
         }
         member::record_addresses(&engine, self.services.reach(), cx, state).await
     }
@@ -370,7 +396,10 @@ impl Driver for Compose {
         let engine = self.services.engine(cx, &State::in_memory()).await?;
         let listed = cleanup::orphaned_volumes(&engine).await?.into_iter();
         let same = listed.filter(|it| it.identity == orphan.identity && it.names == orphan.names);
-        remove_volumes_by_name(&engine, cx, same.flat_map(|it| it.names).collect()).await?;
+        for name in Vec::from_iter(same.flat_map(|it| it.names)) {
+            remove_volumes_by_name(&engine, cx, volume_marker::read(&engine, &name).await).await?;
+            remove_volumes_by_name(&engine, cx, vec![name]).await?;
+        }
         Ok(true)
     }
 }

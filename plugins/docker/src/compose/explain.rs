@@ -1,15 +1,10 @@
 //! Relates the errors of Compose and of the engine to the user's files and services.
 
-use std::collections::HashMap;
-use std::path::Path;
-
-use banquet_sdk::{Context, Error, ErrorKind};
+use banquet_sdk::{Error, ErrorKind};
 use banquet_sdk_tools::compose::Project;
 use serde_json::Value;
 
-use super::isolation::{items, project_name, unescape};
-use crate::containers::find;
-use crate::engine::client::Engine;
+use super::isolation::{items, unescape};
 
 pub const PROJECT_LABEL: &str = "com.docker.compose.project";
 
@@ -24,7 +19,8 @@ const KNOWN_ERRORS: [(&str, ErrorKind, &str); 6] = [
         "overlaps with other one",
         ErrorKind::Machine,
         "Another network has the fixed subnet of this project, and a subnet cannot be shared. \
-         Wait until the other copy is destroyed, or remove `ipam` from the network.",
+         If your own project has it, run `docker compose down`: `stop` keeps the network. \
+         Otherwise wait until the other cluster is destroyed, or remove `ipam` from the network.",
     ),
     (
         "non-overlapping",
@@ -124,54 +120,6 @@ fn has_word(text: &str, word: &str) -> bool {
     text.match_indices(word).any(|(at, _)| {
         !text[..at].ends_with(is_in_word) && !text[at + word.len()..].starts_with(is_in_word)
     })
-}
-
-/// Warns if `members` can write to a directory that a container of another project has mounted too.
-pub async fn warn_of_shared_directories(
-    engine: &Engine,
-    cx: &Context,
-    model: &Value,
-    members: &[&str],
-) {
-    let writable = members.iter().flat_map(|member| {
-        let mounts = items(&model["services"][member]["volumes"]);
-        let binds = mounts.filter(|it| it["type"] == "bind" && it["read_only"] != true);
-        binds.filter_map(move |it| Some((unescape(it["source"].as_str()?), *member)))
-    });
-    let mut writable: HashMap<_, _> = writable
-        .filter(|(path, _)| Path::new(path).is_dir())
-        .collect();
-    if writable.is_empty() {
-        return;
-    }
-    let running = HashMap::from([("status".into(), vec!["running".into()])]);
-    let own = project_name(&cx.identity);
-    for container in find::list(engine, running).await.unwrap_or_default() {
-        if container
-            .labels
-            .as_ref()
-            .and_then(|it| it.get(PROJECT_LABEL))
-            == Some(&own)
-        {
-            continue;
-        }
-        let name = container.names.unwrap_or_default().concat();
-        for source in container
-            .mounts
-            .into_iter()
-            .flatten()
-            .filter_map(|it| it.source)
-        {
-            if let Some(member) = writable.remove(&source) {
-                let name = name.trim_start_matches('/');
-                cx.note(format!(
-                    "warning: {member} can write to {source}, which the container {name} uses too. \
-                     Mount it with `:ro`, or use a named volume."
-                ))
-                .await;
-            }
-        }
-    }
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use banquet_sdk::{Error, Health, Result, Status};
+use banquet_sdk::{CRASH_LOOP, Error, Health, Result, Status};
 use banquet_sdk_tools::compose::Lifetime;
 use banquet_sdk_tools::tool::shorten_line;
 use bollard::models::{ContainerInspectResponse, HealthStatusEnum, RestartPolicyNameEnum};
@@ -23,6 +23,7 @@ pub struct Subject {
     pub container: String,
     pub lifetime: Lifetime,
     pub allow_exit: bool,
+    pub max_restarts: Option<u32>,
 }
 
 struct Finding {
@@ -52,7 +53,9 @@ impl Subject {
             .and_then(|it| it.restart_policy.as_ref()?.name);
         let has_ended = container::has_ended(&found);
         Ok(Finding {
-            health: if has_ended {
+            health: if let Some(how) = self.describe_crash_loop(&found) {
+                Health::Exited(how)
+            } else if has_ended {
                 self.health_after_exit(engine, &found).await
             } else {
                 self.health_before_exit(&found)
@@ -61,6 +64,17 @@ impl Subject {
             has_restart_policy: policy.is_some_and(|it| {
                 ![RestartPolicyNameEnum::NO, RestartPolicyNameEnum::EMPTY].contains(&it)
             }),
+        })
+    }
+
+    /// The engine counts the restarts since the last start that the policy has not made.
+    fn describe_crash_loop(&self, found: &ContainerInspectResponse) -> Option<String> {
+        let (state, count) = (found.state.as_ref()?, found.restart_count?);
+        let code = state.exit_code.unwrap_or_default();
+        let is_over_limit = count > self.max_restarts?.into() && state.restarting == Some(true);
+        let has_given_up = count > 0 && code != 0 && container::has_ended(found);
+        (is_over_limit || has_given_up).then(|| {
+            format!("{CRASH_LOOP}: it has ended with exit code {code} again, at restart {count}")
         })
     }
 
@@ -119,6 +133,7 @@ impl Subject {
 
     fn failure(&self, finding: &Finding) -> Option<StartError> {
         match &finding.health {
+            Health::Exited(how) if how.starts_with(CRASH_LOOP) => Some(self.start_error(how, None)),
             Health::Exited(how) => {
                 let hint = "If it may exit, give its suite `driver: {allow_exit: true}`.";
                 Some(self.start_error(how, Some(hint)))

@@ -8,11 +8,12 @@ use serde_json::{Value, json};
 
 use super::health::Subject;
 use super::isolation::{container_name, entries, items, resource_name};
+use super::mounts::copies;
 use super::names;
 use super::settings::Settings;
 use crate::containers::find::{ID, NAME};
 use crate::containers::start::note_addresses;
-use crate::containers::{container, find, replace};
+use crate::containers::{container, find, replace, volume_marker};
 use crate::engine::client::Engine;
 use crate::networks::reach::Reach;
 
@@ -34,8 +35,9 @@ pub fn announce(engine: &Engine, cx: &Context, model: &Value, state: &mut State)
 /// Records the networks and volumes of the user's `model`. `gc` keeps those that a state names.
 pub fn record_resources(cx: &Context, model: &Value, state: &mut State) {
     let all = entries(&model["networks"]).chain(entries(&model["volumes"]));
-    let own = all.filter(|(_, it)| it["external"] != true);
-    let names = own.map(|(name, _)| resource_name(&cx.identity, name));
+    // External ones may be replaced by copies.
+    let names = all.map(|(name, _)| name.as_str()).chain([copies::VOLUME]);
+    let names = names.map(|name| resource_name(&cx.identity, name));
     add_names(state, RESOURCES, names);
 }
 
@@ -92,11 +94,13 @@ pub async fn record_addresses(
 /// Records the anonymous volumes of the container before Compose replaces it, and returns its id.
 pub async fn record_anonymous_volumes(
     engine: &Engine,
-    subject: &Subject,
+    cx: &Context,
     service: &Value,
     state: &mut State,
 ) -> Result<Option<String>> {
-    let Some(found) = find::inspect(engine, &subject.container).await? else {
+    let Some(found) =
+        find::inspect(engine, &container_name(&cx.identity, &cx.identity.suite)).await?
+    else {
         return Ok(None);
     };
     let is_named = |target: &str| {
@@ -114,6 +118,8 @@ pub async fn record_anonymous_volumes(
         .filter(|name| replace::is_generated_name(name));
     add_names(state, INHERITED_VOLUMES, anonymous);
     state.checkpoint()?;
+    let volumes = inherited_volumes(state);
+    volume_marker::create(engine, cx, state, &volumes).await?;
     Ok(found.id)
 }
 
@@ -123,11 +129,13 @@ pub fn inherited_volumes(state: &State) -> Vec<String> {
 
 pub fn subject(cx: &Context, state: &State) -> Result<Subject> {
     let lifetime = state.get(LIFETIME).cloned().map(serde_json::from_value);
+    let settings: Settings = cx.config()?;
     Ok(Subject {
         suite: cx.identity.suite.clone(),
         container: container_name(&cx.identity, &cx.identity.suite),
         lifetime: lifetime.and_then(Result::ok).unwrap_or(Lifetime::Unknown),
-        allow_exit: cx.config::<Settings>()?.allow_exit,
+        allow_exit: settings.allows_exit(cx),
+        max_restarts: settings.max_restarts,
     })
 }
 

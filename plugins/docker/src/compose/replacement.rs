@@ -12,7 +12,7 @@ use super::isolation::{container_name, entries};
 use super::stack::{Stack, require_file};
 use super::{cleanup, member, names, restart_policy};
 use crate::containers::create::Shared;
-use crate::containers::{container, find, remove, replace, volume_marker};
+use crate::containers::{container, find, remove, replace};
 use crate::engine::client::Engine;
 use crate::power::{placeholders, switcher};
 
@@ -34,10 +34,8 @@ pub async fn recreate(
             resolve_duplicate(engine, cx, &container_name(&cx.identity, member)).await?;
         }
     }
-    let (subject, service) = (member::subject(cx, state)?, &model["services"][suite]);
-    member::record_anonymous_volumes(engine, &subject, service, state).await?;
-    let volumes = member::inherited_volumes(state);
-    volume_marker::create(engine, cx, state, &volumes).await?;
+    let service = &model["services"][suite];
+    member::record_anonymous_volumes(engine, cx, service, state).await?;
     release_fixed_addresses(engine, cx, service, state).await?;
     state.set(member::RECREATED, true);
     replace::begin(state)?;

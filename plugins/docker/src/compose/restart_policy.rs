@@ -18,7 +18,7 @@ pub const OFF: Policy = (Name::NO, 0);
 pub async fn allow(engine: &Engine, cx: &Context, is_allowed: bool) -> Result<()> {
     let suite = &cx.identity.suite;
     let defined = read(&read_file(cx)?.unwrap_or_default()["services"][suite]);
-    if defined == OFF || cx.config::<Settings>()?.allow_exit {
+    if defined == OFF || cx.config::<Settings>()?.allows_exit(cx) {
         return Ok(());
     }
     set(

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
+use banquet_sdk::project_copy::ProjectCopy;
 use banquet_sdk::{
     Changes, Context, Health, OutputPosition, Result, Section, Services, State, async_trait,
 };
@@ -12,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::health::Subject;
 use super::isolation::{container_name, entries, escape, unescape};
+use super::project_copy::ComposeCopy;
 use super::settings::{Settings, Update, docker_context, no_service};
 use super::shared::{Cluster, Clusters};
 use super::stack::{Stack, read_file, require_file};
@@ -24,13 +26,18 @@ use crate::networks::reach::Reach;
 #[derive(Debug)]
 pub struct ComposeServices {
     docker: Docker,
+    copy: ComposeCopy,
     pub clusters: Clusters,
 }
 
 impl ComposeServices {
     pub fn new(docker: Docker) -> Self {
         let clusters = Clusters::default();
-        Self { docker, clusters }
+        Self {
+            copy: ComposeCopy(docker.clone()),
+            docker,
+            clusters,
+        }
     }
 
     pub async fn engine(&self, cx: &Context, state: &State) -> Result<Engine> {
@@ -53,6 +60,7 @@ impl ComposeServices {
             cx,
             engine,
             engines,
+            helpers: &self.reach().helpers,
             cluster,
             project,
         }
@@ -61,6 +69,10 @@ impl ComposeServices {
 
 #[async_trait]
 impl Services for ComposeServices {
+    fn as_project_copy(&self) -> Option<&dyn ProjectCopy> {
+        Some(&self.copy)
+    }
+
     async fn health(&self, cx: &Context, state: &State) -> Result<Health> {
         let engine = self.engine(cx, state).await?;
         member::subject(cx, state)?.health(&engine).await
@@ -178,7 +190,7 @@ async fn update_member(
     let stored = require_file(cx)?;
     let old = member::subject(cx, state)?;
     let old_id =
-        member::record_anonymous_volumes(engine, &old, &stored["services"][suite], state).await?;
+        member::record_anonymous_volumes(engine, cx, &stored["services"][suite], state).await?;
     let had_ended = !matches!(
         old.health(engine).await?,
         Health::Ready | Health::NotReady(_)
@@ -187,7 +199,9 @@ async fn update_member(
     state.remove(member::RECREATED);
     member::record_resources(cx, &resolved.model, state);
     state.checkpoint()?;
-    let model = stack.define(&resolved, BTreeMap::new(), &[suite], |it| apply(update, it))?;
+    let model = stack
+        .define(&resolved, BTreeMap::new(), &[suite], |it| apply(update, it))
+        .await?;
     let service = resolved.outline.service_of(suite);
     member::record_service(
         service.ok_or_else(|| no_service(stack.project, suite))?,

@@ -5,10 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::lenient::{Seconds, Text};
+use banquet_sdk::project_copy::AWAITED_EXIT;
 use banquet_sdk::{Context, Error, Result, Section};
-use banquet_sdk_tools::compose::{Project, Service, read_outline};
+use banquet_sdk_tools::compose::{CopyOptions, Outline, Project, Service, read_outline};
 use schemars::JsonSchema;
 use serde::Deserialize;
+
+use super::mounts::policy::Policy;
 
 const START_TIMEOUT: Duration = Duration::from_secs(600);
 
@@ -17,7 +20,10 @@ const START_TIMEOUT: Duration = Duration::from_secs(600);
 #[serde(default)]
 pub struct Settings {
     /// The service may exit without failing the test, and keeps its `restart` policy.
-    pub allow_exit: bool,
+    allow_exit: bool,
+    /// A service that its policy restarts more often than this crashes in a loop. That ends a wait
+    /// for it, and fails the test; default: no limit.
+    pub max_restarts: Option<u32>,
     /// Time limit in seconds to pull images, start the services and wait until they are healthy;
     /// default: 600.
     start_timeout: Option<Seconds>,
@@ -25,9 +31,18 @@ pub struct Settings {
     socket: Option<String>,
     /// Set by the kitchen: the key `compose`, by platform.
     #[schemars(with = "BTreeMap<String, serde_json::Value>")]
-    projects: BTreeMap<String, Project>,
+    projects: BTreeMap<String, Variant>,
     /// Set by the kitchen: the names in the key `secrets`.
     pub masked: Vec<String>,
+}
+
+/// The key `compose` for one platform.
+#[derive(Clone, Debug, Deserialize)]
+struct Variant {
+    #[serde(flatten)]
+    project: Project,
+    #[serde(default)]
+    copy: CopyOptions,
 }
 
 /// Settings of the provisioner `compose`.
@@ -45,7 +60,27 @@ impl Settings {
         self.start_timeout.as_ref().map_or(START_TIMEOUT, |it| it.0)
     }
 
+    pub fn allows_exit(&self, cx: &Context) -> bool {
+        self.allow_exit || cx.environment.get(AWAITED_EXIT).is_some()
+    }
+
     pub fn project(&self, cx: &Context) -> Result<&Project> {
+        Ok(&self.variant(cx)?.project)
+    }
+
+    pub fn outline(&self, cx: &Context) -> Result<Outline> {
+        read_outline(self.project(cx)?, &cx.root)
+    }
+
+    pub fn policy(&self, cx: &Context) -> Result<Policy> {
+        let Variant { project, copy } = self.variant(cx)?;
+        Ok(Policy {
+            options: copy.clone(),
+            directory: project.directory(&cx.root),
+        })
+    }
+
+    fn variant(&self, cx: &Context) -> Result<&Variant> {
         self.projects.get(&cx.identity.platform).ok_or_else(|| {
             Error::config("/name", "the driver `compose` is not named directly").hint(
                 "Write `compose: compose.yaml` at the top of the file. Its services become suites.",

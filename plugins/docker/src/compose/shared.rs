@@ -8,6 +8,9 @@ use banquet_sdk_tools::compose::{Outline, Program, Project};
 use serde_json::Value;
 use tokio::sync::OnceCell;
 
+use super::health::Subject;
+use super::mounts::rewrite::replace_networks;
+use super::settings::Settings;
 use crate::engine::client::lock;
 
 /// The user's project as Compose reads it.
@@ -23,8 +26,7 @@ pub struct Resolved {
 pub struct Queue {
     /// The instance of each suite of the cluster.
     pub instances: BTreeMap<String, String>,
-    /// Each suite, and whether it may exit.
-    pub pending: Vec<(String, bool)>,
+    pub pending: Vec<Subject>,
     pub results: HashMap<String, Outcome>,
 }
 
@@ -42,7 +44,7 @@ pub struct Cluster {
     /// Locked while Compose creates members.
     pub queue: tokio::sync::Mutex<Queue>,
     /// Locked while the stored file is changed.
-    pub file: Mutex<()>,
+    pub file: tokio::sync::Mutex<()>,
 }
 
 impl Cluster {
@@ -57,7 +59,8 @@ impl Cluster {
     }
 
     pub async fn resolve(&self, cx: &Context, project: &Project) -> Result<Resolved> {
-        let (model, warnings) = self.program().await?.resolve(project, &cx.root).await?;
+        let (mut model, warnings) = self.program().await?.resolve(project, &cx.root).await?;
+        replace_networks(&mut model, &cx.config::<Settings>()?.policy(cx)?);
         let outline = Outline::from_model(&model)?;
         Ok(Resolved {
             model,

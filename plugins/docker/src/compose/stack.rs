@@ -11,11 +11,16 @@ use banquet_sdk_tools::{private, process};
 use serde_json::{Value, json};
 
 use super::explain::{self, StartError};
+use super::host_ports;
 use super::isolation::{Isolation, entries, escape, project_name, unescape};
+use super::mounts::copies::Copies;
+use super::mounts::policy::Source;
+use super::mounts::rewrite::redirect_mounts;
 use super::progress::Progress;
-use super::settings::no_service;
+use super::settings::{Settings, no_service};
 use super::shared::{Cluster, Resolved};
-use crate::engine::client::{Engine, Engines, lock};
+use crate::engine::client::{Engine, Engines};
+use crate::helper::Helpers;
 
 /// The extension field with what later runs need to label members as the first one did. With other
 /// labels, Compose would create networks and volumes again.
@@ -55,25 +60,47 @@ pub fn require_file(cx: &Context) -> Result<Value> {
     })
 }
 
+fn read_copies(model: &Value) -> Copies {
+    let text = model[EXTENSION]["copies"].as_str().unwrap_or_default();
+    serde_json::from_str(&unescape(text)).unwrap_or_default()
+}
+
+/// The variables that lead Compose to `engine`.
+pub fn engine_variables(engines: &Engines, engine: &Engine, cx: &Context) -> Vec<(String, String)> {
+    let mut variables = vec![(
+        "DOCKER_HOST".into(),
+        engines.host_for_tools(cx, &engine.endpoint),
+    )];
+    if let Some(directory) = &engine.endpoint.certificates {
+        variables.push((
+            "DOCKER_CERT_PATH".into(),
+            directory.to_string_lossy().into(),
+        ));
+        variables.push(("DOCKER_TLS_VERIFY".into(), "1".into()));
+    }
+    variables
+}
+
 pub struct Stack<'a> {
     pub cx: &'a Context,
     pub engine: &'a Engine,
     pub engines: &'a Engines,
+    pub helpers: &'a Helpers,
     pub cluster: &'a Cluster,
     pub project: &'a Project,
 }
 
 impl Stack<'_> {
     /// Stores the definitions of `members` after `change`, and returns the whole model. Other members
-    /// keep the definitions with which they were created.
-    pub fn define(
+    /// keep the definitions with which they were created. It first makes the copies of private mounts.
+    pub async fn define(
         &self,
         resolved: &Resolved,
         mut instances: BTreeMap<String, String>,
         members: &[&str],
         change: impl Fn(&mut Value),
     ) -> Result<Value> {
-        let _turn = lock(&self.cluster.file);
+        let _turn = self.cluster.file.lock().await;
         let stored = read_file(self.cx)?.unwrap_or_default();
         for (suite, instance) in entries(&stored[EXTENSION]["instances"]) {
             let instance = unescape(instance.as_str().unwrap_or_default());
@@ -84,8 +111,23 @@ impl Stack<'_> {
             run: run.unwrap_or(&self.cx.identity.run).to_owned(),
             ..self.cx.identity.clone()
         };
+        let (policy, mut copies) = (
+            self.cx.config::<Settings>()?.policy(self.cx)?,
+            read_copies(&stored),
+        );
+        let sources = policy.sources_to_copy(&resolved.outline);
+        copies
+            .add(
+                (self.engine, self.helpers),
+                self.cx,
+                &policy,
+                sources,
+                &resolved.model["volumes"],
+            )
+            .await?;
+        let ports = host_ports::list_ports(&resolved.outline, policy.options.publishes_ports);
         let isolation = Isolation {
-            model: &resolved.model,
+            model: &redirect_mounts(&resolved.model, &policy, &copies),
             outline: &resolved.outline,
             identity: &identity,
             instances: &instances,
@@ -98,6 +140,7 @@ impl Stack<'_> {
                 let message = format!("the service {member} has a `provider`, and no container");
                 return Err(Error::unsupported(message).hint("Put it into a profile."));
             }
+            host_ports::add_published(service, member, &ports);
             change(service);
         }
         for kind in ["services", "networks", "volumes"] {
@@ -112,6 +155,10 @@ impl Stack<'_> {
             .map(|(suite, it)| (suite, escape(it)))
             .collect();
         model[EXTENSION] = json!({"format": FORMAT, "run": identity.run, "instances": instances});
+        if !copies.directory.is_empty() {
+            model[EXTENSION]["copies"] =
+                escape(&serde_json::to_string(&copies).map_err(std::io::Error::from)?).into();
+        }
         private::replace(&file_path(self.cx), format!("{model:#}\n").as_bytes())?;
         Ok(model)
     }
@@ -152,11 +199,21 @@ impl Stack<'_> {
         }
         arguments.push("--");
         let started = self.run(&arguments, members, limit).await;
-        started.map_err(|error| explain::failed_start(error, model, members, self.project))
+        started.map_err(|error| {
+            let (mut failure, copies) = (
+                explain::failed_start(error, model, members, self.project),
+                read_copies(model),
+            );
+            if !copies.directory.is_empty() {
+                let prefix = Source::Path("/".into()).copy_in(&copies.directory);
+                failure.error.message = failure.error.message.replace(&prefix, "");
+            }
+            failure
+        })
     }
 
     async fn run(&self, arguments: &[&str], services: &[&str], limit: Duration) -> Result<()> {
-        let (cx, endpoint) = (self.cx, &self.engine.endpoint);
+        let cx = self.cx;
         let mut command = self
             .cluster
             .program()
@@ -165,12 +222,7 @@ impl Stack<'_> {
         command.args(["--project-name", &project_name(&cx.identity), "--file"]);
         command.arg(file_path(cx)).args(arguments).args(services);
         command.env_remove("DOCKER_CONTEXT");
-        command.env("DOCKER_HOST", self.engines.host_for_tools(cx, endpoint));
-        if let Some(directory) = &endpoint.certificates {
-            command
-                .env("DOCKER_CERT_PATH", directory)
-                .env("DOCKER_TLS_VERIFY", "1");
-        }
+        command.envs(engine_variables(self.engines, self.engine, cx));
         let progress = Progress::new(&*cx.output, &project_name(&cx.identity));
         let running = tokio::time::timeout(limit, process::run(command, &Stdin::Empty, &progress));
         let what = format!("`compose {}`", arguments[0]);

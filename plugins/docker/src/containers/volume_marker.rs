@@ -1,8 +1,6 @@
 //! An empty volume whose label lists the anonymous volumes that a member has inherited. Those cannot
 //! get labels themselves, so `destroy` would not find them if the state is lost.
 
-use std::collections::HashMap;
-
 use banquet_sdk::{Context, Identity, Result, State};
 use bollard::models::VolumeCreateRequest;
 
@@ -27,21 +25,35 @@ pub async fn create(
     let name = find_name(cx, state);
     state.set(KEY, name.clone());
     state.checkpoint()?;
+    let mut listed = read(engine, &name).await;
+    if volumes.iter().all(|it| listed.contains(it)) {
+        return Ok(());
+    }
+    // The labels of a volume cannot be changed.
+    if !listed.is_empty() {
+        remove_volumes_by_name(engine, cx, vec![name.clone()]).await?;
+    }
+    listed.retain(|it| !volumes.contains(it));
+    let mut all = labels::of_cluster(&cx.identity);
+    all.insert(LABEL.into(), [&listed, volumes].concat().join(" "));
     let request = VolumeCreateRequest {
         name: Some(name),
-        labels: Some(HashMap::from([(LABEL.into(), volumes.join(" "))])),
+        labels: Some(all),
         ..VolumeCreateRequest::default()
     };
-    let exists = engine
-        .asked
-        .inspect_volume(&find_name(cx, state))
-        .await
-        .is_ok();
-    if !exists {
-        let created = engine.docker.create_volume(request).await;
-        created.map_err(engine.doing("record the anonymous volumes"))?;
-    }
-    Ok(())
+    let created = engine.docker.create_volume(request).await;
+    created
+        .map(drop)
+        .map_err(engine.doing("record the anonymous volumes"))
+}
+
+/// The volumes that the volume `name` lists, if it is a marker.
+pub async fn read(engine: &Engine, name: &str) -> Vec<String> {
+    let marker = engine.asked.inspect_volume(name).await.ok();
+    let listed = marker
+        .and_then(|mut it| it.labels.remove(LABEL))
+        .unwrap_or_default();
+    listed.split_whitespace().map(String::from).collect()
 }
 
 /// Removes the listed volumes, and then the marker. The member's container must be gone.

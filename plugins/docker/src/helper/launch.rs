@@ -1,6 +1,7 @@
 //! Starts one helper container.
 
 use banquet_sdk::{Identity, Result};
+use bollard::container::AttachContainerResults;
 use bollard::models::{
     ContainerCreateBody, ContainerInspectResponse, EndpointIpamConfig, EndpointSettings,
     HostConfig, HostConfigLogConfig, NetworkingConfig,
@@ -75,7 +76,7 @@ pub fn new_name() -> String {
     format!("banquet-helper-{:012x}", rand::random::<u64>() >> 16)
 }
 
-/// Adds what all helpers have to `body`, and starts that container.
+/// Starts a helper that speaks in frames.
 pub async fn run(
     engine: &Engine,
     owner: &Identity,
@@ -84,10 +85,22 @@ pub async fn run(
     body: ContainerCreateBody,
     interruption: Interruption,
 ) -> Result<Session> {
+    let attached = start(engine, owner, image, &name, body).await?;
+    Session::open(name, attached.output, attached.input, interruption).await
+}
+
+/// Adds what all helpers have to `body`, and starts that container.
+pub async fn start(
+    engine: &Engine,
+    owner: &Identity,
+    image: &str,
+    name: &str,
+    body: ContainerCreateBody,
+) -> Result<AttachContainerResults> {
     let body = ContainerCreateBody {
         image: Some(image.into()),
         entrypoint: Some(vec![image::PROGRAM.into()]),
-        labels: Some(labels::of_container(owner, &name)),
+        labels: Some(labels::of_container(owner, name)),
         attach_stdin: Some(true),
         attach_stdout: Some(true),
         attach_stderr: Some(true),
@@ -95,7 +108,7 @@ pub async fn run(
         ..body
     };
     let options = CreateContainerOptions {
-        name: Some(name.clone()),
+        name: Some(name.into()),
         ..CreateContainerOptions::default()
     };
     let created = engine.asked.create_container(Some(options), body).await;
@@ -106,11 +119,11 @@ pub async fn run(
         .stdout(true)
         .stderr(true)
         .build();
-    let attached = engine.asked.attach_container(&name, Some(options)).await;
+    let attached = engine.asked.attach_container(name, Some(options)).await;
     let attached = attached.map_err(engine.doing("attach to the helper container"))?;
-    let started = engine.asked.start_container(&name, None).await;
+    let started = engine.asked.start_container(name, None).await;
     started.map_err(engine.doing("start the helper container"))?;
-    Session::open(name, attached.output, attached.input, interruption).await
+    Ok(attached)
 }
 
 pub fn base_config() -> HostConfig {

@@ -4,9 +4,10 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, Weak};
 
 use banquet_sdk::{Identity, Result};
+use bollard::container::AttachContainerResults;
 
 use super::image;
-use super::launch::{Site, launch, run};
+use super::launch::{Site, launch, new_name, run, start};
 use super::session::{Interruption, Session};
 use super::task::Task;
 use crate::engine::client::{Engine, lock};
@@ -60,10 +61,7 @@ impl Helpers {
         let session = match running.filter(|it| it.is_open() && slot.site.as_ref() == Some(&site)) {
             Some(session) => session,
             None => {
-                let image = {
-                    let _turn = owner.import.lock().await;
-                    image::ensure(engine, identity).await?
-                };
+                let image = self.ensure_image(engine, identity).await?;
                 let interruption = owner.interruption.clone();
                 Arc::new(launch(engine, identity, &image, &site, interruption).await?)
             }
@@ -84,11 +82,7 @@ impl Helpers {
         name: String,
         task: Task<'_>,
     ) -> Result<Session> {
-        let owner = self.owner(identity);
-        let image = {
-            let _turn = owner.import.lock().await;
-            image::ensure(engine, identity).await?
-        };
+        let image = self.ensure_image(engine, identity).await?;
         run(
             engine,
             identity,
@@ -98,6 +92,30 @@ impl Helpers {
             Interruption::default(),
         )
         .await
+    }
+
+    /// Starts a helper of the cluster whose input and output the caller handles.
+    pub async fn start_attached(
+        &self,
+        engine: &Engine,
+        identity: &Identity,
+        task: Task<'_>,
+    ) -> Result<AttachContainerResults> {
+        let image = self.ensure_image(engine, identity).await?;
+        start(
+            engine,
+            &image::owner(identity),
+            &image,
+            &new_name(),
+            task.body(),
+        )
+        .await
+    }
+
+    async fn ensure_image(&self, engine: &Engine, identity: &Identity) -> Result<String> {
+        let owner = self.owner(identity);
+        let _turn = owner.import.lock().await;
+        image::ensure(engine, identity).await
     }
 
     /// Lets the instance's helper and those of its networks exit as soon as nobody uses them.

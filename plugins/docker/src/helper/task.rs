@@ -1,6 +1,7 @@
 //! The settings of helpers that have one task, and are not shared.
 
-use bollard::models::{ContainerCreateBody, HostConfig};
+use banquet_helper::copy_protocol::Transfer;
+use bollard::models::{ContainerCreateBody, HostConfig, Mount};
 
 use super::launch::{Site, base_config, host_config};
 
@@ -12,6 +13,11 @@ pub enum Task<'a> {
     Placeholder { network: &'a str, is_lasting: bool },
     /// Holds the packets of an nftables chain in a member's network stack. It outlives this process.
     Holder { site: &'a Site, chain: &'a str },
+    /// Copies files of any owner between its mounts.
+    Copy {
+        mounts: &'a [Mount],
+        transfers: &'a [Transfer],
+    },
 }
 
 impl Task<'_> {
@@ -28,6 +34,30 @@ impl Task<'_> {
                     ..ContainerCreateBody::default()
                 }
             }
+            Self::Copy { mounts, transfers } => ContainerCreateBody {
+                cmd: Some(
+                    ["copy".into()]
+                        .into_iter()
+                        .chain(transfers.iter().flat_map(Transfer::to_arguments))
+                        .collect(),
+                ),
+                stdin_once: Some(true),
+                network_disabled: Some(true),
+                host_config: Some(HostConfig {
+                    mounts: Some(mounts.into()),
+                    network_mode: Some("none".into()),
+                    userns_mode: Some("host".into()),
+                    cap_add: Some(
+                        ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "SETFCAP"]
+                            .map(String::from)
+                            .into(),
+                    ),
+                    // Otherwise SELinux would demand new labels on the user's files.
+                    security_opt: Some(vec!["label=disable".into()]),
+                    ..base_config()
+                }),
+                ..ContainerCreateBody::default()
+            },
             Self::Processes { container } => ContainerCreateBody {
                 cmd: Some(vec!["processes".into(), container.into()]),
                 stdin_once: Some(true),

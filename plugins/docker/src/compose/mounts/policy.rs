@@ -1,0 +1,202 @@
+//! Decides which storage a cluster copies, and which it shares.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::path::{Component, Path, PathBuf};
+
+use banquet_sdk_tools::compose::{CopyOptions, Outline, Storage};
+use banquet_sdk_tools::files::{locate, normalize};
+use banquet_sdk_tools::os;
+use serde::{Deserialize, Serialize};
+
+/// A copy of these would be useless, or would contain itself.
+const SYSTEM_DIRECTORIES: [&str; 5] = ["/", "/run", "/var", "/var/lib", "/var/run"];
+const SYSTEM_TREES: [&str; 5] = [
+    "/dev",
+    "/proc",
+    "/sys",
+    "/var/lib/docker",
+    "/var/lib/containers",
+];
+
+/// The origin of a copy.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Source {
+    /// Without symbolic links.
+    Path(PathBuf),
+    /// The engine's name of a volume.
+    Volume(String),
+    /// The file's name of a volume with a device.
+    Device(String),
+}
+
+impl Source {
+    /// The place of its copy below `directory`, which is on the engine's machine.
+    pub fn copy_in(&self, directory: &str) -> String {
+        match self {
+            Self::Path(path) => join(&format!("{directory}/paths"), path),
+            Self::Volume(name) => format!("{directory}/volumes/{name}"),
+            Self::Device(key) => format!("{directory}/devices/{key}"),
+        }
+    }
+
+    pub fn path(&self) -> Option<&Path> {
+        match self {
+            Self::Path(path) => Some(path),
+            _ => None,
+        }
+    }
+
+    pub fn contains(&self, other: &Self) -> bool {
+        self == other
+            || self
+                .path()
+                .zip(other.path())
+                .is_some_and(|(own, other)| other.starts_with(own))
+    }
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Path(path) => path.display().fmt(f),
+            Self::Volume(name) | Self::Device(name) => write!(f, "the volume {name}"),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Treatment {
+    Copied,
+    /// It is in `shared`.
+    Listed,
+    /// A socket or a device.
+    Special,
+    /// A directory of the system.
+    System,
+    Shared,
+}
+
+pub struct Policy {
+    pub options: CopyOptions,
+    /// That of the Compose files.
+    pub directory: PathBuf,
+}
+
+impl Policy {
+    /// Resolves the links in the part of `path` that exists on the workstation.
+    pub fn resolve(&self, path: &Path) -> PathBuf {
+        let path = normalize(&if path.has_root() {
+            path.into()
+        } else {
+            self.directory.join(path)
+        });
+        let real = path.ancestors().find_map(|ancestor| {
+            let mut real = os::real_path(ancestor).ok()?;
+            real.extend(path.strip_prefix(ancestor).ok()?);
+            Some(real)
+        });
+        real.unwrap_or(path)
+    }
+
+    pub fn source(&self, storage: &Storage) -> Option<Source> {
+        match storage {
+            Storage::Bind(path) | Storage::DirectoryVolume { path, .. } => {
+                Some(Source::Path(self.resolve(path)))
+            }
+            Storage::ExternalVolume { name, .. } => Some(Source::Volume(name.clone())),
+            Storage::DeviceVolume { key } => Some(Source::Device(key.clone())),
+            Storage::Container(_) => None,
+        }
+    }
+
+    /// As in a Compose file, an entry is a name unless it looks like a path.
+    pub fn path_of_entry(&self, entry: &str) -> Option<PathBuf> {
+        let is_path = entry.starts_with(['.', '~']) || entry.contains(['/', '\\']);
+        is_path.then(|| self.resolve(&locate(entry, &self.directory)))
+    }
+
+    pub fn listed_paths(&self) -> impl Iterator<Item = PathBuf> {
+        self.options
+            .shared
+            .iter()
+            .filter_map(|it| self.path_of_entry(it))
+    }
+
+    pub fn lists(&self, names: &[&str]) -> bool {
+        self.options
+            .shared
+            .iter()
+            .any(|it| names.contains(&it.as_str()))
+    }
+
+    pub fn treatment(&self, storage: &Storage) -> Treatment {
+        let source = self.source(storage);
+        match (storage, source.as_ref().and_then(Source::path)) {
+            _ if self.lists(&names_of(storage)) => Treatment::Listed,
+            (_, Some(path)) if self.listed_paths().any(|it| path.starts_with(it)) => {
+                Treatment::Listed
+            }
+            (_, Some(path)) if is_special(path) => Treatment::Special,
+            (Storage::Bind(path), _) if is_system(path) => Treatment::System,
+            (_, Some(path)) if is_system(path) => Treatment::System,
+            (Storage::DirectoryVolume { .. } | Storage::DeviceVolume { .. }, _) => {
+                Treatment::Copied
+            }
+            _ if self.options.has_private_mounts && source.is_some() => Treatment::Copied,
+            _ => Treatment::Shared,
+        }
+    }
+
+    /// No source contains another.
+    pub fn sources_to_copy(&self, outline: &Outline) -> Vec<Source> {
+        let storage = outline.members().flat_map(|(it, _)| &it.writable_storage);
+        let copied = storage.filter(|it| self.treatment(it) == Treatment::Copied);
+        let mut sources =
+            Vec::from_iter(BTreeSet::from_iter(copied.filter_map(|it| self.source(it))));
+        sources.dedup_by(|later, earlier| earlier.contains(later));
+        sources
+    }
+}
+
+/// The names by which `shared` can list it.
+pub fn names_of(storage: &Storage) -> Vec<&str> {
+    match storage {
+        Storage::Bind(_) => Vec::new(),
+        Storage::ExternalVolume { key, name } => vec![key, name],
+        Storage::DirectoryVolume { key, .. }
+        | Storage::DeviceVolume { key }
+        | Storage::Container(key) => vec![key],
+    }
+}
+
+/// Appends a path of the workstation to one of Linux.
+pub fn join(directory: &str, path: &Path) -> String {
+    let parts = path.components().filter_map(|it| match it {
+        Component::Normal(name) => Some(name.to_string_lossy().into_owned()),
+        Component::Prefix(drive) => {
+            Some(drive.as_os_str().to_string_lossy().replace([':', '\\'], ""))
+        }
+        _ => None,
+    });
+    parts.fold(directory.trim_end_matches('/').into(), |path, part| {
+        format!("{path}/{part}")
+    })
+}
+
+/// Docker Desktop provides the engine's socket even if the workstation has no such file.
+fn is_special(path: &Path) -> bool {
+    path.metadata().map_or_else(
+        |_| path.ends_with("docker.sock"),
+        |it| !it.is_dir() && !it.is_file(),
+    )
+}
+
+pub fn is_system(path: &Path) -> bool {
+    let is_data = path
+        .parent()
+        .is_some_and(|it| it.starts_with("/dev/shm") || it.starts_with("/var/lib/docker/volumes"));
+    SYSTEM_DIRECTORIES.iter().any(|it| path == Path::new(it))
+        || (!is_data && SYSTEM_TREES.iter().any(|it| path.starts_with(it)))
+}

@@ -1,0 +1,97 @@
+//! [`ProjectCopy`] of the driver `compose`.
+
+use std::path::Path;
+
+use banquet_sdk::project_copy::{PortOwner, ProjectCopy, ServicePort, SharedData};
+use banquet_sdk::{Context, Result, State, async_trait};
+use banquet_sdk_tools::files::locate;
+
+use super::explain::PROJECT_LABEL;
+use super::isolation::project_name;
+use super::mounts::sharing;
+use super::settings::{Settings, docker_context};
+use super::stack::{engine_variables, file_path};
+use super::{host_ports, wrapper};
+use crate::containers::find;
+use crate::driver::Docker;
+
+#[derive(Debug)]
+pub struct ComposeCopy(pub Docker);
+
+#[async_trait]
+impl ProjectCopy for ComposeCopy {
+    fn ports(&self, cx: &Context) -> Result<Vec<ServicePort>> {
+        let settings: Settings = cx.config()?;
+        Ok(host_ports::list_ports(
+            &settings.outline(cx)?,
+            settings.policy(cx)?.options.publishes_ports,
+        ))
+    }
+
+    async fn find_port_owner(&self, cx: &Context, host_port: u16) -> Result<Option<PortOwner>> {
+        let engine = self
+            .0
+            .connect(&docker_context(cx), &State::in_memory())
+            .await?;
+        let mut containers = find::list(&engine, Default::default()).await?.into_iter();
+        let found = containers.find(|it| {
+            it.ports
+                .iter()
+                .flatten()
+                .any(|it| it.public_port == Some(host_port))
+        });
+        Ok(found.map(|container| {
+            let mut owner = PortOwner::default();
+            owner.container = sharing::name_of(&container).into();
+            owner.is_member = container.labels.unwrap_or_default().get(PROJECT_LABEL)
+                == Some(&project_name(&cx.identity));
+            owner
+        }))
+    }
+
+    async fn shared_data(&self, cx: &Context, finds_users: bool) -> Result<Vec<SharedData>> {
+        let settings: Settings = cx.config()?;
+        let (policy, outline) = (settings.policy(cx)?, settings.outline(cx)?);
+        let shared = sharing::list_shared(&policy, &outline, &[]);
+        if shared.is_empty() || !finds_users {
+            return Ok(shared);
+        }
+        let engine = self
+            .0
+            .connect(&docker_context(cx), &State::in_memory())
+            .await?;
+        Ok(sharing::list_shared(
+            &policy,
+            &outline,
+            &sharing::list_foreign_containers(&engine).await?,
+        ))
+    }
+
+    async fn install_wrappers(
+        &self,
+        cx: &Context,
+        state: &State,
+        directory: &Path,
+        kitchen: &Path,
+    ) -> Result<()> {
+        let settings: Settings = cx.config()?;
+        // A hook may be about to start the engine, or to run after the files were removed.
+        let engine = self.0.connect(&docker_context(cx), state).await.ok();
+        let redirection = wrapper::Redirection {
+            files: settings
+                .project(cx)?
+                .files
+                .iter()
+                .map(|it| locate(it, &cx.root))
+                .collect(),
+            outline: settings.outline(cx).unwrap_or_default(),
+            is_private: settings.policy(cx)?.options.has_private_mounts,
+            copy_name: project_name(&cx.identity),
+            copy_file: file_path(cx),
+            variables: engine
+                .map(|it| engine_variables(&self.0.shared.engines, &it, cx))
+                .unwrap_or_default(),
+        };
+        Ok(wrapper::install(&redirection, directory, kitchen)?)
+    }
+}

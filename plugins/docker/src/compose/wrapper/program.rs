@@ -1,0 +1,134 @@
+//! Installs the wrappers, and runs as one.
+
+use std::ffi::OsString;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::{env, fs};
+
+use banquet_sdk::project_copy::WRAPPER_CALLS;
+use banquet_sdk_tools::tool::{on_given_path, on_path};
+use banquet_sdk_tools::{os, private, process};
+
+use super::redirection::{Caller, Redirection};
+use super::translate::{Translation, Translator};
+
+const PROGRAMS: [&str; 2] = ["docker", "docker-compose"];
+/// A wrapper finds it through `PATH`, because tools such as tox remove other variables.
+const REDIRECTION: &str = "kitchen-redirection.json";
+
+/// A program that embeds the kitchen need not call [`wrapper_main`].
+static CAN_WRAP: AtomicBool = AtomicBool::new(false);
+
+pub fn install(redirection: &Redirection, directory: &Path, kitchen: &Path) -> io::Result<()> {
+    if !CAN_WRAP.load(Relaxed) && env::current_exe().is_ok_and(|it| os::is_same_file(&it, kitchen))
+    {
+        return Ok(());
+    }
+    private::write(
+        &directory.join(REDIRECTION),
+        &serde_json::to_vec(redirection)?,
+    )?;
+    private::write(&directory.join(WRAPPER_CALLS), &[])?;
+    for name in PROGRAMS.iter().filter(|it| on_path(it).is_some()) {
+        os::create_alias(
+            kitchen,
+            &directory.join(format!("{name}{}", env::consts::EXE_SUFFIX)),
+        )?;
+    }
+    Ok(())
+}
+
+/// Call it first in `main`, with the program's name and its arguments. It returns an exit code if a
+/// test on a Compose cluster has called this program as `docker` or `docker-compose`.
+pub fn wrapper_main(mut arguments: impl Iterator<Item = OsString>) -> Option<ExitCode> {
+    CAN_WRAP.store(true, Relaxed);
+    let called = PathBuf::from(arguments.next()?);
+    let name = PROGRAMS
+        .into_iter()
+        .find(|it| called.file_stem().is_some_and(|stem| stem == *it))?;
+    Some(
+        run(name, &called, &Vec::from_iter(arguments)).unwrap_or_else(|error| {
+            eprintln!("kitchen: {name}: {error}");
+            ExitCode::FAILURE
+        }),
+    )
+}
+
+fn run(name: &str, called: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
+    let path = env::var_os("PATH").unwrap_or_else(|| "/usr/local/bin:/usr/bin:/bin".into());
+    let own = called
+        .parent()
+        .filter(|it| it.is_absolute())
+        .map(PathBuf::from);
+    let (wrappers, others): (Vec<_>, Vec<_>) = own
+        .into_iter()
+        .chain(env::split_paths(&path))
+        .partition(|it| it.join(REDIRECTION).is_file());
+    let directory = wrappers
+        .first()
+        .ok_or_else(|| io::Error::other("the test has ended"))?;
+    let redirection: &Redirection =
+        &serde_json::from_slice(&fs::read(directory.join(REDIRECTION))?)?;
+    let path = env::join_paths(others).map_err(io::Error::other)?;
+    let mut command =
+        Command::new(on_given_path(name, Some(&path)).ok_or(io::ErrorKind::NotFound)?);
+    let caller = &Caller {
+        directory: env::current_dir()?,
+        variables: process::variables().collect(),
+    };
+    let words = Vec::from_iter(arguments.iter().map(|it| it.to_string_lossy().into_owned()));
+    let translator = Translator {
+        redirection,
+        caller,
+    };
+    match if name == "docker" {
+        translator.docker(&words)
+    } else {
+        translator.compose(&words)
+    } {
+        Translation::Unchanged => drop(command.args(arguments)),
+        Translation::Call(words) => {
+            fs::File::options()
+                .append(true)
+                .open(directory.join(WRAPPER_CALLS))?
+                .write_all(b".")?;
+            command
+                .args(words)
+                .env_remove("DOCKER_CONTEXT")
+                .envs(redirection.variables.clone());
+        }
+        Translation::Step(step) => {
+            command =
+                Command::new(env::var_os("KITCHEN_PROGRAM").unwrap_or_else(|| "kitchen".into()));
+            command
+                .arg("step")
+                .args(env::var_os("KITCHEN_CLUSTER"))
+                .arg(step)
+                .stdout(io::stderr());
+        }
+        Translation::Print(text) => {
+            return writeln!(io::stdout(), "{text}").map(|()| ExitCode::SUCCESS);
+        }
+        Translation::Skip(remark) => {
+            return writeln!(io::stderr(), "kitchen: {remark}").map(|()| ExitCode::SUCCESS);
+        }
+        Translation::Refuse(reason) => return Err(io::Error::other(reason)),
+    }
+    replace_process(command.env("PATH", path))
+}
+
+#[cfg(unix)]
+fn replace_process(command: &mut Command) -> io::Result<ExitCode> {
+    Err(std::os::unix::process::CommandExt::exec(command))
+}
+
+#[cfg(not(unix))]
+fn replace_process(command: &mut Command) -> io::Result<ExitCode> {
+    let code = command
+        .status()?
+        .code()
+        .and_then(|it| u8::try_from(it).ok());
+    Ok(code.map_or(ExitCode::FAILURE, ExitCode::from))
+}

@@ -1,0 +1,134 @@
+//! What a wrapper knows of the user's project and of its copy.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use banquet_sdk_tools::compose::{Outline, Project};
+use banquet_sdk_tools::os::is_same_file;
+use serde::{Deserialize, Serialize};
+
+use super::arguments::Arguments;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Redirection {
+    /// The user's Compose files.
+    pub files: Vec<PathBuf>,
+    pub outline: Outline,
+    /// With `mounts: private`, the user's project is left alone even while there is no copy.
+    pub is_private: bool,
+    pub copy_name: String,
+    pub copy_file: PathBuf,
+    /// They lead to the cluster's engine.
+    pub variables: Vec<(String, String)>,
+}
+
+/// The surroundings of one call.
+#[derive(Debug, Default)]
+pub struct Caller {
+    pub directory: PathBuf,
+    pub variables: BTreeMap<String, String>,
+}
+
+impl Redirection {
+    /// Whether Compose would choose the user's project. Removes the options that choose it.
+    pub fn is_selected(&self, global: &mut Arguments, caller: &Caller) -> bool {
+        let directory = caller.directory.join(
+            global
+                .take(&["--project-directory"])
+                .pop()
+                .unwrap_or_default(),
+        );
+        let env_file = global
+            .take(&["--env-file"])
+            .pop()
+            .map(|it| caller.directory.join(it));
+        let variable = |name: &str, file: Option<&Path>| {
+            caller
+                .variables
+                .get(name)
+                .cloned()
+                .or_else(|| read_variable(file?, name))
+                .filter(|it| !it.is_empty())
+        };
+        let name = global.take(&["-p", "--project-name"]).pop();
+        let mut files = Vec::from_iter(
+            global
+                .take(&["-f", "--file"])
+                .into_iter()
+                .map(PathBuf::from),
+        );
+        if files.is_empty() && name.as_ref() == Some(&self.outline.name) {
+            return true;
+        }
+        if name
+            .or_else(|| variable("COMPOSE_PROJECT_NAME", env_file.as_deref()))
+            .is_some_and(|it| it != self.outline.name)
+        {
+            return false;
+        }
+        if files.is_empty() {
+            files = match variable(
+                "COMPOSE_FILE",
+                Some(&env_file.unwrap_or_else(|| directory.join(".env"))),
+            ) {
+                Some(list) => std::env::split_paths(&list).collect(),
+                None => Vec::from_iter(
+                    directory
+                        .ancestors()
+                        .find_map(|it| Some(it.join(Project::default_files(it).first()?))),
+                ),
+            };
+        }
+        files.is_empty()
+            || files.iter().any(|file| {
+                self.files
+                    .iter()
+                    .any(|own| is_same_file(own, &caller.directory.join(file)))
+            })
+    }
+
+    /// Any other name stays as it is.
+    pub fn members_of(&self, service: &str) -> Vec<String> {
+        let found = self
+            .outline
+            .services
+            .iter()
+            .find(|it| it.name == service && !it.members.is_empty());
+        found.map_or_else(|| vec![service.into()], |it| it.members.clone())
+    }
+
+    /// The member for the name of a container in the user's project, or in the copy.
+    pub fn member_for_container(&self, name: &str) -> Option<String> {
+        self.outline.services.iter().find_map(|service| {
+            let found = service.members.iter().zip(1..).find(|(member, number)| {
+                let usual = format!("{}-{}-{number}", self.outline.name, service.name);
+                service.container_name.as_ref().unwrap_or(&usual) == name
+                    || self.container_of(member) == name
+            });
+            found.map(|it| it.0.clone())
+        })
+    }
+
+    pub fn container_of(&self, member: &str) -> String {
+        format!("{}-{member}", self.copy_name)
+    }
+}
+
+fn read_variable(file: &Path, name: &str) -> Option<String> {
+    let text = std::fs::read_to_string(file).ok()?;
+    let entries = text
+        .lines()
+        .rev()
+        .filter_map(|it| it.trim_start_matches('\u{feff}').split_once('='));
+    let mut values = entries.filter(|it| it.0.trim().trim_start_matches("export ") == name);
+    Some(
+        values
+            .next()?
+            .1
+            .split(" #")
+            .next()?
+            .trim()
+            .trim_matches(['"', '\''])
+            .into(),
+    )
+}

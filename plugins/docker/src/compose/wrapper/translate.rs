@@ -1,0 +1,322 @@
+//! Decides what a call of `docker` or `docker-compose` does in a test.
+
+use banquet_sdk_tools::compose::Lifetime;
+
+use super::arguments::Arguments;
+use super::redirection::{Caller, Redirection};
+
+/// They touch no container.
+const FILE_COMMANDS: [&str; 9] = [
+    "build", "config", "convert", "help", "ls", "publish", "pull", "push", "version",
+];
+const CONTAINER_COMMANDS: [&str; 16] = [
+    "attach", "cp", "diff", "exec", "inspect", "kill", "logs", "pause", "restart", "rm", "start",
+    "stats", "stop", "top", "unpause", "wait",
+];
+/// The steps for the commands that would otherwise look like interference from outside.
+const STEPS: [(&str, &str); 7] = [
+    ("kill", "kill"),
+    ("pause", "pause"),
+    ("restart", "reboot"),
+    ("start", "start"),
+    ("stop", "stop"),
+    ("unpause", "resume"),
+    ("up", "start"),
+];
+const OTHER_ENGINE: [&str; 4] = ["-H", "--host", "-c", "--context"];
+
+#[derive(Debug, PartialEq, Eq)]
+pub enum Translation {
+    Unchanged,
+    /// The real program gets these arguments.
+    Call(Vec<String>),
+    /// The running kitchen does this step.
+    Step(String),
+    Print(String),
+    /// Succeeds with this remark.
+    Skip(String),
+    Refuse(String),
+}
+
+pub struct Translator<'a> {
+    pub redirection: &'a Redirection,
+    pub caller: &'a Caller,
+}
+
+impl Translator<'_> {
+    pub fn docker(&self, words: &[String]) -> Translation {
+        let global = Arguments::parse("docker", words);
+        let start = words.len() - global.operands.len()
+            + usize::from(global.operands.first().is_some_and(|it| it == "container"));
+        let Some((command, rest)) = words[start..].split_first() else {
+            return Translation::Unchanged;
+        };
+        let translation = match command.as_str() {
+            _ if global.has(&OTHER_ENGINE) => Translation::Unchanged,
+            "compose" => self.compose(rest),
+            _ => self.container_command(command, Arguments::parse(command, rest)),
+        };
+        match translation {
+            Translation::Call(rest) => Translation::Call([&words[..=start], &rest].concat()),
+            other => other,
+        }
+    }
+
+    pub fn compose(&self, words: &[String]) -> Translation {
+        let (redirection, mut global) = (self.redirection, Arguments::parse("compose", words));
+        let words = std::mem::take(&mut global.operands);
+        let Some((command, rest)) = words
+            .split_first()
+            .filter(|it| !FILE_COMMANDS.contains(&it.0.as_str()))
+        else {
+            return Translation::Unchanged;
+        };
+        let mut arguments = Arguments::parse(command, rest);
+        let is_harmless = global.has(&["--dry-run"]) || arguments.has(&["--help", "--dry-run"]);
+        if is_harmless
+            || global.has(&OTHER_ENGINE)
+            || !redirection.is_selected(&mut global, self.caller)
+        {
+            return Translation::Unchanged;
+        }
+        self.name_members(command, &mut arguments);
+        if let Some(translation) = self
+            .without_copy(command)
+            .or_else(|| self.intercept(command, &arguments))
+        {
+            return translation;
+        }
+        // Dependencies may be off on purpose.
+        if ["run", "up"].contains(&command.as_str()) {
+            arguments.options.push(("--no-deps".into(), None));
+        }
+        let directory = redirection.files.first().and_then(|it| it.parent());
+        let mut words = global.into_words();
+        words.extend(directory.map(|it| format!("--project-directory={}", it.display())));
+        words.push(format!("--project-name={}", redirection.copy_name));
+        words.push(format!("--file={}", redirection.copy_file.display()));
+        Translation::Call([words, vec![command.clone()], arguments.into_words()].concat())
+    }
+
+    /// In the copy, each replica is a service.
+    fn name_members(&self, command: &str, arguments: &mut Arguments) {
+        let index = arguments
+            .take(&["--index"])
+            .pop()
+            .and_then(|it| it.parse::<usize>().ok());
+        let one = |service: &str| {
+            let number = index.unwrap_or(1).max(1);
+            self.redirection
+                .members_of(service)
+                .get(number - 1)
+                .cloned()
+                .unwrap_or_else(|| format!("{service}-{number}"))
+        };
+        if index.is_some() || ["attach", "cp", "exec", "port", "run"].contains(&command) {
+            replace_names(command, &mut arguments.operands, one);
+        } else {
+            arguments.operands = arguments
+                .operands
+                .iter()
+                .flat_map(|it| self.redirection.members_of(it))
+                .collect();
+        }
+    }
+
+    fn container_command(&self, command: &str, mut arguments: Arguments) -> Translation {
+        let mut members = Vec::new();
+        replace_names(command, &mut arguments.operands, |name| {
+            let member = self.redirection.member_for_container(name);
+            members.extend(member.clone());
+            member.map_or_else(|| name.into(), |it| self.redirection.container_of(&it))
+        });
+        if let ("port", [member], [_, port]) = (command, &members[..], &arguments.operands[..]) {
+            return self.print_port(member, port);
+        }
+        if members.is_empty() || !CONTAINER_COMMANDS.contains(&command) {
+            return Translation::Unchanged;
+        }
+        let step = self
+            .as_step(command, &arguments, &members)
+            .filter(|_| members.len() == arguments.operands.len());
+        self.without_copy(command)
+            .or(step)
+            .unwrap_or_else(|| Translation::Call(arguments.into_words()))
+    }
+
+    /// For hooks before the creation of the cluster, or after its end.
+    fn without_copy(&self, command: &str) -> Option<Translation> {
+        let reason =
+            "the cluster does not exist now, and `mounts: private` protects your own project";
+        Some(match command {
+            _ if self.redirection.copy_file.exists() => return None,
+            _ if !self.redirection.is_private => Translation::Unchanged,
+            "down" | "kill" | "logs" | "ps" | "rm" | "stop" | "up" => {
+                Translation::Skip(format!("skipped `{command}`: {reason}"))
+            }
+            _ => Translation::Refuse(format!("refused `{command}`: {reason}")),
+        })
+    }
+
+    fn intercept(&self, command: &str, arguments: &Arguments) -> Option<Translation> {
+        match (command, &arguments.operands[..]) {
+            ("port", [member, port])
+                if !arguments
+                    .options
+                    .iter()
+                    .any(|it| it.1.as_deref() == Some("udp")) =>
+            {
+                Some(self.print_port(member, port))
+            }
+            ("down", []) => Some(Translation::Skip(
+                "skipped `down`: the kitchen removes the cluster after the test".into(),
+            )),
+            ("up", _) if !arguments.has(&["-d", "--detach", "--wait"]) => None,
+            (_, members) => self.as_step(command, arguments, members),
+        }
+    }
+
+    fn as_step(
+        &self,
+        command: &str,
+        arguments: &Arguments,
+        members: &[String],
+    ) -> Option<Translation> {
+        let is_other_signal = |(name, value): &(String, Option<String>)| {
+            ["-s", "--signal"].contains(&name.as_str())
+                && !matches!(value.as_deref(), Some("9" | "KILL" | "SIGKILL"))
+        };
+        if !self.caller.variables.contains_key("KITCHEN_STEP_SOCKET")
+            || arguments.options.iter().any(is_other_signal)
+        {
+            return None;
+        }
+        let step = STEPS.iter().find(|it| it.0 == command)?.1;
+        let step = if arguments.has(&["--force-recreate"]) {
+            "recreate"
+        } else {
+            step
+        };
+        let all = self
+            .redirection
+            .outline
+            .members()
+            .filter(|it| it.0.lifetime != Lifetime::OneShot);
+        let members = if members.is_empty() {
+            Vec::from_iter(all.map(|it| it.1)).join(", ")
+        } else {
+            members.join(", ")
+        };
+        Some(Translation::Step(format!("{step} {members}")))
+    }
+
+    fn print_port(&self, member: &str, port: &str) -> Translation {
+        let suite = member
+            .replace(|it: char| !it.is_ascii_alphanumeric(), "_")
+            .to_ascii_uppercase();
+        let name = format!("KITCHEN_{suite}_PORT_{}", port.trim_end_matches("/tcp"));
+        match self.caller.variables.get(&name) {
+            Some(address) => Translation::Print(address.clone()),
+            None => Translation::Refuse(format!(
+                "port {port} of {member} is unknown: {name} is not set"
+            )),
+        }
+    }
+}
+
+/// Replaces the names of services or containers among the operands of `command`.
+fn replace_names(command: &str, operands: &mut [String], mut replace: impl FnMut(&str) -> String) {
+    let count = if ["exec", "port", "run", "top"].contains(&command) {
+        1
+    } else {
+        operands.len()
+    };
+    for operand in operands.iter_mut().take(count) {
+        if command != "cp" {
+            *operand = replace(operand);
+        } else if let Some((name, path)) = operand.split_once(':') {
+            *operand = format!("{}:{path}", replace(name));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use banquet_sdk_tools::compose::Outline;
+    use serde_json::json;
+
+    use super::*;
+
+    /// A call is shown without the paths of the copy.
+    fn translate(line: &str, copy_file: &str) -> String {
+        let root = tempfile::tempdir().unwrap();
+        for name in ["compose.yaml", "other.yaml", "copy.json"] {
+            std::fs::write(root.path().join(name), "").unwrap();
+        }
+        let model = json!({"name": "shop", "services": {"web": {"scale": 2}, "db": {"container_name": "pg"}}});
+        let redirection = &Redirection {
+            files: vec![root.path().join("compose.yaml")],
+            outline: Outline::from_model(&model).unwrap(),
+            is_private: true,
+            copy_name: "copy".into(),
+            copy_file: root.path().join(copy_file),
+            variables: Vec::new(),
+        };
+        let caller = &Caller {
+            directory: root.path().into(),
+            variables: [("KITCHEN_STEP_SOCKET".into(), "s".into())].into(),
+        };
+        match (Translator {
+            redirection,
+            caller,
+        })
+        .docker(&shell_words::split(line).unwrap())
+        {
+            Translation::Call(mut words) => {
+                words.retain(|it| !it.contains(root.path().to_str().unwrap()));
+                words.join(" ")
+            }
+            other => format!("{other:?}"),
+        }
+    }
+
+    #[test]
+    fn only_calls_for_the_project_are_changed() {
+        for (line, expected) in [
+            (
+                "compose exec -Tu web web ls -l web",
+                "compose --project-name=copy exec -T -u=web web-1 ls -l web",
+            ),
+            (
+                "compose -f ./compose.yaml exec --index 2 web ls",
+                "compose --project-name=copy exec web-2 ls",
+            ),
+            (
+                "compose -pshop logs web -n 5",
+                "compose --project-name=copy logs -n=5 web-1 web-2",
+            ),
+            (
+                "compose cp web web:/a",
+                "compose --project-name=copy cp web web-1:/a",
+            ),
+            (
+                "container exec -i pg ls pg",
+                "container exec -i copy-db ls pg",
+            ),
+            ("restart -t 1 shop-web-2", r#"Step("reboot web-2")"#),
+            ("compose -f other.yaml down", "Unchanged"),
+            ("compose -p other down", "Unchanged"),
+            ("exec other ls pg", "Unchanged"),
+            ("run pg", "Unchanged"),
+            ("container", "Unchanged"),
+        ] {
+            assert_eq!(translate(line, "copy.json"), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn private_project_is_left_alone_without_a_copy() {
+        assert!(translate("compose down -v", "missing").starts_with("Skip"));
+        assert!(translate("exec pg dropdb shop", "missing").starts_with("Refuse"));
+    }
+}
