@@ -21,6 +21,7 @@ use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::{places, show};
+use crate::report::compose::ComposeScreen;
 use crate::report::{self, Format, Level, Style};
 
 /// A plan that can run, with the options of the run and of its reports.
@@ -172,18 +173,31 @@ impl Run {
     /// Runs the plan until it ends or signals stop it. Also returns how each subject ended.
     pub fn execute(self, session: &Session) -> Result<(Exit, Vec<SubjectSummary>), CliError> {
         let runtime = runtime()?;
-        let inbox = self.inbox();
+        let (inbox, compose) = (self.inbox(), compose_screen(&self.plan, session));
         let RunHandle { events, stop, run } =
             session.start_controlled(self.plan, self.options, self.control);
         if let Some(inbox) = inbox {
             // It ends with the runtime.
             runtime.spawn(forward_stop_requests(inbox, stop.clone()));
         }
-        let renderer = show::show(self.report, self.out, runtime.handle().clone(), events);
+        let renderer = show::show(
+            self.report,
+            compose,
+            self.out,
+            runtime.handle().clone(),
+            events,
+        );
         let summary = runtime.block_on_with_signals(run, &stop);
         let cause = renderer.join().unwrap_or(Some(Cause::Internal));
         Ok((cause.map_or(Exit::Success, Exit::from), summary.subjects))
     }
+}
+
+fn compose_screen(plan: &Plan, session: &Session) -> Option<ComposeScreen> {
+    let members = || plan.tasks.iter().flat_map(|it| it.subject.members());
+    let existing = members().filter(|it| session.machine(it).is_ok_and(|it| it.exists()));
+    (members().next().is_some() && members().all(|it| it.is_compose_service()))
+        .then(|| ComposeScreen::new(existing.map(|it| it.name.clone()).collect()))
 }
 
 /// The id and the store that `--served STORE/runs/ID` names.

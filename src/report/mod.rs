@@ -5,6 +5,7 @@
 mod blocks;
 mod check_lines;
 pub mod ci;
+pub(crate) mod compose;
 mod details;
 mod ending;
 mod expected;
@@ -125,6 +126,7 @@ pub struct Report {
     /// Whether nobody reads both streams together, so that each needs the reason of a failure.
     pub has_separate_streams: bool,
     screen: Screen,
+    pub(crate) compose: Option<compose::ComposeScreen>,
     logs: Option<Logs>,
     record: Option<Writer>,
     /// Groups of lines that are shown as they come.
@@ -168,6 +170,7 @@ impl Report {
                 Style::Quiet => Screen::Quiet,
                 Style::Json => Screen::Json,
             },
+            compose: None,
             logs,
             record: None,
             groups: (options.style == Style::Lines && !options.concurrent)
@@ -206,14 +209,17 @@ impl Report {
         for line in &lines {
             self.log(|logs| logs.write(event.at, line));
         }
+        let abridged = self.renderer.abridged.take();
+        let mut lines = abridged
+            .filter(|_| !self.has_separate_streams)
+            .unwrap_or(lines);
+        if let Some(compose) = &mut self.compose {
+            compose.filter(event, &mut lines);
+        }
         if self.printer.level > Level::Debug && self.renderer.is_background_output(event) {
             return;
         }
-        let abridged = self.renderer.abridged.take();
-        for line in abridged
-            .filter(|_| !self.has_separate_streams)
-            .unwrap_or(lines)
-        {
+        for line in lines {
             match (&self.screen, &event.kind) {
                 // What a run does not test no brevity hides.
                 (Screen::Quiet, EventKind::Warned { .. }) => {
@@ -272,6 +278,12 @@ impl Report {
         self.progress.cause().or(unwritten)
     }
 
+    fn shown_progress(&self) -> &Progress {
+        self.compose
+            .as_ref()
+            .map_or(&self.progress, |it| &it.progress)
+    }
+
     fn show(&mut self, line: &Line) {
         let shown = match &mut self.screen {
             Screen::Blocks(blocks) if !line.subject.is_empty() => {
@@ -312,7 +324,7 @@ impl Report {
         }
         let verdict = Verdict::of(&self.progress);
         let columns = self.options.columns.unwrap_or(summary::COLUMNS);
-        let table = summary::table(&self.progress, quiet, columns.saturating_sub(MARGIN));
+        let table = summary::table(self.shown_progress(), quiet, columns.saturating_sub(MARGIN));
         let plain = table.is_empty() && verdict.warning_count() == 0;
         let summary = [table, ending::warnings(&verdict)].concat();
         if !plain {
@@ -329,7 +341,12 @@ impl Report {
             }
         }
         if self.cause().is_none() && !quiet {
-            let text = format!("Test Kitchen is finished. ({})", minutes(duration));
+            let name = if self.compose.is_some() {
+                "The kitchen"
+            } else {
+                "Test Kitchen"
+            };
+            let text = format!("{name} is finished. ({})", minutes(duration));
             self.say(event, &text, Vec::new());
         }
         if !program {
@@ -361,7 +378,7 @@ impl Report {
             },
             (None, None) => More::Nowhere,
         };
-        for line in ending::failures(&self.progress, more) {
+        for line in ending::failures(self.shown_progress(), more) {
             // Where nobody reads, the log files and the exit code still have the result.
             let _ = self.printer.print(&line, &mut self.err);
         }

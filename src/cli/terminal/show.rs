@@ -16,6 +16,7 @@ use tokio::time::MissedTickBehavior;
 use super::streams;
 use crate::cli::args::Common;
 use crate::report::ci::{self, Server};
+use crate::report::compose::ComposeScreen;
 use crate::report::{Options, Report, SETTLE, Style};
 
 /// How often the live view is drawn.
@@ -85,6 +86,7 @@ fn summary(server: Server) -> Option<PathBuf> {
 /// Reports events on `out` until their sender is gone; gives the most important cause of what failed.
 pub fn show(
     options: Options,
+    compose: Option<ComposeScreen>,
     out: Box<dyn Write + Send>,
     runtime: Handle,
     mut events: Receiver<Event>,
@@ -94,6 +96,7 @@ pub fn show(
         // An echoed `^C` would move the cursor, and a line of the live view would stay behind.
         let _quiet = live.then(InputMode::hide_control_keys);
         let mut report = Report::new(&options, out, Box::new(io::stderr()));
+        report.compose = compose.filter(|_| options.level > crate::report::Level::Debug);
         // Build servers merge the two streams.
         report.has_separate_streams =
             options.ci.server == crate::report::ci::Server::None && are_streams_separate();

@@ -49,8 +49,8 @@ conversions! {
     sleep::Sleep { length } = [Action::Sleep(length)];
     approve::Approve { question } = [Action::Approve(question)];
     exec::Exec { command, environment, expect } + forbidden = [Action::Exec { command, environment, expect }];
-    run::Run { command, cwd, environment } = [Action::Run { command, cwd, environment }];
-    wait::Wait { condition, interval } = [Action::Wait { condition, interval }];
+    run::Run { command, cwd, environment } + reports = [Action::Run { command, cwd, environment }];
+    wait::Wait { condition, interval } + goal = [Action::Wait { condition, interval }];
     heartbeat::HeartbeatStep { beat } = [Action::Heartbeat(beat)];
     workload::WorkloadStep { workload } + max_outage = [Action::Workload(workload)];
     heal::Heal = [Action::Heal];

@@ -63,6 +63,12 @@ pub(crate) const COMPOSE_KEYS: &[Key] = keys! {
     env_file: NAMES, default ".env";
     /// Variables for the Compose files. They win over those of the workstation.
     environment: ANY_MAP;
+    /// With `private`, each cluster gets copies of writable paths and external volumes, and networks in place of external ones.
+    mounts: Either(&[Word("private"), Word("shared")]), default "shared";
+    /// The paths, volumes and networks that stay shared, as the Compose file names them.
+    shared: NAMES;
+    /// With `publish`, the host ports of the file lead to the cluster, on loopback.
+    ports: Either(&[Word("publish"), Word("none")]), default "none";
 };
 
 pub(crate) const PROGRAM: &[Key] = keys! {

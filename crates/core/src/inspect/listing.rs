@@ -29,6 +29,9 @@ pub struct InstanceRow {
     pub driver: String,
     pub provisioner: String,
     pub verifier: String,
+    /// See [`Instance::has_idle_verifier`](crate::matrix::Instance::has_idle_verifier).
+    #[serde(skip)]
+    pub has_idle_verifier: bool,
     /// The transport that Test Kitchen would name.
     pub transport: String,
     /// The transport that reaches the machine.
@@ -151,6 +154,7 @@ impl<'a> Lister<'a> {
             instance: name.clone(),
             driver: class_name(&instance.driver.name),
             provisioner: class_name(&instance.provisioner.name),
+            has_idle_verifier: instance.has_idle_verifier(),
             verifier: class_name(&instance.verifier.name),
             transport: class_name(instance.listed_transport()),
             transport_used: class_name(&instance.transport.name),

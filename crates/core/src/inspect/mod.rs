@@ -13,6 +13,7 @@ mod machine;
 mod newer_files;
 mod preflight;
 mod settings;
+mod shared_data;
 mod status;
 mod unknown_keys;
 mod validation;

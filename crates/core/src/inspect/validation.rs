@@ -8,6 +8,7 @@ use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use super::preflight::Preflight;
+use super::shared_data::find_shared_data;
 use super::unknown_keys::{hooks, unknown_keys};
 use crate::SessionOptions;
 use crate::config::{self, Config, LoadOptions, Node, Problem, Problems, Severity, Span};
@@ -28,6 +29,8 @@ pub struct Validation {
     pub config: Option<Config>,
     /// The instances and clusters of that part.
     pub matrix: Option<Matrix>,
+    /// The number of warnings that even a strict check accepts.
+    tolerated: usize,
 }
 
 impl Validation {
@@ -46,11 +49,37 @@ impl Validation {
         // A mistake that an early check finds is often found again by a later one.
         problems.remove_duplicates();
         problems.sort_by_place();
-        Self {
+        let mut validation = Self {
             problems: problems.list,
             strict: options.configuration.strict,
             config,
             matrix,
+            tolerated: 0,
+        };
+        validation.add_shared_data(&options.registry);
+        validation
+    }
+
+    fn add_shared_data(&mut self, registry: &Registry) {
+        let Some((config, matrix)) = self.config.as_ref().zip(self.matrix.as_ref()) else {
+            return;
+        };
+        if !matrix.instances.iter().any(|it| it.is_compose_service()) {
+            return;
+        }
+        let project = &Project::new(&config.root, None, &config.environment);
+        for data in find_shared_data(
+            &Planner {
+                matrix,
+                registry,
+                project,
+                facts: &Facts::default(),
+            },
+            self.strict,
+        ) {
+            self.tolerated += usize::from(!data.is_in_use);
+            self.problems
+                .push(Problem::warning(data.message).help(data.advice));
         }
     }
 
@@ -61,7 +90,8 @@ impl Validation {
     }
 
     pub fn is_valid(&self) -> bool {
-        self.count(Severity::Error) == 0 && !(self.strict && self.count(Severity::Warning) > 0)
+        self.count(Severity::Error) == 0
+            && !(self.strict && self.count(Severity::Warning) > self.tolerated)
     }
 }
 

@@ -43,6 +43,13 @@ impl NamedPorts {
         Self(ports)
     }
 
+    /// Adds as many of `ports` as the limit allows, and returns those that are new.
+    pub fn add(&mut self, ports: impl Iterator<Item = MemberPort>) -> BTreeSet<MemberPort> {
+        ports
+            .filter(|it| self.0.len() < MOST_PORTS && self.0.insert(it.clone()))
+            .collect()
+    }
+
     /// The ports in `{{instance.ports.N}}` of an instance outside of clusters.
     pub fn of_instance(instance: &Instance) -> Self {
         let names = Names::of(None, Some(instance), false);

@@ -84,6 +84,9 @@ impl Printer<'_> {
     fn member(&mut self, member: &Instance) {
         self.line(2, &member.name);
         for kind in Kind::ALL {
+            if kind == Kind::Verifier && member.has_idle_verifier() {
+                continue;
+            }
             let used = member.plugin(kind);
             let default = if used.named { "" } else { " (default)" };
             self.line(3, format_args!("{} {}{default}", kind.key(), used.name));
@@ -128,6 +131,12 @@ impl Printer<'_> {
             names.join(", ")
         };
         match item {
+            Item::Gossip(_) | Item::LateGossip
+                if task
+                    .subject
+                    .members()
+                    .iter()
+                    .all(|it| it.is_compose_service()) => {}
             Item::Gossip(members) => self.line(2, format_args!("gossip: {}", names(members))),
             Item::All { action, members } => {
                 self.line(

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::members::MemberChange;
 use super::service::{Availability, NamedOperation};
-use super::traffic::{CheckProperties, FaultTotal, FlowTotal, TrafficPeriod};
+use super::traffic::{CheckProperties, FaultTotal, FlowTotal, LocalTest, TrafficPeriod};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
@@ -31,6 +31,7 @@ pub(crate) enum Observed {
     Traffic(TrafficPeriod),
     Flow(FlowTotal),
     Fault(FaultTotal),
+    LocalTest(LocalTest),
     /// A member has ended after a step asked it to.
     Shutdown {
         member: String,

@@ -118,3 +118,18 @@ pub(crate) struct CheckProperties {
     /// The instances whose addresses or ports it gets from expressions.
     pub peers: Vec<String>,
 }
+
+/// A command of the workstation beside services whose host ports do not lead to the cluster.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct LocalTest {
+    pub began: u64,
+    /// Whether its text has the address of a member.
+    pub names_member: bool,
+    pub has_used_forward: bool,
+    /// Whether it has reached the cluster through the engine.
+    pub has_used_wrapper: bool,
+    /// A host port that something else serves, and a description of that.
+    pub other_server: Option<(u16, String)>,
+    /// Whether that port got a local connection meanwhile.
+    pub has_contacted_other: bool,
+}

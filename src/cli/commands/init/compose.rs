@@ -5,15 +5,19 @@ use std::fmt::Write;
 use std::path::Path;
 
 use banquet_core::config::{self, Problem};
-use banquet_sdk_tools::compose::{Lifetime, Outline, Project, read_outline};
+use banquet_sdk_tools::compose::{Lifetime, Outline, Project, Service, read_outline};
 use serde_json::json;
 
 use crate::cli::error::CliError;
 
 pub const NEXT: &str = "\
 Run `kitchen test` to start the services, kill each one, and see that it recovers.
-Only a `healthcheck` shows that a service works. Remove the kills of services that run only once.
+It works on a copy of your data, and needs the host ports of your project: stop that first.
+It asks health checks and ports. To run your own tests too, add `{step: run, command: pytest}`.
 `kitchen plan` prints the steps, and `kitchen help steps` lists all that you can write.";
+
+/// With the growing pauses of Docker, they take about half a minute.
+const MAX_RESTARTS: u32 = 8;
 
 /// Without `files`, it takes those that Compose would.
 pub fn kitchen_yml(files: &[String], root: &Path) -> Result<String, CliError> {
@@ -57,51 +61,76 @@ pub fn kitchen_yml(files: &[String], root: &Path) -> Result<String, CliError> {
 }
 
 fn render(project: &Project, outline: &Outline) -> String {
-    let mut text = match (&project.files[..], &project.profiles[..]) {
-        ([file], []) => format!("compose: {}\n", quote(file)),
-        (files, []) => format!("compose:\n  files: {}\n", list(files)),
-        (files, profiles) => {
-            format!(
-                "compose:\n  files: {}\n  profiles: {}\n",
-                list(files),
-                list(profiles)
-            )
-        }
-    };
-    let long_running = || {
+    let mut text = format!("compose:\n  files: {}\n", list(&project.files));
+    if !project.profiles.is_empty() {
+        let _ = writeln!(text, "  profiles: {}", list(&project.profiles));
+    }
+    text += "  mounts: private  # tests write to copies; list exceptions in `shared`\n";
+    text += "  ports: publish   # the host ports lead to the cluster under test\n";
+    let mut services = Vec::from_iter(
         outline
-            .members()
-            .filter(|(it, _)| it.lifetime != Lifetime::OneShot)
-    };
-    let mut restarting: Vec<_> = long_running().filter(|(it, _)| it.restarts).collect();
-    restarting.dedup_by_key(|(service, _)| &service.name);
-    if !restarting.is_empty() {
+            .services
+            .iter()
+            .filter(|it| !is_job(it) && !it.members.is_empty()),
+    );
+    if services.iter().any(|it| it.restarts) {
         text += "\n# These have a restart policy. Remove an entry to fail the test if its service exits.\nsuites:\n";
     }
-    for (service, _) in restarting {
+    for service in services.iter().filter(|it| it.restarts) {
         let name = quote(&service.name);
-        let _ = writeln!(text, "- {{name: {name}, driver: {{allow_exit: true}}}}");
+        let _ = writeln!(
+            text,
+            "- {{name: {name}, driver: {{allow_exit: true, max_restarts: {MAX_RESTARTS}}}}}"
+        );
     }
     let is_taken = |name: &String| outline.service_of(name).is_some();
     let mut names =
         std::iter::successors(Some("recovery".to_owned()), |it| Some(format!("{it}-test")));
-    let name = names.find(|it| !is_taken(it)).unwrap_or_default();
-    let _ = write!(
-        text,
-        "\nmultisuites:\n- name: {name}\n  steps:\n  - wait all\n"
+    let (name, checks) = (
+        names.find(|it| !is_taken(it)).unwrap_or_default(),
+        render_checks(&services),
     );
-    for (service, member) in long_running() {
-        let remark = match (service.has_health_check, service.lifetime) {
-            (true, _) => "",
-            (false, Lifetime::Server) => "  # without a healthcheck, it only has to stay up",
-            (false, _) => "  # without a healthcheck, it only has to stay up or exit with 0",
+    let _ = write!(text, "\nmultisuites:\n- name: {name}\n  steps:\n{checks}");
+    // Those that may be jobs get the most time to end.
+    services.sort_by_key(|it| it.lifetime != Lifetime::Server);
+    for service in services {
+        let rest = match service.lifetime {
+            Lifetime::Server if service.has_health_check || has_ports(service) => "}",
+            Lifetime::Server => "}  # without a healthcheck, it only has to stay up",
+            _ => ", accept_warnings: [fault-ineffective]}  # skipped if it is a job that has ended",
         };
-        let _ = write!(
+        for member in &service.members {
+            let _ = write!(text, "  - {{step: kill {member}, for: 1s{rest}\n{checks}");
+        }
+    }
+    text
+}
+
+fn render_checks(services: &[&Service]) -> String {
+    let names = Vec::from_iter(
+        services
+            .iter()
+            .filter(|it| has_ports(it))
+            .map(|it| it.name.as_str()),
+    );
+    let mut text = "  - wait all\n".to_owned();
+    if !names.is_empty() {
+        let _ = writeln!(
             text,
-            "  - {{step: kill {member}, for: 1s}}{remark}\n  - wait all\n"
+            "  - {{step: \"wait {}\", ports: true, timeout: 40s}}",
+            names.join(", ")
         );
     }
     text
+}
+
+fn has_ports(service: &Service) -> bool {
+    service.ports.iter().any(|it| !it.is_udp)
+}
+
+fn is_job(service: &Service) -> bool {
+    service.lifetime == Lifetime::OneShot
+        || (service.lifetime == Lifetime::Unknown && service.forbids_restarts)
 }
 
 fn list(texts: &[String]) -> String {
@@ -132,6 +161,7 @@ mod tests {
     fn every_member_but_one_shots_is_killed() {
         let model = json!({"services": {
             "migrate": {},
+            "migrate-data": {"restart": "no"},
             "no": {"scale": 2, "restart": "always",
                    "depends_on": {"migrate": {"condition": "service_completed_successfully"}}},
         }});
@@ -140,9 +170,12 @@ mod tests {
             ..Project::default()
         };
         let text = render(&project, &Outline::from_model(&model).unwrap());
-        assert!(text.starts_with("compose: \"my stack.yml\"\n"), "{text}");
+        assert!(
+            text.starts_with("compose:\n  files: [\"my stack.yml\"]\n"),
+            "{text}"
+        );
         assert_eq!(
-            text.matches("{name: \"no\", driver: {allow_exit: true}}")
+            text.matches("{name: \"no\", driver: {allow_exit: true, ")
                 .count(),
             1,
             "{text}"

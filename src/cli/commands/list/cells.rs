@@ -25,7 +25,12 @@ pub const CLUSTER_TITLES: [&str; 6] = [
 ];
 
 pub fn of_instance(row: &InstanceRow) -> Vec<Cell> {
-    let mut cells = plain([&row.instance, &row.driver, &row.provisioner, &row.verifier]);
+    let verifier = if row.has_idle_verifier {
+        &"-".into()
+    } else {
+        &row.verifier
+    };
+    let mut cells = plain([&row.instance, &row.driver, &row.provisioner, verifier]);
     cells.push((row.transport_used.clone(), WHITE));
     cells.push(action_cell(row.last_action.as_deref()));
     cells.push(error_cell(row.last_error.as_deref()));

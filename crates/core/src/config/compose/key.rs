@@ -1,6 +1,6 @@
 //! Reads the value of `compose`, at the top of the file or on a platform.
 
-use banquet_sdk_tools::compose::Project;
+use banquet_sdk_tools::compose::{CopyOptions, Project};
 use serde_json::Value as Json;
 
 use crate::config::file_keys::COMPOSE_KEYS;
@@ -8,8 +8,13 @@ use crate::config::node::{Node, Value};
 use crate::config::problem::Problem;
 use crate::config::source::Sources;
 
-/// Puts `node` over `project`. Lists are replaced, and variables add up.
-pub(super) fn apply(project: &mut Project, node: &Node, sources: &Sources) -> Result<(), Problem> {
+/// Puts `node` over `project` and `copy`. Lists are replaced, and variables add up.
+pub(super) fn apply(
+    project: &mut Project,
+    copy: &mut CopyOptions,
+    node: &Node,
+    sources: &Sources,
+) -> Result<(), Problem> {
     let Some(map) = node.as_map() else {
         project.files = texts("compose", node, sources)?;
         return Ok(());
@@ -20,6 +25,15 @@ pub(super) fn apply(project: &mut Project, node: &Node, sources: &Sources) -> Re
             "profiles" => project.profiles = texts(key, &entry.node, sources)?,
             "env_file" => project.env_file = texts(key, &entry.node, sources)?,
             "environment" => add_variables(project, &entry.node, sources)?,
+            "mounts" => {
+                copy.has_private_mounts =
+                    is_first_word(key, ["private", "shared"], &entry.node, sources)?;
+            }
+            "shared" => copy.shared = texts(key, &entry.node, sources)?,
+            "ports" => {
+                copy.publishes_ports =
+                    is_first_word(key, ["publish", "none"], &entry.node, sources)?;
+            }
             _ => {
                 return Err(Problem::error(format!("unknown key `{key}` in `compose`"))
                     .at(sources, entry.key, "nothing reads this")
@@ -28,6 +42,23 @@ pub(super) fn apply(project: &mut Project, node: &Node, sources: &Sources) -> Re
         }
     }
     Ok(())
+}
+
+fn is_first_word(
+    key: &str,
+    [first, second]: [&str; 2],
+    node: &Node,
+    sources: &Sources,
+) -> Result<bool, Problem> {
+    match node.as_str() {
+        Some(word) if word == first || word == second => Ok(word == first),
+        _ => Err(wrong_type(
+            key,
+            &format!("`{first}` or `{second}`"),
+            node,
+            sources,
+        )),
+    }
 }
 
 fn add_variables(project: &mut Project, node: &Node, sources: &Sources) -> Result<(), Problem> {

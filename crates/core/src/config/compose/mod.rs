@@ -11,7 +11,9 @@ mod variant;
 use std::collections::HashSet;
 use std::path::Path;
 
-use banquet_sdk_tools::compose::{NAME, Outline, Project, read_outline, unused_variables};
+use banquet_sdk_tools::compose::{
+    CopyOptions, NAME, Outline, Project, read_outline, unused_variables,
+};
 use serde_json::json;
 
 use self::generated::insert;
@@ -77,9 +79,9 @@ fn read_variants(
         let Some(name) = name.filter(|_| common.or(own).is_some()) else {
             continue;
         };
-        let mut project = Project::default();
+        let (mut project, mut copy) = (Project::default(), CopyOptions::default());
         for level in [common, own].into_iter().flatten() {
-            key::apply(&mut project, level, sources)?;
+            key::apply(&mut project, &mut copy, level, sources)?;
         }
         let span = own.map_or(first_span, |node| node.span);
         let at_key = |problem: Problem| problem.at(sources, span, "this project");
@@ -99,6 +101,7 @@ fn read_variants(
         variants.push(Variant {
             platform,
             project,
+            copy,
             outline,
             span,
         });

@@ -88,7 +88,7 @@ impl Builder<'_> {
         let variants: Vec<&Variant> = self.variants.iter().filter(has_member).collect();
         let projects = variants
             .iter()
-            .map(|it| (it.platform.clone(), json!(it.project)));
+            .map(|it| (it.platform.clone(), it.to_setting()));
         let projects: serde_json::Map<_, _> = projects.collect();
 
         let mut defaults = json!({"ready": {"healthy": true, "timeout": service.ready_seconds}});

@@ -79,6 +79,12 @@ fn platforms_add_variables_and_may_have_other_services() {
 fn mistakes_are_named() {
     for (text, message, help) in [
         ("compose: {file: c.yml}", "unknown key `file`", "`files`"),
+        (
+            "compose: {mounts: privat}",
+            "must be `private` or `shared`",
+            "",
+        ),
+        ("compose: {ports: true}", "must be `publish` or `none`", ""),
         ("compose: {profiles: [a]}", "names no file", "compose: FILE"),
         (
             "compose: {files: c.yml, environment: [A=1]}",

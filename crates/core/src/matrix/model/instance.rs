@@ -114,6 +114,17 @@ impl Instance {
         !self.driver.named && !self.transport.named
     }
 
+    /// Whether the key `compose` has made it.
+    pub fn is_compose_service(&self) -> bool {
+        self.driver.name == banquet_sdk_tools::compose::NAME
+            && self.driver.section.values.contains_key("projects")
+    }
+
+    /// Whether it is a Compose service for which the file has no verifier.
+    pub fn has_idle_verifier(&self) -> bool {
+        self.is_compose_service() && !self.verifier.named
+    }
+
     /// What the others of its cluster may know of it while its state is `state`.
     pub fn peer(&self, state: &State) -> Peer {
         Peer {

@@ -87,6 +87,11 @@ pub(crate) trait Describe: Send + Sync {
         false
     }
 
+    /// Whether it judges the exit code of its service.
+    fn awaits_exit(&self) -> bool {
+        false
+    }
+
     /// The one fault that it sets, with the value of `for`.
     fn fault(&self) -> Option<(&dyn DescribeFault, Option<Duration>)> {
         None

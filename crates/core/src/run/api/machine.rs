@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Context, Driver, Exec, Health, Services, State};
+use banquet_sdk::{Connection, Context, Driver, Exec, State};
 
 use super::evidence::EvidenceService;
 use super::handles::Machine;
@@ -15,11 +15,9 @@ use crate::run::actions::collect::collect_path;
 use crate::run::engine::context::{context, on_member, quiet_context};
 use crate::run::engine::expression::Expressions;
 use crate::run::engine::scope::Scope;
-use crate::run::fault::restarts;
 use crate::run::kitchen::Options;
 use crate::run::members::connect::connect;
 use crate::run::observers::log_marking::mark_before_restart;
-use crate::run::services::health::{observe_health, service_driver};
 use crate::state::Broken;
 
 impl<'a> Machine<'a> {
@@ -115,37 +113,9 @@ impl<'a> Machine<'a> {
             .read_new_part(&self.instance().name, file)
     }
 
-    /// If it is a service: its driver, and a context for that which prints nothing.
-    pub fn as_service(&self) -> Option<(&'a dyn Services, Context)> {
-        Some((
-            service_driver(self.job, self.member)?,
-            quiet_context(self.job, self.member),
-        ))
-    }
-
-    /// Fails if this or another service has exited.
-    pub async fn service_health(&self) -> Result<Health, Failure> {
-        let health = observe_health(self.job, self.member).await?;
-        self.job.services.check_exits().map(|()| health)
-    }
-
-    /// Ends the time in which its restart policy may start it again.
-    pub async fn service_is_healthy(&self) -> Result<(), Failure> {
-        Box::pin(restarts::end_when_healthy(
-            self.job,
-            self.member,
-            self.scope,
-        ))
-        .await
-    }
-
     pub fn has_main_process(&self) -> bool {
         let driver = self.registry().builtin_driver(&self.instance().driver.name);
         let main = driver.and_then(|it| it.as_power_control()?.as_main_process());
         main.is_some_and(|it| it.has_main_process(&quiet_context(self.job, self.member)))
-    }
-
-    pub fn is_service_updating(&self) -> bool {
-        self.job.services.is_updating(&self.instance().suite)
     }
 }

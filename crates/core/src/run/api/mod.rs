@@ -11,6 +11,7 @@ mod lifecycle;
 mod machine;
 mod power;
 mod report;
+mod service;
 mod target;
 pub(crate) mod traits;
 mod workstation;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use banquet_sdk::project_copy::AWAITED_EXIT;
 use banquet_sdk::{Context, Environment, Section, State};
 use banquet_sdk_tools::shell::GATE_VARIABLE;
 
@@ -76,6 +77,7 @@ pub(crate) async fn context(
     }
     if kind == Kind::Driver {
         cx.environment.share(known.hosts_variable.clone());
+        mark_awaited_exit(job, &mut cx);
         return Ok(cx);
     }
     if kind != Kind::Transport {
@@ -112,7 +114,14 @@ pub(crate) fn quiet_context(job: &Job<'_>, member: &Member) -> Context {
     let project = &job.run.kitchen.project;
     let mut cx = plan::plugin_context(project, &member.instance, Kind::Driver, &job.run.id);
     cx.cancel = job.run.stop.now.clone();
+    mark_awaited_exit(job, &mut cx);
     cx
+}
+
+fn mark_awaited_exit(job: &Job<'_>, cx: &mut Context) {
+    if job.services.is_exit_awaited(&cx.identity.suite) {
+        cx.environment.insert(AWAITED_EXIT, "1");
+    }
 }
 
 /// Keeps files of the plugin apart from those of other users of the workstation.

@@ -27,7 +27,9 @@ use crate::run::fault::ledger::left;
 use crate::run::kitchen::{Kitchen, Options, Run, Stop};
 use crate::run::members::member::Member;
 use crate::run::members::own;
+use crate::run::members::ports::host::claim_host_ports;
 use crate::run::members::ports::serve::with_forwards;
+use crate::run::services::project_copy::{describe_services, review_shared_data};
 use crate::state::{ClusterRecord, Lock, unique_id};
 use crate::timeline::Timeline;
 
@@ -286,7 +288,10 @@ impl Dispatcher<'_> {
             Err(failure) => return (Outcome::Failed(failure), Vec::new()),
         };
         let job = match Job::open(&self.run, task, &lock).await {
-            Ok(job) => Arc::new(job),
+            Ok(mut job) => {
+                describe_services(&mut job);
+                Arc::new(job)
+            }
             Err(failure) => return (Outcome::Failed(failure), Vec::new()),
         };
         // Machines that were made for another cluster may be in use by a run of that one.
@@ -299,6 +304,13 @@ impl Dispatcher<'_> {
                 Ok(lock) => others.push(lock),
                 Err(failure) => return (Outcome::Failed(failure), Vec::new()),
             }
+        }
+        let preparing = async {
+            claim_host_ports(&job).await?;
+            review_shared_data(&job).await
+        };
+        if let Err(failure) = preparing.boxed().await {
+            return (Outcome::Failed(failure), Vec::new());
         }
         with_forwards(&job, Executor::new(job.clone()).run().boxed()).await
     }

@@ -4,6 +4,7 @@ use banquet_sdk::{Discard, ErrorKind, Exec};
 
 use super::health::{check_services, is_service, network_owner};
 use crate::event::{Cause, Failure};
+use crate::matrix::WarningCode;
 use crate::plan::Persistence;
 use crate::run::api::traits::Fault;
 use crate::run::engine::job::Job;
@@ -38,7 +39,16 @@ pub(crate) async fn affected_groups<'a>(
         group.retain(|it| !job.services.has_ended(&it.instance.suite));
         if group.is_empty() {
             let message = format!("`{text}` has no effect: the service {first} has already ended");
-            report_no_effect(job, message).await?;
+            if job
+                .task
+                .cluster
+                .as_ref()
+                .is_some_and(|it| it.accepts(WarningCode::FaultIneffective, &scope.step))
+            {
+                job.note(scope, message).await;
+            } else {
+                report_no_effect(job, message).await?;
+            }
             return Ok(None);
         }
     }

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use banquet_sdk::{Health, NETWORK_OWNER, Services};
+use banquet_sdk::{CRASH_LOOP, Health, NETWORK_OWNER, Services};
 use banquet_sdk_tools::Gather;
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
@@ -92,7 +92,11 @@ pub(crate) async fn wait_while_starting(job: &Job<'_>, member: &Member) -> Resul
 fn exit_failure(job: &Job<'_>, suite: &str, how: &str) -> Failure {
     let cluster = job.task.cluster.as_ref();
     let cluster = cluster.map_or(job.task.subject.name(), |it| &it.name);
-    Failure::new(Cause::Verify, format!("the service {suite} {how}")).hint(format!(
+    let failure = Failure::new(Cause::Verify, format!("the service {suite} {how}"));
+    if how.starts_with(CRASH_LOOP) {
+        return failure.hint("If it needs more attempts, raise `max_restarts` of its driver.");
+    }
+    failure.hint(format!(
         "No step has stopped it. If it may exit, give its suite `driver: {{allow_exit: true}}`. \
          `kitchen create {cluster}` starts it again."
     ))

@@ -7,6 +7,7 @@ pub(crate) mod health;
 pub(crate) mod names;
 pub(crate) mod output;
 pub(crate) mod ports;
+pub(crate) mod project_copy;
 pub(crate) mod table;
 pub(crate) mod update;
 pub(crate) mod uptime;

@@ -1,5 +1,5 @@
-//! Finds uses of the host ports of services. Those are not published, so a request to one would get
-//! no answer, or that of the user's own copy of the project.
+//! Finds uses of the host ports of services that are not published. A request to one would get no
+//! answer, or that of the user's own project.
 
 use std::sync::LazyLock;
 
@@ -17,6 +17,9 @@ static LOOPBACK_PORT: LazyLock<Regex> = LazyLock::new(|| {
 /// Fails if `text`, which is used on the workstation, names such a port on loopback.
 pub(crate) fn refuse_unpublished_ports(job: &Job<'_>, text: &str) -> Result<(), Failure> {
     for found in LOOPBACK_PORT.captures_iter(text) {
+        if found[1].parse().is_ok_and(|it| job.ports.is_claimed(it)) {
+            continue;
+        }
         for member in job.members.iter().filter(|it| is_service(job, it)) {
             let state = member.state();
             if let Some(port) = state
@@ -27,7 +30,7 @@ pub(crate) fn refuse_unpublished_ports(job: &Job<'_>, text: &str) -> Result<(), 
                 let message =
                     format!("{address} does not lead to the service {suite} of this cluster");
                 return Err(Failure::new(Cause::Config, message).hint(format!(
-                    "Host ports are not published, so that copies do not interfere. Write \
+                    "Host ports lead to the cluster only with `ports: publish` in `compose`. Or write \
                      `{{{{peers.{suite}.ports.{port}}}}}`: it is a HOST:PORT that works from the workstation."
                 )));
             }

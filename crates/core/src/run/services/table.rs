@@ -1,8 +1,9 @@
 //! What a job knows about its services.
 
-use std::collections::{HashMap, HashSet, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
+use std::sync::{Arc, Mutex, OnceLock};
 
+use banquet_sdk_tools::scratch::Scratch;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -29,6 +30,11 @@ pub(crate) struct ServiceTable {
     pub restarting: Mutex<HashMap<String, Arc<tokio::sync::Mutex<String>>>>,
     /// The numbers of the faults whose signal has ended a main process.
     pub crashes: Mutex<HashSet<u64>>,
+    /// The services whose exit code a step judges.
+    pub awaited_exits: OnceLock<HashSet<String>>,
+    /// The ports of each service that have answered a wait.
+    pub answering_ports: Mutex<HashMap<String, BTreeSet<u16>>>,
+    pub wrappers: OnceCell<Scratch>,
     facts: Mutex<Facts>,
 }
 
@@ -109,6 +115,12 @@ impl ServiceTable {
             .excuses
             .get(suite)
             .is_some_and(|it| Arc::strong_count(it) > 1)
+    }
+
+    pub fn is_exit_awaited(&self, suite: &str) -> bool {
+        self.awaited_exits
+            .get()
+            .is_some_and(|it| it.contains(suite))
     }
 
     pub fn may_restart(&self, suite: &str) -> bool {

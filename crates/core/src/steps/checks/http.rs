@@ -119,6 +119,7 @@ pub(super) const HTTP_BODY: Key = key! {
 /// The instance that `url` means for the step's member, or else for the workstation.
 pub(super) fn find_target(cx: StepContext<'_>, url: &str) -> Option<String> {
     let target = dialer::parse_target(&cx.expand(url).ok()?).ok()?;
+    let target = cx.dialer().resolve_host_port(cx.member(), &target);
     cx.dialer()
         .find_instance(cx.member(), target.host.as_deref())
 }

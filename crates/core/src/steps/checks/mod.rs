@@ -3,6 +3,7 @@
 mod command;
 mod forbidden;
 mod http;
+pub(crate) mod reports;
 
 use crate::step::entry::steps;
 

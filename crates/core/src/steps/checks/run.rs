@@ -2,19 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use banquet_sdk::{ExitStatus, Stdin};
-use banquet_sdk_tools::first_line;
+use banquet_sdk::{ExitStatus, Output, Stdin};
 use banquet_sdk_tools::process;
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
+use banquet_sdk_tools::tool::Watch;
+use banquet_sdk_tools::{cases, first_line};
 
 use super::command::{ENVIRONMENT, read_command, read_environment};
+use super::reports::Reports;
 use crate::step::*;
 
 pub(crate) struct Run {
     pub command: String,
     pub environment: BTreeMap<String, String>,
     pub cwd: Option<String>,
+    pub reports: Reports,
 }
 
 impl Declare for Run {
@@ -26,6 +29,11 @@ impl Declare for Run {
             /// Directory of the command, relative to the project.
             cwd: Text, default "the project";
             ENVIRONMENT;
+            /// JUnit reports that the command writes, relative to its directory. The kitchen removes old
+            /// ones first, and reports each test in them.
+            junit: NAMES;
+            /// Whether the command prints TAP. The kitchen then reports each test in it.
+            tap: Flag, default "false";
         },
         example: "- step: run\n  command: curl --fail http://{{peers.web1.address}}:8080/",
         needs: Some("command: COMMAND"),
@@ -47,6 +55,10 @@ impl Declare for Run {
             command: read_command(draft.word, fields)?,
             cwd: fields.text("cwd"),
             environment: read_environment(fields),
+            reports: Reports {
+                junit: fields.texts("junit").unwrap_or_default(),
+                tap: fields.flag("tap"),
+            },
         })
     }
 }
@@ -105,7 +117,10 @@ impl Run {
             process.env(name, cx.expand(value)?);
         }
         let output = cx.report().output();
-        process::run(process, &Stdin::Empty, &output)
+        self.reports.remove_old(&directory)?;
+        let watch: Watch<'_, String> = Watch::new(&output, cases::keep);
+        let output: &dyn Output = if self.reports.tap { &watch } else { &output };
+        let exit = process::run(process, &Stdin::Empty, output)
             .await
             .and_then(|status| {
                 scope.capture(Some(status.0), "");
@@ -117,7 +132,10 @@ impl Run {
                 let code = error.exit_code.map(ExitStatus);
                 let ended = code.is_some_and(banquet_sdk::ExitStatus::is_own_code);
                 Failure::of(Cause::Verify, error).with_verdict(ended)
-            })?;
+            });
+        self.reports
+            .judge(cx, &directory, watch.seen(), exit)
+            .await?;
         scope.check_scripts()
     }
 }

@@ -6,6 +6,7 @@ use banquet_sdk_tools::lookup::{Lookup, shown};
 use super::verifier::{VERIFIER, VERIFIER_CONFIG, VerifierCall, verifier_failure};
 use crate::event::NO_TEST;
 use crate::step::*;
+use crate::steps::checks::reports::check_cases;
 use crate::timeline::Observed;
 
 pub(crate) struct Verify;
@@ -228,29 +229,6 @@ fn counted(files: usize) -> String {
         1 => "tests of 1 file".into(),
         many => format!("tests of {many} files"),
     }
-}
-
-fn check_cases(cases: &[TestCase]) -> Result<(), Failure> {
-    let failed: Vec<&TestCase> = cases
-        .iter()
-        .filter(|case| case.status == CaseStatus::Failed)
-        .collect();
-    let Some(first) = failed.first() else {
-        return Ok(());
-    };
-    let reason = first.message.as_deref().unwrap_or("failed");
-    let others = match failed.len() {
-        1 => String::new(),
-        2 => " (and 1 other)".into(),
-        more => format!(" (and {} others)", more - 1),
-    };
-    let (many, all) = (failed.len(), cases.len());
-    let message = format!(
-        "{many} of {all} tests failed: {}: {reason}{others}",
-        first.name
-    );
-    let verdict = failed.iter().all(|case| !case.broken);
-    Err(Failure::new(Cause::Verify, message).with_verdict(verdict))
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ mod evidence;
 mod expected_failure;
 pub(crate) mod faults;
 pub(crate) mod heartbeat;
+mod local_tests;
 pub(crate) mod members;
 pub(crate) mod mutation;
 mod plan;
@@ -73,6 +74,7 @@ pub(crate) fn judge_timeline(
                 .map(|it| members::warn_of_breakdown(cluster, it)),
         );
         warnings.extend(faults::review_faults(cluster, evidence, timeline).warnings);
+        warnings.extend(local_tests::review_local_tests(cluster, evidence, timeline));
         warnings.extend(faults::unobserved_converges(cluster, evidence));
         warnings.extend(expected_failure::doubtful_failures(task, cluster, evidence));
     }

@@ -1,9 +1,10 @@
 //! The dialer of a job, and the state of members as it sees them.
 
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::target::is_loopback;
+use super::target::{Target, is_loopback};
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
 use crate::state::Impact;
@@ -42,6 +43,28 @@ impl Dialer<'_> {
     fn has_fault(self, member: &Member, impact: Impact) -> bool {
         let silences = self.job.ledger.silences(&member.instance.name);
         silences.iter().any(|it| it.impact() == impact)
+    }
+
+    /// Replaces a host port that leads to a service by that service's own port.
+    pub fn resolve_host_port(self, from: Option<&Member>, target: &Target) -> Target {
+        let mut target = target.clone();
+        let host = target
+            .host
+            .as_deref()
+            .filter(|it| from.is_none() && is_loopback(it));
+        let address = host.map(|it| {
+            it.trim_matches(['[', ']'])
+                .parse()
+                .unwrap_or(Ipv4Addr::LOCALHOST.into())
+        });
+        if let Some(found) = address.and_then(|it| {
+            self.job
+                .ports
+                .find_published(SocketAddr::new(it, target.port))
+        }) {
+            (target.host, target.port) = (Some(found.suite.clone()), found.port);
+        }
+        target
     }
 
     /// The name of the instance that `host` means in a request.

@@ -60,10 +60,10 @@ impl<'a> Dialer<'a> {
         destination: &Destination<'a>,
         scope: &Scope,
     ) -> Result<RequestPath, Failure> {
+        let mut target = self.resolve_host_port(from, target);
         if from.is_none() {
-            check_published(self.job, target, scope).await?;
+            check_published(self.job, &target, scope).await?;
         }
-        let mut target = target.clone();
         self.aim_target(from, &mut target, destination).await?;
         let known = self.job.members.known();
         let host = target.host.as_deref().map(|it| it.trim_matches(['[', ']']));

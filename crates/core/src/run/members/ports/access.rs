@@ -12,6 +12,7 @@ use super::forward::Lease;
 use super::restarts::may_overlap_restart;
 use super::serve::check_transport;
 use super::table::Forwarded;
+use super::usage::UsageWatch;
 use crate::event::{Cause, EventKind, Failure};
 use crate::matrix::{Instance, Step};
 use crate::plan::{MemberPort, UserCommand};
@@ -19,6 +20,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
 use crate::run::services::ports::refuse_unpublished_ports;
+use crate::run::services::project_copy::prepare_wrappers;
 
 /// A command waits this long for the probes of its ports. Slower probes go on beside it.
 const REFRESH_LIMIT: Duration = Duration::from_secs(15);
@@ -65,6 +67,7 @@ pub(in crate::run) struct Access {
     pub scope: Scope,
     leases: Vec<(MemberPort, Lease)>,
     unreachable: Option<Unreachable>,
+    usage: Option<UsageWatch>,
 }
 
 impl Access {
@@ -97,6 +100,13 @@ impl Access {
         let leases = lease_ports(job, command, scope).await?;
         let refreshed = join_all(leases.iter().map(|(_, lease)| lease.forward.refresh()));
         let _ = tokio::time::timeout(REFRESH_LIMIT, refreshed).await;
+        // Another program may have taken a port while it was closed.
+        if let Some(failure) = leases
+            .iter()
+            .find_map(|(port, it)| Some(forward_failed(port, it.failure()?)))
+        {
+            return Err(failure);
+        }
         let mut scope = scope.clone();
         let addresses = leases.iter();
         scope.forwarded = Some(Arc::new(Forwarded {
@@ -104,11 +114,13 @@ impl Access {
                 .map(|(port, lease)| (port.clone(), lease.forward.address))
                 .collect(),
             is_for_variables_only: command.is_for_variables_only,
+            wrappers: prepare_wrappers(job).await?,
         }));
         Ok(Self {
             scope,
             leases,
             unreachable,
+            usage: UsageWatch::begin(job, &command.texts, &directory),
         })
     }
 
@@ -121,6 +133,13 @@ impl Access {
         );
         if cause.is_some() && !is_blamed {
             return result;
+        }
+        if let Some(usage) = self.usage {
+            let has_used_forward = self.leases.iter().any(|(_, it)| it.had_clients());
+            usage
+                .finish(job, &self.scope.step, has_used_forward)
+                .boxed()
+                .await;
         }
         for (port, lease) in &self.leases {
             let mut failure = lease.failure();
@@ -154,9 +173,17 @@ async fn lease_ports(
     command: &LocalCommand<'_>,
     scope: &Scope,
 ) -> Result<Vec<(MemberPort, Lease)>, Failure> {
+    let mut leases = Vec::from_iter(
+        job.ports
+            .host_forwards()
+            .into_iter()
+            .map(|(port, it)| (port, Lease::new(it))),
+    );
     let mut candidates = Vec::new();
     for port in job.members.named_ports.0.union(&command.unprefixed_ports) {
-        if let Some(member) = job.members.of_suite(&port.0).filter(|it| it.lives()) {
+        if let Some(member) = job.members.of_suite(&port.0).filter(|it| it.lives())
+            && leases.iter().all(|it| it.0 != *port)
+        {
             candidates.push((port, member));
         }
     }
@@ -167,7 +194,6 @@ async fn lease_ports(
     let must_follow = !command.follows_members
         && candidates.iter().any(|(_, member)| may_move(member))
         && may_overlap_restart(job, &command.texts, command.accepts_requests, scope).await;
-    let mut leases = Vec::new();
     for chunk in candidates.chunks(job.run.options.members.max(1)) {
         let mut answers = Vec::new();
         for (port, member) in chunk {

@@ -116,7 +116,7 @@ fn add_variables<'a>(uses: &mut BTreeMap<&'a str, AddressUse>, cluster: &'a Clus
 }
 
 /// The contents of the files that `command` names by a relative path.
-fn read_scripts(command: &str, directory: &Path) -> Vec<String> {
+pub(super) fn read_scripts(command: &str, directory: &Path) -> Vec<String> {
     let words = command.split_whitespace().take(MOST_WORDS);
     let paths = words.map(|word| Path::new(word.trim_matches(['"', '\'', ';'])));
     paths

@@ -11,7 +11,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use banquet_sdk::{PortStream, async_trait};
+use banquet_sdk_tools::os::ports;
 use futures::StreamExt;
+use futures::future::select_all;
 use futures::stream::FuturesUnordered;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{Notify, oneshot};
@@ -48,8 +50,11 @@ pub(super) trait Upstream: Sync {
 
 pub(in crate::run) struct Forward {
     pub address: SocketAddr,
-    /// Bound and never listening. It keeps the port while there is no listener.
-    _reservation: TcpSocket,
+    /// Bound and never listening. They keep the port while there is no listener.
+    reservations: Vec<TcpSocket>,
+    /// Whether an open port is probed only on demand. Servers log empty connections, and some ban
+    /// their client.
+    pub(super) is_quiet: bool,
     /// The number of running commands that may use the port.
     users: AtomicUsize,
     probe_requested: Notify,
@@ -96,10 +101,17 @@ impl Drop for Lease {
 
 impl Forward {
     pub(super) fn bind() -> io::Result<Self> {
-        let reservation = bound_socket((Ipv4Addr::LOCALHOST, 0).into())?;
+        Self::bind_to(&[(Ipv4Addr::LOCALHOST, 0).into()])
+    }
+
+    /// Only the first address is required, because the workstation may lack IPv6.
+    pub(super) fn bind_to(addresses: &[SocketAddr]) -> io::Result<Self> {
+        let mut sockets = addresses.iter().map(|it| ports::bind(*it));
+        let first = sockets.next().ok_or(io::ErrorKind::AddrNotAvailable)??;
         Ok(Self {
-            address: reservation.local_addr()?,
-            _reservation: reservation,
+            address: first.local_addr()?,
+            reservations: [first].into_iter().chain(sockets.flatten()).collect(),
+            is_quiet: false,
             users: AtomicUsize::new(0),
             probe_requested: Notify::new(),
             probe_waiters: Mutex::default(),
@@ -150,7 +162,7 @@ impl Forward {
                         self.probe_requested.notify_one();
                     }
                 },
-                accepted = accept(listener.as_ref()) => match accepted {
+                accepted = accept(listener.as_deref()) => match accepted {
                     Ok(client) => {
                         self.clients.fetch_add(1, Relaxed);
                         if let Some(failure) = &broken {
@@ -176,7 +188,7 @@ impl Forward {
     fn apply_probe(
         &self,
         result: Result<(), DialError>,
-        listener: &mut Option<TcpListener>,
+        listener: &mut Option<Vec<TcpListener>>,
     ) -> Option<Failure> {
         let broken = match result {
             Ok(()) => None,
@@ -187,7 +199,12 @@ impl Forward {
             }
         };
         if listener.is_none() {
-            match bound_socket(self.address).and_then(|socket| socket.listen(BACKLOG)) {
+            match self
+                .reservations
+                .iter()
+                .map(|it| ports::bind(it.local_addr()?)?.listen(BACKLOG))
+                .collect()
+            {
                 Ok(opened) => *listener = Some(opened),
                 Err(error) => self.record_failure(error.into()),
             }
@@ -209,9 +226,10 @@ impl Forward {
             }
             let pause = match (self.users.load(Relaxed) > 0, is_open) {
                 (_, true) if upstream.is_down() => return,
+                (_, true) if self.is_quiet => continue,
                 (true, true) => OPEN_PAUSE,
                 (true, false) => TICK,
-                (false, false) if upstream.is_connected() => IDLE_PAUSE,
+                (false, false) if self.is_quiet || upstream.is_connected() => IDLE_PAUSE,
                 (false, _) => continue,
             };
             if started.elapsed() >= pause.max(took.min(IDLE_PAUSE)).max(upstream.least_pause()) {
@@ -226,16 +244,12 @@ impl Forward {
     }
 }
 
-fn bound_socket(address: SocketAddr) -> io::Result<TcpSocket> {
-    let socket = TcpSocket::new_v4()?;
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
-    Ok(socket)
-}
-
-async fn accept(listener: Option<&TcpListener>) -> io::Result<TcpStream> {
-    match listener {
-        Some(listener) => listener.accept().await.map(|(client, _)| client),
+async fn accept(listeners: Option<&[TcpListener]>) -> io::Result<TcpStream> {
+    match listeners {
+        Some(listeners) => Ok(select_all(listeners.iter().map(|it| Box::pin(it.accept())))
+            .await
+            .0?
+            .0),
         None => std::future::pending().await,
     }
 }

@@ -77,6 +77,7 @@ impl Upstream for MemberUpstream<'_> {
 
     fn is_down(&self) -> bool {
         self.job.dialer().is_down(self.member)
+            || self.job.services.has_ended(&self.member.instance.suite)
     }
 
     fn is_connected(&self) -> bool {

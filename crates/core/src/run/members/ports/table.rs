@@ -3,9 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::{Arc, LazyLock, Mutex};
 
 use banquet_sdk::Environment;
+use banquet_sdk::project_copy::{Publisher, ServicePort};
+use banquet_sdk_tools::os::ports::PortLock;
+use banquet_sdk_tools::process::PATH_PREFIX;
 use regex::{Captures, Regex};
 use tokio::sync::{Notify, OnceCell};
 
@@ -22,6 +26,12 @@ pub(crate) struct PortTable {
     forwards: Mutex<HashMap<MemberPort, Arc<Forward>>>,
     unserved: Mutex<Vec<(MemberPort, Arc<Forward>)>>,
     added: Notify,
+    pub of_services: Vec<ServicePort>,
+    /// The named ports that only the files of services have.
+    pub implicit: BTreeSet<MemberPort>,
+    host_forwards: Mutex<Vec<(MemberPort, Arc<Forward>)>>,
+    /// By host port. As the last field, they outlive the forwards.
+    claims: Mutex<HashMap<u16, PortLock>>,
 }
 
 impl PortTable {
@@ -31,19 +41,54 @@ impl PortTable {
         if let Some(forward) = forwards.get(port) {
             return Ok(forward.clone());
         }
-        let forward = Arc::new(Forward::bind()?);
+        let forward = self.start(port, Forward::bind()?, self.implicit.contains(port));
         forwards.insert(port.clone(), forward.clone());
-        locked(&self.unserved).push((port.clone(), forward.clone()));
-        self.added.notify_one();
         Ok(forward)
     }
 
+    fn start(&self, port: &MemberPort, mut forward: Forward, is_quiet: bool) -> Arc<Forward> {
+        forward.is_quiet = is_quiet;
+        let forward = Arc::new(forward);
+        locked(&self.unserved).push((port.clone(), forward.clone()));
+        self.added.notify_one();
+        forward
+    }
+
+    pub(super) fn add_host_forward(&self, port: MemberPort, forward: Forward) {
+        let forward = self.start(&port, forward, true);
+        locked(&self.host_forwards).push((port, forward));
+    }
+
+    pub(super) fn host_forwards(&self) -> Vec<(MemberPort, Arc<Forward>)> {
+        locked(&self.host_forwards).clone()
+    }
+
+    pub(super) fn add_claim(&self, host_port: u16, lock: PortLock) {
+        locked(&self.claims).insert(host_port, lock);
+    }
+
+    pub fn is_claimed(&self, host_port: u16) -> bool {
+        locked(&self.claims).contains_key(&host_port)
+    }
+
+    /// The TCP port of a service to which `address` leads.
+    pub fn find_published(&self, address: SocketAddr) -> Option<&ServicePort> {
+        self.of_services.iter().find(|it| {
+            it.publisher != Publisher::Nobody && !it.is_udp && it.host.contains(&address)
+        })
+    }
+
     pub(super) fn all_forwards(&self) -> Vec<Arc<Forward>> {
-        locked(&self.forwards).values().cloned().collect()
+        let of_host = self.host_forwards().into_iter().map(|it| it.1);
+        locked(&self.forwards)
+            .values()
+            .cloned()
+            .chain(of_host)
+            .collect()
     }
 
     pub(super) fn forward_count(&self) -> usize {
-        locked(&self.forwards).len()
+        locked(&self.forwards).len() + locked(&self.host_forwards).len()
     }
 
     /// Waits for forwards that nobody serves yet.
@@ -59,10 +104,15 @@ pub(crate) struct Forwarded {
     pub addresses: BTreeMap<MemberPort, SocketAddr>,
     /// Whether only variables have them, because members use the values of expressions.
     pub is_for_variables_only: bool,
+    /// The directory of the programs that lead the command to a copy of the user's project.
+    pub wrappers: Option<PathBuf>,
 }
 
 impl Forwarded {
     pub fn set_variables(&self, environment: &mut Environment) {
+        if let Some(directory) = &self.wrappers {
+            environment.insert(PATH_PREFIX, directory.to_string_lossy());
+        }
         for ((suite, port), address) in &self.addresses {
             environment.insert(port_variable(suite, *port), address.to_string());
         }

@@ -1,13 +1,17 @@
 //! `wait`: its keys and its description. `poll` probes a machine, and `service` a Compose service.
 
+mod condition;
 mod listeners;
 mod poll;
+mod ports;
 mod service;
 
 use std::time::Duration;
 
 use banquet_sdk::wording::time;
 
+use self::condition::{CONDITIONS, describe_condition, read_condition, read_goal};
+use self::service::Goal;
 use super::http::{HTTP_BODY, HTTP_STATUS, find_target};
 use crate::matrix::Condition;
 use crate::step::*;
@@ -17,12 +21,13 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) struct Wait {
     pub condition: Condition,
+    pub goal: Goal,
     pub interval: Duration,
 }
 
 impl Declare for Wait {
     const FORM: Form = Form {
-        meaning: "Waits until one of `port`, `http`, `command`, `file`, `log` and `healthy` holds; \
+        meaning: "Waits until one of `port`, `http`, `command`, `file`, `log`, `healthy`, `ports` and `exit_code` holds; \
                   without one, until the suite is `ready`. Every other key \
                   is a setting of the transport for this step.",
         declared_keys: keys! {
@@ -47,6 +52,10 @@ impl Declare for Wait {
             });
             /// Until a Compose service passes its health check, or has completed if it is a one-shot.
             healthy: Flag;
+            /// Until a Compose service is healthy, and those of its ports answer that did at the first such wait.
+            ports: Flag;
+            /// Until a Compose service has ended. Another exit code fails the step.
+            exit_code: Count;
             /// Pause between two checks.
             interval: DURATION, default "500ms";
             TRANSPORT;
@@ -57,7 +66,7 @@ impl Declare for Wait {
         group: "wait",
         is_read_only: true,
         limits_itself: true,
-        conditions: &["port", "http", "command", "file", "log", "healthy"],
+        conditions: CONDITIONS,
         polls: true,
         outlasts_machines: true,
         ..Form::check("wait MEMBERS")
@@ -80,6 +89,7 @@ impl Declare for Wait {
         }
         Ok(Self {
             condition: read_condition(draft.operand, fields)?,
+            goal: read_goal(fields),
             interval: fields
                 .span("interval")
                 .unwrap_or(Duration::from_millis(500)),
@@ -91,12 +101,15 @@ impl Describe for Wait {
     fn title_detail(&self, _: &Step, title: TitleUse) -> String {
         match &self.condition {
             Condition::Command(command) if !command.is_empty() => title.shorten(command),
-            condition => describe_condition(condition),
+            condition => describe_condition(condition, self.goal),
         }
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
-        let (condition, interval) = (describe_condition(&self.condition), time(self.interval));
+        let (condition, interval) = (
+            describe_condition(&self.condition, self.goal),
+            time(self.interval),
+        );
         planned.describe_member(|_| format!("{condition}, asked every {interval}"))
     }
 
@@ -118,7 +131,7 @@ impl Describe for Wait {
             && driver.as_services().is_none()
         {
             let message = format!("`{}`: {} is not a Compose service", step.text, member.suite);
-            let hint = "`healthy`, and `log` without `file`, work only for services.";
+            let hint = "`healthy`, `ports`, `exit_code`, and `log` without `file`, work only for services.";
             requirements.refuse_file(message, hint);
         }
     }
@@ -152,6 +165,10 @@ impl Describe for Wait {
         matches!(&self.condition, Condition::Command(line) if line.is_empty())
     }
 
+    fn awaits_exit(&self) -> bool {
+        matches!(self.goal, Goal::ExitCode(_))
+    }
+
     fn awaited_log(&self) -> Option<&str> {
         match &self.condition {
             Condition::Log { file, .. } if !file.is_empty() => Some(file),
@@ -166,6 +183,7 @@ impl Wait {
             Box::pin(service::wait_for_service(
                 cx,
                 &self.condition,
+                self.goal,
                 self.interval,
             ))
             .await
@@ -250,102 +268,6 @@ fn hint_at_start(cx: StepContext<'_>, failure: Failure) -> Failure {
         )),
         _ => failure,
     }
-}
-
-fn describe_condition(condition: &Condition) -> String {
-    match condition {
-        Condition::Port(port) => format!("port {port}"),
-        Condition::Http { url, .. } => format!("http {url}"),
-        Condition::Command(command) if command.is_empty() => "until healthy".into(),
-        Condition::Log { file, matches } if file.is_empty() => {
-            format!("a line of its output that matches /{matches}/")
-        }
-        Condition::Command(command) => format!("command `{command}`"),
-        Condition::File(file) => format!("file {file}"),
-        Condition::Log { file, matches } => format!("a line of {file} that matches /{matches}/"),
-    }
-}
-
-fn read_condition(suite: &str, fields: &mut Fields<'_, '_>) -> Result<Condition, Incomplete> {
-    let given: Vec<_> = Wait::FORM
-        .conditions
-        .iter()
-        .copied()
-        .filter(|key| fields.take(key).is_some())
-        .collect();
-    let [one] = given.as_slice() else {
-        let message = if given.is_empty() {
-            format!("`wait {suite}` needs a condition")
-        } else {
-            format!(
-                "`wait {suite}` has several conditions: {}",
-                given.join(", ")
-            )
-        };
-        return Err(incomplete(
-            message,
-            "give one of `port`, `http`, `command`, `file`, `log`, `healthy`; several conditions are several steps",
-        ));
-    };
-    let condition = match *one {
-        "port" => fields.port("port").map(Condition::Port),
-        "command" => fields.command("command").map(Condition::Command),
-        "file" => fields.text("file").map(Condition::File),
-        "http" => read_http(fields),
-        "healthy" if fields.flag("healthy") => Some(Condition::Command(String::new())),
-        "healthy" => {
-            return Err(incomplete(
-                "`healthy` must be true".to_owned(),
-                "to check that a service is down, add `expect_failure: true`",
-            ));
-        }
-        _ => read_log(fields),
-    };
-    let needed = if *one == "log" {
-        "`matches`, and `file` unless the member is a Compose service"
-    } else {
-        "`url`"
-    };
-    condition.ok_or_else(|| {
-        incomplete(
-            format!("`{one}` is incomplete"),
-            format!("write `{one}: {{…}}` with {needed}"),
-        )
-    })
-}
-
-fn read_http(fields: &mut Fields<'_, '_>) -> Option<Condition> {
-    if fields.take("http")?.as_map().is_none() {
-        return Some(Condition::Http {
-            url: fields.text("http")?,
-            status: None,
-            body: None,
-        });
-    }
-    let mut inner = fields.inner("http")?;
-    let url = inner.text("url");
-    let status = inner.number("status");
-    let body = inner.pattern("body");
-    inner.finish("`http`");
-    Some(Condition::Http {
-        url: url?,
-        status,
-        body,
-    })
-}
-
-fn read_log(fields: &mut Fields<'_, '_>) -> Option<Condition> {
-    let mut inner = fields.inner("log")?;
-    let file = match inner.take("file") {
-        Some(_) => inner.text("file"),
-        None => Some(String::new()),
-    };
-    let matches = inner.pattern("matches");
-    inner.finish("`log`");
-    Some(Condition::Log {
-        file: file?,
-        matches: matches?,
-    })
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The conditions of `wait` that only services have: their health, and a line of their output.
+//! The conditions of `wait` that only services have: their health, ports, exit code and output.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -6,17 +6,30 @@ use std::time::Duration;
 use banquet_sdk::{Health, Line, Output, OutputPosition, async_trait};
 use banquet_sdk_tools::tool::plain;
 use regex::Regex;
+use serde::{Deserialize, Serialize};
 
+use super::ports::PortCheck;
 use crate::matrix::Condition;
 use crate::step::*;
 use crate::steps::checks::http::pattern_of_step;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 
+/// Refines the released condition for the health of a service.
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Goal {
+    #[default]
+    Healthy,
+    Ports,
+    ExitCode(u8),
+}
+
 /// Waits for a `condition` that [is one of services](Condition::is_of_service).
 pub(crate) async fn wait_for_service(
     cx: StepContext<'_>,
     condition: &Condition,
+    goal: Goal,
     interval: Duration,
 ) -> Result<(), Failure> {
     let (StepContext { step, scope, .. }, machine) = (cx, &cx.machine()?);
@@ -27,16 +40,26 @@ pub(crate) async fn wait_for_service(
         }
         _ => None,
     };
+    let ports = (goal == Goal::Ports).then(|| PortCheck::new(machine));
     let mut last_seen = "the engine had not answered yet".to_owned();
     let polling = async {
         let mut pause = FIRST_PAUSE.min(interval);
         loop {
             let health = machine.service_health().await?;
-            let lack = match &mut search {
-                Some(search) => search.look(machine).await?,
-                None if health == Health::Ready => describe_lack(confirm_health(machine).await?),
-                None => describe_lack(health),
+            let mut lack = match (&mut search, goal, &health) {
+                (Some(search), ..) => search.look(machine).await?,
+                (_, Goal::ExitCode(expected), _) => check_exit(machine, &health, expected).await?,
+                (.., Health::Ready) => describe_lack(confirm_health(machine).await?),
+                (.., Health::Down(_))
+                    if machine.is_exit_awaited() && machine.silenced_by().is_none() =>
+                {
+                    None
+                }
+                _ => describe_lack(health.clone()),
             };
+            if let Some(ports) = ports.as_ref().filter(|_| lack.is_none()) {
+                lack = ports.look(cx, machine).await?;
+            }
             let lack = match lack {
                 Some(lack) => lack,
                 None if search.is_some() || scope.is_single_probe => return Ok(()),
@@ -61,6 +84,29 @@ pub(crate) async fn wait_for_service(
         }
         failure
     })
+}
+
+/// Fails at once if the service has ended with another code.
+async fn check_exit(
+    machine: &Machine<'_>,
+    health: &Health,
+    expected: u8,
+) -> Result<Option<String>, Failure> {
+    if matches!(health, Health::Ready | Health::NotReady(_)) {
+        return Ok(Some("it is still running".into()));
+    }
+    match machine.own_exit_code().await? {
+        None => Ok(Some("it has not ended by itself".into())),
+        Some(code) if code == i64::from(expected) => Ok(None),
+        Some(code) => {
+            let message = format!(
+                "the service {} has ended with exit code {code}, and not {expected}",
+                machine.instance().suite
+            );
+            machine.scope.capture(code.try_into().ok(), &message);
+            Err(Failure::verdict(Cause::Verify, message))
+        }
+    }
 }
 
 async fn confirm_health(machine: &Machine<'_>) -> Result<Health, Failure> {

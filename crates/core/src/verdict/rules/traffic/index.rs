@@ -195,6 +195,16 @@ impl<'a> Measurements<'a> {
         Some(sum)
     }
 
+    /// Whether the workstation has sent data to a member. `None` if the counts are incomplete.
+    pub fn has_workstation_sent(&self, window: Period) -> Option<bool> {
+        let activity = self.activity(window)?;
+        let has_sent = activity
+            .links
+            .iter()
+            .any(|((from, _), count)| from.is_none() && count.messages > 0);
+        (has_sent || activity.gaps.iter().all(|it| it.1 != Gap::All)).then_some(has_sent)
+    }
+
     /// The time before a fault was in force, in which its member was already going down.
     pub(super) fn shutdown_period(&self, span: &FaultSpan) -> Option<Period> {
         let end = self

@@ -1,0 +1,127 @@
+//! Reads and describes the condition of a `wait`.
+
+use super::service::Goal;
+use crate::matrix::Condition;
+use crate::step::*;
+
+pub(super) const CONDITIONS: &[&str] = &[
+    "port",
+    "http",
+    "command",
+    "file",
+    "log",
+    "healthy",
+    "ports",
+    "exit_code",
+];
+
+pub(super) fn describe_condition(condition: &Condition, goal: Goal) -> String {
+    match condition {
+        Condition::Port(port) => format!("port {port}"),
+        Condition::Http { url, .. } => format!("http {url}"),
+        Condition::Command(command) if command.is_empty() => match goal {
+            Goal::Healthy => "until healthy".into(),
+            Goal::Ports => "until its ports answer".into(),
+            Goal::ExitCode(code) => format!("until it exits with {code}"),
+        },
+        Condition::Log { file, matches } if file.is_empty() => {
+            format!("a line of its output that matches /{matches}/")
+        }
+        Condition::Command(command) => format!("command `{command}`"),
+        Condition::File(file) => format!("file {file}"),
+        Condition::Log { file, matches } => format!("a line of {file} that matches /{matches}/"),
+    }
+}
+
+pub(super) fn read_goal(fields: &mut Fields<'_, '_>) -> Goal {
+    match fields.number("exit_code") {
+        Some(code) => Goal::ExitCode(code),
+        None if fields.flag("ports") => Goal::Ports,
+        None => Goal::Healthy,
+    }
+}
+
+pub(super) fn read_condition(
+    suite: &str,
+    fields: &mut Fields<'_, '_>,
+) -> Result<Condition, Incomplete> {
+    let given: Vec<_> = CONDITIONS
+        .iter()
+        .copied()
+        .filter(|key| fields.take(key).is_some())
+        .collect();
+    let [one] = given.as_slice() else {
+        let message = if given.is_empty() {
+            format!("`wait {suite}` needs a condition")
+        } else {
+            format!(
+                "`wait {suite}` has several conditions: {}",
+                given.join(", ")
+            )
+        };
+        return Err(incomplete(
+            message,
+            "give one of `port`, `http`, `command`, `file`, `log`, `healthy`, `ports`, `exit_code`; several conditions are several steps",
+        ));
+    };
+    let condition = match *one {
+        "port" => fields.port("port").map(Condition::Port),
+        "command" => fields.command("command").map(Condition::Command),
+        "file" => fields.text("file").map(Condition::File),
+        "http" => read_http(fields),
+        "exit_code" => Some(Condition::Command(String::new())),
+        "healthy" | "ports" if fields.flag(one) => Some(Condition::Command(String::new())),
+        "healthy" | "ports" => {
+            return Err(incomplete(
+                format!("`{one}` must be true"),
+                "to check that a service is down, add `expect_failure: true`",
+            ));
+        }
+        _ => read_log(fields),
+    };
+    let needed = if *one == "log" {
+        "`matches`, and `file` unless the member is a Compose service"
+    } else {
+        "`url`"
+    };
+    condition.ok_or_else(|| {
+        incomplete(
+            format!("`{one}` is incomplete"),
+            format!("write `{one}: {{…}}` with {needed}"),
+        )
+    })
+}
+
+fn read_http(fields: &mut Fields<'_, '_>) -> Option<Condition> {
+    if fields.take("http")?.as_map().is_none() {
+        return Some(Condition::Http {
+            url: fields.text("http")?,
+            status: None,
+            body: None,
+        });
+    }
+    let mut inner = fields.inner("http")?;
+    let url = inner.text("url");
+    let status = inner.number("status");
+    let body = inner.pattern("body");
+    inner.finish("`http`");
+    Some(Condition::Http {
+        url: url?,
+        status,
+        body,
+    })
+}
+
+fn read_log(fields: &mut Fields<'_, '_>) -> Option<Condition> {
+    let mut inner = fields.inner("log")?;
+    let file = match inner.take("file") {
+        Some(_) => inner.text("file"),
+        None => Some(String::new()),
+    };
+    let matches = inner.pattern("matches");
+    inner.finish("`log`");
+    Some(Condition::Log {
+        file: file?,
+        matches: matches?,
+    })
+}
