@@ -1,6 +1,7 @@
 //! Compose: the same project created and destroyed by the kitchen and by Compose alone.
 
 use std::process::Command;
+use std::time::Duration;
 
 use banquet_test_kit::measure::{Table, pair, time};
 use banquet_test_kit::{Project, check_images, compose_command, repository};
@@ -17,6 +18,11 @@ services:
     deploy: {replicas: 3}
 "#;
 
+const WITH_DATA: &str = r#"
+    volumes: ["./data:/data"]
+    ports: ["127.0.0.1:28470-28479:80"]
+"#;
+
 pub fn measure(table: &mut Table, runs: usize) {
     let images = check_images(&["debian-redis", "debian-haproxy"]);
     let compose = match images.and_then(|()| compose_command()) {
@@ -25,6 +31,24 @@ pub fn measure(table: &mut Table, runs: usize) {
     };
     let small = project::with_config("compose: compose.yaml").file("compose.yaml", SMALL);
     compare(table, runs, "3 Compose services", &small, compose);
+    let private = || {
+        project::with_config("compose: {mounts: private, ports: publish}")
+            .file("compose.yaml", &format!("{SMALL}{WITH_DATA}"))
+    };
+    // The root of a user namespace cannot write to the engine's volumes.
+    let unprivileged = private().behind(["unshare", "--map-root-user"]);
+    for (how, project) in [("", private()), (" through a helper", unprivileged)] {
+        for number in 0..100 {
+            project.write(&format!("data/{number}"), &"x".repeat(1_000_000));
+        }
+        compare(
+            table,
+            runs,
+            &format!("3 services with 100 MB{how}"),
+            &project,
+            compose,
+        );
+    }
     let shop = project::with_config("");
     shop.copy_from(&repository().join("fixtures/compose"));
     shop.write("kitchen.yml", "compose: compose.yaml");
@@ -43,14 +67,29 @@ fn compare(table: &mut Table, runs: usize, what: &str, project: &Project, compos
     };
     let ours = || time(&mut project.command("create")) + time(&mut project.command("destroy"));
     // The kitchen always builds, so that a test never runs an old image.
-    let theirs = || call(&["up", "--build", "--wait"]) + call(&["down", "--volumes"]);
+    let theirs =
+        || copy_data(project) + call(&["up", "--build", "--wait"]) + call(&["down", "--volumes"]);
     let times = pair(runs, ours, theirs);
     table.compared(
         &format!("{what} created and destroyed"),
         &times,
-        "`up --build --wait`, `down -v`",
+        "`cp -a` of any data, `up --build --wait`, `down -v`",
     );
     table.promise(1.15, "", times.ratio);
     call(&["down", "--rmi", "local"]);
     time(&mut project.command("gc --yes --all"));
+}
+
+/// The removal of the copy is not counted.
+fn copy_data(project: &Project) -> Duration {
+    if !project.path().join("data").exists() {
+        return Duration::ZERO;
+    }
+    let took = time(
+        Command::new("cp")
+            .args(["-a", "data", "copy"])
+            .current_dir(project.path()),
+    );
+    std::fs::remove_dir_all(project.path().join("copy")).expect("the copy exists");
+    took
 }

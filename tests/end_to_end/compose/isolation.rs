@@ -1,7 +1,7 @@
 //! Copies of a project interfere neither with each other nor with the user's own.
 
-use super::{assert_nothing_is_left, compose, project, with_steps};
-use crate::support::{Project, ask_docker, needs, project_id};
+use super::{Cleanup, assert_nothing_is_left, compose, project, unique_name, with_steps};
+use crate::support::{Project, ask_docker, needs};
 
 /// Everything in it has a fixed name or port. `name` keeps tests apart.
 fn fixed_names(name: &str, port: u16) -> String {
@@ -17,10 +17,6 @@ services:
 volumes: {{data: {{name: {name}-data}}}}
 networks: {{default: {{name: {name}-net}}}}"
     )
-}
-
-fn unique_name(project: &Project) -> String {
-    format!("own{}", project_id(project.path()))
 }
 
 #[test]
@@ -50,15 +46,6 @@ fn ten_copies_run_at_the_same_time() {
     for project in &copies {
         project.kitchen("destroy").succeeds();
         assert_nothing_is_left(project);
-    }
-}
-
-/// Runs a command of Docker or Compose when the test ends.
-struct Cleanup<F: FnMut()>(F);
-
-impl<F: FnMut()> Drop for Cleanup<F> {
-    fn drop(&mut self) {
-        (self.0)();
     }
 }
 

@@ -2,12 +2,18 @@
 #![cfg(target_os = "linux")]
 
 mod bad_input;
+mod commands;
 mod configuration;
 mod corpus;
 mod crashes;
 mod fixture;
+mod generated;
+mod host_ports;
 mod isolation;
 mod kills;
+mod mounts;
+mod output;
+mod own_data;
 mod power;
 mod services;
 mod updates;
@@ -17,7 +23,7 @@ use std::process::Command;
 
 use banquet_test_kit::compose_command;
 
-use crate::support::{Project, labelled};
+use crate::support::{Project, labelled, project_id};
 
 /// `*idle` is a service that sleeps. No name is looked up outside of the cluster.
 const ANCHORS: &str = "
@@ -68,4 +74,42 @@ fn compose(project: &Project, arguments: &[&str]) -> Result<String, String> {
 
 fn assert_nothing_is_left(project: &Project) {
     assert_eq!(labelled(project), Vec::<String>::new());
+}
+
+/// Runs a command of Docker or Compose when the test ends.
+struct Cleanup<F: FnMut()>(F);
+
+impl<F: FnMut()> Drop for Cleanup<F> {
+    fn drop(&mut self) {
+        (self.0)();
+    }
+}
+
+fn unique_name(project: &Project) -> String {
+    format!("own{}", project_id(project.path()))
+}
+
+/// As [`with_steps`], with `keys` in `compose`. `UNIQUE` in `compose` becomes the [`unique_name`].
+fn with_keys(keys: &str, compose: &str, steps: &str) -> Project {
+    let project = Project::new().file(
+        "kitchen.yml",
+        &format!("compose: {{{keys}}}\n{}", multisuite(steps)),
+    );
+    let text = format!("name: UNIQUE{ANCHORS}{compose}").replace("UNIQUE", &unique_name(&project));
+    project.file("compose.yaml", &text)
+}
+
+/// Starts the user's own project, and removes it at the end of the test.
+fn start_own(project: &Project) -> Cleanup<impl FnMut()> {
+    let down = Cleanup(|| drop(compose(project, &["down", "--volumes", "--timeout", "0"])));
+    compose(project, &["up", "--detach"]).unwrap();
+    down
+}
+
+fn free_port() -> u16 {
+    std::net::TcpListener::bind("127.0.0.1:0")
+        .unwrap()
+        .local_addr()
+        .unwrap()
+        .port()
 }

@@ -11,5 +11,6 @@ mod observed;
 pub(crate) mod one_check;
 mod pairs;
 pub(crate) mod report;
+mod run_reports;
 pub(crate) mod stalls;
 pub(crate) mod verdict;

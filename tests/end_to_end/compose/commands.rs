@@ -1,0 +1,80 @@
+//! Commands of Docker and Compose in a test, and services that run tests.
+
+use banquet_test_kit::compose_command;
+
+use super::{assert_nothing_is_left, compose, start_own, with_keys};
+use crate::support::needs;
+
+const SCRIPT: &str = r#"set -ex
+$COMPOSE up -d
+$COMPOSE exec -T --index 2 web touch /seeded
+$COMPOSE cp test.sh db:/copied
+docker exec "$($COMPOSE config | sed -n 's/^name: //p')-db-1" touch /seeded
+$COMPOSE run --rm -T db touch /data/seeded
+test "$($COMPOSE port db 80)" = "$KITCHEN_DB_PORT_80"
+$COMPOSE stop db
+$COMPOSE start db
+test -z "$($COMPOSE -p no-such-project ps -q)"
+$COMPOSE down -v
+"#;
+
+#[test]
+fn act_on_the_copy_and_never_on_the_users_project() {
+    if !needs("compose") {
+        return;
+    }
+
+    let services = "services: {web: {<<: *idle, scale: 2}, db: {<<: *idle, expose: [80], volumes: ['data:/data']}}\nvolumes: {data: }";
+    let steps = "{step: run, command: sh test.sh}
+    {step: exec web-2, command: ls /seeded}
+    {step: exec db, command: ls /seeded /copied /data/seeded}";
+    let project = with_keys("mounts: private", services, steps)
+        .file("test.sh", SCRIPT)
+        .env("COMPOSE", &compose_command().unwrap().join(" "));
+    project.write(
+        "kitchen.yml",
+        &(project.read("kitchen.yml") + "lifecycle: {pre_create: $COMPOSE down -v}"),
+    );
+    let _own = start_own(&project);
+    project.kitchen("test").succeeds().prints("skipped `down`");
+    compose(
+        &project,
+        &[
+            "exec",
+            "-T",
+            "db",
+            "sh",
+            "-c",
+            "test ! -e /seeded -a ! -e /copied -a ! -e /data/seeded",
+        ],
+    )
+    .unwrap();
+    assert_nothing_is_left(&project);
+}
+
+#[test]
+fn wait_takes_the_exit_code_of_a_service() {
+    if !needs("compose") {
+        return;
+    }
+
+    for (script, expected, result) in [
+        ("sleep 3; exit 3", 0, 10),
+        ("exit 3", 0, 10),
+        ("exit 3", 3, 0),
+        ("sleep 2", 0, 0),
+    ] {
+        let services = format!(
+            "services: {{tests: {{<<: *base, expose: [1], command: [sh, -c, '{script}']}}}}"
+        );
+        let project = with_keys(
+            "",
+            &services,
+            &format!("wait all\n{{step: wait tests, exit_code: {expected}}}"),
+        );
+        let ran = project.kitchen("test --gate").exits(result);
+        if result != 0 {
+            ran.complains("exit code 3, and not 0");
+        }
+    }
+}

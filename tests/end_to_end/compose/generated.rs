@@ -1,0 +1,61 @@
+//! The test that `init --compose` writes.
+
+use super::{ANCHORS, free_port};
+use crate::support::{Project, needs};
+
+/// Its limits are lowered, so that failures come soon.
+fn generate(services: &str) -> Project {
+    let project = Project::new().file("compose.yaml", &format!("{ANCHORS}{services}"));
+    project.kitchen("init --compose").succeeds();
+    let text = project
+        .read("kitchen.yml")
+        .replace("40s", "10s")
+        .replace("max_restarts: 8", "max_restarts: 3");
+    project.file("kitchen.yml", &text)
+}
+
+#[test]
+fn port_that_stays_closed_after_a_kill_fails() {
+    if !needs("compose") {
+        return;
+    }
+
+    let port = free_port();
+    let services = format!(
+        "services: {{web: {{<<: *base, command: [sh, -c, 'mkdir /lock && httpd; exec sleep 999'], ports: ['{port}:80']}}}}"
+    );
+    generate(&services)
+        .kitchen("test")
+        .exits(10)
+        .complains("port 80 of web does not answer, although it did before");
+}
+
+#[test]
+fn jobs_and_unused_ports_pass_the_gate() {
+    if !needs("compose") {
+        return;
+    }
+
+    let services = "services:
+  web: {<<: *base, command: httpd -f, expose: [80, 9229]}
+  seed: {<<: *base, command: 'true'}
+  import: {<<: *idle, restart: 'no'}";
+    generate(services)
+        .kitchen("test --gate")
+        .succeeds()
+        .prints("port 9229 of web")
+        .prints_no("kill import");
+}
+
+#[test]
+fn crash_loop_ends_the_wait() {
+    if !needs("compose") {
+        return;
+    }
+
+    let services = "services: {db: {<<: *base, restart: always, command: [sh, -c, 'mkdir /lock && exec sleep 999']}}";
+    generate(services)
+        .kitchen("test")
+        .exits(10)
+        .complains("db crashes in a loop");
+}

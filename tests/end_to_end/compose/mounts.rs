@@ -1,0 +1,100 @@
+//! What stays shared, and what remains of volumes.
+
+use super::{assert_nothing_is_left, start_own, with_keys};
+use crate::support::{ask_docker, needs, without_route};
+
+#[test]
+fn only_listed_paths_and_sockets_stay_shared() {
+    if !needs("compose") {
+        return;
+    }
+
+    let services = "services: {a: {<<: *idle, volumes: ['./app:/app', './missing:/missing', './socket:/socket']}}";
+    let steps = "{step: exec a, command: 'test -S /socket && rm /app/code && touch /app/reports/new /missing/new'}";
+    let project = || with_keys("mounts: private, shared: ./app/reports", services, steps);
+    for project in [project(), without_route(project(), "")] {
+        project.write("app/code", "mine");
+        project.write("app/reports/old", "");
+        let _socket =
+            std::os::unix::net::UnixListener::bind(project.path().join("socket")).unwrap();
+        project
+            .kitchen("test --strict")
+            .succeeds()
+            .prints("copying ./app")
+            .prints_no("warning");
+        let exists =
+            ["app/code", "app/reports/new", "missing"].map(|it| project.path().join(it).exists());
+        assert_eq!(exists, [true, true, false]);
+        assert_nothing_is_left(&project);
+    }
+}
+
+#[test]
+fn shared_data_is_named_and_refused_only_while_in_use() {
+    if !needs("compose") {
+        return;
+    }
+
+    let services = "services: {db: {<<: *idle, volumes: ['./data:/data']}}";
+    let project = with_keys(
+        "",
+        services,
+        "{step: exec db, command: 'echo test >>/data/rows'}",
+    )
+    .file("data/rows", "");
+    for command in ["validate --strict", "test --strict --gate"] {
+        project
+            .kitchen(command)
+            .succeeds()
+            .prints("db can write to ./data");
+    }
+    let _own = start_own(&project);
+    for command in ["validate --strict", "test --strict", "test --gate"] {
+        project.kitchen(command).exits(3).prints("running");
+    }
+    assert_eq!(project.read("data/rows"), "test\n");
+}
+
+#[test]
+fn volume_on_a_directory_is_copied_unless_it_is_listed() {
+    if !needs("compose") {
+        return;
+    }
+
+    let services = "services: {db: {<<: *idle, volumes: ['store:/data']}}
+volumes: {store: {driver_opts: {type: none, o: bind, device: '${PWD}/data'}}}";
+    for (keys, expected) in [("", "mine\n"), ("shared: [store]", "test\n")] {
+        let project = with_keys(
+            keys,
+            services,
+            "{step: exec db, command: 'grep mine /data/rows && echo test >/data/rows'}",
+        );
+        project.write("data/rows", "mine\n");
+        project.kitchen("test").succeeds();
+        assert_eq!(project.read("data/rows"), expected);
+    }
+    with_keys("shared: [stor]", services, "wait db")
+        .kitchen("validate --strict")
+        .exits(3)
+        .prints("`stor`");
+}
+
+#[test]
+fn anonymous_volume_of_an_upgraded_service_goes_without_the_state() {
+    if !needs("compose") {
+        return;
+    }
+
+    let steps = "{step: converge db, environment: {A: b}}\n{step: exec db, command: grep /data /proc/self/mountinfo}";
+    let project = with_keys("", "services: {db: {<<: *idle, volumes: [/data]}}", steps);
+    for command in ["destroy", "gc --yes"] {
+        project.kitchen("test --destroy=never").succeeds();
+        let log = project.read(".kitchen/logs/main-db-compose.log");
+        let filter = format!("name={}", &log.rsplit_once("volumes/").unwrap().1[..64]);
+        assert_ne!(ask_docker(&["volume", "ls", "-qf", &filter]), "");
+        std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
+        project.kitchen(command).succeeds();
+        assert_eq!(ask_docker(&["volume", "ls", "-qf", &filter]), "");
+        assert_nothing_is_left(&project);
+    }
+}
