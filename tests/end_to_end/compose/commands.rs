@@ -15,6 +15,10 @@ test "$($COMPOSE port db 80)" = "$KITCHEN_DB_PORT_80"
 $COMPOSE stop db
 $COMPOSE start db
 test -z "$($COMPOSE -p no-such-project ps -q)"
+docker exec "$(docker ps -qf "name=$($COMPOSE config | sed -n 's/^name: //p')-db-1")" ls /seeded
+VERSION=2 $COMPOSE up -d db 2>&1 | grep 'change the service db'
+cp compose.yaml other.yaml
+$COMPOSE -f other.yaml down -v 2>&1 | grep 'your own project'
 $COMPOSE down -v
 "#;
 
@@ -24,7 +28,7 @@ fn act_on_the_copy_and_never_on_the_users_project() {
         return;
     }
 
-    let services = "services: {web: {<<: *idle, scale: 2}, db: {<<: *idle, expose: [80], volumes: ['data:/data']}}\nvolumes: {data: }";
+    let services = "services: {web: {<<: *idle, scale: 2}, db: {<<: *idle, expose: [80], environment: [VERSION], volumes: ['data:/data']}}\nvolumes: {data: }";
     let steps = "{step: run, command: sh test.sh}
     {step: exec web-2, command: ls /seeded}
     {step: exec db, command: ls /seeded /copied /data/seeded}";

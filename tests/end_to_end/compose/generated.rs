@@ -59,3 +59,16 @@ fn crash_loop_ends_the_wait() {
         .exits(10)
         .complains("db crashes in a loop");
 }
+
+#[test]
+fn port_on_loopback_fails_the_gate() {
+    if !needs("compose") {
+        return;
+    }
+    let services =
+        "services: {web: {<<: *base, command: 'httpd -f -p 127.0.0.1:80', expose: [80]}}";
+    generate(services)
+        .kitchen("test --gate")
+        .exits(10)
+        .prints("loopback-only");
+}

@@ -45,3 +45,10 @@ fn tap_needs_a_test_that_ran_and_a_good_exit_code() {
             .exits(expected);
     }
 }
+
+#[test]
+fn file_that_is_not_a_report_is_kept() {
+    let project = project("command: 'true', junit: pom.xml").file("pom.xml", "<project/>");
+    project.kitchen("test").exits(3);
+    assert_eq!(project.read("pom.xml"), "<project/>");
+}

@@ -31,6 +31,9 @@ pub struct Outline {
     /// The engine's names of the external networks, by their names in the file.
     #[serde(default)]
     pub external_networks: BTreeMap<String, String>,
+    /// The same for all volumes.
+    #[serde(default)]
+    pub volumes: BTreeMap<String, String>,
 }
 
 /// How long a service is meant to run.
@@ -96,6 +99,9 @@ impl Outline {
         let outline = Self {
             services: services.collect::<Result<_>>()?,
             name: model["name"].as_str().unwrap_or_default().into(),
+            volumes: entries(&model["volumes"])
+                .map(|(key, it)| (key.clone(), it["name"].as_str().unwrap_or(key).into()))
+                .collect(),
             external_networks: entries(&model["networks"])
                 .filter(|(_, it)| it["external"] == true)
                 .map(|(key, it)| (key.clone(), it["name"].as_str().unwrap_or(key).into()))

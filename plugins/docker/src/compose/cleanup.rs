@@ -9,7 +9,7 @@ use bollard::models::Volume;
 
 use super::explain::PROJECT_LABEL;
 use super::isolation::{project_name, resource_name};
-use super::stack::file_path;
+use super::stored_file::file_path;
 use crate::containers::volumes::{list_volumes, remove_volumes};
 use crate::containers::{find, labels, orphans, remove};
 use crate::engine::client::Engine;

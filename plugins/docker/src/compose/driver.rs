@@ -17,7 +17,7 @@ use super::monitor::ServiceMonitor;
 use super::mounts::sharing;
 use super::services::ComposeServices;
 use super::settings::{Settings, docker_context, no_service};
-use super::stack::read_file;
+use super::stored_file::read_file;
 use super::{cleanup, creation, member, names};
 use crate::containers::power::switch;
 use crate::containers::volumes::remove_volumes_by_name;

@@ -24,6 +24,7 @@ mod services;
 mod settings;
 mod shared;
 mod stack;
+mod stored_file;
 mod wrapper;
 
 pub use driver::Compose;

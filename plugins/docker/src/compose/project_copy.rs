@@ -10,7 +10,8 @@ use super::explain::PROJECT_LABEL;
 use super::isolation::project_name;
 use super::mounts::sharing;
 use super::settings::{Settings, docker_context};
-use super::stack::{engine_variables, file_path};
+use super::stack::engine_variables;
+use super::stored_file::file_path;
 use super::{host_ports, wrapper};
 use crate::containers::find;
 use crate::driver::Docker;
@@ -77,15 +78,31 @@ impl ProjectCopy for ComposeCopy {
         let settings: Settings = cx.config()?;
         // A hook may be about to start the engine, or to run after the files were removed.
         let engine = self.0.connect(&docker_context(cx), state).await.ok();
+        let outline = settings.outline(cx).unwrap_or_default();
+        let (project, policy) = (settings.project(cx)?, settings.policy(cx)?);
+        let variables = banquet_sdk_tools::process::variables().chain(project.environment.clone());
         let redirection = wrapper::Redirection {
-            files: settings
-                .project(cx)?
+            files: project
                 .files
                 .iter()
                 .map(|it| locate(it, &cx.root))
                 .collect(),
-            outline: settings.outline(cx).unwrap_or_default(),
-            is_private: settings.policy(cx)?.options.has_private_mounts,
+            env_files: project
+                .env_file
+                .iter()
+                .map(|it| locate(it, &cx.root))
+                .collect(),
+            known_variables: variables
+                .map(|(name, value)| wrapper::hash_variable(&name, &value))
+                .collect(),
+            volumes: outline
+                .volumes
+                .iter()
+                .filter(|(key, name)| !policy.lists(&[key, name]))
+                .map(|it| it.1.clone())
+                .collect(),
+            outline,
+            is_private: policy.options.has_private_mounts,
             copy_name: project_name(&cx.identity),
             copy_file: file_path(cx),
             variables: engine

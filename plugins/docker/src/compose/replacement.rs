@@ -9,7 +9,8 @@ use bollard::query_parameters::RenameContainerOptions;
 use serde_json::Value;
 
 use super::isolation::{container_name, entries};
-use super::stack::{Stack, require_file};
+use super::stack::Stack;
+use super::stored_file::require_file;
 use super::{cleanup, member, names, restart_policy};
 use crate::containers::create::Shared;
 use crate::containers::{container, find, remove, replace};

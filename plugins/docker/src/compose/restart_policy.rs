@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::isolation::container_name;
 use super::settings::Settings;
-use super::stack::read_file;
+use super::stored_file::read_file;
 use crate::engine::client::Engine;
 
 /// The name of a policy, and its most attempts. Zero means no limit.

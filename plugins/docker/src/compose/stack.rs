@@ -1,12 +1,10 @@
-//! The isolated Compose file of a cluster, and the calls of Compose on it.
+//! Writes the isolated Compose file of a cluster, and calls Compose on it.
 
 use std::collections::{BTreeMap, HashSet};
-use std::path::PathBuf;
 use std::time::Duration;
 
-use banquet_sdk::{Context, Error, ErrorKind, Identity, Result, Stdin};
+use banquet_sdk::{Context, Error, Identity, Result, Stdin};
 use banquet_sdk_tools::compose::Project;
-use banquet_sdk_tools::files::if_exists;
 use banquet_sdk_tools::{private, process};
 use serde_json::{Value, json};
 
@@ -19,46 +17,11 @@ use super::mounts::rewrite::redirect_mounts;
 use super::progress::Progress;
 use super::settings::{Settings, no_service};
 use super::shared::{Cluster, Resolved};
+use super::stored_file::{EXTENSION, FORMAT, file_path, read_file};
 use crate::engine::client::{Engine, Engines};
 use crate::helper::Helpers;
 
-/// The extension field with what later runs need to label members as the first one did. With other
-/// labels, Compose would create networks and volumes again.
-const EXTENSION: &str = "x-kitchen";
-/// The version of that field. A file without one has version 1.
-const FORMAT: u64 = 1;
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
-
-/// The file is private, because it has the values of all variables.
-pub fn file_path(cx: &Context) -> PathBuf {
-    cx.cluster_dir()
-        .unwrap_or_else(|| cx.work_dir())
-        .join("compose.json")
-}
-
-/// The model of the living cluster.
-pub fn read_file(cx: &Context) -> Result<Option<Value>> {
-    let path = file_path(cx);
-    let Some(bytes) = if_exists(std::fs::read(&path))? else {
-        return Ok(None);
-    };
-    let model: Value = serde_json::from_slice(&bytes).map_err(|error| {
-        Error::machine(format!("{} is damaged: {error}", path.display()))
-            .hint("Run `kitchen destroy`, and create the cluster again.")
-    })?;
-    if model[EXTENSION]["format"].as_u64() > Some(FORMAT) {
-        let message = format!("{} is from a newer kitchen", path.display());
-        return Err(Error::new(ErrorKind::Config, message).hint("Use that version."));
-    }
-    Ok(Some(model))
-}
-
-pub fn require_file(cx: &Context) -> Result<Value> {
-    read_file(cx)?.ok_or_else(|| {
-        Error::machine("update the service: the Compose file of its cluster is missing")
-            .hint("Run `kitchen destroy`, and create the cluster again.")
-    })
-}
 
 fn read_copies(model: &Value) -> Copies {
     let text = model[EXTENSION]["copies"].as_str().unwrap_or_default();

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use banquet_sdk::{CaseStatus, TestCase};
+use banquet_sdk::{CaseStatus, ErrorKind, TestCase};
 use banquet_sdk_tools::cases;
 use serde::{Deserialize, Serialize};
 
@@ -18,9 +18,20 @@ pub(crate) struct Reports {
 impl Reports {
     /// The files of an earlier run say nothing about this one.
     pub fn remove_old(&self, directory: &Path) -> Result<(), Error> {
-        self.junit
-            .iter()
-            .try_for_each(|it| cases::forget(&directory.join(it)))
+        for path in self.junit.iter().map(|it| directory.join(it)) {
+            if cases::read(&path)
+                .is_ok_and(|it| !it.trim().is_empty() && !it.contains("<testsuite"))
+            {
+                let message = format!(
+                    "`junit` names {}, which exists and is not a JUnit report",
+                    path.display()
+                );
+                return Err(Error::new(ErrorKind::Config, message)
+                    .hint("Correct the path, or remove the file."));
+            }
+            cases::forget(&path)?;
+        }
+        Ok(())
     }
 
     fn read(&self, directory: &Path, output: String) -> Result<Vec<TestCase>, Error> {
@@ -32,7 +43,7 @@ impl Reports {
         for path in &self.junit {
             let read = cases::read(&directory.join(path)).and_then(|it| cases::junit(&it));
             all.extend(read.map_err(|it| {
-                it.hint(format!("The command must write a JUnit report to {path}."))
+                it.hint(format!("The command must write a JUnit report to exactly this path: {path}. If a Compose service writes it, list its directory in `shared`."))
             })?);
         }
         Ok(cases::distinct(all))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use banquet_sdk::project_copy::SharedData;
-use banquet_sdk::{Error, Result};
+use banquet_sdk::{Error, ErrorKind, Result};
 use banquet_sdk_tools::compose::{Outline, Service, Storage};
 use bollard::models::{ContainerSummary, MountPoint};
 
@@ -121,7 +121,7 @@ pub fn check_service(policy: &Policy, service: &Service) -> Result<()> {
     shared.filter(|_| policy.options.has_private_mounts).map_or(Ok(()), |storage| {
         let (name, container) = (&service.name, names_of(storage).concat());
         let message = format!("`mounts: private` cannot copy the volumes that {name} takes from the container {container}");
-        Err(Error::config("/name", message).hint(CONTAINER_ADVICE))
+        Err(Error::new(ErrorKind::Config, message).hint(CONTAINER_ADVICE))
     })
 }
 
@@ -141,7 +141,7 @@ pub fn warn_of_unused_entries(policy: &Policy, outline: &Outline) -> Vec<Error> 
                 .any(|(key, name)| key == entry || name == entry)
     };
     let warn = |entry| {
-        Error::config("/name", format!("`{entry}` in `shared` matches no writable path, external volume or external network"))
+        Error::new(ErrorKind::Config, format!("`{entry}` in `shared` matches no writable path, external volume or external network"))
             .hint("Write a path as the Compose file does, such as `./reports`.")
     };
     policy

@@ -2,12 +2,13 @@
 //! to the cluster. `COMPOSE_FILE` and `COMPOSE_PROJECT_NAME` would also redirect calls for other files.
 //!
 //! `program` is the kitchen under those names. It asks `translate` what a call means, which reads its
-//! `arguments` and compares them with the `redirection`.
+//! `arguments` and compares them with the `redirection`. `guard` finds the calls to refuse.
 
 mod arguments;
+mod guard;
 mod program;
 mod redirection;
 mod translate;
 
 pub use program::{install, wrapper_main};
-pub use redirection::Redirection;
+pub use redirection::{Redirection, hash_variable};

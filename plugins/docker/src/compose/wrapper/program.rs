@@ -72,22 +72,25 @@ fn run(name: &str, called: &Path, arguments: &[OsString]) -> io::Result<ExitCode
     let redirection: &Redirection =
         &serde_json::from_slice(&fs::read(directory.join(REDIRECTION))?)?;
     let path = env::join_paths(others).map_err(io::Error::other)?;
-    let mut command =
-        Command::new(on_given_path(name, Some(&path)).ok_or(io::ErrorKind::NotFound)?);
+    let own_path = ("PATH".into(), path.to_string_lossy().into());
     let caller = &Caller {
         directory: env::current_dir()?,
-        variables: process::variables().collect(),
+        variables: process::variables().chain([own_path]).collect(),
+        program: on_given_path(name, Some(&path)).ok_or(io::ErrorKind::NotFound)?,
+        is_standalone: name != "docker",
     };
+    let mut command = Command::new(&caller.program);
     let words = Vec::from_iter(arguments.iter().map(|it| it.to_string_lossy().into_owned()));
     let translator = Translator {
         redirection,
         caller,
     };
-    match if name == "docker" {
-        translator.docker(&words)
-    } else {
+    let translation = if caller.is_standalone {
         translator.compose(&words)
-    } {
+    } else {
+        translator.docker(&words)
+    };
+    match translation {
         Translation::Unchanged => drop(command.args(arguments)),
         Translation::Call(words) => {
             fs::File::options()

@@ -1,7 +1,8 @@
 //! What a wrapper knows of the user's project and of its copy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use banquet_sdk_tools::compose::{Outline, Project};
 use banquet_sdk_tools::os::is_same_file;
@@ -13,6 +14,11 @@ use super::arguments::Arguments;
 pub struct Redirection {
     /// The user's Compose files.
     pub files: Vec<PathBuf>,
+    pub env_files: Vec<PathBuf>,
+    /// The hashes of the variables with which the kitchen reads those files.
+    pub known_variables: BTreeSet<String>,
+    /// The engine's names of the user's volumes, without those in `shared`.
+    pub volumes: Vec<String>,
     pub outline: Outline,
     /// With `mounts: private`, the user's project is left alone even while there is no copy.
     pub is_private: bool,
@@ -27,9 +33,72 @@ pub struct Redirection {
 pub struct Caller {
     pub directory: PathBuf,
     pub variables: BTreeMap<String, String>,
+    /// The real program.
+    pub program: PathBuf,
+    /// Whether that is `docker-compose`.
+    pub is_standalone: bool,
+}
+
+impl Caller {
+    /// The output of the real program, if it succeeds. The time limit is that of the calling step.
+    pub fn ask(&self, words: &[String], unset: &[&str]) -> Option<String> {
+        let variables = self
+            .variables
+            .iter()
+            .filter(|(name, _)| !unset.contains(&name.as_str()));
+        let output = Command::new(&self.program)
+            .args(words)
+            .env_clear()
+            .envs(variables)
+            .output()
+            .ok()?;
+        output
+            .status
+            .success()
+            .then(|| String::from_utf8_lossy(&output.stdout).into())
+    }
+
+    /// The name of the container if `word` is an id, and otherwise `word`.
+    pub fn name_container(&self, word: &str) -> String {
+        let is_id = word.len() >= 12 && word.bytes().all(|it| it.is_ascii_hexdigit());
+        let name = is_id.then(|| {
+            self.ask(
+                &["container", "inspect", "--format={{.Name}}", word].map(String::from),
+                &[],
+            )
+        });
+        name.flatten()
+            .as_deref()
+            .unwrap_or(word)
+            .trim()
+            .trim_start_matches('/')
+            .into()
+    }
+}
+
+pub fn hash_variable(name: &str, value: &str) -> String {
+    blake3::hash(format!("{name}={value}").as_bytes()).to_string()
 }
 
 impl Redirection {
+    /// The variables that the test has set, apart from those that steer Compose itself.
+    pub fn list_changed_variables<'a>(&self, caller: &'a Caller) -> Vec<&'a str> {
+        let changed = caller
+            .variables
+            .iter()
+            .filter(|(name, value)| !self.known_variables.contains(&hash_variable(name, value)));
+        let is_for_tools = |name: &str| {
+            ["PATH", "HOME", "PWD", "NO_PROXY", "no_proxy"].contains(&name)
+                || ["DOCKER_", "COMPOSE_"]
+                    .iter()
+                    .any(|it| name.starts_with(it))
+        };
+        changed
+            .map(|it| it.0.as_str())
+            .filter(|it| !is_for_tools(it))
+            .collect()
+    }
+
     /// Whether Compose would choose the user's project. Removes the options that choose it.
     pub fn is_selected(&self, global: &mut Arguments, caller: &Caller) -> bool {
         let directory = caller.directory.join(

@@ -3,6 +3,7 @@
 use banquet_sdk_tools::compose::Lifetime;
 
 use super::arguments::Arguments;
+use super::guard;
 use super::redirection::{Caller, Redirection};
 
 /// They touch no container.
@@ -24,6 +25,10 @@ const STEPS: [(&str, &str); 7] = [
     ("up", "start"),
 ];
 const OTHER_ENGINE: [&str; 4] = ["-H", "--host", "-c", "--context"];
+const NO_REMOVAL: &str = "a test cannot remove a member. For a new container, use `docker compose up -d --force-recreate SERVICE`.";
+const NO_SCALING: &str =
+    "a test cannot scale a service. Use the steps `create` and `destroy` on its replicas.";
+const NO_ATTACHING: &str = "the cluster runs already. Add `-d`, or wait for a service with `{step: wait SERVICE, exit_code: 0}`.";
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Translation {
@@ -52,9 +57,12 @@ impl Translator<'_> {
             return Translation::Unchanged;
         };
         let translation = match command.as_str() {
-            _ if global.has(&OTHER_ENGINE) => Translation::Unchanged,
+            _ if names_other_engine(&global) => Translation::Unchanged,
             "compose" => self.compose(rest),
-            _ => self.container_command(command, Arguments::parse(command, rest)),
+            _ => guard::check_volumes(self.redirection, command, rest).map_or_else(
+                || self.container_command(command, Arguments::parse(command, rest)),
+                Translation::Refuse,
+            ),
         };
         match translation {
             Translation::Call(rest) => Translation::Call([&words[..=start], &rest].concat()),
@@ -64,8 +72,8 @@ impl Translator<'_> {
 
     pub fn compose(&self, words: &[String]) -> Translation {
         let (redirection, mut global) = (self.redirection, Arguments::parse("compose", words));
-        let words = std::mem::take(&mut global.operands);
-        let Some((command, rest)) = words
+        let operands = std::mem::take(&mut global.operands);
+        let Some((command, rest)) = operands
             .split_first()
             .filter(|it| !FILE_COMMANDS.contains(&it.0.as_str()))
         else {
@@ -73,17 +81,34 @@ impl Translator<'_> {
         };
         let mut arguments = Arguments::parse(command, rest);
         let is_harmless = global.has(&["--dry-run"]) || arguments.has(&["--help", "--dry-run"]);
-        if is_harmless
-            || global.has(&OTHER_ENGINE)
-            || !redirection.is_selected(&mut global, self.caller)
-        {
+        if is_harmless || names_other_engine(&global) {
             return Translation::Unchanged;
+        } else if !redirection.is_selected(&mut global, self.caller) {
+            return guard::check_other_file(redirection, self.caller, words)
+                .map_or(Translation::Unchanged, Translation::Refuse);
+        } else if let Some(translation) = self.without_copy(command) {
+            return translation;
+        }
+        // At its end, Compose stops all services that it has attached to.
+        if let Some((_, Some(service))) = arguments
+            .options
+            .iter()
+            .find(|it| it.0 == "--exit-code-from")
+        {
+            arguments.operands = vec![service.clone()];
+        }
+        let defined = match command.as_str() {
+            "run" => arguments.operands.get(..1),
+            "up" => Some(&arguments.operands[..]),
+            _ => None,
+        };
+        if let Some(reason) =
+            defined.and_then(|it| guard::check_definitions(redirection, self.caller, words, it))
+        {
+            return Translation::Refuse(reason);
         }
         self.name_members(command, &mut arguments);
-        if let Some(translation) = self
-            .without_copy(command)
-            .or_else(|| self.intercept(command, &arguments))
-        {
+        if let Some(translation) = self.intercept(command, &arguments) {
             return translation;
         }
         // Dependencies may be off on purpose.
@@ -126,7 +151,9 @@ impl Translator<'_> {
     fn container_command(&self, command: &str, mut arguments: Arguments) -> Translation {
         let mut members = Vec::new();
         replace_names(command, &mut arguments.operands, |name| {
-            let member = self.redirection.member_for_container(name);
+            let member = self
+                .redirection
+                .member_for_container(&self.caller.name_container(name));
             members.extend(member.clone());
             member.map_or_else(|| name.into(), |it| self.redirection.container_of(&it))
         });
@@ -141,6 +168,7 @@ impl Translator<'_> {
             .filter(|_| members.len() == arguments.operands.len());
         self.without_copy(command)
             .or(step)
+            .or_else(|| (command == "rm").then(|| Translation::Refuse(NO_REMOVAL.into())))
             .unwrap_or_else(|| Translation::Call(arguments.into_words()))
     }
 
@@ -168,9 +196,16 @@ impl Translator<'_> {
             {
                 Some(self.print_port(member, port))
             }
-            ("down", []) => Some(Translation::Skip(
-                "skipped `down`: the kitchen removes the cluster after the test".into(),
-            )),
+            ("down" | "rm", []) => Some(Translation::Skip(format!(
+                "skipped `{command}`: the kitchen removes the cluster after the test"
+            ))),
+            ("down" | "rm", _) => Some(Translation::Refuse(NO_REMOVAL.into())),
+            _ if command == "scale" || arguments.has(&["--scale"]) => {
+                Some(Translation::Refuse(NO_SCALING.into()))
+            }
+            ("up", []) if !arguments.has(&["-d", "--detach", "--wait"]) => {
+                Some(Translation::Refuse(NO_ATTACHING.into()))
+            }
             ("up", _) if !arguments.has(&["-d", "--detach", "--wait"]) => None,
             (_, members) => self.as_step(command, arguments, members),
         }
@@ -224,6 +259,12 @@ impl Translator<'_> {
     }
 }
 
+fn names_other_engine(global: &Arguments) -> bool {
+    global.options.iter().any(|(name, value)| {
+        OTHER_ENGINE.contains(&name.as_str()) && value.as_deref() != Some("default")
+    })
+}
+
 /// Replaces the names of services or containers among the operands of `command`.
 fn replace_names(command: &str, operands: &mut [String], mut replace: impl FnMut(&str) -> String) {
     let count = if ["exec", "port", "run", "top"].contains(&command) {
@@ -260,11 +301,13 @@ mod tests {
             is_private: true,
             copy_name: "copy".into(),
             copy_file: root.path().join(copy_file),
-            variables: Vec::new(),
+            volumes: vec!["shop_data".into()],
+            ..Redirection::default()
         };
         let caller = &Caller {
             directory: root.path().into(),
             variables: [("KITCHEN_STEP_SOCKET".into(), "s".into())].into(),
+            ..Caller::default()
         };
         match (Translator {
             redirection,
@@ -311,6 +354,21 @@ mod tests {
             ("container", "Unchanged"),
         ] {
             assert_eq!(translate(line, "copy.json"), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn calls_without_a_counterpart_are_refused() {
+        for line in [
+            "volume rm -f shop_data",
+            "run -v shop_data:/v image",
+            "run --mount type=volume,src=shop_data image",
+            "run --volumes-from=pg image",
+            "compose -f - down",
+            "compose up -d --scale web=0",
+            "--context default compose rm -sf db",
+        ] {
+            assert!(translate(line, "copy.json").starts_with("Refuse"), "{line}");
         }
     }
 

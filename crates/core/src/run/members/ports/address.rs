@@ -47,6 +47,8 @@ pub(super) async fn find_unreachable(
         // A script may mention the port without using it, so this is no refusal.
         if let Some(failure) = scripts
             .iter()
+            // The file that defines the services only declares their ports.
+            .filter(|it| !it.lines().any(|line| line.starts_with("services:")))
             .find_map(|it| refuse_unpublished_ports(job, it).err())
         {
             let (problem, advice) = (failure.message, failure.hints.concat());

@@ -21,7 +21,7 @@ pub(super) fn describe_condition(condition: &Condition, goal: Goal) -> String {
         Condition::Http { url, .. } => format!("http {url}"),
         Condition::Command(command) if command.is_empty() => match goal {
             Goal::Healthy => "until healthy".into(),
-            Goal::Ports => "until its ports answer".into(),
+            Goal::Ports => "ports".into(),
             Goal::ExitCode(code) => format!("until it exits with {code}"),
         },
         Condition::Log { file, matches } if file.is_empty() => {

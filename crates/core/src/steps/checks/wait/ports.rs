@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use tokio::time::{Instant, timeout};
 
+use super::listeners::is_loopback_only;
 use crate::step::dialer::DialError;
 use crate::step::*;
 
@@ -50,6 +51,16 @@ impl PortCheck {
                 return Ok(Some(format!("{lack}, although it did before")));
             } else if self.baseline_end.is_none_or(|end| Instant::now() < end) {
                 return Ok(Some(lack));
+            }
+            for &port in self.required.difference(&open).take(PARALLEL_DIALS) {
+                if let Ok(connection) = machine.connect().await
+                    && is_loopback_only(&*connection, port).await
+                {
+                    cx.evidence().add_fact(Fact::LoopbackOnly {
+                        member: machine.instance().name.clone(),
+                        port,
+                    });
+                }
             }
             cx.report().warn(format!("{lack} even before a fault, so it is not tested. If it needs more time, raise `timeout`.")).await;
         }
