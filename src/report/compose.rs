@@ -4,7 +4,6 @@ use std::collections::HashSet;
 
 use banquet_core::run::{Event, EventKind, Outcome, Place};
 use banquet_core::verdict::progress::Progress;
-use banquet_sdk::Stream;
 use banquet_sdk_tools::compose::NOT_STARTED;
 
 use super::line::Line;
@@ -37,7 +36,7 @@ impl ComposeScreen {
             lines.clear();
         }
         // One member starts the whole project, and reports its progress.
-        if matches!(&event.kind, EventKind::Printed { place, stream: Stream::Note, .. } if self.creating.contains(place))
+        if matches!(&event.kind, EventKind::Printed { place, .. } if self.creating.contains(place))
         {
             for line in lines {
                 line.instance = None;

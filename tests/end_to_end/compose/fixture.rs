@@ -62,9 +62,9 @@ fn file_from_init_passes_at_once() {
     assert!(!project.has("chefignore"));
     let ran = project.kitchen("test --gate --destroy=always").succeeds();
     ran.prints_in_order(&[
-        "Healed: kill client",
         "Healed: kill db",
         "Healed: kill web-2",
+        "Healed: kill client",
     ]);
     project.kitchen("gc --yes --all").succeeds();
 }
