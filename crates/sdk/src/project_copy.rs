@@ -32,7 +32,7 @@ pub enum Publisher {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ServicePort {
-    /// The member.
+    /// The suite of the member, such as `web-1` for a replica.
     pub suite: String,
     /// The member's own port.
     pub port: u16,
@@ -48,7 +48,7 @@ pub struct ServicePort {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PortOwner {
-    /// Its name.
+    /// The engine's name of the container, without the leading slash.
     pub container: String,
     /// Whether it belongs to this cluster.
     pub is_member: bool,
@@ -76,8 +76,8 @@ pub trait ProjectCopy: Send + Sync {
     /// The running container that publishes `host_port`.
     async fn find_port_owner(&self, cx: &Context, host_port: u16) -> Result<Option<PortOwner>>;
 
-    /// What is shared although the user has not asked for that. Only with `finds_users` does it
-    /// contact a machine.
+    /// Lists the shared data that the user has not declared as shared. It contacts a machine only
+    /// with `finds_users`.
     async fn shared_data(&self, cx: &Context, finds_users: bool) -> Result<Vec<SharedData>>;
 
     /// Fills `directory` with programs that turn commands for the user's project into commands for the

@@ -89,7 +89,7 @@ fn unique_name(project: &Project) -> String {
     format!("own{}", project_id(project.path()))
 }
 
-/// As [`with_steps`], with `keys` in `compose`. `UNIQUE` in `compose` becomes the [`unique_name`].
+/// Creates a project whose key `compose` has `keys`. Replaces `UNIQUE` in its Compose file by [`unique_name`].
 fn with_keys(keys: &str, compose: &str, steps: &str) -> Project {
     let project = Project::new().file(
         "kitchen.yml",

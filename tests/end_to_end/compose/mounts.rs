@@ -1,4 +1,4 @@
-//! What stays shared, and what remains of volumes.
+//! Shared mounts, their warnings, and the removal of volumes.
 
 use super::{assert_nothing_is_left, start_own, with_keys};
 use crate::support::{ask_docker, needs, without_route};

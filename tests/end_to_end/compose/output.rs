@@ -1,4 +1,4 @@
-//! What a user of Compose sees.
+//! The terminal output for Compose projects.
 
 use super::with_steps;
 use crate::support::needs;

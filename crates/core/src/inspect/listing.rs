@@ -29,7 +29,7 @@ pub struct InstanceRow {
     pub driver: String,
     pub provisioner: String,
     pub verifier: String,
-    /// See [`Instance::has_idle_verifier`](crate::matrix::Instance::has_idle_verifier).
+    /// Whether it is a Compose service for which the file names no verifier.
     #[serde(skip)]
     pub has_idle_verifier: bool,
     /// The transport that Test Kitchen would name.

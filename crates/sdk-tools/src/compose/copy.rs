@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 #[non_exhaustive]
 pub struct CopyOptions {
-    /// `mounts: private`.
+    /// Whether writable storage is copied, as `mounts: private` asks.
     pub has_private_mounts: bool,
     /// The paths, volumes and networks that stay shared.
     pub shared: Vec<String>,
-    /// `ports: publish`.
+    /// Whether host ports lead to the cluster, as `ports: publish` asks.
     pub publishes_ports: bool,
 }

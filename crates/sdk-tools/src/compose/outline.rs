@@ -75,7 +75,7 @@ pub struct Service {
     /// Whether it has `restart: "no"`, and not just no policy.
     #[serde(default)]
     pub forbids_restarts: bool,
-    /// Its `container_name`.
+    /// The `container_name` in the user's file. The cluster's container has another name.
     #[serde(default)]
     pub container_name: Option<String>,
     /// Its `ports` and `expose`.

@@ -91,7 +91,7 @@ impl Settings {
     /// The service of the instance, without a call of the engine.
     pub fn service(&self, cx: &Context) -> Result<Service> {
         let (project, suite) = (self.project(cx)?, &cx.identity.suite);
-        let outline = read_outline(project, &cx.root)?;
+        let outline = self.outline(cx)?;
         let service = outline.service_of(suite).cloned();
         service.ok_or_else(|| no_service(project, suite))
     }

@@ -64,12 +64,11 @@ pub async fn remove_with_volumes(engine: &Engine, cx: &Context, state: &State) -
         return Ok(());
     }
     // A proxy in front of the engine may refuse all requests for volumes.
-    if let Ok(marker) = engine.asked.inspect_volume(&find_name(cx, state)).await
-        && let Some(listed) = marker.labels.get(LABEL)
-    {
-        let volumes = listed.split_whitespace().map(String::from).collect();
+    let marker = find_name(cx, state);
+    let volumes = read(engine, &marker).await;
+    if !volumes.is_empty() {
         remove_volumes_by_name(engine, cx, volumes).await?;
-        name = Some(marker.name);
+        name = Some(marker);
     }
     remove_volumes_by_name(engine, cx, Vec::from_iter(name)).await
 }

@@ -175,7 +175,7 @@ mod tests {
             "{text}"
         );
         assert_eq!(
-            text.matches("{name: \"no\", driver: {allow_exit: true, ")
+            text.matches("{name: \"no\", driver: {allow_exit: true, max_restarts: 8}}")
                 .count(),
             1,
             "{text}"

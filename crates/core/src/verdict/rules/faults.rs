@@ -10,6 +10,12 @@ use crate::timeline::Entry;
 
 /// A converge that takes fewer microseconds may fall between two requests.
 const SHORT_CONVERGE: u64 = 250_000;
+/// With any of these, the file says that no check needs to meet the fault.
+pub(super) const UNMET_FAULT_CODES: [WarningCode; 3] = [
+    WarningCode::FaultNotMet,
+    WarningCode::FaultNotObserved,
+    WarningCode::FaultOutOfReach,
+];
 
 #[derive(Default)]
 pub(crate) struct FaultReview {
@@ -173,12 +179,7 @@ impl<'a> Checks<'a> {
 
     /// A file that accepts one of the wider codes has already said that no check needs to meet the fault.
     fn accepts_unmet_fault(&self, spans: &[IndexedSpan<'a>]) -> bool {
-        let codes = [
-            WarningCode::FaultNotMet,
-            WarningCode::FaultOutOfReach,
-            WarningCode::FaultNotObserved,
-        ];
-        codes.into_iter().any(|code| {
+        UNMET_FAULT_CODES.into_iter().any(|code| {
             self.cluster.accepts(code, &spans[0].1.step) || self.is_accepted_by_check(spans, code)
         })
     }

@@ -2,17 +2,12 @@
 //! asked the user's own project, whose host ports the cluster does not have.
 
 use super::evidence::{Evidence, FaultClass, FaultSpan, Observation, Timing};
+use super::faults::UNMET_FAULT_CODES;
 use super::traffic::Measurements;
 use crate::matrix::{Cluster, WarningCode, WeakPass};
 use crate::timeline::traffic::LocalTest;
 use crate::timeline::{Entry, Observed, Period};
 
-/// With any of these, the file says that no check needs to meet the fault.
-const CODES: [WarningCode; 3] = [
-    WarningCode::FaultNotMet,
-    WarningCode::FaultNotObserved,
-    WarningCode::FaultOutOfReach,
-];
 const HELP: &str = "Write `ports: publish` in `compose`, so that the host ports lead to the cluster. Or let the test use `KITCHEN_SERVICE_PORT_NUMBER`.";
 
 pub(super) fn review_local_tests(
@@ -21,7 +16,11 @@ pub(super) fn review_local_tests(
     timeline: &[Entry],
 ) -> Vec<WeakPass> {
     let silent = find_silent_tests(evidence, timeline);
-    let accepts = |step: &[usize]| CODES.iter().any(|code| cluster.accepts(*code, step));
+    let accepts = |step: &[usize]| {
+        UNMET_FAULT_CODES
+            .iter()
+            .any(|code| cluster.accepts(*code, step))
+    };
     let mut warnings: Vec<WeakPass> = Vec::new();
     for (check, test) in &silent {
         // Beside a real check, it may be a command that only prepares or cleans up.

@@ -111,7 +111,7 @@ impl Policy {
         }
     }
 
-    /// As in a Compose file, an entry is a name unless it looks like a path.
+    /// Resolves an entry of `shared`. Returns None for the name of a volume, network or container.
     pub fn path_of_entry(&self, entry: &str) -> Option<PathBuf> {
         let is_path = entry.starts_with(['.', '~']) || entry.contains(['/', '\\']);
         is_path.then(|| self.resolve(&locate(entry, &self.directory)))

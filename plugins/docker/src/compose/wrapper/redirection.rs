@@ -1,4 +1,4 @@
-//! What a wrapper knows of the user's project and of its copy.
+//! Maps the files, services and containers of the user's project to those of its copy.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -149,6 +149,9 @@ impl Translator<'_> {
     }
 
     fn container_command(&self, command: &str, mut arguments: Arguments) -> Translation {
+        if command != "port" && !CONTAINER_COMMANDS.contains(&command) {
+            return Translation::Unchanged;
+        }
         let mut members = Vec::new();
         replace_names(command, &mut arguments.operands, |name| {
             let member = self
@@ -160,7 +163,7 @@ impl Translator<'_> {
         if let ("port", [member], [_, port]) = (command, &members[..], &arguments.operands[..]) {
             return self.print_port(member, port);
         }
-        if members.is_empty() || !CONTAINER_COMMANDS.contains(&command) {
+        if members.is_empty() || command == "port" {
             return Translation::Unchanged;
         }
         let step = self
