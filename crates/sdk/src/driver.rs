@@ -137,6 +137,11 @@ pub trait Driver: Send + Sync {
         false
     }
 
+    /// Whether its machines exist without it. `kitchen explore` then asks before it breaks them.
+    fn borrows_machines(&self) -> bool {
+        false
+    }
+
     /// Checks the settings before anything runs. The kitchen has already checked their types and
     /// [`PluginInfo::paths`]. It must not contact a machine.
     fn check(&self, _cx: &Context) -> Result<()> {

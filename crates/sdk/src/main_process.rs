@@ -67,6 +67,11 @@ pub trait MainProcess: Send + Sync {
     /// It must not contact a machine.
     fn has_main_process(&self, cx: &Context) -> bool;
 
+    /// Whether these settings leave its restart policy on at all times.
+    fn keeps_restart_policy(&self, _cx: &Context) -> bool {
+        false
+    }
+
     /// The addresses that a machine which is off may get when it starts. Nothing has them now.
     async fn possible_addresses(&self, _cx: &Context, _state: &State) -> Result<Vec<IpAddr>> {
         Ok(Vec::new())

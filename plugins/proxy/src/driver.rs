@@ -34,6 +34,10 @@ impl Driver for Proxy {
         Settings::of(cx).map(drop)
     }
 
+    fn borrows_machines(&self) -> bool {
+        true
+    }
+
     fn capabilities(&self) -> Capabilities {
         Capabilities {
             power: Power::ALL.into(),

@@ -16,7 +16,7 @@ use crate::files::locate;
 use crate::{private, text};
 
 /// An entry of another format is computed again.
-const FORMAT: u32 = 2;
+const FORMAT: u32 = 3;
 /// Limits of the search for inputs. Beyond them nothing is cached.
 const LARGEST_FILE: u64 = 8 << 20;
 const MOST_FILES: usize = 500;

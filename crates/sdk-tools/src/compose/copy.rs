@@ -13,4 +13,7 @@ pub struct CopyOptions {
     pub shared: Vec<String>,
     /// Whether host ports lead to the cluster, as `ports: publish` asks.
     pub publishes_ports: bool,
+    /// Whether restart policies stay on, as `restart: keep` asks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_restart_policies: bool,
 }

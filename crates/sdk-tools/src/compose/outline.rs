@@ -81,6 +81,9 @@ pub struct Service {
     /// Its `ports` and `expose`.
     #[serde(default)]
     pub ports: Vec<Port>,
+    /// The first service with the same image and command, apart from numbers and its own name.
+    #[serde(default)]
+    pub same_program_as: String,
     #[doc(hidden)]
     #[serde(default)]
     pub writable_storage: Vec<Storage>,
@@ -94,8 +97,16 @@ impl Outline {
             .filter(|(_, it)| it["condition"] == "service_completed_successfully")
             .map(|(name, _)| name)
             .collect();
-        let services = entries(&model["services"])
-            .map(|(name, service)| Service::new(name, service, model, awaited.contains(name)));
+        let mut programs = BTreeMap::new();
+        let services = entries(&model["services"]).map(|(name, service)| {
+            let first = programs
+                .entry(describe_program(name, service))
+                .or_insert(name);
+            Ok(Service {
+                same_program_as: first.clone(),
+                ..Service::new(name, service, model, awaited.contains(name))?
+            })
+        });
         let outline = Self {
             services: services.collect::<Result<_>>()?,
             name: model["name"].as_str().unwrap_or_default().into(),
@@ -186,9 +197,21 @@ impl Service {
             forbids_restarts: service["restart"] == "no" || restart == "none",
             container_name: service["container_name"].as_str().map(String::from),
             ports: read_ports(service),
+            same_program_as: String::new(),
             writable_storage: read_writable_storage(service, model),
         })
     }
+}
+
+fn describe_program(name: &str, service: &Value) -> String {
+    let words = ["entrypoint", "command"]
+        .into_iter()
+        .flat_map(|key| super::model::items(&service[key]));
+    let words = words.filter_map(Value::as_str).filter(|it| *it != name);
+    let command = Vec::from_iter(words)
+        .join(" ")
+        .replace(|it: char| it.is_ascii_digit(), "");
+    format!("{} {} {command}", service["image"], service["build"])
 }
 
 fn ready_limit(check: Option<&Value>) -> Duration {

@@ -23,6 +23,7 @@ pub struct Subject {
     pub container: String,
     pub lifetime: Lifetime,
     pub allow_exit: bool,
+    pub keeps_policy: bool,
     pub max_restarts: Option<u32>,
 }
 
@@ -186,8 +187,8 @@ pub async fn settle(
 ) -> Result<(), StartError> {
     let findings = try_join_all(subjects.iter().map(|it| it.wait(engine, deadline))).await?;
     let restarting = subjects.iter().zip(findings);
-    let restarting =
-        restarting.filter(|(it, finding)| finding.has_restart_policy && !it.allow_exit);
+    let restarting = restarting
+        .filter(|(it, finding)| finding.has_restart_policy && !it.allow_exit && !it.keeps_policy);
     try_join_all(
         restarting.map(|(it, _)| restart_policy::set(engine, &it.container, restart_policy::OFF)),
     )

@@ -130,12 +130,14 @@ pub fn inherited_volumes(state: &State) -> Vec<String> {
 pub fn subject(cx: &Context, state: &State) -> Result<Subject> {
     let lifetime = state.get(LIFETIME).cloned().map(serde_json::from_value);
     let settings: Settings = cx.config()?;
+    let keeps_policy = settings.keeps_restart_policy(cx);
     Ok(Subject {
         suite: cx.identity.suite.clone(),
         container: container_name(&cx.identity, &cx.identity.suite),
         lifetime: lifetime.and_then(Result::ok).unwrap_or(Lifetime::Unknown),
         allow_exit: settings.allows_exit(cx),
-        max_restarts: settings.max_restarts,
+        keeps_policy,
+        max_restarts: settings.max_restarts.filter(|_| !keeps_policy),
     })
 }
 

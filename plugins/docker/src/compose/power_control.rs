@@ -65,6 +65,11 @@ impl MainProcess for Compose {
         true
     }
 
+    fn keeps_restart_policy(&self, cx: &Context) -> bool {
+        cx.config::<super::settings::Settings>()
+            .is_ok_and(|it| it.keeps_restart_policy(cx))
+    }
+
     async fn possible_addresses(&self, cx: &Context, state: &State) -> Result<Vec<IpAddr>> {
         self.docker
             .possible_addresses(&docker_context(cx), state)

@@ -14,11 +14,12 @@ use crate::engine::client::Engine;
 type Policy = (Name, i64);
 pub const OFF: Policy = (Name::NO, 0);
 
-/// A service with `allow_exit` always keeps its policy.
+/// A service with `allow_exit` or `restart: keep` always keeps its policy.
 pub async fn allow(engine: &Engine, cx: &Context, is_allowed: bool) -> Result<()> {
     let suite = &cx.identity.suite;
     let defined = read(&read_file(cx)?.unwrap_or_default()["services"][suite]);
-    if defined == OFF || cx.config::<Settings>()?.allows_exit(cx) {
+    let settings: Settings = cx.config()?;
+    if defined == OFF || settings.allows_exit(cx) || settings.keeps_restart_policy(cx) {
         return Ok(());
     }
     set(

@@ -64,6 +64,11 @@ impl Settings {
         self.allow_exit || cx.environment.get(AWAITED_EXIT).is_some()
     }
 
+    pub fn keeps_restart_policy(&self, cx: &Context) -> bool {
+        self.variant(cx)
+            .is_ok_and(|it| it.copy.keeps_restart_policies)
+    }
+
     pub fn project(&self, cx: &Context) -> Result<&Project> {
         Ok(&self.variant(cx)?.project)
     }

@@ -34,6 +34,10 @@ pub(super) fn apply(
                 copy.publishes_ports =
                     is_first_word(key, ["publish", "none"], &entry.node, sources)?;
             }
+            "restart" => {
+                copy.keeps_restart_policies =
+                    is_first_word(key, ["keep", "until-healthy"], &entry.node, sources)?;
+            }
             _ => {
                 return Err(Problem::error(format!("unknown key `{key}` in `compose`"))
                     .at(sources, entry.key, "nothing reads this")

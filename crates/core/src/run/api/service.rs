@@ -22,6 +22,13 @@ impl<'a> Machine<'a> {
 
     /// Fails if this or another service has exited.
     pub async fn service_health(&self) -> Result<Health, Failure> {
+        // A step that has started the service waits for its health next.
+        Box::pin(restarts::track_kept_policy(
+            self.job,
+            self.member,
+            self.scope,
+        ))
+        .await;
         let health = observe_health(self.job, self.member).await?;
         self.job.services.check_exits().map(|()| health)
     }

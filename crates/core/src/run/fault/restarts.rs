@@ -1,5 +1,6 @@
 //! Follows members that their restart policy starts again. A service's policy is on from a crash, a
-//! `recreate` or a `start` that does not wait, until the service has been found healthy.
+//! `recreate` or a `start` that does not wait, until the service has been found healthy. With
+//! `restart: keep` it is always on.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -200,6 +201,20 @@ pub(in crate::run) async fn track_new_service(
     Ok(())
 }
 
+/// Follows a service whose policy is always on, unless a step follows it already.
+pub(in crate::run) async fn track_kept_policy(job: &Job<'_>, member: &Member, scope: &Scope) {
+    let is_untracked =
+        || !job.services.may_restart(&member.instance.suite) && !may_be_down(job, member);
+    if is_untracked()
+        && let Some(service) = Restartable::find(job, member, scope).await
+        && service.driver.keeps_restart_policy(&service.cx)
+        && let Ok(launch) = service.launch().await
+        && is_untracked()
+    {
+        service.track(&launch.id);
+    }
+}
+
 /// Before a step switches the member off. That step reports any problem of the driver.
 pub(super) async fn end_before_power_off(job: &Job<'_>, member: &Member, scope: &Scope) {
     if let Some(found) = Restartable::find(job, member, scope).await {
@@ -220,7 +235,7 @@ pub(in crate::run) async fn end_when_healthy(
     // The monitor must see the restarts while they are still expected.
     checkpoints::delimit_fault(job).await;
     // Another step may have begun the next crash.
-    if may_be_down(job, member) {
+    if may_be_down(job, member) || service.driver.keeps_restart_policy(&service.cx) {
         return Ok(());
     }
     service.turn_policy_off().await

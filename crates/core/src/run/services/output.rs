@@ -71,6 +71,8 @@ impl Reader<'_> {
     /// Never returns. Errors are left to the steps, which meet them too.
     async fn follow(&mut self) {
         self.announce().await;
+        let scope = Scope::new(&self.job.run.stop.now);
+        Box::pin(restarts::track_kept_policy(self.job, self.member, &scope)).await;
         loop {
             let _ = self.read(true).await;
             if self.member.lives() {
