@@ -9,6 +9,7 @@ mod attempts;
 mod availability;
 mod blocks;
 mod expected_failures;
+mod explore;
 mod faults;
 mod harness;
 mod health;

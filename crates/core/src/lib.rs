@@ -7,6 +7,9 @@
 mod compat;
 pub mod config;
 pub mod event;
+// Shared with the command line. Other programs use `kitchen explore --format json`.
+#[doc(hidden)]
+pub mod explore;
 pub mod expression;
 // Shared with the command line, and not meant for other programs.
 #[doc(hidden)]

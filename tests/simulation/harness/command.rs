@@ -27,7 +27,7 @@ use super::plugins;
 use super::screen::Screen;
 
 /// In simulated time, so a run that is stuck fails at once.
-const DEADLINE: Duration = Duration::from_secs(2 * 60 * 60);
+pub const DEADLINE: Duration = Duration::from_secs(2 * 60 * 60);
 const STALL: Duration = Duration::from_secs(4);
 
 #[derive(Parser)]
@@ -57,21 +57,31 @@ struct Arguments {
     /// Only in the simulation: after so many milliseconds, everything stands still for [`STALL`].
     #[arg(long)]
     stall_at: Option<u64>,
+    /// Stands for `KITCHEN_YAML`.
+    #[arg(long)]
+    file: Option<String>,
 }
 
-/// Returns the exit code and the simulated duration.
-pub fn run(call: &str, root: &Path, machines: &Machines, screen: &Screen) -> (Exit, Duration) {
-    let arguments = Arguments::try_parse_from(call.split_whitespace()).unwrap();
+pub fn session_options(root: &Path, machines: &Machines, file: Option<&str>) -> SessionOptions {
     let environment = Environment {
         directory: root.into(),
         temporary: std::env::temp_dir(),
         ..Environment::default()
     };
-    let options = SessionOptions {
-        configuration: LoadOptions::new(root, environment),
+    SessionOptions {
+        configuration: LoadOptions {
+            project: file.map(Into::into),
+            ..LoadOptions::new(root, environment)
+        },
         registry: plugins::build_registry(machines),
         ..SessionOptions::default()
-    };
+    }
+}
+
+/// Returns the exit code and the simulated duration.
+pub fn run(call: &str, root: &Path, machines: &Machines, screen: &Screen) -> (Exit, Duration) {
+    let arguments = Arguments::try_parse_from(call.split_whitespace()).unwrap();
+    let options = session_options(root, machines, arguments.file.as_deref());
     if arguments.command == "validate" {
         return (validate(&options, screen), Duration::ZERO);
     }

@@ -40,6 +40,8 @@ pub struct Machine {
     pub service: Service,
     /// The member that its service asks for each request, and whether it needs the answer.
     pub backend: Option<(IpAddr, bool)>,
+    /// The suites that its service asks in turn, and how many of them it tries for one request.
+    pub pool: (Vec<String>, usize),
     pub traffic: Traffic,
     pub ending: Option<Ending>,
     pub links: Links,
@@ -100,6 +102,7 @@ impl Machines {
                 status: Status::Absent,
                 service: Service::Running,
                 backend: None,
+                pool: Default::default(),
                 traffic: Traffic::default(),
                 ending: None,
                 links: Links::default(),
@@ -150,6 +153,9 @@ impl Machines {
         let mut list = self.list.lock().unwrap();
         let server = list.iter().find(|it| it.address == to.0);
         let backend = server.and_then(|it| it.backend);
+        let (pool, turn) = server
+            .map(|it| (it.pool.clone(), it.requests.get()))
+            .unwrap_or_default();
         let progress = match &result {
             Err(ExchangeFailure::Connect(_)) => Progress::Refused,
             Err(_) if server.is_none_or(|it| it.status != Status::Paused) => Progress::Lost,
@@ -168,6 +174,20 @@ impl Machines {
             );
         }
         drop(list);
+        if let (Ok(time), (suites, tries @ 1..)) = (&result, pool) {
+            let servers = suites
+                .iter()
+                .cycle()
+                .skip(turn as usize)
+                .take(tries)
+                .filter_map(|it| self.resolve_suite(it));
+            let answer = servers
+                .map(|it| self.serve_request(Some(to.0), (it, SERVICE_PORT)))
+                .find_map(Result::ok);
+            return answer
+                .map(|it| *time + it)
+                .ok_or(ExchangeFailure::Connect("Bad gateway".into()));
+        }
         let (time, Some((backend, is_needed))) = (result.clone()?, backend) else {
             return result;
         };

@@ -3,6 +3,7 @@
 //! commands `shell` interprets.
 
 mod command;
+mod exploration;
 mod machines;
 mod monitor;
 mod playbooks;
@@ -13,6 +14,7 @@ mod shell;
 
 use std::fmt;
 
+use banquet_core::explore::{Exploration, Options};
 use banquet_core::record::Runs;
 use banquet_test_kit::{Directory, Ran};
 use kitchen::report::{Format, Replay};
@@ -110,6 +112,18 @@ impl Simulation {
             err: text.errors,
             took,
         }
+    }
+
+    /// Explores the first cluster with the settings of the file, and the options that `change` sets.
+    pub fn explore(&mut self, change: impl FnOnce(&mut Options)) -> Exploration {
+        let (directory, machines) = self.project.as_ref().expect("a project");
+        directory.write(JOURNAL, "");
+        let results = exploration::run(
+            command::session_options(directory.path(), machines, None),
+            change,
+        );
+        self.calls = parse_journal(&directory.read(JOURNAL));
+        results
     }
 
     /// The calls with these verbs that plugins got during the last command, such as `kill a`.

@@ -67,7 +67,7 @@ impl Machines {
 }
 
 fn reset_machine(machine: &mut Machine) {
-    machine.lose_every = 0;
+    (machine.lose_every, machine.pool) = Default::default();
     (machine.status, machine.service) = (Status::Running, Service::Running);
     (machine.links, machine.files, machine.counter) = Default::default();
     (machine.traffic, machine.backend, machine.ending) = Default::default();

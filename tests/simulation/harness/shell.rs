@@ -10,6 +10,7 @@
 //! | `curl SUITE` | asks the service of a member, for at most a second |
 //! | `service start`, `service stop`, `service loopback` | changes the machine's service |
 //! | `service needs SUITE`, `service tries SUITE` | lets the service ask another one for each request |
+//! | `service proxies TRIES SUITES` | the same for several in turn, whose names it looks up each time |
 //! | `later SECONDS COMMAND` | runs the command in the background |
 //! | `crash CODE`, `vanish` | ends the machine's main process; removes the machine as a cleanup job would |
 //! | `fail-on NUMBERS` | prints `call N` for its Nth call on the machine, and fails if N is listed |
@@ -187,6 +188,10 @@ impl Shell {
                     .resolve_suite(suite)
                     .map(|it| (it, mode == "needs"));
                 self.with_machine(|it| it.backend = backend);
+            }
+            ["service", "proxies", tries, ref suites @ ..] => {
+                let suites = suites.iter().map(ToString::to_string).collect();
+                self.with_machine(|it| it.pool = (suites, tries.parse().unwrap()));
             }
             ["later", seconds, ref command @ ..] => self.run_later(seconds, command),
             ["crash", code] => self.with_machine(|it| {

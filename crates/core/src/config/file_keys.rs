@@ -12,6 +12,10 @@ pub(crate) const TOP: &[Key] = keys! {
     multisuites: List(&Ref("Multisuite"));
     /// Compose files. Each of their services is a suite, and a member of every multisuite.
     compose: COMPOSE;
+    /// Settings of `kitchen explore`.
+    explore: Object(EXPLORE);
+    /// Tests one cluster of another file with other steps. Reproducers of `kitchen explore` use it.
+    based_on: Object(BASED_ON);
     /// Another name of `multisuites`.
     supersuites: List(&Ref("Multisuite"));
     /// Settings of the program itself.
@@ -69,6 +73,74 @@ pub(crate) const COMPOSE_KEYS: &[Key] = keys! {
     shared: NAMES;
     /// With `publish`, the host ports of the file lead to the cluster, on loopback.
     ports: Either(&[Word("publish"), Word("none")]), default "none";
+    /// With `keep`, restart policies stay on, and only an exit that no policy undoes fails the test.
+    restart: Either(&[Word("keep"), Word("until-healthy")]), default "until-healthy";
+};
+
+pub(crate) const BASED_ON: &[Key] = keys! {
+    /// The other kitchen file, relative to the project.
+    file: Text, required;
+    /// The multisuite of the cluster.
+    multisuite: Text, required;
+    /// The platform of the cluster.
+    platform: Text, required;
+    /// The number of its own steps that run first.
+    after: Count, default "all";
+    /// Changes to its key `compose`.
+    compose: Object(COMPOSE_KEYS);
+    /// The steps that follow.
+    steps: List(&STEP), required;
+};
+
+const LIMIT_OR_OFF: Type = Type::Either(&[super::key::DURATION, Type::Flag]);
+
+const EXPLORE: &[Key] = keys! {
+    /// A command that runs once on new machines, for example to store data.
+    prepare: Text;
+    /// A command that exits with 0 if the cluster works. It runs hundreds of times.
+    check: Text, default "the `verify` steps";
+    /// In place of `check`: a URL that must answer with a status below 400.
+    url: Text;
+    /// The member that runs `prepare` and the check.
+    from: Text, default "the workstation";
+    /// Time limit of the check before any fault.
+    check_timeout: DURATION, default "60s";
+    /// No experiment begins after this time.
+    budget: DURATION, default "15m";
+    /// Whether the first confirmed finding ends the exploration.
+    fail_fast: Flag, default "false";
+    /// The members and services that get faults.
+    only: NAMES, default "all";
+    /// Decides the order of the variations.
+    seed: Count, default "1";
+    /// The number of copies that run side by side.
+    concurrency: Count, default "1";
+    /// The members that the check asks directly.
+    entrance: NAMES, default "measured";
+    /// Members that stand in for each other, by a name for each group.
+    replicas: Map(&NAMES), default "measured";
+    /// The limit of each rule, or `false` to switch it off.
+    rules: Object(keys! {
+        /// Time after a fault in which the check may still fail.
+        recovers: LIMIT_OR_OFF, default "30s";
+        /// Further time in which all members must be ready.
+        returns: LIMIT_OR_OFF, default "60s, or twice the time of the setup";
+        /// Time by which the check may be slower than usual during a fault.
+        answers: LIMIT_OR_OFF, default "15s";
+        /// Time after the loss of a replica in which the check may still fail.
+        fails_over: LIMIT_OR_OFF, default "10s";
+        /// Whether members must end without SIGKILL.
+        stops: Flag, default "true";
+    });
+    /// Known findings, which do not fail the exploration.
+    accept: List(&Object(keys! {
+        /// The broken rule.
+        rule: Text, required;
+        /// A member or service that was hit or broke.
+        member: Text, required;
+        /// The fault.
+        fault: Text, default "any";
+    }));
 };
 
 pub(crate) const PROGRAM: &[Key] = keys! {

@@ -38,7 +38,7 @@ impl Layers {
         (layers, failures)
     }
 
-    fn read_file(
+    pub fn read_file(
         &mut self,
         path: &Path,
         options: &LoadOptions,

@@ -1,6 +1,7 @@
 //! Files to one merged configuration: found, rendered, parsed with positions, merged with
 //! provenance, old forms moved, shapes and keys checked. Called by the matrix and the command line.
 
+pub(crate) mod based_on;
 mod characters;
 mod check;
 mod compose;
@@ -50,7 +51,7 @@ pub(crate) use texts::for_each_text;
 pub fn load(options: &LoadOptions) -> Result<Config, Error> {
     let files = files::find(options)?;
     let mut problems = Problems::default();
-    let (layers, failures) = layers::Layers::read(&files, options, &mut problems);
+    let (layers, failures) = based_on::read_layers(&files, options, &mut problems);
     if !failures.is_empty() {
         return Err(Error { problems: failures });
     }
@@ -79,7 +80,7 @@ pub fn survey(options: &LoadOptions) -> (Option<Config>, Vec<Problem>) {
     let Ok(files) = files else {
         return (None, problems.list);
     };
-    let (layers, failures) = layers::Layers::read(&files, &options, &mut problems);
+    let (layers, failures) = based_on::read_layers(&files, &options, &mut problems);
     problems.list.extend(failures);
     let tree = match layers.merged() {
         Ok(tree) => tree,
@@ -125,6 +126,7 @@ fn assembled(
     let report = report::read(&tree, &layers.sources, problems);
     let declared = secrets::read(&layers.raw, &layers.sources, problems);
     let log_level = kitchen("log_level").or_else(|| options.log_level.clone());
+    based_on::change_compose(&mut tree);
     compose::expand(
         &mut tree,
         &options.root,
@@ -132,6 +134,7 @@ fn assembled(
         &layers.sources,
         problems,
     );
+    based_on::append_steps(&mut tree);
     Config {
         root: options.root.clone(),
         files,

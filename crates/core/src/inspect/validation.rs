@@ -44,6 +44,7 @@ impl Validation {
         let mut problems = Problems { list };
         let matrix = config.as_ref().map(|config| {
             options.secrets.learn(config.secrets());
+            crate::explore::Settings::read(config, &mut problems);
             check_matrix(config, &options.registry, &mut problems.list)
         });
         // A mistake that an early check finds is often found again by a later one.

@@ -64,6 +64,7 @@ impl Matrix {
             &platforms,
             &mut problems,
         );
+        super::multisuites::based_on::narrow(&mut matrix, config, &mut problems);
         problems.list.extend(size::check_names(&matrix, config));
         misread::check(config, &matrix.instances, plugins, &mut problems);
         // A step is read once for each platform and member.

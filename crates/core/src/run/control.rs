@@ -25,6 +25,7 @@ pub struct Control {
     pub is_signalled_last: bool,
     /// Set if the plan is one task with a [`Mutation`](crate::plan::Mutation).
     pub mutated_run: Option<MutatedRun>,
+    pub(crate) timeline_listener: Option<crate::timeline::Listener>,
 }
 
 /// A way to ask a person.

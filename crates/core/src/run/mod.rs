@@ -30,5 +30,6 @@ pub(crate) use engine::dispatcher::start_with_config;
 pub use engine::dispatcher::{RunHandle, start};
 pub use events::summary::{StepSummary, SubjectSummary, Summary};
 pub use kitchen::{Kitchen, Options, Stop};
+pub(crate) use monitor::cause::mask_apparent_secrets;
 pub use mutation::{CheckCoverage, MutatedRun};
 pub use requests::protocol::{STEP_SOCKET_VARIABLE, StepReply, request_step};

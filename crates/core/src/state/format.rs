@@ -37,6 +37,8 @@ impl Format {
     pub const PROJECT: Self = Self::new("format", 1);
     /// `serve/requests/RUN.json`.
     pub const REQUEST: Self = Self::new("format", 1);
+    /// `runs/RUN/exploration.json` and `explore/last.json`.
+    pub const EXPLORATION: Self = Self::new("format", 1);
 
     const fn new(key: &'static str, version: u32) -> Self {
         Self { key, version }

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::members::MemberChange;
-use super::service::{Availability, NamedOperation};
+use super::service::{Availability, NamedOperation, Repetitions};
 use super::traffic::{CheckProperties, FaultTotal, FlowTotal, LocalTest, TrafficPeriod};
 
 #[derive(Clone, Debug)]
@@ -23,6 +23,7 @@ pub(crate) enum Observed {
         began: u64,
     },
     Availability(Box<Availability>),
+    Repetitions(Box<Repetitions>),
     /// The operations by which the check of a workload shows its failure.
     NamedOperations {
         operations: Vec<NamedOperation>,

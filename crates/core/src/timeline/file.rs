@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use banquet_sdk_tools::{Secrets, private};
 use serde::Serialize;
@@ -25,10 +25,14 @@ struct Line<'a> {
     observed: &'a Observed,
 }
 
+/// Gets each entry as it is made, with its secrets.
+pub(crate) type Listener = Arc<dyn Fn(&Entry) + Send + Sync>;
+
 /// The file of one run. It is created with its first entry.
 pub(crate) struct Timeline {
     secrets: Secrets,
     state: Mutex<State>,
+    listener: Option<Listener>,
 }
 
 enum State {
@@ -42,11 +46,22 @@ impl Timeline {
     /// Without the `directory` of a record, it stores nothing.
     pub fn new(directory: Option<PathBuf>, secrets: Secrets) -> Self {
         let state = Mutex::new(directory.map_or(State::Closed(None), State::Unopened));
-        Self { secrets, state }
+        Self {
+            secrets,
+            state,
+            listener: None,
+        }
+    }
+
+    pub fn with_listener(self, listener: Option<Listener>) -> Self {
+        Self { listener, ..self }
     }
 
     /// An error ends the file, but not the run.
     pub fn append(&self, subject: &str, entry: &Entry) {
+        if let Some(listener) = &self.listener {
+            listener(entry);
+        }
         let line = Line {
             at: entry.at,
             subject,

@@ -7,5 +7,5 @@ mod service;
 pub(crate) mod traffic;
 
 pub(crate) use entry::{Entry, Observed};
-pub(crate) use file::Timeline;
-pub(crate) use service::{Availability, NamedOperation, Period, Unsteady};
+pub(crate) use file::{Listener, Timeline};
+pub(crate) use service::{Availability, NamedOperation, Period, Repetitions, Unsteady};

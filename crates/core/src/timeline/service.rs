@@ -60,3 +60,23 @@ pub(crate) struct NamedOperation {
     pub period: Period,
     pub text: String,
 }
+
+/// The measurements of a check that was repeated until it was steady.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Repetitions {
+    pub began: u64,
+    pub runs: u32,
+    pub failures: u32,
+    /// The failures that followed a pass.
+    pub relapses: u32,
+    /// The length of the slowest run.
+    pub slowest: u64,
+    /// The start of the first run that failed.
+    pub first_failure: Option<u64>,
+    /// The start of the passes at its end.
+    pub passing_since: Option<u64>,
+    pub last_error: Option<String>,
+    /// Whether the last run reached its time limit.
+    pub has_hung: bool,
+    pub passed: bool,
+}

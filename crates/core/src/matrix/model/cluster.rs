@@ -69,6 +69,27 @@ impl Cluster {
             || nodes.any(|node| node.options().accepted_warnings.contains(&code))
     }
 
+    /// The verifies in the first `count` steps that should still pass after them: those that need no
+    /// fault, and that no later converge has outdated.
+    pub(crate) fn lasting_verifies(&self, count: usize) -> Vec<Arc<Step>> {
+        let mut verifies: Vec<Arc<Step>> = Vec::new();
+        let nodes = self.steps.iter().take(count);
+        for node in nodes.take_while(|node| !node.has(&Step::disturbs)) {
+            let must_pass = !node
+                .all_options()
+                .iter()
+                .any(|it| it.expect_failure || it.allow_failure);
+            super::step::each(node, &mut |step| {
+                if step.form().provisions && !step.options.idempotent {
+                    verifies.retain(|it| it.suite != step.suite);
+                } else if step.form().runs_tests && must_pass && !step.chooses_members() {
+                    verifies.push(step.clone());
+                }
+            });
+        }
+        verifies
+    }
+
     /// A copy with `node` behind the last step.
     pub(crate) fn with_step(&self, node: StepNode) -> Self {
         let mut cluster = self.clone();

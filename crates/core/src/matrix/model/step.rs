@@ -249,6 +249,11 @@ impl Step {
         self.form().effect == Effect::Breaks
     }
 
+    /// Whether it sets a fault, or removes a member.
+    pub(crate) fn disturbs(&self) -> bool {
+        self.form().sets_faults || self.form().removes_member
+    }
+
     /// Whether the run decides which of its suites take part.
     pub fn chooses_members(&self) -> bool {
         let group = self.options.group.as_ref();

@@ -32,6 +32,10 @@ impl<'a> Requirements<'a> {
         matches!(self.task.subject, Subject::Cluster(_))
     }
 
+    pub fn cluster(&self) -> Option<&'a crate::matrix::Cluster> {
+        self.task.cluster.as_deref()
+    }
+
     pub fn context(&self, member: &Instance, kind: Kind) -> Context {
         plugin_context(self.planner.project, member, kind, "")
     }

@@ -10,6 +10,7 @@ pub(crate) mod handles;
 mod lifecycle;
 mod machine;
 mod power;
+mod repetition;
 mod report;
 mod service;
 mod target;

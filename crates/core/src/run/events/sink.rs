@@ -33,6 +33,12 @@ impl Sink {
 
     /// Says what happened; waits until there is room.
     pub async fn send(&self, mut kind: EventKind) {
+        if kind
+            .place_mut()
+            .is_some_and(|it| it.step.contains(&Place::UNREPORTED))
+        {
+            return;
+        }
         self.mask(&mut kind);
         let event = Event {
             at: Timestamp::now(),

@@ -92,6 +92,15 @@ pub(crate) async fn explain(
         let hints = describe_logs(job, member, read_files(job, member), &failure).await;
         failure.hints.extend(hints);
     }
+    // An exploration removes the machines, so nobody can look at their logs later.
+    if job.run.control.timeline_listener.is_some() {
+        let logs = job
+            .members
+            .living()
+            .map(|it| describe_logs(job, it, read_files(job, it), &failure));
+        let hints = futures::future::join_all(logs).await.concat();
+        failure.hints.extend(hints);
+    }
     failure
 }
 
@@ -285,7 +294,7 @@ fn format_log(job: &Job<'_>, member: &Member, lines: &[String]) -> Vec<String> {
 }
 
 /// Nobody has asked for these lines, and a member can make secrets that the run does not know.
-fn mask_apparent_secrets(line: &str) -> String {
+pub(crate) fn mask_apparent_secrets(line: &str) -> String {
     let mut found = Gather::default();
     for word in line
         .replace(['"', '\''], "")

@@ -10,6 +10,7 @@ use crate::step::entry::steps;
 steps! {
     step exec::Exec;
     step heartbeat::HeartbeatStep;
+    step probe::ProbeStep;
     step run::Run;
     step wait::Wait;
     step workload::WorkloadStep;

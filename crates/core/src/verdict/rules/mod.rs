@@ -18,6 +18,7 @@ mod promises;
 mod silences;
 pub(crate) mod stalls;
 pub(crate) mod statistics;
+pub(crate) mod steadiness;
 pub(crate) mod traffic;
 pub(crate) mod trouble;
 pub(crate) mod workload;

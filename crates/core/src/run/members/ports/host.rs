@@ -80,9 +80,12 @@ async fn open(job: &Job<'_>, port: &ServicePort, number: u16) -> Result<(), Fail
     if find_other_server(job, port).await.is_some() {
         sleep(POLL).await;
         if let Some(server) = find_other_server(job, port).await {
-            return Err(Failure::new(Cause::Infrastructure, format!("{subject} is in use by {server}")).hint(
-                "Stop it; if it is your own project, run `docker compose stop`. Or remove `ports: publish`, and let tests use `KITCHEN_SERVICE_PORT_NUMBER`.",
-            ));
+            return Err(Failure::new(
+                Cause::Infrastructure,
+                format!("{subject} is in use by {server}"),
+            )
+            .hint("Stop it; if it is your own project, run `docker compose stop`.")
+            .hint("Or remove `ports: publish`, and let tests use `KITCHEN_SERVICE_PORT_NUMBER`."));
         }
     }
     if port.publisher == Publisher::Kitchen {

@@ -1,0 +1,203 @@
+//! All experiments for a map, in the order in which they run.
+
+use super::experiment::{Experiment, Fault, Target, Variation};
+use super::results::{Service, ServiceMap};
+
+/// The ranks of the brief experiments that resemble earlier ones.
+pub(super) const MINOR_RANKS: [u8; 3] = [7, 8, 9];
+/// The first rank of the variations.
+pub(super) const VARIATION_RANK: u8 = 10;
+
+pub(super) fn list_experiments(map: &ServiceMap, seed: u32) -> Vec<Experiment> {
+    let mut brief = Vec::from_iter(list_brief(map).into_iter().map(|it| Experiment {
+        rank: rank(map, &it),
+        ..it
+    }));
+    brief.sort_by_cached_key(|it| {
+        // Stores come first. But addresses are mostly kept by proxies, whose servers are no stores.
+        let is_store = map.servers_of(&it.target.service).next().is_none();
+        (it.rank, is_store == (it.fault == Fault::NewAddress))
+    });
+    let mut variations = list_variations(map);
+    variations.sort_by_cached_key(|it| (it.rank, hash(&format!("{seed} {}", it.name()))));
+    [brief, variations].concat()
+}
+
+/// The same on every machine, and in every version.
+pub(super) fn hash(text: &str) -> u32 {
+    let [a, b, c, d, ..] = *blake3::hash(text.as_bytes()).as_bytes();
+    u32::from_le_bytes([a, b, c, d])
+}
+
+/// Harsh faults come first, because they also show most bugs of milder ones: a new address includes a
+/// stop. Services on which others depend come before the rest.
+fn rank(map: &ServiceMap, experiment: &Experiment) -> u8 {
+    let Target {
+        name,
+        service,
+        is_redundant,
+        ..
+    } = &experiment.target;
+    let (is_whole, is_leaf) = (name == service, map.servers_of(service).next().is_none());
+    let is_used = is_whole && map.has_clients(service);
+    let has_links = map
+        .edges
+        .iter()
+        .any(|it| it.from == *service || it.to == *service);
+    match experiment.fault {
+        // The check probably does not need it.
+        Fault::Kill | Fault::Stop if !has_links && !experiment.target.is_entrance => 7,
+        _ if !has_links && !experiment.target.is_entrance => 9,
+        Fault::SilentKill if is_used || (is_whole && !experiment.target.is_entrance) => 0,
+        Fault::Pause if *is_redundant => 1,
+        Fault::NewAddress if is_used => 2,
+        Fault::Recreate if is_used && is_leaf => 3,
+        Fault::Pause if is_used => 4,
+        Fault::EarlyStart => 5,
+        Fault::Kill | Fault::Stop if is_whole && !is_used => 6,
+        Fault::Isolate | Fault::Kill if *is_redundant => 6,
+        Fault::Recreate if is_whole => 6,
+        Fault::Cut | Fault::Slow => 7,
+        _ if is_used => 8,
+        _ => 9,
+    }
+}
+
+fn list_brief(map: &ServiceMap) -> Vec<Experiment> {
+    let mut list = Vec::new();
+    for service in &map.services {
+        for target in
+            std::iter::once(whole(service)).chain(replicas(map, service).into_iter().take(1))
+        {
+            list.extend(
+                member_faults(map, &target)
+                    .map(|it| experiment(it, Variation::Brief, &target, None)),
+            );
+        }
+    }
+    for (client, server) in edges(map) {
+        list.extend(
+            Fault::OF_EDGES.map(|it| experiment(it, Variation::Brief, &client, Some(&server))),
+        );
+    }
+    list
+}
+
+fn list_variations(map: &ServiceMap) -> Vec<Experiment> {
+    use Variation::{Brief, Busy, Idle, InTurn, Long, Longer, Pair};
+    let mut list = Vec::new();
+    let mut add = |round: u8, fault, variation, target: &Target, other: Option<&Target>| {
+        list.push(Experiment {
+            rank: VARIATION_RANK + round,
+            ..experiment(fault, variation, target, other)
+        });
+    };
+    for service in &map.services {
+        let (all, replicas) = (whole(service), replicas(map, service));
+        let round = if map.has_clients(&service.name) { 0 } else { 3 };
+        add(round, Fault::SilentKill, Idle, &all, None);
+        add(round, Fault::Kill, Long, &all, None);
+        add(round + 2, Fault::Kill, Longer, &all, None);
+        add(1, Fault::Kill, Busy, &all, None);
+        add(2, Fault::Stop, Busy, &all, None);
+        add(round + 2, Fault::Pause, Long, &all, None);
+        if let [first, second, ..] = &replicas[..] {
+            add(1, Fault::Kill, InTurn, second, Some(first));
+            add(1, Fault::Isolate, Long, first, None);
+        }
+        for replica in replicas.iter().skip(1) {
+            for fault in member_faults(map, replica) {
+                add(
+                    if matches!(fault, Fault::Kill | Fault::Pause) {
+                        1
+                    } else {
+                        4
+                    },
+                    fault,
+                    Brief,
+                    replica,
+                    None,
+                );
+            }
+        }
+    }
+    for (client, server) in edges(map) {
+        add(2, Fault::EarlyStart, Long, &client, Some(&server));
+        add(2, Fault::Slow, Long, &client, Some(&server));
+        add(2, Fault::Kill, Pair, &server, Some(&client));
+        add(3, Fault::Cut, Long, &client, Some(&server));
+    }
+    for (index, first) in map.services.iter().enumerate() {
+        let share_client = |second: &&Service| {
+            let mut clients = map
+                .edges
+                .iter()
+                .filter(|it| it.to == first.name && it.from != first.name);
+            clients.any(|edge| map.servers_of(&edge.from).any(|it| *it == second.name))
+        };
+        if let Some(second) = map.services[index + 1..].iter().find(share_client) {
+            add(3, Fault::Pause, Pair, &whole(first), Some(&whole(second)));
+        }
+    }
+    list
+}
+
+fn experiment(
+    fault: Fault,
+    variation: Variation,
+    target: &Target,
+    other: Option<&Target>,
+) -> Experiment {
+    Experiment {
+        fault,
+        variation,
+        target: target.clone(),
+        other: other.cloned(),
+        rank: 0,
+    }
+}
+
+fn member_faults(map: &ServiceMap, target: &Target) -> impl Iterator<Item = Fault> {
+    let has_peers = map.services.len() > 1 || target.name != target.service;
+    Fault::OF_MEMBERS
+        .into_iter()
+        .filter(move |it| has_peers || *it != Fault::Isolate)
+}
+
+fn whole(service: &Service) -> Target {
+    Target {
+        name: service.name.clone(),
+        service: service.name.clone(),
+        members: service.members.clone(),
+        is_entrance: !service.entrances.is_empty(),
+        is_redundant: false,
+    }
+}
+
+/// Empty for a service with one member.
+fn replicas(map: &ServiceMap, service: &Service) -> Vec<Target> {
+    // If the check asks a member directly, it is the check that would have to fail over.
+    let is_hidden = service.entrances.is_empty() || map.has_clients(&service.name);
+    let members = service.members.iter().filter(|_| service.members.len() > 1);
+    Vec::from_iter(members.map(|member| Target {
+        name: member.clone(),
+        service: service.name.clone(),
+        members: vec![member.clone()],
+        is_entrance: service.entrances.contains(member),
+        is_redundant: is_hidden && !service.entrances.contains(member),
+    }))
+}
+
+/// Clients with their servers. Two replicas stand for the links inside of a service.
+fn edges(map: &ServiceMap) -> impl Iterator<Item = (Target, Target)> {
+    map.edges.iter().filter_map(|edge| {
+        let [client, server] =
+            [&edge.from, &edge.to].map(|name| map.services.iter().find(|it| it.name == *name));
+        if edge.from != edge.to {
+            return Some((whole(client?), whole(server?)));
+        }
+        let mut replicas = replicas(map, server?).into_iter();
+        let first = replicas.next()?;
+        Some((replicas.next()?, first))
+    })
+}

@@ -1,0 +1,214 @@
+//! An experiment, and the rules that it can break.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Rule {
+    Recovers,
+    Returns,
+    Answers,
+    FailsOver,
+    Stops,
+}
+
+impl Rule {
+    pub(super) const ALL: [Self; 5] = [
+        Self::Recovers,
+        Self::Returns,
+        Self::Answers,
+        Self::FailsOver,
+        Self::Stops,
+    ];
+
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Recovers => "recovers",
+            Self::Returns => "returns",
+            Self::Answers => "answers",
+            Self::FailsOver => "fails-over",
+            Self::Stops => "stops",
+        }
+    }
+
+    /// Whether one bug commonly breaks either rule, depending on timing.
+    pub(super) fn is_related_to(self, other: Self) -> bool {
+        let family = |rule| match rule {
+            Self::Returns => Self::Recovers,
+            Self::FailsOver => Self::Answers,
+            rule => rule,
+        };
+        family(self) == family(other)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Fault {
+    Kill,
+    SilentKill,
+    Stop,
+    Pause,
+    Isolate,
+    Recreate,
+    NewAddress,
+    /// A client starts while its server is down.
+    EarlyStart,
+    Cut,
+    Slow,
+}
+
+impl Fault {
+    pub const OF_MEMBERS: [Self; 7] = [
+        Self::Kill,
+        Self::SilentKill,
+        Self::Stop,
+        Self::Pause,
+        Self::Isolate,
+        Self::Recreate,
+        Self::NewAddress,
+    ];
+    pub const OF_EDGES: [Self; 3] = [Self::EarlyStart, Self::Cut, Self::Slow];
+
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Kill => "kill",
+            Self::SilentKill => "silent-kill",
+            Self::Stop => "stop",
+            Self::Pause => "pause",
+            Self::Isolate => "isolate",
+            Self::Recreate => "recreate",
+            Self::NewAddress => "new-address",
+            Self::EarlyStart => "early-start",
+            Self::Cut => "cut",
+            Self::Slow => "slow",
+        }
+    }
+
+    /// Whether it switches members off until a `start`.
+    pub(super) fn switches_off(self) -> bool {
+        matches!(
+            self,
+            Self::Kill | Self::SilentKill | Self::Stop | Self::NewAddress
+        )
+    }
+
+    /// Whether it adds something to a restart, and so has bugs of its own.
+    pub(super) fn extends_restart(self) -> bool {
+        matches!(self, Self::Recreate | Self::NewAddress | Self::EarlyStart)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Variation {
+    Brief,
+    Long,
+    /// Twice as long.
+    Longer,
+    /// No check runs during the fault.
+    Idle,
+    /// The fault hits while the check runs without a pause.
+    Busy,
+    /// The other target is killed at the same time.
+    Pair,
+    /// The other target was killed before, and is back.
+    InTurn,
+}
+
+/// One replica, or all members of a service.
+#[derive(Clone, Debug)]
+pub(super) struct Target {
+    pub name: String,
+    pub service: String,
+    pub members: Vec<String>,
+    pub is_entrance: bool,
+    /// Whether other replicas should hide its loss.
+    pub is_redundant: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Experiment {
+    pub fault: Fault,
+    pub variation: Variation,
+    /// For an edge: its client.
+    pub target: Target,
+    /// The server of an edge, or the second target of a variation.
+    pub other: Option<Target>,
+    /// Lower ranks run first.
+    pub rank: u8,
+}
+
+impl Experiment {
+    /// It identifies the experiment, also between runs.
+    pub fn name(&self) -> String {
+        let other = self.other_name();
+        let detail = match self.variation {
+            Variation::Brief => "",
+            Variation::Long => ", long",
+            Variation::Longer => ", longer",
+            Variation::Idle => ", idle",
+            Variation::Busy => ", busy",
+            Variation::Pair => &format!(" with kill {other}"),
+            Variation::InTurn => &format!(" after kill {other}"),
+        };
+        format!("{} {}{detail}", self.fault.word(), self.row())
+    }
+
+    /// Its row in the table.
+    pub fn row(&self) -> String {
+        if self.is_of_edge() {
+            format!("{} > {}", self.target.name, self.other_name())
+        } else {
+            self.target.name.clone()
+        }
+    }
+
+    pub fn is_long(&self) -> bool {
+        matches!(self.variation, Variation::Long | Variation::Longer)
+    }
+
+    pub fn is_of_edge(&self) -> bool {
+        Fault::OF_EDGES.contains(&self.fault)
+    }
+
+    pub fn targets(&self) -> impl Iterator<Item = &Target> {
+        std::iter::once(&self.target).chain(&self.other)
+    }
+
+    pub fn members(&self) -> impl Iterator<Item = &String> {
+        self.targets().flat_map(|it| &it.members)
+    }
+
+    /// A noun phrase, such as "a pause of db".
+    pub fn describe(&self) -> String {
+        let (own, other) = (&self.target.name, self.other_name());
+        let long = if self.is_long() { "long " } else { "" };
+        let event = match self.fault {
+            Fault::Kill if !long.is_empty() => format!("a long outage of {own}"),
+            Fault::Kill => format!("a kill of {own}"),
+            Fault::SilentKill => format!("a {long}power cut of {own} that closes no connection"),
+            Fault::Stop => format!("a shutdown of {own}"),
+            Fault::Pause => format!("a {long}pause of {own}"),
+            Fault::Isolate => format!("a {long}network outage of {own}"),
+            Fault::Recreate => {
+                format!("the replacement of {own} by a new machine with the same volumes")
+            }
+            Fault::NewAddress => format!("a restart of {own} at a new address"),
+            Fault::EarlyStart => format!("a start of {own} {long}before {other}"),
+            Fault::Cut => format!("a {long}network outage between {own} and {other}"),
+            Fault::Slow => format!("a {long}delay between {own} and {other}"),
+        };
+        match self.variation {
+            Variation::Brief | Variation::Long | Variation::Longer => event,
+            Variation::Idle => format!("{event}, without requests"),
+            Variation::Busy => format!("{event}, under traffic"),
+            Variation::Pair => format!("{event} together with a kill of {other}"),
+            Variation::InTurn => format!("{event} that follows a restart of {other}"),
+        }
+    }
+
+    fn other_name(&self) -> &str {
+        self.other.as_ref().map_or("", |it| &it.name)
+    }
+}

@@ -1,0 +1,458 @@
+//! The loop of an exploration: each copy takes the next experiment, and confirms what that shows.
+
+use std::cell::RefCell;
+use std::collections::HashSet;
+
+use banquet_sdk::wording::time;
+use futures::future::join_all;
+use tokio::time::Instant;
+
+use super::baseline::{self, Baseline};
+use super::catalog::hash;
+use super::coverage::conclude;
+use super::experiment::Experiment;
+use super::lab::{Lab, Options, Shared, Update};
+use super::observation::{LineShapes, Observation};
+use super::record::Record;
+use super::results::{Exploration, Finding};
+use super::resume::{initial_results, store};
+use super::schedule;
+use super::script::{Line, Role, Writer};
+use super::stack::Stack;
+use super::symptom::{Symptom, find_doubt, find_symptoms, summarize};
+use super::template::CURRENT_FILE;
+use super::topology::Topology;
+use crate::event::{Cause, Failure};
+
+const MAX_COPIES: usize = 32;
+/// After so many experiments in a row without a result, more would be in vain.
+const MAX_UNDECIDED: usize = 3;
+
+/// Explores `stack`, and removes its machines. The results are masked.
+///
+/// # Errors
+/// It could not begin. Later failures are in the results.
+pub async fn explore(
+    stack: &Stack,
+    options: &Options,
+    report: &dyn Fn(Update<'_>),
+) -> Result<Exploration, Failure> {
+    let (started, results) = (
+        Instant::now(),
+        RefCell::new(initial_results(stack, options)?),
+    );
+    let record = RefCell::new(Record::begin(
+        stack,
+        &options.id,
+        &options.records,
+        options.part,
+    )?);
+    let shared = Shared {
+        stack,
+        options,
+        report,
+        record,
+        ending: options.stop.soon.child_token(),
+    };
+    report(Update::Phase(format!(
+        "Starting {}. The budget is {}.",
+        stack.cluster.name,
+        time(stack.settings.budget())
+    )));
+    let labs = Vec::from_iter((0..count_copies(&shared)).map(|number| Lab::new(&shared, number)));
+    let mut error = match baseline::measure(&shared, &labs[0]).await {
+        Ok(baseline) => Explorer::new(&shared, baseline, &results, started)
+            .run(&labs)
+            .await
+            .err(),
+        Err(failure) => Some(failure),
+    };
+    report(Update::Phase("Removing the machines".into()));
+    match join_all(labs.iter().map(Lab::destroy))
+        .await
+        .into_iter()
+        .find_map(Result::err)
+    {
+        // It describes no machine any more.
+        None => drop(std::fs::remove_file(stack.root().join(CURRENT_FILE))),
+        Some(failure) => error
+            .get_or_insert(Failure {
+                hints: Vec::new(),
+                ..failure.clone()
+            })
+            .hints
+            .extend(failure.hints.last().cloned()),
+    }
+    let mut results = results.take();
+    results.error = error;
+    conclude(&mut results, stack);
+    if let Some(weakness) = results.warnings.first().filter(|_| options.gate) {
+        results.error = Some(Failure::new(
+            Cause::Verify,
+            format!("a gate allows no weak pass: {}", weakness.code),
+        ));
+    }
+    let stored = store(&shared, &mut results, started).and_then(|()| {
+        shared
+            .record
+            .borrow_mut()
+            .finish(&results, started.elapsed())
+    });
+    if let Err(error) = stored {
+        results
+            .error
+            .get_or_insert(Failure::from(error).prefixed("store the results"));
+    }
+    Ok(results)
+}
+
+fn count_copies(shared: &Shared<'_>) -> usize {
+    let wanted = shared
+        .stack
+        .settings
+        .concurrency
+        .unwrap_or(1)
+        .clamp(1, MAX_COPIES);
+    let Some(reason) = shared.stack.obstacle_to_copies().filter(|_| wanted > 1) else {
+        return wanted;
+    };
+    (shared.report)(Update::Note(format!(
+        "The experiments run in turn, because {reason}."
+    )));
+    1
+}
+
+struct Explorer<'a> {
+    shared: &'a Shared<'a>,
+    writer: Writer<'a>,
+    usual_lines: LineShapes,
+    topology: RefCell<Topology>,
+    results: &'a RefCell<Exploration>,
+    /// The experiments that a copy has begun, or that belong to other parts.
+    taken: RefCell<HashSet<String>>,
+    started: Instant,
+}
+
+impl<'a> Explorer<'a> {
+    fn new(
+        shared: &'a Shared<'a>,
+        baseline: Baseline<'a>,
+        results: &'a RefCell<Exploration>,
+        started: Instant,
+    ) -> Self {
+        let Baseline {
+            writer,
+            topology,
+            usual_lines,
+        } = baseline;
+        let explorer = Self {
+            shared,
+            writer,
+            usual_lines,
+            results,
+            started,
+            topology: topology.into(),
+            taken: RefCell::default(),
+        };
+        explorer.update_map();
+        // Experiments that appear later stay with the part that discovers them.
+        if let Some((number, of)) = shared.options.part {
+            let names = explorer.list_open().into_iter().map(|it| it.name());
+            explorer
+                .taken
+                .borrow_mut()
+                .extend(names.filter(|it| hash(it) as usize % of != number - 1));
+        }
+        explorer
+    }
+
+    async fn run(&self, labs: &[Lab<'_>]) -> Result<(), Failure> {
+        (self.shared.report)(Update::Mapped(&self.results.borrow().map));
+        if let Some(count) =
+            schedule::count_excess(&self.list_open(), &self.shared.stack.settings, labs.len())
+        {
+            self.note(format!("The budget is too short for the {count} brief experiments. To cover more, use `--budget`, `--only` or `--partition`."));
+        }
+        let work = labs.iter().map(|lab| async {
+            self.work(lab)
+                .await
+                .inspect_err(|_| self.shared.ending.cancel())
+        });
+        let mut failures = join_all(work).await.into_iter().filter_map(Result::err);
+        let open = self.list_open().iter().map(Experiment::name).collect();
+        self.results.borrow_mut().not_covered.not_run = open;
+        if self.shared.options.stop.soon.is_cancelled() {
+            return Err(
+                Failure::interrupted().hint("The same command with `--resume` goes on from here.")
+            );
+        }
+        failures
+            .find(|it| it.cause != Cause::Interrupted)
+            .map_or(Ok(()), Err)
+    }
+
+    async fn work(&self, lab: &Lab<'_>) -> Result<(), Failure> {
+        while let Some(experiment) = self.choose_next() {
+            if !lab.is_healthy.get() {
+                match baseline::set_up(lab, self.writer, "new machines").await {
+                    // Under other names or beside a twin, a cluster may not work at all.
+                    Err(failure) if !lab.is_first() && failure.cause != Cause::Interrupted => {
+                        self.note(format!("A copy takes no part: {}", failure.message));
+                        break;
+                    }
+                    result => result?,
+                };
+                continue;
+            }
+            self.taken.borrow_mut().insert(experiment.name());
+            let result = self.try_experiment(lab, &experiment).await;
+            self.taken.borrow_mut().remove(&experiment.name());
+            result?;
+            self.store()?;
+            self.require_progress()?;
+        }
+        Ok(())
+    }
+
+    fn list_open(&self) -> Vec<Experiment> {
+        schedule::list_open(
+            self.shared.stack,
+            &self.results.borrow(),
+            &self.taken.borrow(),
+        )
+    }
+
+    fn choose_next(&self) -> Option<Experiment> {
+        let next = schedule::choose(
+            self.list_open(),
+            &self.shared.stack.settings,
+            &self.results.borrow(),
+            self.started.elapsed(),
+        );
+        next.filter(|_| !self.shared.ending.is_cancelled())
+    }
+
+    async fn try_experiment(&self, lab: &Lab<'_>, experiment: &Experiment) -> Result<(), Failure> {
+        let (name, settings) = (experiment.name(), &self.shared.stack.settings);
+        let prepare = || lab.prepare(&self.writer.setup(), &self.writer.experiment(experiment));
+        let mut seen = match prepare() {
+            Ok(test) => lab.run(&name, test).await?,
+            Err(failure) => {
+                self.results
+                    .borrow_mut()
+                    .not_covered
+                    .unsupported
+                    .insert(name, failure.message);
+                return Ok(());
+            }
+        };
+        if let Some(doubt) =
+            find_doubt(&seen).filter(|_| seen.failure().is_some_and(|it| it.cause != Cause::Config))
+        {
+            self.note(format!("{name} runs again on new machines: {doubt}"));
+            baseline::set_up(lab, self.writer, "new machines").await?;
+            seen = lab.run(&name, prepare()?).await?;
+        }
+        if let Some(failure) = seen.failure().filter(|it| it.cause == Cause::Config) {
+            self.results
+                .borrow_mut()
+                .not_covered
+                .unsupported
+                .insert(name, failure.message.clone());
+            return Ok(());
+        }
+        let symptoms = find_symptoms(experiment, &seen, settings);
+        self.add_trial(experiment, &seen, &symptoms);
+        for symptom in &symptoms {
+            self.investigate(lab, experiment, self.describe(experiment, symptom, &seen))
+                .await?;
+        }
+        Ok(())
+    }
+
+    fn add_trial(&self, experiment: &Experiment, seen: &Observation, symptoms: &[Symptom]) {
+        let trial = summarize(experiment, seen, symptoms);
+        self.topology.borrow_mut().learn(seen);
+        if experiment.fault.switches_off()
+            && seen
+                .repetitions(Role::Watch)
+                .is_some_and(|it| it.failures < it.runs)
+        {
+            self.topology
+                .borrow_mut()
+                .dispensable
+                .extend(experiment.target.members.clone());
+        }
+        self.update_map();
+        let done = self.results.borrow().experiments.len() + 1;
+        (self.shared.report)(Update::Tried {
+            trial: &trial,
+            done,
+            total: done + self.list_open().len(),
+        });
+        self.results.borrow_mut().experiments.push(trial);
+    }
+
+    fn update_map(&self) {
+        let (topology, mut results) = (self.topology.borrow(), self.results.borrow_mut());
+        results.map = topology.map(self.shared.stack);
+        results.not_covered.finished_jobs = topology.finished_jobs.iter().cloned().collect();
+        results.not_covered.not_measured = topology
+            .not_measured
+            .difference(&topology.finished_jobs)
+            .cloned()
+            .collect();
+    }
+
+    fn describe(&self, experiment: &Experiment, symptom: &Symptom, seen: &Observation) -> Finding {
+        let mut finding = Finding::new(
+            self.shared.stack,
+            &self.results.borrow().map,
+            experiment,
+            symptom,
+        );
+        finding.add_logs(self.shared.stack, seen, &self.usual_lines);
+        finding
+    }
+
+    async fn investigate(
+        &self,
+        lab: &Lab<'_>,
+        experiment: &Experiment,
+        suspicion: Finding,
+    ) -> Result<(), Failure> {
+        let is_simpler = self
+            .results
+            .borrow()
+            .findings
+            .iter()
+            .any(|it| suspicion.simplifies(it));
+        if self.results.borrow_mut().merge_into_known(&suspicion) && !is_simpler {
+            return Ok(());
+        }
+        let (stack, candidates) = (
+            self.shared.stack,
+            self.writer.reproducers(experiment, suspicion.rule),
+        );
+        self.write_reproducer(&suspicion, &candidates[candidates.len() - 1])?;
+        if suspicion.is_accepted(stack) {
+            self.results.borrow_mut().accepted.push(suspicion);
+            return Ok(());
+        }
+        // Stored first, so that an interruption does not lose it.
+        self.results
+            .borrow_mut()
+            .unconfirmed
+            .push(suspicion.clone());
+        self.store()?;
+        for lines in candidates {
+            if self.shared.ending.is_cancelled() {
+                return Ok(());
+            }
+            self.note(format!("Confirming on new machines: {}", suspicion.message));
+            let seen = lab
+                .run(
+                    &format!("confirm {}", experiment.name()),
+                    lab.prepare(&[], &lines)?,
+                )
+                .await?;
+            // A reproducer can end with its fault in force.
+            lab.is_healthy.set(false);
+            let symptoms = find_symptoms(experiment, &seen, &stack.settings);
+            let is_conclusive = seen.failure().is_some()
+                && seen
+                    .repetitions(Role::Health)
+                    .is_none_or(|it| it.relapses == 0);
+            if let Some(symptom) = symptoms
+                .first()
+                .filter(|it| is_conclusive && it.rule.is_related_to(suspicion.rule))
+            {
+                let confirmed = Finding {
+                    reproducer: suspicion.reproducer.clone(),
+                    confirmed: true,
+                    ..self.describe(experiment, symptom, &seen)
+                };
+                return self.add_confirmed(confirmed, &lines);
+            }
+        }
+        self.note("It did not repeat, so it is listed as unconfirmed.".into());
+        Ok(())
+    }
+
+    fn add_confirmed(&self, mut finding: Finding, lines: &[Line]) -> Result<(), Failure> {
+        self.write_reproducer(&finding, lines)?;
+        let (stack, mut results) = (self.shared.stack, self.results.borrow_mut());
+        let mut earlier = Vec::from_iter(
+            results
+                .unconfirmed
+                .extract_if(.., |it| finding.explains(it)),
+        );
+        earlier.extend(results.findings.extract_if(.., |it| finding.simplifies(it)));
+        finding
+            .shown_by
+            .extend(earlier.into_iter().flat_map(|it| it.shown_by));
+        // Another copy may have been faster.
+        if results.merge_into_known(&finding) {
+            return Ok(());
+        }
+        if finding.is_accepted(stack) {
+            results.accepted.push(finding);
+            return Ok(());
+        }
+        (self.shared.report)(Update::Found(&finding));
+        results.findings.push(finding);
+        if stack.settings.fail_fast {
+            self.shared.ending.cancel();
+        }
+        Ok(())
+    }
+
+    fn write_reproducer(&self, finding: &Finding, lines: &[Line]) -> std::io::Result<()> {
+        let Finding {
+            message,
+            hint,
+            reproducer,
+            ..
+        } = finding;
+        let title = format!(
+            "{message}\n{hint}\nRun this test in the project: KITCHEN_YAML={reproducer} kitchen test --destroy=always"
+        );
+        let template = &self.shared.stack.template;
+        template.write(
+            reproducer,
+            &template.render(
+                &title,
+                lines.iter().map(|it| (it.comment.as_str(), &it.step)),
+            ),
+        )
+    }
+
+    fn require_progress(&self) -> Result<(), Failure> {
+        let results = self.results.borrow();
+        let doubts = Vec::from_iter(
+            results
+                .experiments
+                .iter()
+                .rev()
+                .map_while(|it| it.undecided.as_ref()),
+        );
+        if doubts.len() < MAX_UNDECIDED {
+            return Ok(());
+        }
+        Err(Failure::new(
+            Cause::Infrastructure,
+            format!(
+                "{MAX_UNDECIDED} experiments in a row had no result; the last: {}",
+                doubts[0]
+            ),
+        ))
+    }
+
+    fn store(&self) -> std::io::Result<()> {
+        store(self.shared, &mut self.results.borrow_mut(), self.started)
+    }
+
+    fn note(&self, text: String) {
+        (self.shared.report)(Update::Note(text));
+    }
+}

@@ -1,0 +1,228 @@
+//! Stores all runs of an exploration as one record, in which each is a subject. The first subject
+//! has the verdict; the failures of the others are allowed.
+
+use std::collections::HashSet;
+use std::io;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use banquet_sdk::names::RunId;
+use banquet_sdk::{CaseStatus, TestCase};
+use banquet_sdk_tools::private;
+use jiff::Timestamp;
+
+use super::results::{Exploration, Finding};
+use super::stack::Stack;
+use crate::event::{Cause, Event, EventKind, Failure, Outcome, Place, RunVerdict, Shard};
+use crate::record::{Keep, Runs, Writer};
+use crate::timeline::{Entry, Timeline};
+use crate::verdict::Verdict;
+use crate::verdict::progress::Progress;
+use crate::verdict::text::count_of;
+
+pub(super) struct Record {
+    writer: Writer,
+    timeline: Timeline,
+    progress: Progress,
+    directory: PathBuf,
+    title: String,
+    /// Keeps the subjects of shards apart.
+    suffix: String,
+    subjects: HashSet<String>,
+    error: Option<io::Error>,
+}
+
+impl Record {
+    pub fn begin(
+        stack: &Stack,
+        id: &RunId,
+        (runs, keep): &(Runs, Keep),
+        part: Option<(usize, usize)>,
+    ) -> io::Result<Self> {
+        let (cluster, version) = (&stack.cluster, env!("CARGO_PKG_VERSION"));
+        let suffix = part
+            .map(|(number, of)| format!(" ({number}/{of})"))
+            .unwrap_or_default();
+        let (directory, title) = (
+            runs.directory().join(id.as_str()),
+            format!("{}{suffix}", cluster.name),
+        );
+        let mut record = Self {
+            writer: runs.begin(id, version, Timestamp::now(), keep)?,
+            timeline: Timeline::new(Some(directory.clone()), stack.session.secrets().clone()),
+            progress: Progress::default(),
+            title: title.clone(),
+            subjects: HashSet::new(),
+            error: None,
+            directory,
+            suffix,
+        };
+        record.add(EventKind::RunStarted {
+            run: id.clone(),
+            version: version.into(),
+            subjects: vec![title.clone()],
+            platforms: vec![cluster.platform.clone()],
+        });
+        if let Some((number, of)) = part {
+            let subjects = (1..=of)
+                .map(|it| format!("{} ({it}/{of})", cluster.name))
+                .collect();
+            record.add(EventKind::Partitioned {
+                shard: Shard {
+                    number,
+                    of,
+                    subjects,
+                },
+            });
+        }
+        record.add(EventKind::SubjectStarted {
+            subject: title,
+            command: "explore".into(),
+            cluster: true,
+            suite: cluster.multisuite.clone(),
+            platform: cluster.platform.clone(),
+            members: Vec::new(),
+            suites: Vec::new(),
+            steps: Vec::new(),
+            items: Vec::new(),
+        });
+        Ok(record)
+    }
+
+    pub fn new_subject(&mut self, name: &str) -> String {
+        let mut subject = format!("{name}{}", self.suffix);
+        let mut count = 1;
+        while !self.subjects.insert(subject.clone()) {
+            count += 1;
+            subject = format!("{name} #{count}{}", self.suffix);
+        }
+        subject
+    }
+
+    /// Adds an event of the run that is the subject `name`.
+    pub fn add_event(&mut self, name: &str, mut event: Event) {
+        match &mut event.kind {
+            EventKind::SubjectStarted {
+                subject,
+                command,
+                suite,
+                ..
+            } => (*subject, *suite, *command) = (name.into(), name.into(), "explore".into()),
+            EventKind::SubjectFinished { subject, .. } => *subject = name.into(),
+            other => match other.place_mut() {
+                Some(place) => place.subject = name.into(),
+                None => return,
+            },
+        }
+        if let EventKind::SubjectFinished { outcome, .. }
+        | EventKind::StepFinished { outcome, .. }
+        | EventKind::ActionFinished { outcome, .. } = &mut event.kind
+            && let Outcome::Failed(failure) = outcome
+        {
+            *outcome = Outcome::Allowed(failure.clone());
+        }
+        self.write(&event);
+    }
+
+    pub fn add_entries(&self, name: &str, entries: &[Entry]) {
+        for entry in entries {
+            self.timeline.append(name, entry);
+        }
+    }
+
+    pub fn store_results(&self, json: &str) -> io::Result<()> {
+        private::replace_volatile(&self.directory.join(Exploration::FILE), json.as_bytes())
+    }
+
+    /// `results` must be masked. Returns the first error of all writes.
+    pub fn finish(&mut self, results: &Exploration, duration: Duration) -> io::Result<()> {
+        let (subject, cause) = (self.title.clone(), results.cause());
+        for warning in results.warnings.clone() {
+            self.add(EventKind::PassedWeakly {
+                subject: subject.clone(),
+                warning,
+            });
+        }
+        for (number, finding) in (1..).zip(&results.findings) {
+            self.add_finding(number, finding);
+        }
+        let message = results.error.as_ref().map_or_else(
+            || count_of(results.findings.len(), "finding"),
+            |it| it.message.clone(),
+        );
+        let verdict = RunVerdict {
+            passed: cause.is_none(),
+            cause,
+            failed: Vec::from_iter(cause.map(|_| subject.clone())),
+            skipped: Vec::new(),
+        };
+        let outcome = cause.map_or(Outcome::Passed, |it| {
+            Outcome::Failed(Failure::new(it, message))
+        });
+        self.add(EventKind::SubjectFinished {
+            subject,
+            outcome,
+            duration,
+        });
+        self.add(EventKind::RunFinished { duration, verdict });
+        self.writer
+            .verdict(&serde_json::to_vec(&Verdict::of(&self.progress))?)?;
+        self.error
+            .take()
+            .or(self.timeline.take_error())
+            .map_or(Ok(()), Err)
+    }
+
+    /// Adds it as a step with one failed test.
+    fn add_finding(&mut self, number: usize, finding: &Finding) {
+        let place = Place {
+            subject: self.title.clone(),
+            instance: None,
+            step: vec![number],
+        };
+        let title = format!("{} {}", finding.rule.word(), finding.members.join(" "));
+        let failure = Failure::new(Cause::Verify, &finding.message)
+            .hint(format!("Reproducer: {}", finding.reproducer));
+        let case = TestCase {
+            name: finding.fault.word().into(),
+            status: CaseStatus::Failed,
+            duration: None,
+            message: None,
+            broken: false,
+        };
+        self.add(EventKind::StepStarted {
+            place: place.clone(),
+            title: title.clone(),
+            attempt: 1,
+        });
+        self.add(EventKind::TestFinished {
+            place: place.clone(),
+            case,
+        });
+        self.add(EventKind::StepFinished {
+            place,
+            title,
+            attempts: 1,
+            outcome: Outcome::Failed(failure),
+            duration: Duration::ZERO,
+        });
+    }
+
+    fn add(&mut self, kind: EventKind) {
+        self.write(&Event {
+            at: Timestamp::now(),
+            kind,
+        });
+    }
+
+    fn write(&mut self, event: &Event) {
+        self.progress.event(event);
+        if self.error.is_none() {
+            self.error = self
+                .writer
+                .event(event)
+                .and_then(|()| self.writer.secure())
+                .err();
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Stores the results after each experiment, and reads them back for `--resume`.
+
+use tokio::time::Instant;
+
+use super::catalog::hash;
+use super::experiment::Rule;
+use super::lab::{Options, Shared};
+use super::results::Exploration;
+use super::stack::Stack;
+use crate::event::{Cause, Failure};
+use crate::state::Format;
+
+/// The results for `--resume`.
+const LAST_FILE: &str = ".kitchen/explore/last.json";
+
+pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Exploration, Failure> {
+    let (own, cluster) = (&stack.settings, stack.cluster.name.clone());
+    let described = format!(
+        "{:?}",
+        (
+            &cluster,
+            &stack.check,
+            &own.prepare,
+            &own.rules,
+            &own.entrance,
+            &own.replicas,
+            options.part
+        )
+    );
+    let settings = format!("{:08x}", hash(&stack.session.secrets().mask(&described)));
+    let mut results = Exploration::default();
+    if options.resume {
+        let refuse = |message: String| {
+            Failure::new(Cause::Config, message).hint("Add `--resume` to the command that you want to continue. Without it, a new exploration begins.")
+        };
+        results = match Exploration::read(&stack.root().join(LAST_FILE)) {
+            Ok(Some(last)) if last.settings == settings => last,
+            Ok(Some(_)) => {
+                return Err(refuse(
+                    "the last exploration had another cluster, `--prepare`, check, `--partition` or other rules".into(),
+                ));
+            }
+            Ok(None) => return Err(refuse("there is no exploration to resume".into())),
+            Err(error) => return Err(refuse(format!("read {LAST_FILE}: {error}"))),
+        };
+        prepare_resumption(&mut results, stack);
+    }
+    Ok(Exploration {
+        format: Format::EXPLORATION.version,
+        run: options.id.to_string(),
+        cluster,
+        settings,
+        error: None,
+        ..results
+    })
+}
+
+/// Forgets the experiments that must run again, and applies today's `accept`.
+fn prepare_resumption(results: &mut Exploration, stack: &Stack) {
+    let reopened = results.accepted.extract_if(.., |it| !it.is_accepted(stack));
+    results.findings.extend(reopened.filter(|it| it.confirmed));
+    results
+        .accepted
+        .extend(results.findings.extract_if(.., |it| it.is_accepted(stack)));
+    results.unconfirmed.clear();
+    results.experiments.retain_mut(|trial| {
+        trial.subject = None;
+        let is_settled = |rule: &Rule| {
+            results
+                .findings
+                .iter()
+                .chain(&results.accepted)
+                .any(|it| it.rule.is_related_to(*rule) && it.shown_by.contains_key(&trial.name))
+        };
+        trial.undecided.is_none() && trial.broken.iter().all(is_settled)
+    });
+}
+
+pub(super) fn store(
+    shared: &Shared<'_>,
+    results: &mut Exploration,
+    started: Instant,
+) -> std::io::Result<()> {
+    results.seconds = started.elapsed().as_secs() as f64;
+    results.mask(shared.stack.session.secrets());
+    let json = serde_json::to_string(results)?;
+    shared.record.borrow().store_results(&json)?;
+    // A mistyped command must not replace the results that `--resume` needs.
+    if results.map.services.is_empty() {
+        Ok(())
+    } else {
+        shared.stack.template.write(LAST_FILE, &json)
+    }
+}

@@ -1,0 +1,143 @@
+//! Chooses the next experiment from the catalog, by the results so far and the remaining time.
+
+use std::collections::HashSet;
+use std::time::Duration;
+
+use super::catalog::{MINOR_RANKS, VARIATION_RANK, list_experiments};
+use super::experiment::{Experiment, Fault, Rule, Variation};
+use super::results::{Exploration, Finding, Trial};
+use super::script::fault_length;
+use super::settings::Settings;
+use super::stack::Stack;
+
+/// After this part of the budget, the first variations go before the minor brief experiments.
+const LATE: f64 = 0.45;
+
+/// The wanted experiments that have no result, and are not `taken`.
+pub(super) fn list_open(
+    stack: &Stack,
+    results: &Exploration,
+    taken: &HashSet<String>,
+) -> Vec<Experiment> {
+    let closed: HashSet<_> = results
+        .experiments
+        .iter()
+        .map(|it| &it.name)
+        .chain(results.not_covered.unsupported.keys())
+        .chain(taken)
+        .collect();
+    let mut list = list_experiments(&results.map, stack.settings.seed.unwrap_or(1));
+    list.retain(|it| !closed.contains(&it.name()) && is_wanted(stack, it));
+    // Docker's own pause between restarts would exceed the rule after so long an outage.
+    list.retain(|it| {
+        it.variation != Variation::Longer
+            || long_outage(results, it).is_some_and(|it| it.recovery.is_some() && !it.restarted)
+    });
+    list
+}
+
+/// The number of brief experiments, if they cannot all fit into the budget.
+pub(super) fn count_excess(
+    open: &[Experiment],
+    settings: &Settings,
+    copies: usize,
+) -> Option<usize> {
+    let brief = || open.iter().filter(|it| it.rank < VARIATION_RANK);
+    // The recovery is watched for about as long as the fault.
+    let least: Duration = brief().map(|it| 2 * fault_length(it)).sum();
+    (least.div_f64(copies as f64) > settings.budget()).then(|| brief().count())
+}
+
+fn long_outage<'a>(results: &'a Exploration, experiment: &Experiment) -> Option<&'a Trial> {
+    let name = Experiment {
+        variation: Variation::Long,
+        ..experiment.clone()
+    }
+    .name();
+    results.experiments.iter().find(|it| it.name == name)
+}
+
+/// Whether the recovery takes longer after a long outage than after a brief one, as with a growing backoff.
+fn has_slowed_down(results: &Exploration, next: &Experiment) -> bool {
+    let restarts = results
+        .experiments
+        .iter()
+        .filter(|it| it.target == next.target.name && it.fault.switches_off());
+    let fastest = restarts.filter_map(|it| it.recovery).reduce(f64::min);
+    long_outage(results, next)
+        .and_then(|it| it.recovery)
+        .zip(fastest)
+        .is_some_and(|(long, fastest)| long > 2.0 * fastest + 2.0)
+}
+
+pub(super) fn choose(
+    open: Vec<Experiment>,
+    settings: &Settings,
+    results: &Exploration,
+    elapsed: Duration,
+) -> Option<Experiment> {
+    if settings.fail_fast && !results.findings.is_empty() {
+        return None;
+    }
+    let known = Vec::from_iter(
+        results
+            .findings
+            .iter()
+            .chain(&results.accepted)
+            .filter(|it| it.rule.is_related_to(Rule::Recovers)),
+    );
+    let is_late = elapsed > settings.budget().mul_f64(LATE);
+    let fitting = open
+        .into_iter()
+        .filter(|it| elapsed + fault_length(it) < settings.budget());
+    fitting.min_by_key(|next| {
+        let rank = if is_late && MINOR_RANKS.contains(&next.rank) {
+            VARIATION_RANK + 2
+        } else {
+            next.rank
+        };
+        // Each experiment that a known bug fails costs new machines, so these come last.
+        (
+            !follows_up(next, &known, results),
+            known.iter().any(|it| it.predicts(next)),
+            rank,
+        )
+    })
+}
+
+fn follows_up(next: &Experiment, known: &[&Finding], results: &Exploration) -> bool {
+    let hits_cause =
+        |finding: &Finding| !next.is_of_edge() && finding.causes.contains(&next.target.name);
+    match (next.fault, next.variation) {
+        // A plain restart tells whether later symptoms have the same cause.
+        (Fault::Stop, Variation::Brief) => known.iter().copied().any(hits_cause),
+        // Damage such as a leak adds up over brief experiments, and new machines need a long one for that.
+        (_, Variation::Long) => results.unconfirmed.iter().any(hits_cause),
+        (_, Variation::Longer) => has_slowed_down(results, next),
+        _ => false,
+    }
+}
+
+fn is_wanted(stack: &Stack, experiment: &Experiment) -> bool {
+    let settings = &stack.settings;
+    if experiment
+        .members()
+        .any(|it| settings.from.as_ref() == Some(it))
+    {
+        return false;
+    }
+    let is_chosen = |member: &String| {
+        settings.only.is_empty() || settings.only.iter().any(|it| stack.is_named(member, it))
+    };
+    let mut targets = experiment
+        .targets()
+        .map(|it| it.members.iter().all(is_chosen));
+    let is_allowed = if matches!(experiment.fault, Fault::Cut | Fault::Slow) {
+        targets.any(|it| it)
+    } else {
+        targets.all(|it| it)
+    };
+    is_allowed
+        && (stack.check.is_some()
+            || !matches!(experiment.variation, Variation::Idle | Variation::Busy))
+}

@@ -1,0 +1,250 @@
+//! The cluster that is explored, and its check.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use banquet_sdk_tools::compose::{Outline, Project, read_outline};
+use banquet_sdk_tools::tool;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::settings::Settings;
+use super::template::Template;
+use crate::config::{self, Problem, Problems, Report};
+use crate::matrix::{Cluster, Instance};
+use crate::plan::{self, Command, Plan};
+use crate::{Session, SessionOptions};
+
+pub struct Stack {
+    pub(super) settings: Settings,
+    pub(super) session: Session,
+    pub(super) cluster: Arc<Cluster>,
+    pub(super) outline: Outline,
+    pub(super) template: Template,
+    /// The keys of `probe` that name the check.
+    pub(super) check: Option<Value>,
+    /// The members whose verifier is the check, although the setup does not run it.
+    pub(super) added_verifies: Vec<String>,
+    pub report: Report,
+}
+
+impl Stack {
+    /// `project` is the user's kitchen file, if there is one. Without a cluster in that, the Compose files
+    /// of the directory are explored. A project can have only one at a time.
+    ///
+    /// # Errors
+    /// There is nothing to explore, or the settings do not fit.
+    pub fn open(
+        options: SessionOptions,
+        project: Option<&Session>,
+        chosen: Option<&Cluster>,
+        settings: Settings,
+    ) -> Result<Self, config::Error> {
+        let root = options.configuration.root.clone();
+        let template = match project.zip(chosen) {
+            Some((project, cluster)) => Template::based_on(options, project, cluster),
+            None => Template::of_compose(options, project)?,
+        };
+        let session = template.open(&template.render("", [("", &json!("sleep 1ms"))]))?;
+        let cluster = session.matrix().clusters.first().cloned();
+        let cluster = cluster.ok_or_else(|| {
+            Problem::error("the Compose files have no active service")
+                .help("If the services have profiles, set COMPOSE_PROFILES.")
+        })?;
+        let mut stack = Self {
+            outline: outline_of(&cluster, &root).unwrap_or_default(),
+            report: project.unwrap_or(&session).configuration().report.clone(),
+            check: None,
+            added_verifies: Vec::new(),
+            settings,
+            session,
+            cluster,
+            template,
+        };
+        stack.check_names()?;
+        stack.choose_check(chosen)?;
+        Ok(stack)
+    }
+
+    /// `whole` is the cluster with all of its own steps.
+    fn choose_check(&mut self, whole: Option<&Cluster>) -> Result<(), Problem> {
+        let Settings {
+            check, url, from, ..
+        } = &self.settings;
+        let request = url
+            .as_deref()
+            .map(|it| request_command(it, from.is_none()))
+            .transpose()?;
+        if let Some(command) = check.clone().or(request) {
+            self.check = Some(json!({"command": self.portable(&command), "from": from}));
+            return Ok(());
+        }
+        let has_verifies = !self
+            .cluster
+            .lasting_verifies(self.template.inherited)
+            .is_empty();
+        let is_verified = |it: &&Instance| {
+            it.verifier.named
+                && !has_verifies
+                && whole.is_some_and(|whole| !whole.verifies(&it.suite).is_empty())
+        };
+        self.added_verifies = self
+            .members()
+            .filter(is_verified)
+            .map(|it| it.suite.clone())
+            .collect();
+        self.check =
+            (has_verifies || !self.added_verifies.is_empty()).then(|| json!({"verify": true}));
+        Ok(())
+    }
+
+    fn check_names(&self) -> Result<(), config::Error> {
+        let Settings {
+            only,
+            entrance,
+            from,
+            replicas,
+            ..
+        } = &self.settings;
+        let suites = Vec::from_iter(self.members().map(|it| it.suite.as_str()));
+        let groups = only
+            .iter()
+            .chain(entrance)
+            .chain(self.settings.accept.iter().map(|it| &it.member))
+            .filter(|name| !suites.iter().any(|it| self.is_named(it, name)));
+        let single = replicas
+            .iter()
+            .flat_map(|it| it.values().flatten())
+            .chain(from)
+            .filter(|it| !suites.contains(&it.as_str()));
+        let list = groups.chain(single).map(|name| {
+            Problem::error(format!("the cluster has no member `{name}`"))
+                .help(format!("Its members are: {}.", suites.join(", ")))
+        });
+        Problems {
+            list: list.collect(),
+        }
+        .finish(false)
+        .map(drop)
+    }
+
+    /// Whether `name` is the member `suite`, or its service, role or group.
+    pub(super) fn is_named(&self, suite: &str, name: &String) -> bool {
+        let group = self.settings.replicas.as_ref().and_then(|it| it.get(name));
+        suite == name
+            || (stem(suite) == name && self.cluster.member(name).is_none())
+            || group.is_some_and(|it| it.iter().any(|it| it == suite))
+            || self
+                .cluster
+                .member(suite)
+                .is_some_and(|it| it.roles.contains(name))
+    }
+
+    pub(super) fn members(&self) -> impl Iterator<Item = &Instance> {
+        let setup = &self.cluster.steps[..self.template.inherited];
+        let is_set_up = |it: &Instance| {
+            setup
+                .iter()
+                .any(|node| node.has(&|step| step.is_on(&it.suite)))
+        };
+        let members = self.cluster.members.iter().map(AsRef::as_ref);
+        members.filter(move |it| it.is_compose_service() || setup.is_empty() || is_set_up(it))
+    }
+
+    /// The members that exist without the kitchen, so that faults can harm more than a test.
+    pub fn foreign_members(&self) -> Vec<&str> {
+        let is_foreign = |member: &&Arc<Instance>| {
+            self.session
+                .registry()
+                .driver(&member.driver.name)
+                .is_ok_and(|it| {
+                    it.borrows_machines()
+                        || it.as_installer().is_some()
+                        || member.is_workstation(&*it)
+                })
+        };
+        self.cluster
+            .members
+            .iter()
+            .filter(is_foreign)
+            .map(|it| it.name.as_str())
+            .collect()
+    }
+
+    /// The reason why copies cannot run side by side.
+    pub(super) fn obstacle_to_copies(&self) -> Option<&'static str> {
+        let mut ports = self.outline.services.iter().flat_map(|it| &it.ports);
+        if ports.any(|it| it.host_ports.is_some()) {
+            return Some("the services have fixed host ports");
+        }
+        (!self.foreign_members().is_empty()).then_some("the kitchen cannot copy these machines")
+    }
+
+    /// The plan of `command` for the user's own steps.
+    ///
+    /// # Errors
+    /// As [`Session::plan`].
+    pub fn plan(&self, command: Command) -> Result<Plan, plan::Error> {
+        plan_only_cluster(&self.session, command)
+    }
+
+    pub fn root(&self) -> &Path {
+        &self.session.project().root
+    }
+
+    /// Makes the path of a local script in the project relative.
+    pub(super) fn portable(&self, command: &str) -> String {
+        let rest = command.strip_prefix(&format!("{}/", self.root().display()));
+        rest.filter(|_| self.settings.from.is_none())
+            .map_or(command.into(), |it| format!("./{it}"))
+    }
+}
+
+pub(super) fn plan_only_cluster(session: &Session, command: Command) -> Result<Plan, plan::Error> {
+    let selection = crate::matrix::Selection {
+        clusters: session.matrix().clusters.clone(),
+        ..Default::default()
+    };
+    let options = plan::Options {
+        destroy: plan::DestroyPolicy::Never,
+        reuse: Some(false),
+        ..plan::Options::default()
+    };
+    session.plan(&selection, command, &options)
+}
+
+/// `web` of `web2`, `web-2` and `web_b`.
+pub(super) fn stem(suite: &str) -> &str {
+    match suite.rsplit_once(['-', '_']) {
+        Some((stem, letter)) if letter.len() == 1 => stem,
+        _ => suite
+            .trim_end_matches(|it: char| it.is_ascii_digit())
+            .trim_end_matches(['-', '_']),
+    }
+}
+
+fn outline_of(cluster: &Cluster, root: &Path) -> Option<Outline> {
+    let service = cluster.members.iter().find(|it| it.is_compose_service())?;
+    let project =
+        Project::deserialize(&service.driver.section.values["projects"][&cluster.platform]);
+    read_outline(&project.ok()?, root).ok()
+}
+
+fn request_command(url: &str, is_local: bool) -> Result<String, Problem> {
+    if !(url.starts_with("http://") || url.starts_with("https://")) || url.contains(['"', '\n']) {
+        return Err(Problem::error(format!("`{url}` is not a URL"))
+            .help("Write it like http://localhost:8080/orders."));
+    }
+    if is_local && tool::on_path("curl").is_none() {
+        return Err(Problem::error("`url` needs curl, which is not installed")
+            .help("Install it, or give a command with `--check`."));
+    }
+    Ok(if cfg!(windows) && is_local {
+        format!("curl.exe -fsSg --noproxy \"*\" -o NUL \"{url}\"")
+    } else {
+        format!(
+            "curl -fsSg --noproxy '*' -o /dev/null {}",
+            shell_words::quote(url)
+        )
+    })
+}

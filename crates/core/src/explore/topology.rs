@@ -1,0 +1,269 @@
+//! Learns from the measured traffic who uses whom, who stands in for whom, and where the check enters.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use banquet_sdk::Status;
+use banquet_sdk::monitor::Ending;
+
+use super::observation::Observation;
+use super::results::{Edge, Service, ServiceMap};
+use super::stack::{Stack, stem};
+use crate::matrix::Instance;
+use crate::timeline::Observed;
+use crate::timeline::members::Change;
+
+/// Programs get ports from here on at random.
+const FIRST_EPHEMERAL_PORT: u16 = 32768;
+
+type Names = BTreeSet<String>;
+
+/// Members are named by their suites.
+#[derive(Default)]
+pub(super) struct Topology {
+    /// The ports, by client and server.
+    flows: BTreeMap<(String, String), BTreeSet<(u16, String)>>,
+    listeners: BTreeMap<String, BTreeSet<u16>>,
+    entrances: Names,
+    /// Whether the check was seen to send data to a member.
+    pub is_reached: bool,
+    pub finished_jobs: Names,
+    pub not_measured: Names,
+    /// The members without which the check has passed.
+    pub dispensable: Names,
+}
+
+impl Topology {
+    pub fn from_baseline(stack: &Stack, seen: &Observation) -> Self {
+        let mut topology = Self::default();
+        for (suite, state) in seen.last_states() {
+            let ports = state.ports.iter().flatten().copied();
+            topology.listeners.insert(suite.into(), ports.collect());
+        }
+        topology.learn(seen);
+        let began = seen.last_repetitions().map_or(u64::MAX, |it| it.began);
+        for entry in seen.entries.iter().filter(|it| it.at > began) {
+            if let Observed::Traffic(period) = &entry.observed {
+                let requests = period
+                    .links
+                    .iter()
+                    .filter(|it| it.from.is_none() && it.messages > 0);
+                topology.entrances.extend(
+                    requests
+                        .filter_map(|it| seen.suite(it.to.as_ref()?))
+                        .map(String::from),
+                );
+            }
+        }
+        topology.is_reached = !topology.entrances.is_empty();
+        topology.entrances = topology.choose_entrances(stack);
+        topology
+    }
+
+    /// Restarts show connections that were idle, or that are made only at the start.
+    pub fn learn(&mut self, seen: &Observation) {
+        for entry in &seen.entries {
+            match &entry.observed {
+                Observed::Flow(flow) if flow.refused == 0 || flow.attempts > flow.refused => {
+                    let [client, server] =
+                        [&flow.from, &flow.to].map(|it| seen.suite(it.as_ref()?));
+                    if let (Some(client), Some(server), Some(port)) = (client, server, flow.port) {
+                        self.add_flow(
+                            client,
+                            server,
+                            port,
+                            format!("{:?}", flow.protocol).to_lowercase(),
+                        );
+                    }
+                }
+                Observed::NotMeasured { member, .. } => self
+                    .not_measured
+                    .extend(seen.suite(member).map(String::from)),
+                _ => {}
+            }
+        }
+        // After a pass, only jobs can be off.
+        for (suite, state) in seen.last_states() {
+            let has_finished = matches!(
+                state.change,
+                Change::FirstSeen | Change::Ready | Change::Ended(Some(Ending::Exit(0)))
+            );
+            if seen.failure().is_none()
+                && state.status == Status::Stopped
+                && state.may_exit
+                && has_finished
+            {
+                self.finished_jobs.insert(suite.into());
+            }
+        }
+    }
+
+    fn add_flow(&mut self, client: &str, server: &str, port: u16, protocol: String) {
+        // After a restart, a client may try an address that another member has now.
+        let known = self
+            .listeners
+            .get(server)
+            .filter(|it| !it.is_empty() && protocol == "tcp");
+        if known.map_or(port < FIRST_EPHEMERAL_PORT, |it| it.contains(&port)) {
+            self.flows
+                .entry((client.into(), server.into()))
+                .or_default()
+                .insert((port, protocol));
+        }
+    }
+
+    fn choose_entrances(&self, stack: &Stack) -> Names {
+        let (settings, suites) = (&stack.settings, stack.members().map(|it| it.suite.clone()));
+        if !settings.entrance.is_empty() {
+            let named =
+                suites.filter(|suite| settings.entrance.iter().any(|it| stack.is_named(suite, it)));
+            return named.chain(settings.from.clone()).collect();
+        }
+        let mut entrances = self.entrances.clone();
+        entrances.extend(settings.from.clone());
+        if stack.check.as_ref().is_some_and(|it| it["verify"] == true) && !self.is_reached {
+            let verifies = stack.cluster.lasting_verifies(stack.template.inherited);
+            entrances.extend(
+                verifies
+                    .iter()
+                    .filter_map(|it| it.suite.clone())
+                    .chain(stack.added_verifies.clone()),
+            );
+        }
+        if entrances.is_empty() {
+            entrances.extend(suites.filter(|it| self.clients(it).is_empty()));
+        }
+        // A member that only runs the check is a client like the workstation.
+        let clients = entrances
+            .iter()
+            .filter(|it| self.fixed_ports(it).is_empty() || settings.from.as_ref() == Some(it));
+        let asked = Vec::from_iter(clients.flat_map(|it| self.servers(it)).cloned());
+        entrances.extend(asked);
+        entrances
+    }
+
+    fn clients(&self, server: &str) -> BTreeSet<&String> {
+        self.flows
+            .keys()
+            .filter(|it| it.1 == server && !self.finished_jobs.contains(&it.0))
+            .map(|it| &it.0)
+            .collect()
+    }
+
+    fn servers(&self, client: &str) -> BTreeSet<&String> {
+        self.flows
+            .keys()
+            .filter(|it| it.0 == client)
+            .map(|it| &it.1)
+            .collect()
+    }
+
+    fn fixed_ports(&self, member: &str) -> Vec<&u16> {
+        self.listeners
+            .get(member)
+            .into_iter()
+            .flat_map(|it| it.range(..FIRST_EPHEMERAL_PORT))
+            .collect()
+    }
+
+    /// Two different services can have the same ports and peers, so traffic alone is not enough.
+    fn are_replicas(&self, stack: &Stack, first: &Instance, second: &Instance) -> bool {
+        let (a, b) = (&first.suite, &second.suite);
+        if let Some(groups) = &stack.settings.replicas {
+            return groups.values().any(|it| it.contains(a) && it.contains(b));
+        }
+        let has_same_program = match stack.outline.service_of(a).zip(stack.outline.service_of(b)) {
+            Some((a, b)) if a.name == b.name => return true,
+            Some((a, b)) => a.same_program_as == b.same_program_as,
+            None => first.roles == second.roles,
+        };
+        if self.fixed_ports(a) != self.fixed_ports(b) {
+            return false;
+        }
+        let [of_a, of_b] = [a, b].map(|it| {
+            BTreeSet::from_iter(
+                self.clients(it)
+                    .into_iter()
+                    .map(|it| stem(it))
+                    .filter(|it| *it != stem(a)),
+            )
+        });
+        let share_clients = !of_a.is_disjoint(&of_b);
+        let look_alike = has_same_program
+            && stem(a) == stem(b)
+            && (share_clients || of_a.is_empty() || of_b.is_empty());
+        let are_dispensable = self.dispensable.contains(a) && self.dispensable.contains(b);
+        look_alike
+            || (are_dispensable
+                && share_clients
+                && self.servers(a) == self.servers(b)
+                && (has_same_program || stem(a) == stem(b)))
+    }
+
+    pub fn map(&self, stack: &Stack) -> ServiceMap {
+        let mut groups: Vec<Vec<&Instance>> = Vec::new();
+        for member in stack
+            .members()
+            .filter(|it| !self.finished_jobs.contains(&it.suite))
+        {
+            match groups
+                .iter_mut()
+                .find(|it| self.are_replicas(stack, it[0], member))
+            {
+                Some(group) => group.push(member),
+                None => groups.push(vec![member]),
+            }
+        }
+        let mut map = ServiceMap::default();
+        for group in groups {
+            let mut members = Vec::from_iter(group.iter().map(|it| it.suite.clone()));
+            let name = name_group(stack, &members, &map);
+            // An idle standby cannot stand for the others.
+            members.sort_by_cached_key(|it| {
+                self.clients(it)
+                    .iter()
+                    .all(|client| group.iter().any(|it| it.suite == **client))
+            });
+            let entrances = members
+                .iter()
+                .filter(|it| self.entrances.contains(*it))
+                .cloned()
+                .collect();
+            map.services.push(Service {
+                name,
+                members,
+                entrances,
+            });
+        }
+        let mut edges = BTreeMap::<_, BTreeSet<_>>::new();
+        for ((client, server), ports) in &self.flows {
+            if let Some((from, to)) = map.service_of(client).zip(map.service_of(server)) {
+                edges
+                    .entry((from.name.clone(), to.name.clone()))
+                    .or_default()
+                    .extend(ports.clone());
+            }
+        }
+        map.edges = edges
+            .into_iter()
+            .map(|((from, to), ports)| Edge { from, to, ports })
+            .collect();
+        map
+    }
+}
+
+fn name_group(stack: &Stack, members: &[String], map: &ServiceMap) -> String {
+    let written = stack
+        .settings
+        .replicas
+        .iter()
+        .flatten()
+        .find(|it| it.1.contains(&members[0]));
+    let name = written.map_or(stem(&members[0]), |it| it.0).to_owned();
+    let is_free =
+        stack.cluster.member(&name).is_none() && map.services.iter().all(|it| it.name != name);
+    if members.len() > 1 && is_free && members.iter().all(|it| stack.is_named(it, &name)) {
+        name
+    } else {
+        members.join("+")
+    }
+}

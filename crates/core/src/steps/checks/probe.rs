@@ -1,0 +1,363 @@
+//! `probe`: repeats a check, one run after another, until it is steady.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_sdk::wording::time;
+use banquet_sdk_tools::escapes;
+use banquet_sdk_tools::tool::shorten_line;
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+
+use super::heartbeat::Record;
+use crate::event::Sample;
+use crate::matrix::{Action, Cluster};
+use crate::step::clock::micros;
+use crate::step::*;
+use crate::timeline::{Observed, Period, Repetitions};
+use crate::verdict::rules::statistics::Statistics;
+use crate::verdict::rules::steadiness::{Demands, Steadiness};
+
+/// So many failures are ignored if the kitchen stood still during their runs.
+const MAX_EXCUSES: u32 = 3;
+const SHOWN_LINES: usize = 5;
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ProbeStep {
+    /// `None` stands for the earlier verifies.
+    command: Option<String>,
+    demands: Demands,
+    limit: Duration,
+    interval: Duration,
+}
+
+impl Declare for ProbeStep {
+    const FORM: Form = Form {
+        meaning: "Repeats a check, one run after another, until it passes steadily. After a pass that \
+                  was followed by a failure, it demands more passes than `count`.",
+        example: "- probe: {command: curl --fail http://web1/, from: db, within: 30s}",
+        plugins: &[Kind::Transport],
+        block_keys: keys! {
+            /// Repeats a check until it passes steadily.
+            probe: Named("Probe", &Object(keys! {
+                /// A command that must exit with 0.
+                command: Text;
+                /// The suite that runs the command.
+                from: Text, default "the workstation";
+                /// In place of `command`: the `verify` steps before the first fault, unless a later converge
+                /// changes their member.
+                verify: Flag, default "false";
+                /// A run that begins in this time may fail.
+                within: DURATION, default "0";
+                /// Number of runs in a row that must pass.
+                count: Count, default "5";
+                /// Least time that these runs cover.
+                for: DURATION, default "0";
+                /// Pause between two runs.
+                interval: DURATION, default "100ms";
+                /// A run that takes longer is ended, and fails the step.
+                limit: DURATION, default "60s";
+                /// A run that reaches `limit` counts like any that fails.
+                allow_hangs: Flag, default "false";
+                /// A run that fails counts like one that passes.
+                allow_errors: Flag, default "false";
+            }));
+        },
+        limits_itself: true,
+        outlasts_machines: true,
+        ..Form::check("probe: {…}")
+    };
+
+    fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        draft.from = fields.text("from");
+        let (command, verifies) = (fields.command("command"), fields.flag("verify"));
+        if command.is_some() == verifies || (verifies && draft.from.is_some()) {
+            return Err(incomplete(
+                "`probe` needs exactly one check",
+                "write `command: …`, perhaps with `from`, or only `verify: true`",
+            ));
+        }
+        let demands = Demands {
+            within: fields.duration("within").map_or(0, micros),
+            count: fields.number("count").unwrap_or(5),
+            length: fields.duration("for").map_or(0, micros),
+            allows_errors: fields.flag("allow_errors"),
+            allows_hangs: fields.flag("allow_hangs"),
+        };
+        if demands.count == 0 {
+            return Err(incomplete(
+                "`count` must be 1 or more, and is 0",
+                "write `count: 5`",
+            ));
+        }
+        Ok(Self {
+            command,
+            demands,
+            limit: fields.span("limit").unwrap_or(Duration::from_secs(60)),
+            interval: fields
+                .span("interval")
+                .unwrap_or(Duration::from_millis(100)),
+        })
+    }
+}
+
+impl Describe for ProbeStep {
+    fn title_detail(&self, _: &Step, title: TitleUse) -> String {
+        title.shorten(self.command.as_deref().unwrap_or("the verifiers"))
+    }
+
+    fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
+        let from = planned.step.suite.as_deref().unwrap_or("the workstation");
+        let check = self
+            .command
+            .as_ref()
+            .map_or("the earlier `verify` steps".into(), |it| {
+                format!("`{it}` from {from}")
+            });
+        let Demands {
+            count,
+            within,
+            allows_errors,
+            ..
+        } = self.demands;
+        vec![if allows_errors {
+            format!("{check}, at least {count} times; it may fail")
+        } else {
+            format!(
+                "{check}, until it passes {count} times in a row; it may fail for {}",
+                time(Duration::from_micros(within))
+            )
+        }]
+    }
+
+    fn expression_texts(&self) -> Vec<&str> {
+        Vec::from_iter(self.command.as_deref())
+    }
+
+    fn deciding_command(&self) -> Option<&str> {
+        self.command.as_deref()
+    }
+
+    fn require(&self, requirements: &mut Requirements<'_>) {
+        if requirements
+            .step
+            .is_some_and(|it| self.list_checks(it, requirements.cluster()).is_empty())
+        {
+            requirements.refuse_file(
+                "`probe` has no `verify` step to repeat".into(),
+                "Write one after the converges, and before the first fault and this step.",
+            );
+        }
+    }
+}
+
+/// A run that did not pass.
+struct FailedRun {
+    failure: Failure,
+    exit_code: Option<i32>,
+    last_lines: Vec<String>,
+    has_hung: bool,
+}
+
+impl FailedRun {
+    fn describe(&self) -> String {
+        // A verifier ends with its exit code, which says less than the line before.
+        let status = self.exit_code.map(|it| format!("exit code {it}"));
+        match self
+            .last_lines
+            .iter()
+            .rfind(|it| Some(*it) != status.as_ref())
+        {
+            _ if self.has_hung => "no answer".into(),
+            Some(line) => line.clone(),
+            None => self.failure.message.clone(),
+        }
+    }
+
+    /// Whether the check could not start, as opposed to giving the answer no.
+    fn is_broken(&self) -> bool {
+        !matches!(self.failure.cause, Cause::Verify | Cause::Timeout)
+            || matches!(self.exit_code, Some(126 | 127))
+    }
+
+    fn add_output_to(&self, mut failure: Failure) -> Failure {
+        failure
+            .hints
+            .extend(self.last_lines.iter().map(|it| format!("  check | {it}")));
+        failure
+    }
+}
+
+#[async_trait]
+impl Execute for ProbeStep {
+    async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
+        let mut record = Record::new(cx, Statistics::new(micros(self.limit)));
+        let result = self.repeat(cx, &mut record).await;
+        if record.statistics.sent() > 0 {
+            record.report_summary().await;
+        }
+        result
+    }
+
+    fn viewpoint(&self, cx: StepContext<'_>) -> Viewpoint {
+        let checks = self.list_checks(cx.step, cx.planned_cluster());
+        checks
+            .first()
+            .map(|step| step.behavior().viewpoint(cx.for_step(step)))
+            .unwrap_or_default()
+    }
+}
+
+impl ProbeStep {
+    fn list_checks(&self, own: &Step, cluster: Option<&Cluster>) -> Vec<Arc<Step>> {
+        let Some(command) = self.command.clone() else {
+            let is_earlier = |node: &&StepNode| !node.has(&|it| std::ptr::eq(it, own));
+            return cluster
+                .map(|it| it.lasting_verifies(it.steps.iter().take_while(is_earlier).count()))
+                .unwrap_or_default();
+        };
+        let environment = Default::default();
+        let action = match own.suite {
+            Some(_) => Action::Exec {
+                command,
+                environment,
+                expect: Default::default(),
+            },
+            None => Action::Run {
+                command,
+                environment,
+                cwd: None,
+            },
+        };
+        vec![Arc::new(Step {
+            action,
+            options: Default::default(),
+            overrides: Arc::default(),
+            ..own.clone()
+        })]
+    }
+
+    async fn repeat(&self, cx: StepContext<'_>, record: &mut Record<'_>) -> Result<(), Failure> {
+        let (checks, evidence) = (
+            self.list_checks(cx.step, cx.planned_cluster()),
+            cx.evidence(),
+        );
+        let (mut steadiness, mut excuses) =
+            (Steadiness::new(self.demands, record.began), 0..MAX_EXCUSES);
+        loop {
+            let began = evidence.clock().now();
+            let failed = self.run_once(cx, &checks).await?;
+            let run = Period::new(began, evidence.clock().now());
+            if failed.is_some()
+                && evidence.stalls().overlaps(began, run.ended)
+                && excuses.next().is_some()
+            {
+                continue;
+            }
+            let error = failed.as_ref().map(FailedRun::describe);
+            let number = record.statistics.sent();
+            record
+                .add(Sample {
+                    number,
+                    planned: began,
+                    late: 0,
+                    took: run.length(),
+                    error: error.clone(),
+                })
+                .await;
+            record.report().await;
+            if steadiness.add_run(run, error, failed.as_ref().is_some_and(|it| it.has_hung)) {
+                let measured = steadiness.measured;
+                let failure = failed
+                    .filter(|_| !measured.passed)
+                    .map(|it| self.explain(cx, &measured, it));
+                evidence.record(Observed::Repetitions(Box::new(measured)));
+                return failure.map_or(Ok(()), Err);
+            }
+            cx.scope.limit(&cx.step.text, sleep(self.interval)).await?;
+        }
+    }
+
+    /// Fails if another run would be in vain.
+    async fn run_once(
+        &self,
+        cx: StepContext<'_>,
+        checks: &[Arc<Step>],
+    ) -> Result<Option<FailedRun>, Failure> {
+        let started = Instant::now();
+        let scope = cx
+            .scope
+            .within(Some(&TimeLimit::new(self.limit, "its `limit`")));
+        for check in checks {
+            let Err((failure, output)) = cx.within(&scope).run_unreported(check).await else {
+                continue;
+            };
+            cx.check_exits()?;
+            let text = cx.report().mask(&output.text);
+            let lines = Vec::from_iter(text.lines().filter(|it| !it.trim().is_empty()));
+            let last_lines = lines[lines.len().saturating_sub(SHOWN_LINES)..].iter();
+            let run = FailedRun {
+                failure,
+                exit_code: output.exit_code,
+                last_lines: last_lines
+                    .map(|it| shorten_line(&escapes::shown(it)))
+                    .collect(),
+                has_hung: started.elapsed() >= self.limit,
+            };
+            // A fault can keep a check from starting, for example on a member that is off.
+            let is_hopeless = run.is_broken() && cx.evidence().disturbances(0).is_empty();
+            let is_over = cx.scope.cancel.is_cancelled()
+                || cx.scope.deadline.is_some_and(|it| it <= Instant::now());
+            return if is_hopeless || is_over {
+                Err(run.add_output_to(run.failure.clone()))
+            } else {
+                Ok(Some(run))
+            };
+        }
+        Ok(None)
+    }
+
+    fn explain(&self, cx: StepContext<'_>, measured: &Repetitions, last: FailedRun) -> Failure {
+        if last.failure.cause == Cause::Infrastructure && !last.has_hung {
+            return last.failure;
+        }
+        let Repetitions { failures, runs, .. } = measured;
+        let counts = format!(
+            "{failures} of {runs} runs failed, the last with: {}",
+            last.describe()
+        );
+        let message = match self.demands.within {
+            _ if last.has_hung && !self.demands.allows_hangs => format!(
+                "the check had no result after {} (`limit`)",
+                time(self.limit)
+            ),
+            0 => format!("the check is not steady: {counts}"),
+            within => format!(
+                "the check still fails after {}: {counts}",
+                time(Duration::from_micros(within))
+            ),
+        };
+        cx.scope.capture(last.exit_code, &message);
+        last.add_output_to(Failure::new(Cause::Verify, message).with_verdict(!last.is_broken()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::steps::tests::{assert_planned, assert_refused};
+
+    #[test]
+    fn needs_exactly_one_check() {
+        assert_refused("{probe: {within: 1s}}", "exactly one check");
+        assert_refused("{probe: {command: ls, verify: true}}", "exactly one check");
+        assert_refused("{probe: {verify: true}}", "no `verify` step to repeat");
+    }
+
+    #[test]
+    fn plan_shows_its_demands() {
+        assert_planned(
+            "{probe: {command: ls, from: a, within: 3s}}",
+            "`ls` from a, until it passes 5 times in a row; it may fail for 3s",
+        );
+    }
+}

@@ -1,0 +1,336 @@
+//! The planner of `kitchen explore`, on a sound cluster in which each test plants a bug.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use banquet_core::explore::{Exploration, Finding};
+use banquet_core::run::Cause;
+use insta::assert_snapshot;
+use kitchen::report::Format;
+
+use crate::harness::Simulation;
+
+const SOUND: &str = "
+driver: {name: power-simulation, measure: true}
+suites:
+- {name: client}
+- {name: lb}
+- {name: app1, ready: {port: 80}}
+- {name: app2, ready: {port: 80}}
+- {name: db, start: 'test -e /data/rows || service stop'}
+multisuites:
+- name: m
+  steps:
+  - {step: exec db, command: touch /data/rows}
+  - {step: exec app1 app2, command: service proxies 1 db}
+  - {step: exec lb, command: service proxies 2 app1 app2}
+  - {step: exec client, command: 'true'}
+  - kill db
+explore: {check: sleep 0.4; curl lb, from: client, SETTINGS}
+";
+
+/// The sound text, and the one with the bug.
+type Bug = (&'static str, &'static str);
+
+const OLD_ADDRESS: Bug = ("proxies 1 db", "needs db");
+const NO_VOLUME: Bug = ("/data/rows", "/var/rows");
+const NO_RESTART: Bug = (
+    "test -e /data/rows || service stop",
+    "false || service stop",
+);
+const NO_FAILOVER: Bug = ("proxies 2 app", "proxies 1 app");
+const IGNORES_TERM: Bug = ("touch /data/rows", "touch /ignores-term; touch /data/rows");
+
+fn project(settings: &str, bugs: &[Bug]) -> Simulation {
+    let mut sim = Simulation::default();
+    sim.project(&SOUND.replace("SETTINGS", settings));
+    for (sound, planted) in bugs {
+        sim.edit(sound, planted);
+    }
+    sim
+}
+
+fn describe(findings: &[Finding]) -> Vec<String> {
+    Vec::from_iter(findings.iter().map(|it| {
+        format!(
+            "{} {} {}",
+            it.rule.word(),
+            it.fault.word(),
+            it.members.join(" ")
+        )
+    }))
+}
+
+fn names(results: &Exploration) -> Vec<&str> {
+    results
+        .experiments
+        .iter()
+        .map(|it| it.name.as_str())
+        .collect()
+}
+
+/// Returns the reproducer, which must fail with the bug and pass without it.
+#[track_caller]
+fn assert_found(bug: Bug, only: &str, expected: &str) -> String {
+    let mut sim = project(&format!("fail_fast: true, only: {only}"), &[bug]);
+    let results = sim.explore(|_| {});
+    assert_eq!(
+        describe(&results.findings),
+        [expected],
+        "{:?}",
+        results.error
+    );
+    assert_eq!(results.cause(), Some(Cause::Verify));
+    let path = &results.findings[0].reproducer;
+    sim.kitchen(&format!("test --file {path}")).exits(10);
+    sim.edit(bug.1, bug.0)
+        .kitchen(&format!("test --gate --file {path}"))
+        .succeeds();
+    sim.files().read(path)
+}
+
+#[test]
+fn sound_cluster_has_a_map_and_single_points_of_failure() {
+    let mut sim = project("budget: 3m", &[]);
+    let results = sim.explore(|_| {});
+    assert_eq!((results.cause(), results.unconfirmed.len()), (None, 0));
+    assert_eq!(results.single_points_of_failure, ["db", "lb"]);
+    assert_eq!(
+        (sim.calls(&["create"]).len(), sim.calls(&["destroy"]).len()),
+        (5, 5)
+    );
+    assert_snapshot!(sim.report(Format::Terminal));
+}
+
+#[test]
+fn name_that_is_resolved_once_needs_a_new_address() {
+    assert_snapshot!(assert_found(OLD_ADDRESS, "db", "recovers new-address db"));
+}
+
+#[test]
+fn lost_data_needs_a_new_machine() {
+    assert_found(NO_VOLUME, "db", "recovers recreate db");
+}
+
+#[test]
+fn proxy_that_tries_one_replica_does_not_fail_over() {
+    assert_found(NO_FAILOVER, "app", "fails-over pause app1");
+}
+
+#[test]
+fn forced_stop_is_reduced_to_a_plain_one() {
+    assert_found(IGNORES_TERM, "db", "stops stop db");
+}
+
+#[test]
+fn hang_counts_only_behind_the_entrance() {
+    let hang = ("curl lb,", "curl lb || sleep 99,");
+    let results = project("fail_fast: true", &[hang]).explore(|_| {});
+    assert_eq!(describe(&results.findings), ["answers silent-kill db"]);
+    let results = project("only: lb, budget: 3m", &[hang]).explore(|_| {});
+    assert!(names(&results).contains(&"pause lb"));
+    assert_eq!(describe(&results.findings), ["answers cut app1 app2 lb"]);
+}
+
+#[test]
+fn replica_that_stays_down_is_found_although_the_check_passes() {
+    assert_found(
+        ("name: app1,", "name: app1, start: service stop,"),
+        "app1",
+        "returns kill app1",
+    );
+}
+
+#[test]
+fn symptoms_of_one_bug_are_merged_and_those_of_two_are_not() {
+    let settings = "only: db, rules: {recovers: 2s}";
+    let one = project(settings, &[NO_RESTART]).explore(|_| {});
+    assert_eq!(describe(&one.findings), ["recovers silent-kill db"]);
+    assert!(one.findings[0].shown_by.contains_key("recreate db"));
+    let two = project(settings, &[OLD_ADDRESS, NO_VOLUME]).explore(|_| {});
+    assert_eq!(
+        describe(&two.findings),
+        ["recovers new-address db", "recovers recreate db"]
+    );
+}
+
+#[test]
+fn plain_restart_replaces_the_harsher_fault_that_showed_the_bug() {
+    let settings = "only: db, budget: 50s, rules: {recovers: 2s}";
+    let mut sim = project(settings, &[]);
+    sim.edit("budget: 50s", "budget: 12s").explore(|_| {});
+    sim.edit("budget: 12s", "budget: 50s")
+        .edit(NO_RESTART.0, NO_RESTART.1);
+    let results = sim.explore(|it| it.resume = true);
+    assert_eq!(describe(&results.findings), ["recovers stop db"]);
+    assert!(results.findings[0].shown_by.contains_key("new-address db"));
+}
+
+#[test]
+fn symptom_that_does_not_repeat_fails_nothing() {
+    let results = project(
+        "only: db, budget: 40s",
+        &[("test -e /data/rows", "fail-on 2")],
+    )
+    .explore(|_| {});
+    assert_eq!((results.cause(), results.unconfirmed.len()), (None, 1));
+}
+
+#[test]
+fn accepted_finding_does_not_hide_another() {
+    let settings = "only: db, budget: 50s, rules: {recovers: 2s}, accept: [{rule: recovers, member: db, fault: new-address}]";
+    let known = project(settings, &[OLD_ADDRESS]).explore(|_| {});
+    assert_eq!((known.cause(), known.accepted.len()), (None, 1));
+    let new = project(settings, &[OLD_ADDRESS, NO_VOLUME]).explore(|_| {});
+    assert_eq!(describe(&new.findings), ["recovers recreate db"]);
+}
+
+#[test]
+fn rules_can_be_switched_off() {
+    let results = project(
+        "budget: 70s, rules: {stops: false, fails_over: false}",
+        &[IGNORES_TERM, NO_FAILOVER],
+    )
+    .explore(|_| {});
+    assert!(names(&results).contains(&"new-address db") && names(&results).contains(&"pause app1"));
+    assert_eq!(results.cause(), None);
+}
+
+#[test]
+fn bad_check_stops_before_any_fault() {
+    for (check, message) in [
+        ("exit 1", "always fails"),
+        ("fail-on 6", "is flaky"),
+        ("sleep 999", "hangs"),
+        ("smoke", "could not run"),
+    ] {
+        let mut sim = project("seed: 1", &[("curl lb", check)]);
+        let error = sim.explore(|_| {}).error.unwrap();
+        assert!(
+            error.cause == Cause::Config && error.message.contains(message),
+            "{error:?}"
+        );
+        assert_eq!(
+            (sim.calls(&["kill"]).len(), sim.calls(&["destroy"]).len()),
+            (0, 5)
+        );
+    }
+}
+
+#[test]
+fn check_that_never_fails_is_a_weak_pass() {
+    let mut sim = project("only: db, budget: 20s", &[("curl lb", "curl lb || true")]);
+    let results = sim.explore(|_| {});
+    assert_eq!(
+        (results.cause(), &*results.warnings[0].code),
+        (None, "check-never-failed")
+    );
+    assert_eq!(results.not_covered.unnoticed, ["db"]);
+    assert_eq!(
+        sim.explore(|it| it.gate = true).cause(),
+        Some(Cause::Verify)
+    );
+}
+
+#[test]
+fn faults_that_the_driver_lacks_are_listed() {
+    let results = project(
+        "only: db, budget: 40s",
+        &[("power-simulation", "simulation")],
+    )
+    .explore(|_| {});
+    assert!(results.not_covered.unsupported.contains_key("recreate db"));
+    assert!(names(&results).contains(&"stop db"));
+}
+
+#[test]
+fn interrupted_confirmation_is_kept_and_resumed() {
+    let mut sim = project("only: db, fail_fast: true", &[OLD_ADDRESS]);
+    let first = sim.explore(|options| {
+        let stop = options.stop.soon.clone();
+        tokio::spawn(async move {
+            tokio::time::sleep(Duration::from_secs(60)).await;
+            stop.cancel();
+        });
+    });
+    assert_eq!(
+        (first.cause(), first.unconfirmed.len()),
+        (Some(Cause::Interrupted), 1)
+    );
+    assert_eq!(sim.calls(&["create"]).len(), sim.calls(&["destroy"]).len());
+    let second = sim.explore(|it| it.resume = true);
+    assert_eq!(names(&second), ["silent-kill db", "new-address db"]);
+    assert_eq!(
+        (second.findings.len(), sim.calls(&["unplug"]).len()),
+        (1, 0)
+    );
+}
+
+#[test]
+fn resumed_finding_fails_again_when_it_is_no_longer_accepted() {
+    let (plain, accepting) = (
+        "budget: 12s",
+        "budget: 1s, accept: [{rule: recovers, member: db}]",
+    );
+    let mut sim = project(plain, &[NO_RESTART]);
+    assert_eq!(sim.explore(|_| {}).cause(), Some(Cause::Verify));
+    assert_eq!(
+        sim.edit(plain, accepting)
+            .explore(|it| it.resume = true)
+            .cause(),
+        None
+    );
+    assert_eq!(
+        sim.edit(accepting, "budget: 1s")
+            .explore(|it| it.resume = true)
+            .cause(),
+        Some(Cause::Verify)
+    );
+}
+
+#[test]
+fn each_experiment_is_in_exactly_one_part_whatever_the_seed() {
+    let list = |seed: u32, part| {
+        project(&format!("budget: 1s, seed: {seed}"), &[])
+            .explore(|it| it.part = part)
+            .not_covered
+            .not_run
+    };
+    let (all, parts) = (
+        list(1, None),
+        [list(1, Some((1, 2))), list(2, Some((2, 2)))],
+    );
+    assert!(parts.iter().all(|it| it.len() > all.len() / 3));
+    assert_eq!(parts.concat().len(), all.len());
+    assert_eq!(
+        BTreeSet::from_iter(parts.concat()),
+        BTreeSet::from_iter(all.clone())
+    );
+    assert_ne!(list(2, None), all);
+}
+
+#[test]
+fn mistakes_in_the_keys_are_shown() {
+    let mut sim = project(
+        "budgte: 1m, rules: {recovers: soon}, accept: [{rule: crashes, member: db}, db]",
+        &[],
+    );
+    sim.kitchen("validate")
+        .exits(3)
+        .prints("budget")
+        .prints("soon")
+        .prints("fails-over");
+    for (keys, message) in [
+        ("file: gone.yml", "does not exist"),
+        ("file: other.yml", "has `based_on` too"),
+        ("file: kitchen.yml, after: 6", "is number 5"),
+    ] {
+        sim.file(
+            "other.yml",
+            &format!("based_on: {{{keys}, multisuite: m, platform: host, steps: [wait app1]}}"),
+        );
+        sim.kitchen("test --file other.yml")
+            .exits(3)
+            .prints(message);
+    }
+}

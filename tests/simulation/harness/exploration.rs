@@ -1,0 +1,44 @@
+//! Runs an exploration in paused time.
+
+use banquet_core::config::Problems;
+use banquet_core::explore::{Exploration, Options, Settings, Stack, explore};
+use banquet_core::record::Keep;
+use banquet_core::state::unique_id;
+use banquet_core::{Session, SessionOptions};
+use banquet_sdk::names::RunId;
+use banquet_sdk_tools::cleanup;
+
+use super::command::DEADLINE;
+
+#[tokio::main(flavor = "current_thread", start_paused = true)]
+pub async fn run(project: SessionOptions, change: impl FnOnce(&mut Options)) -> Exploration {
+    let (session, mut problems) = (Session::open(project.clone()).unwrap(), Problems::default());
+    let settings = Settings::read(session.configuration(), &mut problems);
+    problems.finish(true).unwrap();
+    let stack = Stack::open(
+        project,
+        Some(&session),
+        Some(&session.matrix().clusters[0]),
+        settings,
+    )
+    .unwrap();
+    let mut options = Options {
+        id: RunId::parse(unique_id()).unwrap(),
+        records: (
+            session.records(),
+            Keep {
+                runs: 9,
+                age: DEADLINE,
+                bytes: 1 << 30,
+            },
+        ),
+        resume: false,
+        part: None,
+        gate: false,
+        control: Default::default(),
+        stop: Default::default(),
+    };
+    change(&mut options);
+    let work = cleanup::complete(Box::pin(explore(&stack, &options, &|_| {})));
+    tokio::time::timeout(DEADLINE, work).await.unwrap().unwrap()
+}
