@@ -20,6 +20,7 @@ const COMMANDS: &str = "\
 
 Run tests:
   test       Destroy, create, run all steps, destroy again
+  explore    Break a cluster in many ways, and report its bugs
   watch      Test again each time you save a file
   serve      Run and watch tests through a web page and an API
   create     Create the machines
@@ -138,6 +139,12 @@ pub enum Command {
     /// Stops at the first step that fails. `--destroy` says what happens then.
     #[command(after_long_help = examples::TEST)]
     Test(Test),
+    /// Break a cluster in many ways, and report its bugs
+    ///
+    /// Starts a copy of the Compose project or the cluster, learns who uses whom, and tries faults on each
+    /// member and link. Each finding comes with a test that shows it. Exits with 10 if there is one.
+    #[command(after_long_help = super::commands::explore::EXAMPLES)]
+    Explore(super::commands::explore::Explore),
     /// Test again whenever a file changes, from the first step that the change concerns
     ///
     /// Keys: enter runs again, `a` runs everything, `f` the failed step, `s` opens a shell on the failed

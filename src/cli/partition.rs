@@ -29,8 +29,8 @@ pub struct Split {
 /// One of several parts; both count from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Part {
-    number: usize,
-    of: usize,
+    pub number: usize,
+    pub of: usize,
 }
 
 impl FromStr for Part {

@@ -209,7 +209,7 @@ fn served_record(directory: &Path) -> Result<(String, Runs), CliError> {
 }
 
 /// Lets `kitchen serve` cancel the run.
-async fn forward_stop_requests(inbox: Inbox, stop: Stop) {
+pub async fn forward_stop_requests(inbox: Inbox, stop: Stop) {
     for (request, token) in [
         (StopRequest::InOrder, stop.soon),
         (StopRequest::AtOnce, stop.now),
@@ -222,7 +222,7 @@ async fn forward_stop_requests(inbox: Inbox, stop: Stop) {
 }
 
 /// Removes the reports of an earlier run: where this one is refused, a build server must not read them.
-fn forget_reports(reporting: &args::Reporting) {
+pub fn forget_reports(reporting: &args::Reporting) {
     for path in [&reporting.junit, &reporting.html].into_iter().flatten() {
         // Whether the file can be written is reported when it is.
         let _ = std::fs::remove_file(path);
@@ -230,7 +230,7 @@ fn forget_reports(reporting: &args::Reporting) {
 }
 
 /// The reports that are written afterwards. One that cannot be written fails now, not after an hour.
-fn report_files(
+pub fn report_files(
     pace: &Pace,
     settings: &Settings,
     root: &Path,
@@ -253,7 +253,7 @@ fn report_files(
     Ok(files)
 }
 
-fn keep(report: &Settings) -> Keep {
+pub fn keep(report: &Settings) -> Keep {
     Keep {
         runs: report.keep_runs,
         age: Duration::from_secs(u64::from(report.keep_days) * 24 * 60 * 60),

@@ -233,10 +233,10 @@ fn again(verdict: &Verdict, program: &str) -> Option<String> {
     let bad: Vec<&verdict::Subject> = bad
         .filter(|subject| subject.result >= Ended::Unfinished)
         .collect();
-    // These also need the name of a snapshot, or the step.
+    // These also need the name of a snapshot, the step, or a check.
     let first = bad
         .first()
-        .filter(|it| !["snapshot", "restore", "step"].contains(&&*it.command))?;
+        .filter(|it| !["snapshot", "restore", "step", "explore"].contains(&&*it.command))?;
     let names: Vec<_> = bad
         .iter()
         .map(|subject| shell_words::quote(&subject.name))

@@ -7,6 +7,7 @@ use std::path::Path;
 use clap::ValueEnum;
 use tempfile::NamedTempFile;
 
+use super::exploration;
 use super::html::html;
 use super::junit::junit;
 use super::replay::Replay;
@@ -71,6 +72,14 @@ impl Replay {
 
     /// The report in a form for files.
     pub fn text(&self, format: Format) -> io::Result<String> {
+        match (format, exploration::read(self)?) {
+            (Format::Terminal, Some(it)) => {
+                return Ok(exploration::text::report(&it, &self.program));
+            }
+            (Format::Junit, Some(it)) => return exploration::junit::render(&it),
+            (Format::Html, Some(it)) => return super::html::exploration::render(self, &it),
+            _ => {}
+        }
         match format {
             Format::Terminal => {
                 let program = &self.program;

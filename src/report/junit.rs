@@ -43,7 +43,7 @@ pub fn junit(verdict: &Verdict, outputs: &Outputs, link_base: &Path) -> io::Resu
 
 /// Jenkins' schema (tests/schemas/junit-10.xsd) has no attribute `skipped` of `testsuites`, which
 /// `quick-junit` writes: each suite has its own.
-fn as_jenkins_takes_it(text: &str, report: &Report) -> String {
+pub(super) fn as_jenkins_takes_it(text: &str, report: &Report) -> String {
     let refused = format!(" skipped=\"{}\"", report.skipped);
     text.replacen(&refused, "", 1)
 }
@@ -245,7 +245,7 @@ fn of_test(test: &Test) -> TestCaseStatus {
     status
 }
 
-fn failed(failure: &Failure) -> TestCaseStatus {
+pub(super) fn failed(failure: &Failure) -> TestCaseStatus {
     with(kind(failure.cause), &text(failure), failure.cause.word())
 }
 
@@ -279,7 +279,7 @@ fn text(failure: &Failure) -> String {
 
 /// The first line is the message. The text is never empty: GitLab shows only the text, and without
 /// one it prints the attributes as a Ruby hash.
-fn with(kind: NonSuccessKind, text: &str, kind_of: &str) -> TestCaseStatus {
+pub(super) fn with(kind: NonSuccessKind, text: &str, kind_of: &str) -> TestCaseStatus {
     let mut status = TestCaseStatus::non_success(kind);
     status.set_message(first(text, kind_of)).set_type(kind_of);
     status.set_description(non_blank(text, kind_of));
@@ -298,7 +298,7 @@ fn first<'a>(text: &'a str, otherwise: &'a str) -> &'a str {
     text.lines().next().unwrap_or(otherwise)
 }
 
-fn skipped(message: &str) -> TestCaseStatus {
+pub(super) fn skipped(message: &str) -> TestCaseStatus {
     let mut status = TestCaseStatus::skipped();
     let text = clean(message);
     status.set_message(first(&text, ""));
@@ -321,6 +321,6 @@ fn unfinished() -> TestCaseStatus {
 }
 
 /// Without what a terminal would obey and what XML does not have; lines stay.
-fn clean(text: &str) -> String {
+pub(super) fn clean(text: &str) -> String {
     safe_lines(text.lines()).replace(['\u{fffe}', '\u{ffff}'], "")
 }

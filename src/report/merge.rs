@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_core::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict, Shard};
+use banquet_core::explore::Exploration;
 use banquet_core::record::{self, EVENTS, Entry, Follower, Runs};
 use banquet_core::verdict::{Ended, Verdict, duration};
 use banquet_sdk::names::RunId;
@@ -160,9 +161,25 @@ impl Merge {
         Ok(())
     }
 
+    fn join_explorations(&self, path: &Path) -> io::Result<()> {
+        let parts = self
+            .inputs
+            .iter()
+            .map(|it| Exploration::read(&it.path.with_file_name(Exploration::FILE)));
+        let parts: Option<Vec<_>> = parts.collect::<io::Result<_>>()?;
+        let Some(mut joined) = parts.and_then(|it| it.into_iter().reduce(Exploration::join)) else {
+            return Ok(());
+        };
+        if let Some((_, reason)) = self.missing.first() {
+            joined.error = Some(missing_failure(reason));
+        }
+        std::fs::write(path, serde_json::to_vec(&joined)?)
+    }
+
     /// Writes the joined record to `path`, and its timeline beside it. Whatever is missing is a failure in it.
     pub fn write(&self, path: &Path) -> io::Result<()> {
         self.join_timelines(&path.with_file_name(TIMELINE))?;
+        self.join_explorations(&path.with_file_name(Exploration::FILE))?;
         let mut file = BufWriter::new(std::fs::File::create(path)?);
         let verdicts = || self.inputs.iter().map(|it| &it.verdict);
         let start = verdicts()
@@ -203,15 +220,9 @@ impl Merge {
             {
                 write(end, never_begun(name))?;
             }
-            let failure = Failure {
-                cause: Cause::Infrastructure,
-                message: reason.clone(),
-                hints: Vec::new(),
-                verdict: false,
-            };
             let finished = EventKind::SubjectFinished {
                 subject: name.clone(),
-                outcome: Outcome::Failed(failure),
+                outcome: Outcome::Failed(missing_failure(reason)),
                 duration: Duration::ZERO,
             };
             write(end, finished)?;
@@ -220,6 +231,15 @@ impl Merge {
         let duration = end.duration_since(start).unsigned_abs();
         write(end, EventKind::RunFinished { duration, verdict })?;
         file.flush()
+    }
+}
+
+fn missing_failure(reason: &str) -> Failure {
+    Failure {
+        cause: Cause::Infrastructure,
+        message: reason.into(),
+        hints: Vec::new(),
+        verdict: false,
     }
 }
 
@@ -289,7 +309,13 @@ fn find_record(path: &Path) -> io::Result<PathBuf> {
     };
     let is_shard = |entry: &&Entry| read_shard(&entry.events()).is_ok_and(|it| it.is_some());
     let tests = || entries.iter().filter(is_test);
-    let newest = tests().find(is_shard).or_else(|| tests().next());
+    let mut explorations = entries
+        .iter()
+        .filter(|it| it.dir.join(Exploration::FILE).exists());
+    let shard = tests()
+        .find(is_shard)
+        .or_else(|| explorations.find(is_shard));
+    let newest = shard.or_else(|| tests().next());
     newest
         .map(Entry::events)
         .ok_or_else(|| io::Error::other("it has no recorded test"))

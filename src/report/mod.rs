@@ -9,6 +9,7 @@ pub(crate) mod compose;
 mod details;
 mod ending;
 mod expected;
+pub(crate) mod exploration;
 mod format;
 pub(crate) mod history;
 pub(crate) mod html;

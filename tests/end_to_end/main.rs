@@ -5,6 +5,7 @@ mod commands;
 mod compose;
 mod configuration;
 mod docker;
+mod explore;
 mod faults;
 #[cfg(target_os = "linux")]
 mod first_run;

@@ -8,6 +8,7 @@ pub(crate) mod destroy;
 pub(crate) mod diagnose;
 pub(crate) mod doctor;
 pub(crate) mod exec;
+pub(crate) mod explore;
 pub(crate) mod gc;
 pub(crate) mod heal;
 pub(crate) mod help;

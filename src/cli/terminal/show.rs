@@ -56,13 +56,22 @@ pub fn options(common: &Common, at_once: usize, kitchen: &Path) -> Options {
         runs: None,
         files: Vec::new(),
         columns: streams::columns(),
-        program: program(common.directory.as_deref()),
+        program: file_variable() + &program(common.directory.as_deref()),
         ci: ci::Options {
             server,
             summary: summary(server),
             ..ci::Options::default()
         },
     }
+}
+
+/// Without it, a recommended command would run the test of another file.
+fn file_variable() -> String {
+    let file = std::env::var("KITCHEN_YAML")
+        .ok()
+        .filter(|it| cfg!(unix) && !it.is_empty());
+    file.map(|it| format!("KITCHEN_YAML={} ", shell_words::quote(&it)))
+        .unwrap_or_default()
 }
 
 /// How the kitchen was called, with the directory that it works in (`kitchen -C web`): commands

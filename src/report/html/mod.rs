@@ -2,6 +2,8 @@
 //! them. The style and the script lie beside this file and are put into the page.
 
 mod beats;
+mod document;
+pub(super) mod exploration;
 mod failures;
 mod health;
 pub(crate) mod live;
@@ -29,12 +31,9 @@ use log::{Gathered, Log};
 use markup::{Clock, Text, result_class, section, took};
 use observations::Observations;
 
-pub(crate) const STYLE: &str = include_str!("page.css");
-const SCRIPT: &str = include_str!("page.js");
+pub(crate) use document::STYLE;
 
-/// Nothing is loaded and nothing is sent, whatever a machine has printed.
-const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; \
-                      base-uri 'none'; form-action 'none'";
+const SCRIPT: &str = include_str!("page.js");
 
 /// The page of a run; its log is read from the record at `path`, where there is one.
 pub fn html(replay: &Replay, path: Option<&Path>) -> io::Result<String> {
@@ -76,14 +75,7 @@ fn page(
     html! {
         (DOCTYPE)
         html lang="en" {
-            head {
-                meta charset="utf-8";
-                meta http-equiv="Content-Security-Policy" content=(POLICY);
-                meta name="viewport" content="width=device-width, initial-scale=1";
-                meta name="color-scheme" content="light dark";
-                title { (Text(&title)) ": " (verdict.result.word()) }
-                style { "\n" (PreEscaped(STYLE)) }
-            }
+            (document::head(&format!("{title}: {}", verdict.result.word()), ""))
             body data-seconds=(format!("{:.3}", clock.seconds)) {
                 (page_header(verdict, &title, traffic.is_some()))
                 main {

@@ -42,22 +42,38 @@ pub fn render(
         @if observations.is_incomplete(verdict.result == Ended::Unfinished) {
             p.remark { "Some observations are missing: timeline.jsonl is damaged, too large, or from a newer kitchen." }
         }
-        p.legend { @for (class, word) in LEGEND { span { i class=(class) {} (word) } } }
+        (legend())
         @for (index, subject) in verdict.subjects.iter().enumerate() {
-            @let (name, tracks) = (Text(&subject.name), observations.tracks(&subject.name));
-            figure.timeline {
-                figcaption { (name) " " span.zoom {} }
-                div.scroll tabindex="0" role="group" aria-label={ "Timeline of " (name) } {
-                    div.lanes {
-                        (axis(clock))
-                        (health::stall_lane(tracks, clock))
-                        @if subject.cluster && subject.parts.iter().any(|it| it.instance.is_none()) {
-                            (lane(index, subject, None, tracks, clock))
-                        }
-                        @for member in &subject.members { (lane(index, subject, Some(member), tracks, clock)) }
-                        (health::summary(subject, tracks, clock))
-                        (beats::render(index, subject, plots, tracks, clock))
+            (figure(index, subject, plots, observations.tracks(&subject.name), clock))
+        }
+    }
+}
+
+pub fn legend() -> Markup {
+    html! { p.legend { @for (class, word) in LEGEND { span { i class=(class) {} (word) } } } }
+}
+
+pub fn figure(
+    index: usize,
+    subject: &Subject,
+    plots: &Plots,
+    tracks: &Tracks,
+    clock: Clock,
+) -> Markup {
+    let name = Text(&subject.name);
+    html! {
+        figure.timeline {
+            figcaption { (name) " " span.zoom {} }
+            div.scroll tabindex="0" role="group" aria-label={ "Timeline of " (name) } {
+                div.lanes {
+                    (axis(clock))
+                    (health::stall_lane(tracks, clock))
+                    @if subject.cluster && subject.parts.iter().any(|it| it.instance.is_none()) {
+                        (lane(index, subject, None, tracks, clock))
                     }
+                    @for member in &subject.members { (lane(index, subject, Some(member), tracks, clock)) }
+                    (health::summary(subject, tracks, clock))
+                    (beats::render(index, subject, plots, tracks, clock))
                 }
             }
         }

@@ -190,7 +190,7 @@ fn describe(summary: &mut RunSummary, verdict: &Verdict, is_open: bool) {
         .first()
         .map(|it| it.command.clone())
         .unwrap_or_default();
-    summary.names = verdict.subjects.iter().map(|it| it.name.clone()).collect();
+    summary.names = crate::report::exploration::subject_names(verdict).collect();
     if summary.status == Status::Running {
         // The verdict counts a test without an end as failed, and ends with the last event.
         summary.seconds = verdict

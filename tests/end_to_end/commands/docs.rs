@@ -75,7 +75,8 @@ pub fn split(text: &str) -> (Vec<Block>, String) {
 }
 
 /// Keys that stand at the top of a kitchen.yml.
-const TOP: [&str; 15] = [
+const TOP: [&str; 16] = [
+    "explore",
     "faults",
     "reuse",
     "snapshots",

@@ -6,6 +6,7 @@ mod commands;
 mod configuration;
 mod corpus;
 mod crashes;
+mod explore;
 mod fixture;
 mod generated;
 mod host_ports;

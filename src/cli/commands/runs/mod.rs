@@ -67,7 +67,7 @@ const NAMES: usize = 24;
 const RESULT: usize = 30;
 
 fn row(entry: &Entry, verdict: &Verdict, running: bool) -> Vec<Cell> {
-    let mut names = verdict.subjects.iter().map(|it| it.name.clone());
+    let mut names = crate::report::exploration::subject_names(verdict);
     let what = names.next().unwrap_or_default() + &and_more(names.count());
     let cut = |text: &str, most| console::truncate_str(text, most, "…").into_owned();
     let took = duration(verdict.seconds);

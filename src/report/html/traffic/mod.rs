@@ -52,7 +52,7 @@ fn figure(subject: &Subject, tracks: &Tracks, platforms: &[String], clock: Clock
         figure.traffic {
             figcaption { (Text(&subject.name)) }
             @if !map.links.is_empty() {
-                div.picture { (graph::render(&map, &title).unwrap_or_else(|| matrix::render(&map, &title))) }
+                (picture(&map, &title))
             } @else if tracks.not_measured.is_empty() {
                 p.none { "No traffic was seen." }
             }
@@ -61,6 +61,15 @@ fn figure(subject: &Subject, tracks: &Tracks, platforms: &[String], clock: Clock
             (link_table(&map))
         }
     }
+}
+
+/// Only the picture, for the members of `subject`.
+pub fn draw(subject: &Subject, tracks: &Tracks, title: &str) -> Markup {
+    picture(&Map::new(subject, tracks, &[]), title)
+}
+
+fn picture(map: &Map<'_>, title: &str) -> Markup {
+    html! { div.picture { (graph::render(map, title).unwrap_or_else(|| matrix::render(map, title))) } }
 }
 
 fn not_measured(map: &Map<'_>) -> Markup {

@@ -1,0 +1,317 @@
+//! `kitchen explore`: reads the options, and shows the progress and the results.
+
+use std::io::{self, IsTerminal, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use banquet_core::config::Problems;
+use banquet_core::explore::{self, Exploration, Options, Settings, Stack, Update};
+use banquet_core::matrix::Cluster;
+use banquet_core::plan::Command;
+use banquet_core::record::{EVENTS, Inbox, Runs};
+use banquet_core::run::{Control, Failure, Stop};
+use banquet_core::state::{Lock, unique_id};
+use banquet_sdk::names::RunId;
+use clap::builder::NonEmptyStringValueParser;
+use clap::{Args, ValueHint};
+use clap_complete::engine::ArgValueCompleter;
+
+use crate::cli::args::{ALL, Common, Names, Pace, Reporting, Shown, duration};
+use crate::cli::error::{CliError, print, refuse};
+use crate::cli::exit::Exit;
+use crate::cli::loaded::{self, Loaded};
+use crate::cli::partition::Part;
+use crate::cli::runtime::runtime;
+use crate::cli::terminal::{mask, show, streams};
+use crate::cli::{approval, completion, run};
+use crate::report::exploration::text;
+use crate::report::{Format, Replay, put};
+
+pub const EXAMPLES: &str = "\
+Examples:
+  kitchen explore --prepare ./seed --check ./smoke     beside a compose.yaml
+  kitchen explore --url http://localhost:8080/orders
+  kitchen explore web-debian-12                        its steps set it up, and its verifiers check it
+
+The key `explore` of kitchen.yml takes the same settings, the limits of the rules, and known findings.";
+
+#[derive(Args, Clone, Debug)]
+pub struct Explore {
+    /// The cluster [default: the only one, or the Compose project]
+    #[arg(value_name = "CLUSTER", add = ArgValueCompleter::new(completion::names))]
+    cluster: Option<String>,
+    /// Run COMMAND once on new machines, for example to store data
+    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    prepare: Option<String>,
+    /// COMMAND exits with 0 if the cluster works; it runs hundreds of times
+    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    check: Option<String>,
+    /// As the check, request URL with curl; a status below 400 passes
+    #[arg(long, conflicts_with = "check")]
+    url: Option<String>,
+    /// Run these commands on MEMBER, which then gets no faults
+    #[arg(long, value_name = "MEMBER")]
+    from: Option<String>,
+    /// Time limit of the check before any fault [default: 60s]
+    #[arg(long, value_name = "TIME", value_parser = positive_duration)]
+    check_timeout: Option<Duration>,
+    /// Begin no experiment after TIME [default: 15m]
+    #[arg(long, value_name = "TIME", value_parser = positive_duration)]
+    budget: Option<Duration>,
+    /// Stop at the first confirmed finding
+    #[arg(short, long)]
+    fail_fast: bool,
+    /// Break only these members or services, separated by commas
+    #[arg(long, value_name = "MEMBERS", value_delimiter = ',')]
+    only: Vec<String>,
+    /// Try the variations in another order [default: 1]
+    #[arg(long, value_name = "N")]
+    seed: Option<u32>,
+    /// Keep the last results, and run the remaining experiments
+    #[arg(long)]
+    resume: bool,
+    /// Run N copies side by side, or one for each processor without N
+    #[arg(short, long, value_name = "N", num_args = 0..=1, require_equals = true, default_missing_value = "9999")]
+    concurrency: Option<usize>,
+    /// Run only part N of M of the experiments
+    #[arg(long, value_name = "N/M")]
+    partition: Option<Part>,
+    /// For release gates: a weak pass fails
+    #[arg(long)]
+    gate: bool,
+    /// Break machines that the kitchen did not create, without asking
+    #[arg(long)]
+    yes: bool,
+    /// Answer every step `approve` with yes
+    #[arg(long)]
+    approve: bool,
+    /// json: the results as one object, and the progress on standard error
+    #[arg(long, value_enum, value_name = "FORMAT", hide_possible_values = true)]
+    format: Option<Shown>,
+    /// Write a JUnit report to FILE
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    junit: Option<PathBuf>,
+    /// Write an HTML report to FILE, as one page
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    html: Option<PathBuf>,
+    #[command(flatten)]
+    common: Common,
+}
+
+fn positive_duration(text: &str) -> Result<Duration, String> {
+    Some(duration(text)?)
+        .filter(|it| !it.is_zero())
+        .ok_or_else(|| "it must be more than 0".into())
+}
+
+pub fn explore(args: &Explore) -> Result<Exit, CliError> {
+    let reporting = Reporting {
+        junit: args.junit.clone(),
+        html: args.html.clone(),
+        ..Reporting::default()
+    };
+    let pace = Pace {
+        approve: args.approve,
+        reporting,
+        ..Pace::default()
+    };
+    run::forget_reports(&pace.reporting);
+    let _lock = lock_project()?;
+    let (stack, is_gate) = open_stack(args)?;
+    let files = run::report_files(&pace, &stack.report, stack.root())?;
+    let mut control = Control::default();
+    control.approver =
+        approval::without_asking(&stack.plan(Command::Test)?, &pace, approval::REPEATS)?;
+    if !args.yes {
+        confirm(&stack.foreign_members())?;
+    }
+    // Reports are made from a record, even if the project keeps none.
+    let temporary = (!stack.report.record).then(tempfile::tempdir).transpose()?;
+    let store = temporary
+        .as_ref()
+        .map_or(stack.root().join(".kitchen"), |it| it.path().into());
+    let options = Options {
+        id: RunId::parse(unique_id()).map_err(|it| CliError::invalid(it.to_string()))?,
+        records: (Runs::new(&store), run::keep(&stack.report)),
+        resume: args.resume,
+        part: args.partition.map(|it| (it.number, it.of)),
+        gate: args.gate || is_gate,
+        stop: Stop::default(),
+        control,
+    };
+    let directory = options.records.0.directory().join(options.id.as_str());
+    let results = run_and_show(args, &stack, &options, &directory)?;
+    write_reports(&files, &directory)?;
+    Ok(results.cause().map_or(Exit::Success, Exit::from))
+}
+
+fn lock_project() -> Result<Lock, CliError> {
+    let kitchen = loaded::working_directory()?.join(".kitchen");
+    let hint = "A project can have one exploration at a time.";
+    Lock::take(&kitchen, "explore", "explore", None)
+        .map_err(|it| CliError::new(Exit::Infrastructure, it.to_string(), [hint]))
+}
+
+/// Also returns whether the file demands a gate.
+fn open_stack(args: &Explore) -> Result<(Stack, bool), CliError> {
+    let options = loaded::options(&args.common)?;
+    let files = &options.configuration;
+    let has_file = files.project.is_some()
+        || ["kitchen.yml", ".kitchen.yml"]
+            .iter()
+            .any(|it| files.root.join(it).exists());
+    let (mut settings, mut cluster) = (Settings::default(), None);
+    let loaded = (has_file || args.cluster.is_some())
+        .then(|| Loaded::read(&args.common))
+        .transpose()?;
+    if let Some(loaded) = &loaded {
+        let mut problems = Problems::default();
+        settings = Settings::read(loaded.session.configuration(), &mut problems);
+        for warning in problems.finish(args.common.strict)? {
+            print(&warning, args.common.color);
+        }
+        cluster = choose_cluster(loaded, args.cluster.as_deref())?;
+    }
+    override_settings(&mut settings, args.clone());
+    let session = loaded.as_ref().map(|it| &it.session);
+    let stack = Stack::open(options, session, cluster.as_deref(), settings)?;
+    Ok((stack, session.is_some_and(|it| it.matrix().gate)))
+}
+
+fn choose_cluster(loaded: &Loaded, name: Option<&str>) -> Result<Option<Arc<Cluster>>, CliError> {
+    let matrix = loaded.session.matrix();
+    if name.is_none() && matrix.clusters.is_empty() {
+        return Ok(None);
+    }
+    refuse(matrix.refusals.clone())?;
+    match &loaded.choose(&Names::of(name))?.clusters[..] {
+        [cluster] => Ok(Some(cluster.clone())),
+        chosen => {
+            let names =
+                Vec::from_iter(matrix.clusters.iter().map(|it| it.name.as_str())).join(", ");
+            let hint = if names.is_empty() {
+                "Add `multisuites` to the file.".into()
+            } else {
+                format!("Name one of: {names}.")
+            };
+            Err(CliError::usage(
+                format!(
+                    "`explore` needs one cluster, and {} are selected",
+                    chosen.len()
+                ),
+                [hint],
+            ))
+        }
+    }
+}
+
+fn override_settings(settings: &mut Settings, args: Explore) {
+    if args.check.is_some() || args.url.is_some() {
+        (settings.check, settings.url) = (args.check, args.url);
+    }
+    if !args.only.is_empty() {
+        settings.only = args
+            .only
+            .iter()
+            .flat_map(|it| it.split_whitespace())
+            .map(String::from)
+            .collect();
+    }
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    settings.concurrency = args
+        .concurrency
+        .map(|it| if it == ALL { processors } else { it })
+        .or(settings.concurrency);
+    settings.prepare = args.prepare.or(settings.prepare.take());
+    settings.from = args.from.or(settings.from.take());
+    settings.check_timeout = args.check_timeout.or(settings.check_timeout);
+    settings.budget = args.budget.or(settings.budget);
+    settings.seed = args.seed.or(settings.seed);
+    settings.fail_fast |= args.fail_fast;
+}
+
+fn confirm(foreign: &[&str]) -> Result<(), CliError> {
+    if foreign.is_empty() {
+        return Ok(());
+    }
+    let message = format!(
+        "the kitchen did not create {}, and would switch them off and cut their network many times",
+        foreign.join(", ")
+    );
+    let mut answer = String::new();
+    if io::stdin().is_terminal() && io::stderr().is_terminal() {
+        mask::note(&format!("Warning: {message}. Type `yes` to go on."));
+        io::stdin().read_line(&mut answer)?;
+    }
+    if answer.trim() == "yes" {
+        Ok(())
+    } else {
+        Err(CliError::usage(
+            message,
+            ["Nothing was done. Confirm it with `--yes`."],
+        ))
+    }
+}
+
+fn run_and_show(
+    args: &Explore,
+    stack: &Stack,
+    options: &Options,
+    directory: &Path,
+) -> Result<Exploration, CliError> {
+    let (is_json, program) = (
+        args.format == Some(Shown::Json),
+        show::program(args.common.directory.as_deref()),
+    );
+    let say = |text: &str| {
+        if is_json {
+            mask::note(text);
+        } else {
+            // A reader that has gone must not keep the machines from being removed.
+            let _ = writeln!(mask::out(), "{text}");
+        }
+    };
+    let show = |update: Update<'_>| say(&text::describe_update(&update, &program));
+    let runtime = runtime()?;
+    // It ends with the runtime.
+    runtime.spawn(run::forward_stop_requests(
+        Inbox::new(directory),
+        options.stop.clone(),
+    ));
+    let results = runtime
+        .block_on_with_signals(
+            Box::pin(explore::explore(stack, options, &show)),
+            &options.stop,
+        )
+        .map_err(to_error)?;
+    if !results.map.services.is_empty() {
+        say(&text::summarize(&results, &program));
+    }
+    if is_json {
+        // The results are masked. A password that is also the name of a member must not change their paths.
+        writeln!(streams::json(), "{}", serde_json::json!(results))?;
+    }
+    if let Some(failure) = results.error.clone() {
+        to_error(failure).print(args.common.color);
+    }
+    Ok(results)
+}
+
+fn to_error(failure: Failure) -> CliError {
+    CliError::new(failure.cause.into(), failure.message, failure.hints)
+}
+
+fn write_reports(files: &[(Format, PathBuf)], directory: &Path) -> Result<(), CliError> {
+    for (format, path) in files {
+        let text = Replay::read(&directory.join(EVENTS)).and_then(|it| it.text(*format));
+        text.and_then(|it| put(path, it.as_bytes())).map_err(|it| {
+            CliError::failed(
+                Exit::Infrastructure,
+                format!("write a report to {}", path.display()),
+                it,
+            )
+        })?;
+    }
+    Ok(())
+}

@@ -1,0 +1,42 @@
+//! The reports of `kitchen explore`. `table` has the content that `text` and the HTML page share.
+
+pub(super) mod junit;
+pub(super) mod table;
+pub(crate) mod text;
+
+use std::io;
+
+use banquet_core::explore::Exploration;
+use banquet_core::run::{Cause, Failure};
+use banquet_core::verdict::{Ended, Verdict};
+
+use super::replay::Replay;
+
+/// None if the run is not an exploration.
+pub(super) fn read(replay: &Replay) -> io::Result<Option<Exploration>> {
+    let Some(record) = &replay.path else {
+        return Ok(None);
+    };
+    let mut results = Exploration::read(&record.with_file_name(Exploration::FILE))?;
+    if let Some(results) = results
+        .as_mut()
+        .filter(|_| replay.verdict.result == Ended::Unfinished)
+    {
+        let message = "the exploration is unfinished: it was killed, or it goes on".into();
+        results.error = Some(Failure {
+            cause: Cause::Interrupted,
+            message,
+            hints: Vec::new(),
+            verdict: false,
+        });
+    }
+    Ok(results)
+}
+
+/// The names of the subjects of any run. An exploration has one cluster, and its experiments follow that.
+pub(crate) fn subject_names(verdict: &Verdict) -> impl Iterator<Item = String> {
+    let subjects = verdict.subjects.iter().enumerate();
+    subjects
+        .filter(|(index, it)| *index == 0 || it.command != "explore")
+        .map(|(_, it)| it.name.clone())
+}

@@ -1,0 +1,167 @@
+//! An exploration on the terminal.
+
+use banquet_core::explore::{Exploration, Finding, Update};
+use banquet_core::verdict::duration;
+
+use super::table::{self, Table};
+use crate::report::text::{elapsed, safe};
+
+const HEADING: &str = "----->";
+const ALARM: &str = ">>>>>>";
+const WARNING: &str = "$$$$$$";
+
+pub fn describe_update(update: &Update<'_>, program: &str) -> String {
+    match update {
+        Update::Phase(text) => block(HEADING, text, []),
+        Update::Note(text) => block("", text, []),
+        Update::Mapped(map) => {
+            block(HEADING, "Map", table::describe_map(map))
+                + "\n"
+                + &block(HEADING, "Experiments", [])
+        }
+        Update::Tried { trial, done, total } => block(
+            "",
+            &format!(
+                "[{done}/{total}] {}: {}",
+                trial.name,
+                table::describe_trial(trial)
+            ),
+            [],
+        ),
+        Update::Found(finding) => block(
+            ALARM,
+            &title("Finding", finding),
+            [table::reproduce_command(finding, program)],
+        ),
+    }
+}
+
+pub fn summarize(results: &Exploration, program: &str) -> String {
+    let mut blocks = Vec::new();
+    let mut lines = Vec::from_iter(table::tables(results).flat_map(|it| draw(results, &it)));
+    if !lines.is_empty() {
+        lines.extend(table::LEGEND.lines().map(String::from));
+        blocks.push(block(HEADING, "Results", lines));
+    }
+    if !results.single_points_of_failure.is_empty() {
+        blocks.push(block(
+            HEADING,
+            &format!(
+                "Single points of failure: {}",
+                results.single_points_of_failure.join(", ")
+            ),
+            [],
+        ));
+    }
+    let gaps = table::list_gaps(results);
+    if !gaps.is_empty() {
+        blocks.push(block(HEADING, "Not covered", gaps));
+    }
+    for (index, (kind, finding)) in table::group_findings(results).enumerate() {
+        blocks.push(if index < results.findings.len() {
+            block(
+                ALARM,
+                &title(kind, finding),
+                describe_finding(finding, program),
+            )
+        } else {
+            block(
+                WARNING,
+                &title(kind, finding),
+                [table::reproduce_command(finding, program)],
+            )
+        });
+    }
+    blocks.extend(results.warnings.iter().map(|it| {
+        block(
+            WARNING,
+            &if results.findings.is_empty() {
+                format!("Weak pass: {it}")
+            } else {
+                it.to_string()
+            },
+            [it.help.clone()],
+        )
+    }));
+    blocks.push(block(
+        HEADING,
+        &format!(
+            "{} ({})",
+            table::headline(results),
+            elapsed(duration(results.seconds))
+        ),
+        [],
+    ));
+    blocks.join("\n")
+}
+
+/// For `kitchen report`.
+pub fn report(results: &Exploration, program: &str) -> String {
+    let map = block(
+        HEADING,
+        &format!("Exploration of {}", results.cluster),
+        table::describe_map(&results.map),
+    );
+    let error = results
+        .error
+        .as_ref()
+        .map(|it| block(ALARM, &it.message, it.hints.clone()) + "\n");
+    format!(
+        "{map}\n{}\n{}",
+        summarize(results, program),
+        error.unwrap_or_default()
+    )
+}
+
+pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
+    let mut lines = Vec::from_iter(finding.logs.iter().map(|it| format!("  {it}")));
+    let experiments = Vec::from_iter(finding.shown_by.keys().map(|it| format!("`{it}`")));
+    lines.extend([
+        finding.hint.clone(),
+        format!("Shown by:  {}", table::list(&experiments)),
+        format!("Reproduce: {}", table::reproduce_command(finding, program)),
+        format!(
+            "To accept it, add {} to `accept` of `explore` in kitchen.yml.",
+            finding.accept
+        ),
+    ]);
+    lines
+}
+
+fn title(kind: &str, finding: &Finding) -> String {
+    format!("{kind} ({}): {}", finding.rule.word(), finding.message)
+}
+
+fn block(marker: &str, title: &str, lines: impl IntoIterator<Item = String>) -> String {
+    let text = Vec::from_iter(std::iter::once(title.to_owned()).chain(lines)).join("\n");
+    let markers = std::iter::once(marker).chain(std::iter::repeat(""));
+    let lines = markers.zip(text.lines()).map(|(marker, line)| {
+        format!("{marker:6} {}", safe(line, false))
+            .trim_end()
+            .to_owned()
+    });
+    Vec::from_iter(lines).join("\n")
+}
+
+/// The lines of a table, and an empty one.
+fn draw(results: &Exploration, table: &Table<'_>) -> Vec<String> {
+    let head = std::iter::once(table.corner).chain(table.faults.iter().map(|it| it.word()));
+    let mut rows = vec![Vec::from_iter(head.map(String::from))];
+    for (target, cells) in &table.rows {
+        let cells = cells
+            .iter()
+            .map(|it| it.map_or("-".into(), |it| table::describe_cell(results, it)));
+        rows.push(std::iter::once(target.to_string()).chain(cells).collect());
+    }
+    let widths = Vec::from_iter(
+        (0..rows[0].len()).map(|column| rows.iter().map(|it| it[column].len()).max().unwrap_or(0)),
+    );
+    let lines = rows.iter().map(|row| {
+        String::from_iter(
+            row.iter()
+                .zip(&widths)
+                .map(|(text, width)| format!("{text:width$}  ")),
+        )
+    });
+    lines.chain([String::new()]).collect()
+}

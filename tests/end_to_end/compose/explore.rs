@@ -1,0 +1,129 @@
+//! `kitchen explore` beside a Compose file.
+
+use banquet_test_kit::compose_command;
+use serde_json::{Value, json};
+
+use super::{ANCHORS, assert_nothing_is_left, free_port};
+use crate::support::{Project, needs, without_route};
+
+/// `worker` exits when it loses `web`.
+fn project(port: u16) -> Project {
+    let services = format!("{ANCHORS}services:
+  web: {{<<: *base, init: true, command: httpd -f -h /www, ports: ['127.0.0.1:{port}:80'], volumes: ['./www:/www'],
+    healthcheck: {{test: wget -qO- 127.0.0.1, interval: 300ms}}}}
+  worker: {{<<: *base, init: true, command: 'sh -c \"while timeout 1 wget -qO- web; do sleep 0.2; done; echo giving up; exit 1\"',
+    depends_on: {{web: {{condition: service_healthy}}}}}}
+  job: {{<<: *base, command: 'true'}}");
+    Project::new()
+        .env("COMPOSE", &compose_command().unwrap().join(" "))
+        .file("compose.yaml", &services)
+        .file("www/index.html", "hello\n")
+}
+
+#[test]
+fn reproducer_passes_once_the_service_has_a_restart_policy() {
+    if !needs("compose") || !needs("curl") {
+        return;
+    }
+    let port = free_port();
+    let project = project(port).script(
+        "seed",
+        "#!/bin/sh\n$COMPOSE exec -T web touch /www/seeded\n",
+    );
+    let ran = project.kitchen(&format!("explore --prepare ./seed --url http://localhost:{port}/seeded -c 2 --fail-fast --format json"));
+    let results: Value = serde_json::from_str(&ran.exits(10).complains("run in turn").out).unwrap();
+    let finding = &results["findings"][0];
+    assert_eq!(
+        json!([finding["rule"], finding["members"]]),
+        json!(["returns", ["web", "worker"]])
+    );
+    assert!(
+        finding["logs"].to_string().contains("worker | giving up"),
+        "{finding}"
+    );
+    assert_eq!(results["not_covered"]["finished_jobs"], json!(["job"]));
+    assert!(!project.has("www/seeded"));
+    assert_nothing_is_left(&project);
+
+    let project = project.env("KITCHEN_YAML", finding["reproducer"].as_str().unwrap());
+    project.kitchen("test --destroy=always").exits(10);
+    project.write(
+        "compose.override.yaml",
+        "services: {worker: {restart: always}}",
+    );
+    project.kitchen("test").succeeds();
+}
+
+#[test]
+fn lost_data_is_not_blamed_on_a_finished_job() {
+    if !needs("compose") || !needs("curl") {
+        return;
+    }
+    let port = free_port();
+    let config = format!(
+        "explore: {{prepare: $COMPOSE exec -T web touch /www/tmp/a, url: 'http://localhost:{port}/tmp/a', rules: {{recovers: 3s}}}}"
+    );
+    let project = project(port).file("kitchen.yml", &config).file(
+        "compose.override.yaml",
+        "services: {web: {tmpfs: /www/tmp}, worker: {scale: 0}}",
+    );
+    project
+        .kitchen("explore --fail-fast")
+        .exits(10)
+        .prints("Finding (recovers)")
+        .prints("404");
+}
+
+#[test]
+fn own_kitchen_file_gets_private_mounts_and_host_ports() {
+    if !needs("compose") || !needs("curl") {
+        return;
+    }
+    let port = free_port();
+    let config = format!(
+        "compose: compose.yaml\nexplore: {{prepare: $COMPOSE exec -T web touch /www/seeded, url: 'http://localhost:{port}/seeded', budget: 1s}}"
+    );
+    let project = without_route(project(port).file("kitchen.yml", &config), "");
+    project
+        .kitchen("explore")
+        .succeeds()
+        .prints("web: entrance")
+        .prints("worker: uses web")
+        .prints("fault-not-tried");
+    assert!(!project.has("www/seeded"));
+}
+
+#[test]
+fn without_a_check_it_says_how_little_that_proves() {
+    if needs("compose") {
+        project(free_port())
+            .kitchen("explore --fail-fast")
+            .exits(10)
+            .prints("proves little")
+            .prints("worker exited with code 1");
+    }
+}
+
+#[test]
+fn stack_that_cannot_start_is_not_a_finding_and_leaves_nothing() {
+    if !needs("compose") {
+        return;
+    }
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let project = project(listener.local_addr().unwrap().port());
+    project
+        .kitchen("explore")
+        .exits(20)
+        .complains("is in use by");
+    drop(listener);
+    project
+        .kitchen("explore --prepare false")
+        .exits(11)
+        .complains("could not be set up");
+    project.write(
+        "compose.override.yaml",
+        "services: {web: {command: cat /missing}}",
+    );
+    project.kitchen("explore").exits(11).complains("/missing");
+    assert_nothing_is_left(&project);
+}

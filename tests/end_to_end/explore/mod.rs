@@ -1,0 +1,181 @@
+//! `kitchen explore` on sandboxes. `compose::explore` has the tests with Compose.
+#![cfg(target_os = "linux")]
+
+use banquet_test_kit::chromium::{self, Chromium};
+use serde_json::{Value, json};
+
+use crate::support::{Project, is_junit, needs, processes};
+
+fn fixture() -> Project {
+    Project::copy_of("fixtures/explore")
+}
+
+#[test]
+fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
+    if !needs("sandbox") {
+        return;
+    }
+    let project = fixture();
+    let ran = project
+        .kitchen("explore --fail-fast --format json --junit junit.xml")
+        .exits(10);
+    let finding = &serde_json::from_str::<Value>(&ran.out).unwrap()["findings"][0];
+    assert_eq!(
+        json!([finding["rule"], finding["members"]]),
+        json!(["recovers", ["store"]])
+    );
+    assert!(
+        finding["logs"]
+            .to_string()
+            .contains("web | the store does not answer"),
+        "{finding}"
+    );
+    assert_eq!(processes(&project), 0);
+    is_junit(&project.read("junit.xml"));
+    assert_eq!(project.read("junit.xml").matches("<failure").count(), 1);
+    project.kitchen("runs").prints_in_order(&[
+        "explore",
+        "shop-host  ",
+        "failed: 1 recovers store",
+    ]);
+
+    let reproducer = project.read(finding["reproducer"].as_str().unwrap());
+    let elsewhere = fixture()
+        .file("tests/bug.yml", &reproducer)
+        .env("KITCHEN_YAML", "tests/bug.yml");
+    elsewhere
+        .kitchen("test --destroy=always")
+        .exits(10)
+        .prints("Run again: KITCHEN_YAML=tests/bug.yml kitchen test");
+    elsewhere
+        .env("FIXED", "1")
+        .kitchen("test --gate")
+        .succeeds();
+}
+
+#[test]
+fn copies_run_side_by_side_and_an_interruption_removes_them() {
+    if !needs("sandbox") {
+        return;
+    }
+    let project = fixture().env("FIXED", "1");
+    let running = project.start("explore -c 2").until("[2/");
+    assert!(project.has(".kitchen/web-host-x1.yml"));
+    project.kitchen("explore").exits(20);
+    running
+        .signal("INT")
+        .wait()
+        .exits(130)
+        .prints("No finding in");
+    assert_eq!(processes(&project), 0);
+    project
+        .kitchen("explore --resume --budget 1s")
+        .succeeds()
+        .prints_no("in 0 experiments");
+}
+
+#[test]
+fn parts_are_merged_into_one_report() {
+    if !needs("sandbox") {
+        return;
+    }
+    let parts = [1, 2].map(|number| {
+        let project = fixture();
+        project
+            .kitchen(&format!(
+                "explore --only store --fail-fast --partition {number}/2"
+            ))
+            .exits(10);
+        project
+    });
+    let merged = parts[0].kitchen(&format!("report --merge . {}", parts[1].path().display()));
+    merged
+        .exits(10)
+        .prints("RECOVERS")
+        .prints("Not covered")
+        .prints_no("in 1 experiment");
+    parts[0]
+        .kitchen("report --merge . -f junit")
+        .exits(20)
+        .prints("missing shard: 2/2");
+}
+
+#[test]
+fn check_that_never_reaches_the_cluster_is_refused() {
+    if needs("sandbox") {
+        fixture()
+            .kitchen("explore --check true")
+            .exits(3)
+            .complains("never reaches the cluster");
+    }
+}
+
+#[test]
+fn wrong_input_is_refused_before_anything_starts() {
+    Project::new()
+        .kitchen("explore")
+        .exits(3)
+        .complains("no cluster to explore");
+    fixture()
+        .kitchen("explore --only stoer")
+        .exits(3)
+        .complains("store, web");
+    fixture()
+        .kitchen("explore --url localhost")
+        .exits(3)
+        .complains("is not a URL");
+    fixture()
+        .kitchen("explore --resume")
+        .exits(3)
+        .complains("no exploration to resume");
+    let hosts = "driver: {name: proxy, host: 127.0.0.1, port: 1}\nplatforms: [{name: p}]\nsuites: [{name: a}]\nmultisuites: [{name: m, steps: [converge a]}]";
+    Project::new()
+        .file("kitchen.yml", hosts)
+        .kitchen("explore")
+        .exits(2)
+        .complains("--yes");
+}
+
+#[test]
+fn cell_of_the_report_opens_its_timeline() {
+    if !needs("sandbox") || !chromium::needed() {
+        return;
+    }
+    let project = fixture().env("API_TOKEN", "correct-horse");
+    project.write(
+        "check",
+        &project
+            .read("check")
+            .replace("$lines[0] // \"no answer", "\"<img src=x> correct-horse"),
+    );
+    project
+        .kitchen("explore --fail-fast --html report.html")
+        .exits(10)
+        .prints_no("correct-horse");
+    assert!(!project.read("report.html").contains("correct-horse"));
+    let mut page = Chromium::open(&project.path().join("report.html"), true);
+    let visible = |selector: &str| {
+        format!(
+            "[...document.querySelectorAll('{selector}')].filter(it => it.checkVisibility()).map(it => it.textContent.trim())"
+        )
+    };
+    assert_eq!(
+        page.eval(&visible("#map .host text")),
+        json!(["store", "web"])
+    );
+    assert!(
+        page.eval(&visible(".failure .output"))
+            .to_string()
+            .contains("<img src=x>")
+    );
+    assert_eq!(page.eval(&visible("img, .timeline")), json!([]));
+    assert_eq!(page.eval(&visible(".faults a")), json!(["RECOVERS"]));
+    for link in [".faults a", ".trial .bar"] {
+        page.eval(&format!("document.querySelector('{link}').click()"));
+        assert_eq!(
+            page.eval(&visible(".timeline figcaption")),
+            json!(["silent-kill store"])
+        );
+    }
+    assert_ne!(page.eval(&visible(".trial .outage")), json!([]));
+}
