@@ -1,0 +1,8 @@
+// Shares the result of an asynchronous function among all callers.
+module.exports = (load) => {
+  let result;
+  return () => {
+    result ??= load().catch((error) => { result = undefined; throw error; });
+    return result;
+  };
+};
