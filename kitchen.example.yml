@@ -13,7 +13,7 @@ kitchen:
 
 # compose: compose.yaml     # its services are suites: docs/compose.md. Or, also on a platform:
 # compose: {files: [compose.yaml], profiles: [debug], env_file: test.env, environment: {TAG: "2"}}
-# compose: {mounts: private, shared: [./reports], ports: publish}   # docs/compose-copy.md
+# compose: {mounts: private, shared: [./reports], ports: publish, restart: keep}   # docs/compose-copy.md
 
 driver:
   name: sandbox             # sandbox, docker, qemu, metal, vagrant, openstack, kubernetes, proxy, exec, dummy
@@ -88,6 +88,24 @@ report:
 # --- Keys and variables whose values are never shown, beside those whose names say so (password,
 # API_TOKEN, DB_PASS, …): docs/security.md.
 secrets: [LICENCE, HOUSE_NUMBER]
+
+# --- Settings of `kitchen explore`: docs/explore.md.
+explore:
+  prepare: ./seed           # once on new machines
+  check: ./smoke            # or url: http://localhost:8080/; default: the verify steps
+  # from: client            # the member that runs both
+  check_timeout: 60s
+  budget: 15m
+  fail_fast: false
+  seed: 1
+  concurrency: 1
+  # only: [db]
+  # entrance: [lb]          # these two are measured by default
+  # replicas: {web: [blue, green]}
+  rules: {recovers: 30s, returns: 60s, answers: 15s, fails_over: 10s, stops: true}
+  accept: [{rule: recovers, member: db, fault: recreate}]
+# In another file, such as a reproducer:
+# based_on: {file: kitchen.yml, multisuite: shop, platform: debian-12, after: 3, steps: [reboot db]}
 
 # --- Your own faults: docs/faults.md.
 faults:
