@@ -177,6 +177,13 @@ fn symptom_that_does_not_repeat_fails_nothing() {
 }
 
 #[test]
+fn check_that_rarely_fails_by_itself_causes_no_finding() {
+    let flaky = ("service proxies 2", "lose-every 50; service proxies 2");
+    let results = project("only: app1, budget: 3m", &[flaky]).explore(|_| {});
+    assert!(results.findings.is_empty() && !results.unconfirmed.is_empty());
+}
+
+#[test]
 fn accepted_finding_does_not_hide_another() {
     let settings = "only: db, budget: 50s, rules: {recovers: 2s}, accept: [{rule: recovers, member: db, fault: new-address}]";
     let known = project(settings, &[OLD_ADDRESS]).explore(|_| {});

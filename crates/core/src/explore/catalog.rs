@@ -18,6 +18,12 @@ pub(super) fn list_experiments(map: &ServiceMap, seed: u32) -> Vec<Experiment> {
         let is_store = map.servers_of(&it.target.service).next().is_none();
         (it.rank, is_store == (it.fault == Fault::NewAddress))
     });
+    // A short budget should see each kind of fault once, before it repeats one on all services.
+    for fault in [Fault::NewAddress, Fault::Recreate, Fault::EarlyStart] {
+        if let Some(first) = brief.iter_mut().find(|it| it.fault == fault && it.rank < 6) {
+            first.rank = 1;
+        }
+    }
     let mut variations = list_variations(map);
     variations.sort_by_cached_key(|it| (it.rank, hash(&format!("{seed} {}", it.name()))));
     [brief, variations].concat()

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::HashSet;
 
 use banquet_sdk::wording::time;
+use banquet_sdk_tools::files::remove_if_exists;
 use futures::future::join_all;
 use tokio::time::Instant;
 
@@ -19,7 +20,7 @@ use super::resume::{initial_results, store};
 use super::schedule;
 use super::script::{Line, Role, Writer};
 use super::stack::Stack;
-use super::symptom::{Symptom, find_doubt, find_symptoms, summarize};
+use super::symptom::{Symptom, find_doubt, find_symptoms, has_rare_failures, summarize};
 use super::template::CURRENT_FILE;
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
@@ -264,8 +265,7 @@ impl<'a> Explorer<'a> {
         let symptoms = find_symptoms(experiment, &seen, settings);
         self.add_trial(experiment, &seen, &symptoms);
         for symptom in &symptoms {
-            self.investigate(lab, experiment, self.describe(experiment, symptom, &seen))
-                .await?;
+            self.investigate(lab, experiment, symptom, &seen).await?;
         }
         Ok(())
     }
@@ -319,8 +319,10 @@ impl<'a> Explorer<'a> {
         &self,
         lab: &Lab<'_>,
         experiment: &Experiment,
-        suspicion: Finding,
+        symptom: &Symptom,
+        seen: &Observation,
     ) -> Result<(), Failure> {
+        let (stack, suspicion) = (self.shared.stack, self.describe(experiment, symptom, seen));
         let is_simpler = self
             .results
             .borrow()
@@ -330,11 +332,10 @@ impl<'a> Explorer<'a> {
         if self.results.borrow_mut().merge_into_known(&suspicion) && !is_simpler {
             return Ok(());
         }
-        let (stack, candidates) = (
-            self.shared.stack,
-            self.writer.reproducers(experiment, suspicion.rule),
-        );
-        self.write_reproducer(&suspicion, &candidates[candidates.len() - 1])?;
+        let candidates = self
+            .writer
+            .reproducers(experiment, symptom.rule, has_rare_failures(seen));
+        self.write_reproducer(&suspicion, &candidates[candidates.len() - 1].1)?;
         if suspicion.is_accepted(stack) {
             self.results.borrow_mut().accepted.push(suspicion);
             return Ok(());
@@ -345,38 +346,44 @@ impl<'a> Explorer<'a> {
             .unconfirmed
             .push(suspicion.clone());
         self.store()?;
-        for lines in candidates {
-            if self.shared.ending.is_cancelled() {
-                return Ok(());
-            }
-            self.note(format!("Confirming on new machines: {}", suspicion.message));
-            let seen = lab
-                .run(
-                    &format!("confirm {}", experiment.name()),
-                    lab.prepare(&[], &lines)?,
-                )
-                .await?;
-            // A reproducer can end with its fault in force.
-            lab.is_healthy.set(false);
-            let symptoms = find_symptoms(experiment, &seen, &stack.settings);
-            let is_conclusive = seen.failure().is_some()
-                && seen
-                    .repetitions(Role::Health)
-                    .is_none_or(|it| it.relapses == 0);
-            if let Some(symptom) = symptoms
-                .first()
-                .filter(|it| is_conclusive && it.rule.is_related_to(suspicion.rule))
-            {
-                let confirmed = Finding {
-                    reproducer: suspicion.reproducer.clone(),
-                    confirmed: true,
-                    ..self.describe(experiment, symptom, &seen)
-                };
-                return self.add_confirmed(confirmed, &lines);
+        if self.shared.ending.is_cancelled() {
+            return Ok(());
+        }
+        self.note(format!("Confirming on new machines: {}", suspicion.message));
+        for (experiment, lines) in &candidates {
+            if let Some(finding) = self.repeat(lab, experiment, lines, &suspicion).await? {
+                // The confirmed one can have another name.
+                remove_if_exists(&stack.root().join(&suspicion.reproducer))?;
+                return self.add_confirmed(finding, lines);
             }
         }
         self.note("It did not repeat, so it is listed as unconfirmed.".into());
         Ok(())
+    }
+
+    async fn repeat(
+        &self,
+        lab: &Lab<'_>,
+        experiment: &Experiment,
+        lines: &[Line],
+        suspicion: &Finding,
+    ) -> Result<Option<Finding>, Failure> {
+        let name = format!("confirm {}", experiment.name());
+        let seen = lab.run(&name, lab.prepare(&[], lines)?).await?;
+        // A reproducer can end with its fault in force.
+        lab.is_healthy.set(false);
+        if let Some(doubt) = find_doubt(&seen) {
+            self.note(format!("{name} has no result: {doubt}"));
+        }
+        let symptoms = find_symptoms(experiment, &seen, &self.shared.stack.settings);
+        let repeated = symptoms
+            .first()
+            .filter(|it| seen.failure().is_some() && it.rule.is_related_to(suspicion.rule));
+        Ok(repeated.map(|it| Finding {
+            confirmed: true,
+            shown_by: suspicion.shown_by.clone(),
+            ..self.describe(experiment, it, &seen)
+        }))
     }
 
     fn add_confirmed(&self, mut finding: Finding, lines: &[Line]) -> Result<(), Failure> {

@@ -69,7 +69,7 @@ pub struct Trial {
     pub undecided: Option<String>,
     /// How long the check failed, if it was watched and came back.
     pub outage: Option<f64>,
-    /// From the end of the fault until the check passed steadily.
+    /// From the end of the fault to the end of the first of the steady passes.
     pub recovery: Option<f64>,
     /// Whether the check failed at least once.
     pub noticed: bool,

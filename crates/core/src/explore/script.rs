@@ -145,40 +145,61 @@ impl<'a> Writer<'a> {
         lines
     }
 
-    /// The tests that may show `rule` on new machines, the shortest first.
-    pub fn reproducers(self, experiment: &Experiment, rule: Rule) -> Vec<Vec<Line>> {
+    /// The tests that may show `rule` on new machines, the simplest first.
+    pub fn reproducers(
+        self,
+        experiment: &Experiment,
+        rule: Rule,
+        needs_control: bool,
+    ) -> Vec<(Experiment, Vec<Line>)> {
         let writer = Self {
             focus: Some(rule),
             ..self
         };
-        let mut whole = writer.disturbance(experiment);
-        let last_role = match rule {
+        let mut setup = writer.setup();
+        let control = writer
+            .probe(&json!({"for": seconds(2 * LONG), "limit": self.hang_limit()}))
+            .filter(|_| needs_control);
+        setup.extend(control.map(|it| line(Role::Health, "The check is not flaky by itself.", it)));
+        let test =
+            |experiment: &Experiment| (experiment.clone(), writer.until_rule(experiment, rule));
+        let mut candidates = Vec::new();
+        match (rule, experiment.variation) {
+            // After a silent kill, timing decides whether a client gets the error that ends it.
+            (Rule::Returns, _) if experiment.fault == Fault::SilentKill => {
+                candidates.push(test(&Experiment {
+                    fault: Fault::Kill,
+                    ..experiment.clone()
+                }));
+            }
+            (Rule::Recovers, Variation::Brief | Variation::Idle)
+                if experiment.fault.switches_off() =>
+            {
+                let (experiment, mut short) = test(experiment);
+                short.retain(|it| !matches!(it.role, Role::Watch | Role::Repair));
+                short[0].step["for"] = seconds(BRIEF);
+                candidates.push((experiment, short));
+            }
+            _ => {}
+        }
+        candidates.push(test(experiment));
+        candidates
+            .into_iter()
+            .map(|(experiment, lines)| (experiment, [setup.clone(), lines].concat()))
+            .collect()
+    }
+
+    fn until_rule(&self, experiment: &Experiment, rule: Rule) -> Vec<Line> {
+        let mut lines = self.disturbance(experiment);
+        let role = match rule {
             Rule::Stops => Role::Fault,
             Rule::Answers | Rule::FailsOver => Role::Watch,
             Rule::Recovers => Role::Recovery,
             Rule::Returns => Role::Return,
         };
-        whole.truncate(
-            whole
-                .iter()
-                .rposition(|it| it.role == last_role)
-                .map_or(whole.len(), |it| it + 1),
-        );
-        let mut candidates = Vec::new();
-        if rule == Rule::Recovers
-            && experiment.fault.switches_off()
-            && matches!(experiment.variation, Variation::Brief | Variation::Idle)
-        {
-            let mut short = whole.clone();
-            short.retain(|it| !matches!(it.role, Role::Watch | Role::Repair));
-            short[0].step["for"] = seconds(BRIEF);
-            candidates.push(short);
-        }
-        candidates.push(whole);
-        candidates
-            .into_iter()
-            .map(|it| [writer.setup(), it].concat())
-            .collect()
+        let last = lines.iter().rposition(|it| it.role == role);
+        lines.truncate(last.map_or(lines.len(), |it| it + 1));
+        lines
     }
 
     fn disturbance(&self, experiment: &Experiment) -> Vec<Line> {
@@ -400,7 +421,10 @@ impl<'a> Writer<'a> {
     }
 
     fn goes_on(&self) -> Option<bool> {
-        self.focus.is_none().then_some(true)
+        let settings = &self.stack.settings;
+        // An accepted finding must not hide the rules after it.
+        let ends_at_first = settings.fail_fast && settings.accept.is_empty();
+        (self.focus.is_none() && !ends_at_first).then_some(true)
     }
 
     /// A reproducer asks twice as often, so that it does not pass by luck.

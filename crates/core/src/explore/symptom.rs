@@ -68,6 +68,14 @@ pub(super) fn find_symptoms(
         .collect()
 }
 
+/// Whether a rule broke by so few failures that a flaky check could explain them.
+pub(super) fn has_rare_failures(seen: &Observation) -> bool {
+    let mut probes = [Role::Watch, Role::Recovery]
+        .into_iter()
+        .filter_map(|it| seen.repetitions(it));
+    probes.any(|it| !it.passed && !it.has_hung && it.failures * 5 < it.runs)
+}
+
 fn forced_stop(seen: &Observation) -> Option<Symptom> {
     let (mut members, mut how) = (Vec::new(), None);
     for entry in &seen.entries {
@@ -222,7 +230,7 @@ pub(super) fn summarize(
     let seconds = |micros: u64| (micros as f64 / 1e5).round() / 10.0;
     let recovery = after
         .filter(|it| it.passed)
-        .and_then(|it| Some(it.passing_since? - it.began));
+        .and_then(|it| Some(it.recovered_at? - it.began));
     let outage = during
         .zip(after)
         .zip(recovery)

@@ -75,6 +75,8 @@ pub(crate) struct Repetitions {
     pub first_failure: Option<u64>,
     /// The start of the passes at its end.
     pub passing_since: Option<u64>,
+    /// The end of the first of these passes, which may have waited for the recovery.
+    pub recovered_at: Option<u64>,
     pub last_error: Option<String>,
     /// Whether the last run reached its time limit.
     pub has_hung: bool,

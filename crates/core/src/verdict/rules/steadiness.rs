@@ -76,8 +76,10 @@ impl Steadiness {
         if error.is_none() {
             self.streak += 1;
             measured.passing_since.get_or_insert(run.began);
+            measured.recovered_at.get_or_insert(run.ended);
             return;
         }
+        measured.recovered_at = None;
         measured.failures += 1;
         measured.relapses += u32::from(measured.passing_since.take().is_some());
         measured.first_failure.get_or_insert(run.began);
