@@ -39,7 +39,10 @@ const NO_RESTART: Bug = (
     "false || service stop",
 );
 const NO_FAILOVER: Bug = ("proxies 2 app", "proxies 1 app");
-const IGNORES_TERM: Bug = ("touch /data/rows", "touch /ignores-term; touch /data/rows");
+const IGNORES_TERM: Bug = (
+    "touch /data/rows",
+    "touch /data/ignores-term; touch /data/rows",
+);
 
 fn project(settings: &str, bugs: &[Bug]) -> Simulation {
     let mut sim = Simulation::default();
@@ -150,7 +153,7 @@ fn symptoms_of_one_bug_are_merged_and_those_of_two_are_not() {
     let two = project(settings, &[OLD_ADDRESS, NO_VOLUME]).explore(|_| {});
     assert_eq!(
         describe(&two.findings),
-        ["recovers new-address db", "recovers recreate db"]
+        ["recovers recreate db", "recovers new-address db"]
     );
 }
 
@@ -266,7 +269,10 @@ fn interrupted_confirmation_is_kept_and_resumed() {
     );
     assert_eq!(sim.calls(&["create"]).len(), sim.calls(&["destroy"]).len());
     let second = sim.explore(|it| it.resume = true);
-    assert_eq!(names(&second), ["silent-kill db", "new-address db"]);
+    assert_eq!(
+        names(&second),
+        ["silent-kill db", "recreate db", "new-address db"]
+    );
     assert_eq!(
         (second.findings.len(), sim.calls(&["unplug"]).len()),
         (1, 0)

@@ -1,5 +1,5 @@
-//! What the driver `power-simulation` adds. `/data` is a volume, and a machine with the file
-//! `/ignores-term` must be killed.
+//! What the driver `power-simulation` adds. `/data` is a volume, and a machine with a file
+//! `ignores-term` must be killed.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -27,7 +27,7 @@ impl PowerControl for Machines {
         let (mut shutdown, started) = (Shutdown::default(), Instant::now());
         (shutdown.request, shutdown.exit_code) = ("SIGTERM".into(), Some(0));
         if self.with(&cx.identity.instance, |it| {
-            it.files.contains_key("/ignores-term")
+            it.files.keys().any(|path| path.ends_with("/ignores-term"))
         }) {
             sleep(GRACE_PERIOD).await;
             (shutdown.forced_by, shutdown.exit_code) = (Some("SIGKILL".into()), Some(137));
