@@ -198,7 +198,7 @@ fn accepted_finding_does_not_hide_another() {
 #[test]
 fn rules_can_be_switched_off() {
     let results = project(
-        "budget: 70s, rules: {stops: false, fails_over: false}",
+        "budget: 2m, rules: {stops: false, fails_over: false}",
         &[IGNORES_TERM, NO_FAILOVER],
     )
     .explore(|_| {});

@@ -31,7 +31,6 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
         "{finding}"
     );
     assert_eq!(processes(&project), 0);
-    is_junit(&project.read("junit.xml"));
     assert_eq!(project.read("junit.xml").matches("<failure").count(), 1);
     project.kitchen("runs").prints_in_order(&[
         "explore",
@@ -88,6 +87,7 @@ fn parts_are_merged_into_one_report() {
             .exits(10);
         project
     });
+    is_junit(&parts[0].kitchen("report -f junit").out);
     let merged = parts[0].kitchen(&format!("report --merge . {}", parts[1].path().display()));
     merged
         .exits(10)
