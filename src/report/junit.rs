@@ -5,6 +5,7 @@
 use std::io;
 use std::path::Path;
 
+use banquet_core::matrix::WeakPass;
 use banquet_core::run::{Cause, Failure};
 use banquet_core::verdict::{Case, Ended, Part, Subject, Test, UNTESTED, Verdict};
 use quick_junit::{
@@ -67,12 +68,7 @@ fn suite(
     ] {
         suite.add_property(Property::new(name, clean(value)));
     }
-    for warning in &subject.warnings {
-        suite.add_property(Property::new(
-            format!("warning.{}", clean(&warning.code)),
-            clean(&warning.message),
-        ));
-    }
+    add_warnings(&mut suite, &subject.warnings);
     if !subject.warnings.is_empty() {
         let lines = subject
             .warnings
@@ -318,6 +314,15 @@ fn allowed(message: &str, is_expected: bool) -> TestCaseStatus {
 fn unfinished() -> TestCaseStatus {
     let message = "unfinished: the record of the run ends here";
     with(NonSuccessKind::Error, message, Cause::Interrupted.word())
+}
+
+pub(super) fn add_warnings(suite: &mut TestSuite, warnings: &[WeakPass]) {
+    for warning in warnings {
+        suite.add_property(Property::new(
+            format!("warning.{}", clean(&warning.code)),
+            clean(&warning.message),
+        ));
+    }
 }
 
 /// Without what a terminal would obey and what XML does not have; lines stay.

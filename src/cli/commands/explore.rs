@@ -47,7 +47,7 @@ pub struct Explore {
     /// COMMAND exits with 0 if the cluster works; it runs hundreds of times
     #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     check: Option<String>,
-    /// As the check, request URL with curl; a status below 400 passes
+    /// Check the cluster by requesting URL with curl; a status below 400 passes
     #[arg(long, conflicts_with = "check")]
     url: Option<String>,
     /// Run these commands on MEMBER, which then gets no faults

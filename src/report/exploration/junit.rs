@@ -8,19 +8,14 @@ use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, Te
 
 use super::table::{describe_trial, shown_by};
 use super::text::describe_finding;
-use crate::report::junit::{as_jenkins_takes_it, clean, failed, skipped, with};
+use crate::report::junit::{add_warnings, as_jenkins_takes_it, clean, failed, skipped, with};
 
 pub fn render(results: &Exploration) -> io::Result<String> {
     let mut suite = TestSuite::new(clean(&results.cluster));
     suite
         .set_time(duration(results.seconds))
         .add_property(Property::new("run", clean(&results.run)));
-    for warning in &results.warnings {
-        suite.add_property(Property::new(
-            format!("warning.{}", clean(&warning.code)),
-            clean(&warning.message),
-        ));
-    }
+    add_warnings(&mut suite, &results.warnings);
     let mut add = |name: &str, status: TestCaseStatus, seconds: f64| {
         let mut case = TestCase::new(clean(name), status);
         case.set_classname(clean(&format!("explore.{}", results.cluster)))

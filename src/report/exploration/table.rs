@@ -167,13 +167,6 @@ pub fn headline(results: &Exploration) -> String {
     )
 }
 
-pub fn reproduce_command(finding: &Finding, program: &str) -> String {
-    format!(
-        "KITCHEN_YAML={} {program} test --destroy=always",
-        finding.reproducer
-    )
-}
-
 pub fn list(names: &[String]) -> String {
     let (listed, others) = names.split_at(names.len().min(MAX_LISTED));
     listed.join(", ") + &and_more(others.len())

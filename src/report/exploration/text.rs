@@ -31,7 +31,7 @@ pub fn describe_update(update: &Update<'_>, program: &str) -> String {
         Update::Found(finding) => block(
             ALARM,
             &title("Finding", finding),
-            [table::reproduce_command(finding, program)],
+            [finding.reproduce_command(program)],
         ),
     }
 }
@@ -68,7 +68,7 @@ pub fn summarize(results: &Exploration, program: &str) -> String {
             block(
                 WARNING,
                 &title(kind, finding),
-                [table::reproduce_command(finding, program)],
+                [finding.reproduce_command(program)],
             )
         });
     }
@@ -119,7 +119,7 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
     lines.extend([
         finding.hint.clone(),
         format!("Shown by:  {}", table::list(&experiments)),
-        format!("Reproduce: {}", table::reproduce_command(finding, program)),
+        format!("Reproduce: {}", finding.reproduce_command(program)),
         format!(
             "To accept it, add {} to `accept` of `explore` in kitchen.yml.",
             finding.accept

@@ -114,7 +114,7 @@ impl Page<'_> {
                 h3 { (Text(&finding.message)) }
                 p.where { (kind) span.cause { (finding.rule.word()) } " " (Text(&finding.hint)) }
                 @if !finding.logs.is_empty() { pre.output { (Text(&finding.logs.join("\n"))) } }
-                p.hint { "Reproduce: " code { (Text(&table::reproduce_command(finding, self.program))) } }
+                p.hint { "Reproduce: " code { (Text(&finding.reproduce_command(self.program))) } }
                 p.ways { "Shown by" @for trial in trials { " · " a href=[self.link(trial)] { (Text(&trial.name)) } } }
             }
         }

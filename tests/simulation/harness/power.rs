@@ -1,4 +1,4 @@
-//! What the driver `power-simulation` adds. `/data` is a volume, and a machine with a file
+//! Power operations of the driver `power-simulation`. `/data` is a volume, and a machine with a file
 //! `ignores-term` must be killed.
 
 use std::net::IpAddr;

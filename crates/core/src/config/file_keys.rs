@@ -77,7 +77,7 @@ pub(crate) const COMPOSE_KEYS: &[Key] = keys! {
     restart: Either(&[Word("keep"), Word("until-healthy")]), default "until-healthy";
 };
 
-pub(crate) const BASED_ON: &[Key] = keys! {
+const BASED_ON: &[Key] = keys! {
     /// The other kitchen file, relative to the project.
     file: Text, required;
     /// The multisuite of the cluster.
@@ -138,7 +138,7 @@ const EXPLORE: &[Key] = keys! {
         rule: Text, required;
         /// A member or service that was hit or broke.
         member: Text, required;
-        /// The fault.
+        /// Accept the finding only under this fault.
         fault: Text, default "any";
     }));
 };

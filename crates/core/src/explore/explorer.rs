@@ -422,7 +422,8 @@ impl<'a> Explorer<'a> {
             ..
         } = finding;
         let title = format!(
-            "{message}\n{hint}\nRun this test in the project: KITCHEN_YAML={reproducer} kitchen test --destroy=always"
+            "{message}\n{hint}\nRun this test in the project: {}",
+            finding.reproduce_command("kitchen")
         );
         let template = &self.shared.stack.template;
         template.write(

@@ -13,6 +13,14 @@ use super::template::DIRECTORY;
 const NAME_LENGTH: usize = 120;
 
 impl Finding {
+    /// The shell command that runs the reproducer from the root of the project.
+    pub fn reproduce_command(&self, program: &str) -> String {
+        format!(
+            "KITCHEN_YAML={} {program} test --destroy=always",
+            self.reproducer
+        )
+    }
+
     pub(super) fn new(
         stack: &Stack,
         map: &ServiceMap,

@@ -63,7 +63,7 @@ pub(super) struct Shared<'a> {
 
 pub(super) struct Lab<'a> {
     shared: &'a Shared<'a>,
-    /// Of the names of its machines.
+    /// Appended to the names of this copy's machines.
     suffix: String,
     may_have_machines: Cell<bool>,
     /// Whether its last run has shown that the cluster works.
@@ -195,7 +195,7 @@ impl<'a> Lab<'a> {
             (shared.options.control.clone(), std::sync::mpsc::channel());
         control.timeline_listener = Some(Arc::new(move |entry| drop(sender.send(entry.clone()))));
         let options = run::Options {
-            seed: shared.stack.settings.seed.unwrap_or(1),
+            seed: shared.stack.settings.seed(),
             ..run::Options::default()
         };
         let RunHandle {

@@ -29,7 +29,7 @@ pub(super) struct Observation {
     pub subject: String,
     /// By the numbers of the steps. The user's own steps have none.
     pub roles: BTreeMap<usize, Role>,
-    /// By instance.
+    /// Maps each instance name to its suite.
     pub suites: HashMap<String, String>,
     pub entries: Vec<Entry>,
     pub took: Duration,

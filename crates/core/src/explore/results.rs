@@ -120,6 +120,8 @@ impl Exploration {
     /// Its file beside the record.
     pub const FILE: &str = "exploration.json";
 
+    /// Returns `None` if the file does not exist.
+    ///
     /// # Errors
     /// The file is damaged, or has a newer format.
     pub fn read(path: &Path) -> io::Result<Option<Self>> {

@@ -26,7 +26,7 @@ pub(super) fn list_open(
         .chain(results.not_covered.unsupported.keys())
         .chain(taken)
         .collect();
-    let mut list = list_experiments(&results.map, stack.settings.seed.unwrap_or(1));
+    let mut list = list_experiments(&results.map, stack.settings.seed());
     list.retain(|it| !closed.contains(&it.name()) && is_wanted(stack, it));
     // Docker's own pause between restarts would exceed the rule after so long an outage.
     list.retain(|it| {

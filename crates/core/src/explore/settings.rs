@@ -36,6 +36,10 @@ pub(super) struct Acceptance {
 }
 
 impl Settings {
+    pub(super) fn seed(&self) -> u32 {
+        self.seed.unwrap_or(1)
+    }
+
     pub fn read(config: &Config, problems: &mut Problems) -> Self {
         let mut top = Fields::new(&config.tree, TOP, &config.sources, problems);
         let Some(mut fields) = top.inner("explore") else {

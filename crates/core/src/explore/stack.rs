@@ -30,7 +30,7 @@ pub struct Stack {
 
 impl Stack {
     /// `project` is the user's kitchen file, if there is one. Without a cluster in that, the Compose files
-    /// of the directory are explored. A project can have only one at a time.
+    /// of the directory are explored. Only one `Stack` can be open for a project at a time.
     ///
     /// # Errors
     /// There is nothing to explore, or the settings do not fit.
@@ -183,7 +183,7 @@ impl Stack {
     /// The plan of `command` for the user's own steps.
     ///
     /// # Errors
-    /// As [`Session::plan`].
+    /// The command cannot be planned for this cluster.
     pub fn plan(&self, command: Command) -> Result<Plan, plan::Error> {
         plan_only_cluster(&self.session, command)
     }

@@ -10,10 +10,7 @@ use super::results::{Edge, Service, ServiceMap};
 use super::stack::{Stack, stem};
 use crate::matrix::Instance;
 use crate::timeline::Observed;
-use crate::timeline::members::Change;
-
-/// Programs get ports from here on at random.
-const FIRST_EPHEMERAL_PORT: u16 = 32768;
+use crate::timeline::members::{Change, FIRST_EPHEMERAL_PORT};
 
 type Names = BTreeSet<String>;
 

@@ -7,6 +7,9 @@ use banquet_sdk::Status;
 use banquet_sdk::monitor::Ending;
 use serde::{Serialize, Serializer};
 
+/// Linux gives ports from here on to programs that ask for any port.
+pub(crate) const FIRST_EPHEMERAL_PORT: u16 = 32768;
+
 /// A change of a member, and its condition afterwards.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct MemberChange {

@@ -5,12 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use banquet_sdk::Status;
 use banquet_sdk::monitor::{Ending, Reading};
 
-use crate::timeline::members::{Change, MemberChange};
+use crate::timeline::members::{Change, FIRST_EPHEMERAL_PORT, MemberChange};
 
 /// A change within this many microseconds after a step is that step's: a signal needs a moment.
 const GRACE: u64 = 500_000;
-/// Linux gives ports from here on to programs that ask for any port.
-const FIRST_EPHEMERAL_PORT: u16 = 32768;
 const MAX_PORTS: usize = 256;
 /// The exit code after SIGTERM.
 const TERMINATED: i64 = 143;

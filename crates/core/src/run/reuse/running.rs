@@ -14,6 +14,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::member::Member;
 use crate::run::members::runner::Runner;
+use crate::timeline::members::FIRST_EPHEMERAL_PORT;
 
 /// The command is among the processes that it lists, each time in the same way. The table of the
 /// monitor grows with the traffic, and is not a setting of the machine.
@@ -23,7 +24,6 @@ echo mounts:$(wc -l </proc/mounts)
 echo firewall rules:$({ nft list ruleset || iptables -S; } 2>/dev/null | sed '/^table inet banquet_traffic /,/^}/d' | wc -l)
 echo; grep -h ' 0A ' /proc/net/tcp /proc/net/tcp6
 echo; cat /proc/[0-9]*/stat";
-const FIRST_RANDOM_PORT: u16 = 32768;
 
 /// Nothing is known of Windows, or of the workstation itself.
 pub(crate) async fn running(
@@ -69,7 +69,7 @@ fn ports<'a>(lines: impl Iterator<Item = &'a str>) -> BTreeSet<u16> {
     };
     lines
         .filter_map(port)
-        .filter(|it| *it < FIRST_RANDOM_PORT)
+        .filter(|it| *it < FIRST_EPHEMERAL_PORT)
         .collect()
 }
 
