@@ -26,7 +26,7 @@ const OFTEN: SignedDuration = SignedDuration::from_secs(1);
 pub struct Writer {
     dir: PathBuf,
     /// Holds the lock.
-    _first: File,
+    first: File,
     file: BufWriter<File>,
     /// Number of the part that is written, from 0, and its bytes.
     part: u32,
@@ -61,7 +61,7 @@ impl Writer {
         }
         let mut writer = Self {
             dir: dir.into(),
-            _first: file.try_clone()?,
+            first: file.try_clone()?,
             file: BufWriter::with_capacity(WAITING, file),
             part: 0,
             length: 0,
@@ -189,6 +189,8 @@ impl Drop for Writer {
     fn drop(&mut self) {
         // Nobody can be informed; the record is read as far as it goes.
         let _ = self.flush();
+        // Closing is not enough: a child that another thread is starting has a copy of the descriptor.
+        let _ = self.first.unlock();
     }
 }
 

@@ -154,7 +154,10 @@ impl Lock {
             return Ok(Found::Free);
         };
         match os::try_lock_shared(&file) {
-            Ok(()) => Ok(Found::Killed(holder)),
+            Ok(()) => {
+                let _ = file.unlock();
+                Ok(Found::Killed(holder))
+            }
             Err(TryLockError::WouldBlock) => Ok(Found::Held(holder)),
             Err(TryLockError::Error(error)) => Err(unreadable(error)),
         }
@@ -185,6 +188,8 @@ impl Drop for Lock {
             Some(holder) => note(&mut self.file, holder),
             None => self.file.set_len(0),
         };
+        // Closing is not enough: a child that another thread is starting has a copy of the descriptor.
+        let _ = self.file.unlock();
     }
 }
 
@@ -225,6 +230,16 @@ mod tests {
         assert_eq!(next.killed, None);
     }
 
+    #[cfg(unix)]
+    #[test]
+    fn inherited_descriptor_does_not_keep_a_dropped_lock() {
+        let kitchen = tempfile::tempdir().unwrap();
+        let held = Lock::take(kitchen.path(), "web", "test", None).unwrap();
+        let _inherited = held.file.try_clone().unwrap();
+        drop(held);
+        assert!(Lock::take(kitchen.path(), "web", "heal", None).is_ok());
+    }
+
     #[test]
     fn it_is_known_that_the_last_holder_was_killed() {
         let kitchen = tempfile::tempdir().unwrap();
@@ -234,6 +249,7 @@ mod tests {
         let mut held = take(Some("r1"));
         assert!(matches!(look(), Found::Held(by) if by.run.as_deref() == Some("r1")));
         // A killed process lets go of the lock and does not empty the file.
+        let _ = held.file.unlock();
         held.file = File::options()
             .write(true)
             .open(path(kitchen.path(), "web"))
