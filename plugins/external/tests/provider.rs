@@ -74,7 +74,7 @@ async fn it_conforms() {
     let can = say(&CAPABILITIES.replace(r#"["exec","#, r#"["custom","#));
     let failed = say(&PASSED.replace("passed", "failed"));
     let run = format!(
-        "if [ -n \"$(grep bad run.json)\" ]; then {failed}; else {}; fi",
+        "if [ -n \"$(grep no-such-channel run.json)\" ]; then {failed}; else {}; fi",
         say(PASSED)
     );
     let bench = Bench::new(&can, &say(OK), &run);
@@ -86,7 +86,7 @@ async fn it_conforms() {
         connection: &*connection,
         root: bench.fixture.root(),
         good: json!({"command": command}),
-        failing: json!({"command": command, "channel": "bad"}),
+        failing: json!({"command": command, "channel": "no-such-channel"}),
         wrong: (
             json!({"command": command, "pass_env": {"A": 1}}),
             "/pass_env",
