@@ -232,6 +232,9 @@ fn override_settings(settings: &mut Settings, args: Explore) {
 }
 
 fn confirm(foreign: &[&str]) -> Result<(), CliError> {
+    /// A build job can have a terminal at which nobody sits.
+    const ANSWER_LIMIT: Duration = Duration::from_secs(300);
+
     if foreign.is_empty() {
         return Ok(());
     }
@@ -242,7 +245,11 @@ fn confirm(foreign: &[&str]) -> Result<(), CliError> {
     let mut answer = String::new();
     if io::stdin().is_terminal() && io::stderr().is_terminal() {
         mask::note(&format!("Warning: {message}. Type `yes` to go on."));
-        io::stdin().read_line(&mut answer)?;
+        let (sender, lines) = std::sync::mpsc::channel();
+        std::thread::spawn(move || sender.send(io::stdin().lines().next()));
+        if let Ok(Some(line)) = lines.recv_timeout(ANSWER_LIMIT) {
+            answer = line?;
+        }
     }
     if answer.trim() == "yes" {
         Ok(())

@@ -135,7 +135,7 @@ pub fn list_gaps(results: &Exploration) -> Vec<String> {
     if !gaps.not_run.is_empty() {
         let names = Vec::from_iter(gaps.not_run.iter().map(|it| format!("`{it}`")));
         lines.push(format!(
-            "{} did not run: {}. Add `--resume` to go on.",
+            "{} did not run: {}. To go on, repeat `explore` with `--resume`.",
             count_of(names.len(), "experiment"),
             list(&names)
         ));

@@ -239,11 +239,7 @@ impl<'a> Explorer<'a> {
         let mut seen = match prepare() {
             Ok(test) => lab.run(&name, test).await?,
             Err(failure) => {
-                self.results
-                    .borrow_mut()
-                    .not_covered
-                    .unsupported
-                    .insert(name, failure.message);
+                self.add_unsupported(name, &failure);
                 return Ok(());
             }
         };
@@ -255,11 +251,7 @@ impl<'a> Explorer<'a> {
             seen = lab.run(&name, prepare()?).await?;
         }
         if let Some(failure) = seen.failure().filter(|it| it.cause == Cause::Config) {
-            self.results
-                .borrow_mut()
-                .not_covered
-                .unsupported
-                .insert(name, failure.message.clone());
+            self.add_unsupported(name, failure);
             return Ok(());
         }
         let symptoms = find_symptoms(experiment, &seen, settings);
@@ -268,6 +260,11 @@ impl<'a> Explorer<'a> {
             self.investigate(lab, experiment, symptom, &seen).await?;
         }
         Ok(())
+    }
+
+    fn add_unsupported(&self, name: String, failure: &Failure) {
+        let gaps = &mut self.results.borrow_mut().not_covered;
+        gaps.unsupported.insert(name, failure.message.clone());
     }
 
     fn add_trial(&self, experiment: &Experiment, seen: &Observation, symptoms: &[Symptom]) {

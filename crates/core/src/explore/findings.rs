@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::catalog::hash;
 use super::experiment::{Experiment, Fault, Rule};
 use super::observation::{LineShapes, Observation};
 use super::results::{Exploration, Finding, ServiceMap};
@@ -32,10 +33,6 @@ impl Finding {
             Rule::Stops => (Fault::Stop, experiment.target.name.clone()),
             _ => (experiment.fault, experiment.name()),
         };
-        let words = name
-            .split(|it: char| !it.is_ascii_alphanumeric())
-            .filter(|it| !it.is_empty());
-        let name = Vec::from_iter(words).join("-");
         let qualifier = if fault.extends_restart() && rule.is_related_to(Rule::Recovers) {
             format!(", fault: {}", fault.word())
         } else {
@@ -57,7 +54,7 @@ impl Finding {
             members: BTreeSet::from_iter(experiment.members().chain(&symptom.members).cloned())
                 .into_iter()
                 .collect(),
-            reproducer: format!("{DIRECTORY}/{}-{name:.NAME_LENGTH$}.yml", rule.word()),
+            reproducer: format!("{DIRECTORY}/{}-{}.yml", rule.word(), file_stem(&name)),
             confirmed: false,
             message: symptom.message.clone(),
             hint: suggest(stack, experiment, rule),
@@ -153,6 +150,24 @@ impl Exploration {
     }
 }
 
+/// A digest stands for what the name loses, so that one reproducer does not replace another.
+fn file_stem(experiment: &str) -> String {
+    let is_kept = |it: char| it.is_ascii_alphanumeric() || "-_.".contains(it);
+    let words = experiment
+        .split(|it| !is_kept(it))
+        .filter(|it| !it.is_empty());
+    let stem = Vec::from_iter(words).join("-");
+    if stem.len() <= NAME_LENGTH
+        && experiment
+            .chars()
+            .all(|it| is_kept(it) || " ,>".contains(it))
+    {
+        stem
+    } else {
+        format!("{stem:.NAME_LENGTH$}-{:08x}", hash(experiment))
+    }
+}
+
 /// The services of which the experiment deprives their clients.
 fn list_causes(map: &ServiceMap, experiment: &Experiment, rule: Rule) -> BTreeSet<String> {
     let mut causes = BTreeSet::from_iter(experiment.targets().map(|it| it.service.clone()));
@@ -202,4 +217,19 @@ fn suggest(stack: &Stack, experiment: &Experiment, rule: Rule) -> String {
         _ => "a client keeps a broken connection, or does not release something after an error",
     };
     format!("A common cause: {usual}.")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn similar_members_get_different_reproducers() {
+        assert_eq!(file_stem("cut web > db, long"), "cut-web-db-long");
+        let long = ["a", "b"].map(|end| "x".repeat(300) + end);
+        for [first, second] in [["a_b", "a-b"], ["数据", "缓存"], [&long[0], &long[1]]] {
+            assert_ne!(file_stem(first), file_stem(second));
+            assert!(file_stem(first).len() < 200);
+        }
+    }
 }

@@ -28,6 +28,13 @@ pub struct Control {
     pub(crate) timeline_listener: Option<crate::timeline::Listener>,
 }
 
+impl Control {
+    /// Whether the run belongs to `kitchen explore`, the only listener of a timeline.
+    pub(crate) fn is_exploration(&self) -> bool {
+        self.timeline_listener.is_some()
+    }
+}
+
 /// A way to ask a person.
 #[async_trait]
 pub trait Approver: Send + Sync {

@@ -93,7 +93,7 @@ pub(crate) async fn explain(
         failure.hints.extend(hints);
     }
     // An exploration removes the machines, so nobody can look at their logs later.
-    if job.run.control.timeline_listener.is_some() {
+    if job.run.control.is_exploration() {
         let logs = job
             .members
             .living()

@@ -87,9 +87,8 @@ pub(crate) async fn before_top_level_step(job: &Job<'_>, number: usize) {
             .flat_map(|it| &it.steps)
             .any(|node| node.has(&|step| is_wanted(step)))
     };
-    // A listener needs the traffic of each check, even without a fault.
-    let has_faults =
-        has(&|step| step.form().sets_faults) || job.run.control.timeline_listener.is_some();
+    // An exploration needs the traffic of each check, even without a fault.
+    let has_faults = has(&|step| step.form().sets_faults) || job.run.control.is_exploration();
     let expects_faults = has_faults || has(&|step| can_request_faults(job, step));
     open_monitors(
         job,
