@@ -172,13 +172,15 @@ impl<'a> Writer<'a> {
                     ..experiment.clone()
                 }));
             }
-            (Rule::Recovers, Variation::Brief | Variation::Idle)
-                if experiment.fault.switches_off() =>
+            // The key `for` would be shorter, but it waits for `ready` before the rule's time begins.
+            (Rule::Recovers, Variation::Brief)
+                if experiment.fault.switches_off() && self.stack.check.is_some() =>
             {
-                let (experiment, mut short) = test(experiment);
-                short.retain(|it| !matches!(it.role, Role::Watch | Role::Repair));
-                short[0].step["for"] = seconds(BRIEF);
-                candidates.push((experiment, short));
+                let (experiment, mut idle) = test(experiment);
+                for watch in idle.iter_mut().filter(|it| it.role == Role::Watch) {
+                    *watch = line(Role::Watch, "", sleep(BRIEF));
+                }
+                candidates.push((experiment, idle));
             }
             _ => {}
         }
