@@ -347,3 +347,28 @@ fn mistakes_in_the_keys_are_shown() {
             .prints(message);
     }
 }
+
+#[test]
+fn slow_failure_does_not_extend_the_time_of_a_probe() {
+    // The fourth run begins after 27 seconds, and would fail after 36.
+    for (repaired_after, exit_code) in [(29, 0), (34, 10)] {
+        let mut sim = Simulation::default();
+        sim.project(&format!(
+            "
+suites: [{{name: db}}]
+multisuites:
+- name: m
+  steps:
+  - {{step: exec db, command: 'true'}}
+  - concurrent:
+    - {{step: exec db, command: sleep {repaired_after}; touch /ok}}
+    - probe:
+        command: touch /passes; test -e /ok || rm /passes; test -e /passes || sleep 9; test -e /passes
+        from: db
+        within: 30s
+        allow_hangs: true
+"
+        ));
+        sim.kitchen("test").exits(exit_code);
+    }
+}

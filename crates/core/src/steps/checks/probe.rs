@@ -57,7 +57,8 @@ impl Declare for ProbeStep {
                 interval: DURATION, default "100ms";
                 /// A run that takes longer is ended, and fails the step.
                 limit: DURATION, default "60s";
-                /// A run that reaches `limit` counts like any that fails.
+                /// A run that reaches `limit` counts like any that fails. While the check fails, a run that
+                /// outlasts `within` by a second is replaced by a new one.
                 allow_hangs: Flag, default "false";
                 /// A run that fails counts like one that passes.
                 allow_errors: Flag, default "false";
@@ -246,7 +247,12 @@ impl ProbeStep {
             (Steadiness::new(self.demands, record.began), 0..MAX_EXCUSES);
         loop {
             let began = evidence.clock().now();
-            let failed = self.run_once(cx, &checks).await?;
+            let early_end = steadiness.replace_after(began).map(Duration::from_micros);
+            let limit = early_end.map_or(self.limit, |it| it.min(self.limit));
+            let failed = self.run_once(cx, &checks, limit).await?;
+            if limit < self.limit && failed.as_ref().is_some_and(|it| it.has_hung) {
+                continue;
+            }
             let run = Period::new(began, evidence.clock().now());
             if failed.is_some()
                 && evidence.stalls().overlaps(began, run.ended)
@@ -283,11 +289,10 @@ impl ProbeStep {
         &self,
         cx: StepContext<'_>,
         checks: &[Arc<Step>],
+        limit: Duration,
     ) -> Result<Option<FailedRun>, Failure> {
         let started = Instant::now();
-        let scope = cx
-            .scope
-            .within(Some(&TimeLimit::new(self.limit, "its `limit`")));
+        let scope = cx.scope.within(Some(&TimeLimit::new(limit, "its `limit`")));
         for check in checks {
             let Err((failure, output)) = cx.within(&scope).run_unreported(check).await else {
                 continue;
@@ -302,7 +307,7 @@ impl ProbeStep {
                 last_lines: last_lines
                     .map(|it| shorten_line(&escapes::shown(it)))
                     .collect(),
-                has_hung: started.elapsed() >= self.limit,
+                has_hung: started.elapsed() >= limit,
             };
             // A fault can keep a check from starting, for example on a member that is off.
             let is_hopeless = run.is_broken() && cx.evidence().disturbances(0).is_empty();

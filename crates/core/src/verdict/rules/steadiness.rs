@@ -8,6 +8,8 @@ use crate::timeline::{Period, Repetitions};
 /// check that fails every few runs would soon pass by luck.
 const RELAPSE_FACTOR: u32 = 3;
 const MAX_EXTRA_RUNS: u32 = 50;
+/// A quick run that spans the end of `within` has this time to finish.
+const GRACE: u64 = 1_000_000;
 
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 pub(crate) struct Demands {
@@ -39,6 +41,17 @@ impl Steadiness {
             streak: 0,
             extra_runs: 0,
         }
+    }
+
+    /// The time after which a run that begins `now` must give way to a new one. A slow failure that
+    /// spans the end of `within` would otherwise extend that time, because only the next run counts.
+    pub fn replace_after(&self, now: u64) -> Option<u64> {
+        let (demands, measured) = (self.demands, &self.measured);
+        let is_failing =
+            measured.runs > 0 && measured.passing_since.is_none() && !measured.has_hung;
+        let remaining = demands.within.saturating_sub(now - measured.began);
+        (is_failing && remaining > 0 && demands.allows_hangs && !demands.allows_errors)
+            .then(|| remaining.saturating_add(GRACE))
     }
 
     /// Returns whether the result is known. It is then in `measured.passed`.
