@@ -57,17 +57,27 @@ fn long_outage<'a>(results: &'a Exploration, experiment: &Experiment) -> Option<
     results.experiments.iter().find(|it| it.name == name)
 }
 
-/// Whether the recovery takes longer after a long outage than after a brief one, as with a growing backoff.
-fn has_slowed_down(results: &Exploration, next: &Experiment) -> bool {
-    let restarts = results
-        .experiments
+/// Whether a recovery took much longer than after a brief restart, as with a growing backoff. One outage
+/// can end just before a retry, so the early starts of the clients count too.
+fn has_slowed_down(trials: &[Trial], service: &str) -> bool {
+    let fastest = |name: &str| {
+        let restarts = trials
+            .iter()
+            .filter(|it| it.target == name && it.fault.switches_off());
+        restarts.filter_map(|it| it.recovery).reduce(f64::min)
+    };
+    let expected = |trial: &Trial| match (trial.fault, trial.variation) {
+        (Fault::Kill, Variation::Long) if trial.target == service => fastest(service),
+        (Fault::EarlyStart, _) => {
+            let client = trial.target.strip_suffix(&format!(" > {service}"))?;
+            Some(fastest(service)?.max(fastest(client)?))
+        }
+        _ => None,
+    };
+    trials
         .iter()
-        .filter(|it| it.target == next.target.name && it.fault.switches_off());
-    let fastest = restarts.filter_map(|it| it.recovery).reduce(f64::min);
-    long_outage(results, next)
-        .and_then(|it| it.recovery)
-        .zip(fastest)
-        .is_some_and(|(long, fastest)| long > 2.0 * fastest + 2.0)
+        .filter_map(|it| it.recovery.zip(expected(it)))
+        .any(|(measured, expected)| measured > 2.0 * expected + 2.0)
 }
 
 pub(super) fn choose(
@@ -113,7 +123,7 @@ fn follows_up(next: &Experiment, known: &[&Finding], results: &Exploration) -> b
         (Fault::Stop, Variation::Brief) => known.iter().copied().any(hits_cause),
         // Damage such as a leak adds up over brief experiments, and new machines need a long one for that.
         (_, Variation::Long) => results.unconfirmed.iter().any(hits_cause),
-        (_, Variation::Longer) => has_slowed_down(results, next),
+        (_, Variation::Longer) => has_slowed_down(&results.experiments, &next.target.name),
         _ => false,
     }
 }
@@ -140,4 +150,41 @@ fn is_wanted(stack: &Stack, experiment: &Experiment) -> bool {
     is_allowed
         && (stack.check.is_some()
             || !matches!(experiment.variation, Variation::Idle | Variation::Busy))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    fn suspects_backoff(long_outage: f64, early_start: f64, client_restart: f64) -> bool {
+        let rows = [
+            ("db", "kill", "brief", 0.5),
+            ("db", "kill", "long", long_outage),
+            ("web > db", "early-start", "brief", early_start),
+            ("web", "kill", "brief", client_restart),
+            ("web > cache", "early-start", "brief", 29.0),
+        ];
+        let trials = rows.map(|(target, fault, variation, recovery)| {
+            from_value(json!({
+                "name": "", "target": target, "fault": fault, "variation": variation, "recovery": recovery,
+                "broken": [], "noticed": true, "restarted": false, "seconds": 0.0,
+            }))
+            .unwrap()
+        });
+        has_slowed_down(&trials, "db")
+    }
+
+    #[test]
+    fn either_slow_recovery_suggests_a_backoff() {
+        assert!(!suspects_backoff(1.0, 1.0, 0.5));
+        assert!(suspects_backoff(8.0, 1.0, 0.5));
+        assert!(suspects_backoff(1.0, 8.0, 0.5));
+    }
+
+    #[test]
+    fn client_that_always_starts_slowly_suggests_none() {
+        assert!(!suspects_backoff(1.0, 8.0, 9.0));
+    }
 }
