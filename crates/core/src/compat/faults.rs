@@ -30,6 +30,7 @@ macro_rules! conversions {
                 Planned::Power(Power::Start) => Box::<start::Start>::default(),
                 Planned::Power(Power::Kill) => Box::<kill::Kill>::default(),
                 Planned::Power(Power::Reboot) => Box::<reboot::Reboot>::default(),
+                Planned::Power(Power::Resume) => Box::<resume::Resume>::default(),
                 $($($planned)* => Box::new($module::$type $({ $($field),* })?),)*
                 Planned::Partition => Box::new(Partition { is_one_way: false }),
                 Planned::Packets(Packets::OneWay(100.0)) => Box::new(Partition { is_one_way: true }),
@@ -43,7 +44,6 @@ macro_rules! conversions {
 
 conversions! {
     pause::Pause = [Planned::Power(Power::Pause)];
-    resume::Resume = [Planned::Power(Power::Resume)];
     delay::Delay { by, jitter } = [Planned::Delay { by, jitter }];
     duplicate::Duplicate { percent } = [Planned::Packets(Packets::Duplicate(percent))];
     reorder::Reorder { percent } = [Planned::Packets(Packets::Reorder(percent))];

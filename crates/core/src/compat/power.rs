@@ -9,7 +9,7 @@ use crate::matrix::Fault as Planned;
 use crate::state::{Damage, Impact};
 use crate::step::{Declare, DescribeFault, EncodeFault};
 use crate::steps::faults::power::options::PowerOptions;
-use crate::steps::faults::power::{kill, reboot, recreate, start, stop};
+use crate::steps::faults::power::{kill, reboot, recreate, resume, start, stop};
 
 macro_rules! conversions {
     ($($type:ty = $released:expr;)*) => {
@@ -39,6 +39,7 @@ conversions! {
     start::Start = Some(Power::Start);
     kill::Kill = Some(Power::Kill);
     reboot::Reboot = Some(Power::Reboot);
+    resume::Resume = Some(Power::Resume);
     recreate::Recreate = None;
 }
 

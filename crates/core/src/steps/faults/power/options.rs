@@ -15,6 +15,11 @@ pub(super) const NEW_ADDRESS: Key = key! {
     new_address: Flag, default "false"
 };
 
+pub(super) const WAIT: Key = key! {
+    /// With `false`, it does not wait for `ready` or a health check.
+    wait: Flag, default "true"
+};
+
 /// Each step reads only some of them. This is a stored format.
 #[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]

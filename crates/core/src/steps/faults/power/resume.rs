@@ -2,19 +2,27 @@
 
 use banquet_sdk::{Power, Status};
 
+use super::options::{PowerOptions, WAIT, is_turned_off};
 use crate::step::*;
 
-pub(crate) struct Resume;
+#[derive(Default)]
+pub(crate) struct Resume(pub PowerOptions);
 
 impl Declare for Resume {
     const FORM: Form = Form {
         meaning: "Continues members that `pause` froze.",
+        declared_keys: keys! {
+            WAIT;
+        },
         example: "- pause web1\n- resume web1",
         ..Form::fault("resume MEMBERS")
     };
 
-    fn read(_: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        Ok(Self)
+    fn read(fields: &mut Fields<'_, '_>, _: &mut Draft<'_>) -> Result<Self, Incomplete> {
+        Ok(Self(PowerOptions {
+            skips_wait: is_turned_off(fields, "wait"),
+            ..PowerOptions::default()
+        }))
     }
 }
 
@@ -25,6 +33,10 @@ impl DescribeFault for Resume {
 
     fn require(&self, abilities: &Abilities<'_>) -> Result<(), Error> {
         abilities.require_power(Power::Resume, &[])
+    }
+
+    fn keys(&self) -> Vec<(&'static str, String)> {
+        self.0.keys()
     }
 
     fn persistence(&self) -> Persistence {
@@ -38,6 +50,10 @@ impl DescribeFault for Resume {
 
 #[async_trait]
 impl Fault for Resume {
+    fn awaits_ready(&self) -> bool {
+        !self.0.skips_wait
+    }
+
     async fn set(&self, target: &FaultTarget<'_>) -> Result<(), Failure> {
         if target.status().await? != Status::Paused {
             let message = format!(
@@ -58,7 +74,12 @@ impl Fault for Resume {
 
 #[cfg(test)]
 mod tests {
-    use crate::steps::tests::assert_refused;
+    use crate::steps::tests::{assert_planned, assert_refused};
+
+    #[test]
+    fn need_not_wait() {
+        assert_planned("{step: resume a, wait: false}", "wait: false");
+    }
 
     #[test]
     fn takes_no_duration() {

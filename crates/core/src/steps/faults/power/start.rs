@@ -2,7 +2,7 @@
 
 use banquet_sdk::{Power, Status};
 
-use super::options::{NEW_ADDRESS, PowerOptions, is_turned_off};
+use super::options::{NEW_ADDRESS, PowerOptions, WAIT, is_turned_off};
 use crate::step::*;
 
 #[derive(Default)]
@@ -13,8 +13,7 @@ impl Declare for Start {
         meaning: "Switches members on, and waits until they are reachable and `ready`.",
         declared_keys: keys! {
             NEW_ADDRESS;
-            /// With `false`, it does not wait for `ready` or a health check.
-            wait: Flag, default "true";
+            WAIT;
         },
         example: "- kill web1\n- start web1",
         ..Form::fault("start MEMBERS")
