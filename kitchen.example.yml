@@ -13,7 +13,7 @@ kitchen:
 
 # compose: compose.yaml     # its services are suites: docs/compose.md. Or, also on a platform:
 # compose: {files: [compose.yaml], profiles: [debug], env_file: test.env, environment: {TAG: "2"}}
-# compose: {mounts: private, shared: [./reports], ports: publish, restart: keep}   # docs/compose-copy.md
+# compose: {mounts: private, shared: [./reports], ports: publish, restart: keep, health: direct}   # docs/compose-copy.md
 
 driver:
   name: sandbox             # sandbox, docker, qemu, metal, vagrant, openstack, kubernetes, proxy, exec, dummy

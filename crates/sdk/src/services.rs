@@ -69,6 +69,12 @@ pub trait Services: Send + Sync {
     /// whether it is ready now. This may take some seconds.
     async fn confirm_health(&self, cx: &Context, state: &State) -> Result<Health>;
 
+    /// For a service that is [not ready](Health::NotReady) by its last health check: the result of a new
+    /// one. `None` if the caller must wait for [`Services::health`] to change.
+    async fn recheck_health(&self, _cx: &Context, _state: &State) -> Result<Option<Health>> {
+        Ok(None)
+    }
+
     /// Sends the output after `position` to [`Context::output`], and advances `position` with each
     /// line. With `follow`, it returns only when the service has ended.
     async fn read_output(

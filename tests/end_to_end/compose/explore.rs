@@ -94,6 +94,32 @@ fn own_kitchen_file_gets_private_mounts_and_host_ports() {
 }
 
 #[test]
+fn direct_health_check_does_not_wait_for_the_interval() {
+    if !needs("compose") {
+        return;
+    }
+    let services = format!("{ANCHORS}services:
+  web: {{<<: *base, init: true, command: sleep 999, healthcheck: {{test: test ! -e /broken, interval: 8s}}}}");
+    let steps = "[stop web, {step: start web, wait: false}, {step: wait web, timeout: 5s}]";
+    let file = |health: &str, steps: &str| {
+        format!("compose: {{health: {health}}}\nmultisuites: [{{name: m, steps: {steps}}}]")
+    };
+    let project = Project::new().file("compose.yaml", &services);
+    let broken = steps.replace("[stop", "[{step: exec web, command: touch /broken}, stop");
+    for (health, steps, exit_code, text) in [
+        ("direct", steps, 0, "wait web"),
+        ("direct", &broken, 10, "its health check exits with 1"),
+        ("engine", steps, 10, "is not healthy yet"),
+    ] {
+        project.write("kitchen.yml", &file(health, steps));
+        project
+            .kitchen("test --destroy=always")
+            .exits(exit_code)
+            .prints(text);
+    }
+}
+
+#[test]
 fn without_a_check_it_says_how_little_that_proves() {
     if needs("compose") {
         project(free_port())

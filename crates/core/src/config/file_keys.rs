@@ -75,6 +75,8 @@ pub(crate) const COMPOSE_KEYS: &[Key] = keys! {
     ports: Either(&[Word("publish"), Word("none")]), default "none";
     /// With `keep`, restart policies stay on, and only an exit that no policy undoes fails the test.
     restart: Either(&[Word("keep"), Word("until-healthy")]), default "until-healthy";
+    /// With `direct`, a wait runs the health check itself, and does not wait for the engine's `interval`.
+    health: Either(&[Word("direct"), Word("engine")]), default "engine";
 };
 
 const BASED_ON: &[Key] = keys! {

@@ -16,4 +16,7 @@ pub struct CopyOptions {
     /// Whether restart policies stay on, as `restart: keep` asks.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keeps_restart_policies: bool,
+    /// Whether a wait runs the health check itself, as `health: direct` asks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub checks_health_directly: bool,
 }

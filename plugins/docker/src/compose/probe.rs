@@ -7,7 +7,7 @@ use banquet_sdk::{Exec, Health, Result};
 use banquet_sdk_tools::compose::Lifetime;
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::tool::shorten_line;
-use bollard::models::{ContainerConfig, ContainerInspectResponse};
+use bollard::models::{ContainerConfig, ContainerInspectResponse, ContainerStateStatusEnum};
 
 use super::health::Subject;
 use crate::access::exec;
@@ -58,6 +58,19 @@ pub async fn confirm(engine: &Engine, subject: &Subject, is_recreated: bool) -> 
     Ok(Health::NotReady(format!(
         "is not healthy: its health check {reason}"
     )))
+}
+
+/// Runs the health check of a server whose container is running. Otherwise the engine knows better.
+pub async fn recheck(engine: &Engine, subject: &Subject) -> Result<Option<Health>> {
+    let found = find::inspect(engine, &subject.container).await?;
+    let can_answer = found.is_some_and(|it| {
+        let state = it.state.unwrap_or_default();
+        state.status == Some(ContainerStateStatusEnum::RUNNING) && state.health.is_some()
+    });
+    if !can_answer || subject.lifetime == Lifetime::OneShot {
+        return Ok(None);
+    }
+    confirm(engine, subject, false).await.map(Some)
 }
 
 pub async fn required_uptime(engine: &Engine, subject: &Subject) -> Result<Duration> {

@@ -85,6 +85,13 @@ impl Services for ComposeServices {
         probe::confirm(&engine, &member::subject(cx, state)?, is_recreated).await
     }
 
+    async fn recheck_health(&self, cx: &Context, state: &State) -> Result<Option<Health>> {
+        if !cx.config::<Settings>()?.checks_health_directly(cx) {
+            return Ok(None);
+        }
+        probe::recheck(&self.engine(cx, state).await?, &member::subject(cx, state)?).await
+    }
+
     async fn read_output(
         &self,
         cx: &Context,

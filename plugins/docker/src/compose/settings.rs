@@ -69,6 +69,11 @@ impl Settings {
             .is_ok_and(|it| it.copy.keeps_restart_policies)
     }
 
+    pub fn checks_health_directly(&self, cx: &Context) -> bool {
+        self.variant(cx)
+            .is_ok_and(|it| it.copy.checks_health_directly)
+    }
+
     pub fn project(&self, cx: &Context) -> Result<&Project> {
         Ok(&self.variant(cx)?.project)
     }

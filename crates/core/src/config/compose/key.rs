@@ -38,6 +38,10 @@ pub(super) fn apply(
                 copy.keeps_restart_policies =
                     is_first_word(key, ["keep", "until-healthy"], &entry.node, sources)?;
             }
+            "health" => {
+                copy.checks_health_directly =
+                    is_first_word(key, ["direct", "engine"], &entry.node, sources)?;
+            }
             _ => {
                 return Err(Problem::error(format!("unknown key `{key}` in `compose`"))
                     .at(sources, entry.key, "nothing reads this")

@@ -50,6 +50,9 @@ pub(crate) async fn wait_for_service(
                 (Some(search), ..) => search.look(machine).await?,
                 (_, Goal::ExitCode(expected), _) => check_exit(machine, &health, expected).await?,
                 (.., Health::Ready) => describe_lack(confirm_health(machine).await?),
+                (.., Health::NotReady(_)) => {
+                    describe_lack(recheck_health(machine).await?.unwrap_or(health))
+                }
                 (.., Health::Down(_))
                     if machine.is_exit_awaited() && machine.silenced_by().is_none() =>
                 {
@@ -119,6 +122,15 @@ async fn confirm_health(machine: &Machine<'_>) -> Result<Health, Failure> {
         return Ok(Health::Ready);
     }
     Ok(services.confirm_health(&cx, &state).await?)
+}
+
+async fn recheck_health(machine: &Machine<'_>) -> Result<Option<Health>, Failure> {
+    let Some((services, cx)) = machine.as_service() else {
+        return Ok(None);
+    };
+    Ok(services
+        .recheck_health(&cx, &machine.member.state())
+        .await?)
 }
 
 fn describe_lack(health: Health) -> Option<String> {
