@@ -44,7 +44,7 @@ const IGNORES_TERM: Bug = (
     "touch /data/ignores-term; touch /data/rows",
 );
 
-fn project(settings: &str, bugs: &[Bug]) -> Simulation {
+fn project(settings: &str, bugs: &[(&str, &str)]) -> Simulation {
     let mut sim = Simulation::default();
     sim.project(&SOUND.replace("SETTINGS", settings));
     for (sound, planted) in bugs {
@@ -173,10 +173,96 @@ fn plain_restart_replaces_the_harsher_fault_that_showed_the_bug() {
 fn symptom_that_does_not_repeat_fails_nothing() {
     let results = project(
         "only: db, budget: 40s",
-        &[("test -e /data/rows", "fail-on 2")],
+        &[("test -e /data/rows", "fail-once")],
     )
     .explore(|_| {});
     assert_eq!((results.cause(), results.unconfirmed.len()), (None, 1));
+}
+
+#[test]
+fn bug_of_the_second_restart_is_confirmed_by_repeating_the_fault() {
+    let bug = ("test -e /data/rows", "fail-on 2");
+    let reproducer = assert_found(bug, "db", "recovers recreate db");
+    assert!(
+        reproducer.contains("up to 4 times in a row"),
+        "{reproducer}"
+    );
+    let results = project("only: db, rules: {recovers: 2s}", &[bug]).explore(|_| {});
+    assert_eq!(results.findings.len(), 1);
+}
+
+#[test]
+fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
+    // Only `recreate` removes the file, and only the next start of app1 misses it.
+    let bug = (
+        "name: app1,",
+        "name: app1, start: 'test-on db /var/rows || service stop',",
+    );
+    let mut sim = project(
+        "fail_fast: true",
+        &[
+            ("touch /data/rows", "touch /data/rows; touch /var/rows"),
+            bug,
+        ],
+    );
+    let results = sim.explore(|_| {});
+    assert_eq!(results.findings[0].members, ["app1", "app2", "db"]);
+    let path = &results.findings[0].reproducer;
+    assert!(path.ends_with("after-recreate-db.yml"), "{path}");
+    sim.kitchen(&format!("test --file {path}")).exits(10);
+}
+
+/// `app` uses two more backends, and runs `command` in its setup.
+fn project_with_backends(command: &str) -> Simulation {
+    let settings = "fail_fast: true, only: [db, cache, queue], replicas: {app: [app1, app2]}";
+    let mut sim = project(&format!("{settings}, budget: 4m"), &[]);
+    sim.edit(
+        "- {name: lb}",
+        "- {name: lb}\n- {name: cache}\n- {name: queue}",
+    )
+    .edit("exec client,", "exec client cache queue,")
+    .edit(
+        "command: service proxies 1 db}",
+        &format!("command: 'service proxies 1 db; curl cache; curl queue; {command}'}}"),
+    );
+    sim
+}
+
+#[test]
+fn long_outage_of_all_backends_is_reduced_to_the_guilty_one() {
+    let mut sim = project_with_backends("service gives-up 50 queue");
+    let results = sim
+        .edit("budget:", "accept: [{rule: recovers, member: db}], budget:")
+        .explore(|_| {});
+    assert_eq!(describe(&results.findings), ["recovers kill queue"]);
+    assert!(results.unconfirmed.is_empty());
+    let shown_by = Vec::from_iter(results.findings[0].shown_by.keys());
+    assert_eq!(shown_by, ["kill all backends, longer"]);
+}
+
+#[test]
+fn bug_that_needs_two_outages_gets_a_brief_reproducer_with_both() {
+    let mut sim = project_with_backends("service gives-up 1 cache db");
+    let results = sim.explore(|_| {});
+    assert_eq!(describe(&results.findings), ["recovers kill cache db"]);
+    let path = &results.findings[0].reproducer;
+    let test = sim.kitchen(&format!("test --file {path}")).exits(10);
+    assert!(test.took < Duration::from_secs(60), "{:?}", test.took);
+}
+
+#[test]
+fn early_start_lasts_until_a_slow_client_has_started() {
+    let outage = |start: &str| {
+        let suite = format!("name: lb, start: 'service stop; later {start} service start'");
+        let results = project("only: [lb, app], budget: 4m", &[("name: lb", &suite)]).explore(|_| {});
+        let mut trials = results.experiments.into_iter();
+        trials
+            .rfind(|it| it.name == "early-start lb > app")
+            .unwrap()
+            .outage
+            .unwrap()
+    };
+    assert!(outage("0.1") < 7.0 && outage("20") > 25.0);
 }
 
 #[test]

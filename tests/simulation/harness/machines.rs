@@ -49,6 +49,8 @@ pub struct Machine {
     pub snapshots: BTreeMap<String, Files>,
     /// How often `fail-on` has run.
     pub counter: u32,
+    /// Whether `fail-once` has run.
+    pub has_failed: bool,
     /// Its service refuses each request whose number is a multiple of this, unless it is 0.
     pub lose_every: u32,
     requests: Cell<u32>,
@@ -109,6 +111,7 @@ impl Machines {
                 files: Files::new(),
                 snapshots: BTreeMap::new(),
                 counter: 0,
+                has_failed: false,
                 lose_every: 0,
                 requests: Cell::new(0),
                 end_of_input: CancellationToken::new(),

@@ -11,9 +11,12 @@
 //! | `service start`, `service stop`, `service loopback` | changes the machine's service |
 //! | `service needs SUITE`, `service tries SUITE` | lets the service ask another one for each request |
 //! | `service proxies TRIES SUITES` | the same for several in turn, whose names it looks up each time |
+//! | `service gives-up SECONDS SUITES` | stops the service once these members have all been off for so long |
+//! | `test-on SUITE FILE` | whether another member has the file |
 //! | `later SECONDS COMMAND` | runs the command in the background |
 //! | `crash CODE`, `vanish` | ends the machine's main process; removes the machine as a cleanup job would |
 //! | `fail-on NUMBERS` | prints `call N` for its Nth call on the machine, and fails if N is listed |
+//! | `fail-once` | fails at its first call in the project, whatever happens to the machines |
 //!
 //! Any other command is not found, and exits with 127. A machine with the file `/clocks` shares the clock of
 //! its host, and has the processes that it lists as `PID ROLE SOURCE NAME`.
@@ -193,6 +196,16 @@ impl Shell {
                 let suites = suites.iter().map(ToString::to_string).collect();
                 self.with_machine(|it| it.pool = (suites, tries.parse().unwrap()));
             }
+            ["service", "gives-up", seconds, ref suites @ ..] => {
+                self.give_up_later(seconds, suites)
+            }
+            ["test-on", suite, path] => {
+                let other = Self::new(&self.machines, &format!("{suite}-host"));
+                require(other.read_file(path).is_some())?;
+            }
+            ["fail-once"] => {
+                require(self.with_machine(|it| std::mem::replace(&mut it.has_failed, true)))?;
+            }
             ["later", seconds, ref command @ ..] => self.run_later(seconds, command),
             ["crash", code] => self.with_machine(|it| {
                 (it.status, it.ending) =
@@ -210,6 +223,27 @@ impl Shell {
         let script = format!("sleep {seconds}; {}", command.join(" "));
         // It ends with the runtime of the command.
         tokio::spawn(async move { shell.run_script(&script, &Discard).await });
+    }
+
+    fn give_up_later(&self, seconds: &str, suites: &[&str]) {
+        const TICK: Duration = Duration::from_millis(500);
+        let shell = Self::new(&self.machines, &self.instance);
+        let patience = Duration::from_secs(seconds.parse().unwrap());
+        let needed = Vec::from_iter(suites.iter().map(|it| format!("{it}-host")));
+        tokio::spawn(async move {
+            let is_off =
+                |name: &String| shell.machines.with(name, |it| it.status == Status::Stopped);
+            let mut outage = Duration::ZERO;
+            while outage < patience {
+                sleep(TICK).await;
+                outage = if needed.iter().all(is_off) {
+                    outage + TICK
+                } else {
+                    Duration::ZERO
+                };
+            }
+            shell.with_machine(|it| it.service = Service::Stopped);
+        });
     }
 
     fn append(&self, path: &str, text: &str) {

@@ -59,6 +59,7 @@ pub(super) async fn set_up(
     writer: Writer<'_>,
     name: &str,
 ) -> Result<Observation, Failure> {
+    lab.history.take();
     require_pass(
         lab.run(name, lab.prepare(&[], &writer.setup())?).await?,
         writer,

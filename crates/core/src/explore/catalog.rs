@@ -1,5 +1,7 @@
 //! All experiments for a map, in the order in which they run.
 
+use std::collections::HashSet;
+
 use super::experiment::{Experiment, Fault, Target, Variation};
 use super::results::{Service, ServiceMap};
 
@@ -7,8 +9,15 @@ use super::results::{Service, ServiceMap};
 pub(super) const MINOR_RANKS: [u8; 3] = [7, 8, 9];
 /// The first rank of the variations.
 pub(super) const VARIATION_RANK: u8 = 10;
+/// The rank of the minor brief experiments once time is short.
+pub(super) const LATE_RANK: u8 = VARIATION_RANK + 3;
 
-pub(super) fn list_experiments(map: &ServiceMap, seed: u32) -> Vec<Experiment> {
+/// Groups have only the services that `may_join`.
+pub(super) fn list_experiments(
+    map: &ServiceMap,
+    seed: u32,
+    may_join: &dyn Fn(&Target) -> bool,
+) -> Vec<Experiment> {
     let mut brief = Vec::from_iter(list_brief(map).into_iter().map(|it| Experiment {
         rank: rank(map, &it),
         ..it
@@ -24,8 +33,11 @@ pub(super) fn list_experiments(map: &ServiceMap, seed: u32) -> Vec<Experiment> {
             first.rank = 1;
         }
     }
-    let mut variations = list_variations(map);
+    let mut variations = [list_group_faults(map, may_join), list_variations(map)].concat();
     variations.sort_by_cached_key(|it| (it.rank, hash(&format!("{seed} {}", it.name()))));
+    // A group with one service gives an experiment that is also in a later round.
+    let mut names = HashSet::new();
+    variations.retain(|it| names.insert(it.name()));
     [brief, variations].concat()
 }
 
@@ -63,7 +75,9 @@ fn rank(map: &ServiceMap, experiment: &Experiment) -> u8 {
         Fault::Kill | Fault::Stop if is_whole && !is_used => 6,
         Fault::Isolate | Fault::Kill if *is_redundant => 6,
         Fault::Recreate if is_whole => 6,
-        Fault::Cut | Fault::Slow => 7,
+        // Only this lets attempts to connect hang, and one client fail while the others work.
+        Fault::Cut => 6,
+        Fault::Slow => 7,
         _ if is_used => 8,
         _ => 9,
     }
@@ -77,61 +91,106 @@ fn list_brief(map: &ServiceMap) -> Vec<Experiment> {
         {
             list.extend(
                 member_faults(map, &target)
-                    .map(|it| experiment(it, Variation::Brief, &target, None)),
+                    .map(|it| Experiment::new(it, Variation::Brief, &target, None)),
             );
         }
     }
     for (client, server) in edges(map) {
         list.extend(
-            Fault::OF_EDGES.map(|it| experiment(it, Variation::Brief, &client, Some(&server))),
+            Fault::OF_EDGES.map(|it| Experiment::new(it, Variation::Brief, &client, Some(&server))),
         );
     }
     list
 }
 
-fn list_variations(map: &ServiceMap) -> Vec<Experiment> {
-    use Variation::{Brief, Busy, Idle, InTurn, Long, Longer, Pair};
+/// A long fault takes as much time on many services as on one, and a confirmation finds the guilty one.
+/// These also show the bugs that need two faults at once.
+fn list_group_faults(map: &ServiceMap, may_join: &dyn Fn(&Target) -> bool) -> Vec<Experiment> {
+    use Variation::{Long, Longer};
+    let services = map.services.iter().map(whole).filter(may_join);
+    let (clients, mut backends): (Vec<_>, Vec<_>) =
+        services.partition(|it| map.servers_of(&it.service).next().is_some());
+    backends.retain(|it| map.has_clients(&it.service));
     let mut list = Vec::new();
     let mut add = |round: u8, fault, variation, target: &Target, other: Option<&Target>| {
         list.push(Experiment {
             rank: VARIATION_RANK + round,
-            ..experiment(fault, variation, target, other)
+            ..Experiment::new(fault, variation, target, other)
+        });
+    };
+    if let Some(backends) = Target::group("all backends", backends) {
+        add(0, Fault::Kill, Longer, &backends, None);
+        add(0, Fault::Kill, Long, &backends, None);
+        if let Some((users, used)) = group_with_clients(map, &clients, backends) {
+            add(2, Fault::EarlyStart, Long, &users, Some(&used));
+            add(2, Fault::Slow, Long, &users, Some(&used));
+        }
+    }
+    let inner = clients.into_iter().filter(|it| !it.is_entrance).collect();
+    if let Some(inner) = Target::group("all clients", inner) {
+        add(1, Fault::Pause, Long, &inner, None);
+    }
+    list
+}
+
+/// The `candidates` that use one of `servers`, and then `servers`.
+pub(super) fn group_with_clients(
+    map: &ServiceMap,
+    candidates: &[Target],
+    servers: Target,
+) -> Option<(Target, Target)> {
+    let is_server = |name: &String| servers.singles().iter().any(|it| it.service == *name);
+    let clients = candidates
+        .iter()
+        .filter(|it| map.servers_of(&it.service).any(is_server));
+    Some((
+        Target::group("all clients", clients.cloned().collect())?,
+        servers,
+    ))
+}
+
+fn list_variations(map: &ServiceMap) -> Vec<Experiment> {
+    use Variation::{Brief, Busy, Idle, InTurn, Long, Longer, Pair, Severe};
+    let mut list = Vec::new();
+    let mut add = |round: u8, fault, variation, target: &Target, other: Option<&Target>| {
+        list.push(Experiment {
+            rank: VARIATION_RANK + round,
+            ..Experiment::new(fault, variation, target, other)
         });
     };
     for service in &map.services {
         let (all, replicas) = (whole(service), replicas(map, service));
-        let round = if map.has_clients(&service.name) { 0 } else { 3 };
-        add(round, Fault::SilentKill, Idle, &all, None);
-        add(round, Fault::Kill, Long, &all, None);
-        add(round + 2, Fault::Kill, Longer, &all, None);
+        let is_used = map.has_clients(&service.name);
+        let round = if is_used { 2 } else { 5 };
+        add(
+            if is_used { 0 } else { 5 },
+            Fault::SilentKill,
+            Idle,
+            &all,
+            None,
+        );
         add(1, Fault::Kill, Busy, &all, None);
-        add(2, Fault::Stop, Busy, &all, None);
+        add(round + 1, Fault::Kill, Long, &all, None);
+        add(round + 3, Fault::Kill, Longer, &all, None);
+        add(4, Fault::Stop, Busy, &all, None);
         add(round + 2, Fault::Pause, Long, &all, None);
         if let [first, second, ..] = &replicas[..] {
             add(1, Fault::Kill, InTurn, second, Some(first));
-            add(1, Fault::Isolate, Long, first, None);
+            add(3, Fault::Isolate, Long, first, None);
         }
         for replica in replicas.iter().skip(1) {
             for fault in member_faults(map, replica) {
-                add(
-                    if matches!(fault, Fault::Kill | Fault::Pause) {
-                        1
-                    } else {
-                        4
-                    },
-                    fault,
-                    Brief,
-                    replica,
-                    None,
-                );
+                let is_basic = matches!(fault, Fault::Kill | Fault::Pause);
+                add(if is_basic { 2 } else { 6 }, fault, Brief, replica, None);
             }
         }
     }
     for (client, server) in edges(map) {
-        add(2, Fault::EarlyStart, Long, &client, Some(&server));
-        add(2, Fault::Slow, Long, &client, Some(&server));
-        add(2, Fault::Kill, Pair, &server, Some(&client));
-        add(3, Fault::Cut, Long, &client, Some(&server));
+        add(4, Fault::Slow, Severe, &client, Some(&server));
+        add(4, Fault::Kill, Pair, &server, Some(&client));
+        add(5, Fault::EarlyStart, Long, &client, Some(&server));
+        add(5, Fault::Cut, Long, &client, Some(&server));
+        add(6, Fault::Slow, Long, &client, Some(&server));
     }
     for (index, first) in map.services.iter().enumerate() {
         let share_client = |second: &&Service| {
@@ -142,25 +201,10 @@ fn list_variations(map: &ServiceMap) -> Vec<Experiment> {
             clients.any(|edge| map.servers_of(&edge.from).any(|it| *it == second.name))
         };
         if let Some(second) = map.services[index + 1..].iter().find(share_client) {
-            add(3, Fault::Pause, Pair, &whole(first), Some(&whole(second)));
+            add(5, Fault::Pause, Pair, &whole(first), Some(&whole(second)));
         }
     }
     list
-}
-
-fn experiment(
-    fault: Fault,
-    variation: Variation,
-    target: &Target,
-    other: Option<&Target>,
-) -> Experiment {
-    Experiment {
-        fault,
-        variation,
-        target: target.clone(),
-        other: other.cloned(),
-        rank: 0,
-    }
 }
 
 fn member_faults(map: &ServiceMap, target: &Target) -> impl Iterator<Item = Fault> {
@@ -177,6 +221,7 @@ fn whole(service: &Service) -> Target {
         members: service.members.clone(),
         is_entrance: !service.entrances.is_empty(),
         is_redundant: false,
+        parts: Vec::new(),
     }
 }
 
@@ -191,6 +236,7 @@ fn replicas(map: &ServiceMap, service: &Service) -> Vec<Target> {
         members: vec![member.clone()],
         is_entrance: service.entrances.contains(member),
         is_redundant: is_hidden && !service.entrances.contains(member),
+        parts: Vec::new(),
     }))
 }
 

@@ -1,6 +1,11 @@
 //! An experiment, and the rules that it can break.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
+
+/// A sentence counts the services of a larger group.
+const MAX_NAMED: usize = 5;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -106,6 +111,8 @@ pub enum Variation {
     Long,
     /// Twice as long.
     Longer,
+    /// A delay that exceeds the timeouts of most clients.
+    Severe,
     /// No check runs during the fault.
     Idle,
     /// The fault hits while the check runs without a pause.
@@ -116,7 +123,7 @@ pub enum Variation {
     InTurn,
 }
 
-/// One replica, or all members of a service.
+/// One replica, all members of a service, or a group of services.
 #[derive(Clone, Debug)]
 pub(super) struct Target {
     pub name: String,
@@ -125,6 +132,45 @@ pub(super) struct Target {
     pub is_entrance: bool,
     /// Whether other replicas should hide its loss.
     pub is_redundant: bool,
+    /// The services of a group. Empty for other targets.
+    pub parts: Vec<Target>,
+}
+
+impl Target {
+    /// A group with one part is that part.
+    pub fn group(name: &str, mut parts: Vec<Self>) -> Option<Self> {
+        if parts.len() < 2 {
+            return parts.pop();
+        }
+        Some(Self {
+            name: name.into(),
+            service: parts[0].service.clone(),
+            members: parts.iter().flat_map(|it| it.members.clone()).collect(),
+            is_entrance: parts.iter().any(|it| it.is_entrance),
+            is_redundant: false,
+            parts,
+        })
+    }
+
+    /// The parts of a group, or else the target itself.
+    pub fn singles(&self) -> &[Self] {
+        if self.parts.is_empty() {
+            std::slice::from_ref(self)
+        } else {
+            &self.parts
+        }
+    }
+
+    fn describe(&self) -> String {
+        let names = Vec::from_iter(self.singles().iter().map(|it| it.name.as_str()));
+        match &names[..] {
+            [first @ .., last] if (1..MAX_NAMED).contains(&first.len()) => {
+                format!("{} and {last}", first.join(", "))
+            }
+            [only] => (*only).into(),
+            all => format!("{} services", all.len()),
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -137,16 +183,48 @@ pub(super) struct Experiment {
     pub other: Option<Target>,
     /// Lower ranks run first.
     pub rank: u8,
+    /// The measured time that the target needs to start.
+    pub startup: Duration,
+    /// The experiments that a reproducer runs first.
+    pub earlier: Vec<Experiment>,
 }
 
 impl Experiment {
+    pub fn new(
+        fault: Fault,
+        variation: Variation,
+        target: &Target,
+        other: Option<&Target>,
+    ) -> Self {
+        Self {
+            fault,
+            variation,
+            target: target.clone(),
+            other: other.cloned(),
+            rank: 0,
+            startup: Duration::ZERO,
+            earlier: Vec::new(),
+        }
+    }
+
     /// It identifies the experiment, also between runs.
     pub fn name(&self) -> String {
+        let name = self.own_name();
+        match &self.earlier[..] {
+            [] => name,
+            _ if self.is_repeated() => format!("{name}, repeated"),
+            [only] => format!("{name} after {}", only.name()),
+            all => format!("{name} after {} faults", all.len()),
+        }
+    }
+
+    fn own_name(&self) -> String {
         let other = self.other_name();
         let detail = match self.variation {
             Variation::Brief => "",
             Variation::Long => ", long",
             Variation::Longer => ", longer",
+            Variation::Severe => ", severe",
             Variation::Idle => ", idle",
             Variation::Busy => ", busy",
             Variation::Pair => &format!(" with kill {other}"),
@@ -168,6 +246,16 @@ impl Experiment {
         matches!(self.variation, Variation::Long | Variation::Longer)
     }
 
+    pub fn is_of_group(&self) -> bool {
+        self.targets().any(|it| !it.parts.is_empty())
+    }
+
+    /// Whether the earlier experiments are the same as this one.
+    pub fn is_repeated(&self) -> bool {
+        let name = self.own_name();
+        !self.earlier.is_empty() && self.earlier.iter().all(|it| it.name() == name)
+    }
+
     pub fn is_of_edge(&self) -> bool {
         Fault::OF_EDGES.contains(&self.fault)
     }
@@ -180,9 +268,35 @@ impl Experiment {
         self.targets().flat_map(|it| &it.members)
     }
 
+    /// The earlier experiments, and then this one.
+    pub fn rounds(&self) -> impl Iterator<Item = &Self> {
+        self.earlier.iter().chain([self])
+    }
+
+    pub fn services(&self) -> impl Iterator<Item = &String> {
+        self.targets()
+            .flat_map(Target::singles)
+            .map(|it| &it.service)
+    }
+
     /// A noun phrase, such as "a pause of db".
     pub fn describe(&self) -> String {
-        let (own, other) = (&self.target.name, self.other_name());
+        let event = self.describe_own_fault();
+        match &self.earlier[..] {
+            [] => event,
+            all if self.is_repeated() => format!("{event}, up to {} times in a row", all.len() + 1),
+            [only] => format!("{event} that follows {}", only.describe()),
+            all => format!("{event} that follows {} other faults", all.len()),
+        }
+    }
+
+    pub fn describe_own_fault(&self) -> String {
+        let own = self.target.describe();
+        let other = self
+            .other
+            .as_ref()
+            .map(Target::describe)
+            .unwrap_or_default();
         let long = if self.is_long() { "long " } else { "" };
         let event = match self.fault {
             Fault::Kill if !long.is_empty() => format!("a long outage of {own}"),
@@ -197,10 +311,13 @@ impl Experiment {
             Fault::NewAddress => format!("a restart of {own} at a new address"),
             Fault::EarlyStart => format!("a start of {own} {long}before {other}"),
             Fault::Cut => format!("a {long}network outage between {own} and {other}"),
+            Fault::Slow if self.variation == Variation::Severe => {
+                format!("a severe delay between {own} and {other}")
+            }
             Fault::Slow => format!("a {long}delay between {own} and {other}"),
         };
         match self.variation {
-            Variation::Brief | Variation::Long | Variation::Longer => event,
+            Variation::Brief | Variation::Long | Variation::Longer | Variation::Severe => event,
             Variation::Idle => format!("{event}, without requests"),
             Variation::Busy => format!("{event}, under traffic"),
             Variation::Pair => format!("{event} together with a kill of {other}"),

@@ -4,23 +4,23 @@ use std::cell::RefCell;
 use std::collections::HashSet;
 
 use banquet_sdk::wording::time;
-use banquet_sdk_tools::files::remove_if_exists;
 use futures::future::join_all;
 use tokio::time::Instant;
 
 use super::baseline::{self, Baseline};
 use super::catalog::hash;
+use super::confirmation::Investigator;
 use super::coverage::conclude;
 use super::experiment::Experiment;
 use super::lab::{Lab, Options, Shared, Update};
-use super::observation::{LineShapes, Observation};
+use super::observation::Observation;
 use super::record::Record;
-use super::results::{Exploration, Finding};
+use super::results::Exploration;
 use super::resume::{initial_results, store};
 use super::schedule;
-use super::script::{Line, Role, Writer};
+use super::script::{Role, Writer};
 use super::stack::Stack;
-use super::symptom::{Symptom, find_doubt, find_symptoms, has_rare_failures, summarize};
+use super::symptom::{Symptom, find_disturbance, find_symptoms, summarize};
 use super::template::CURRENT_FILE;
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
@@ -126,7 +126,7 @@ fn count_copies(shared: &Shared<'_>) -> usize {
 struct Explorer<'a> {
     shared: &'a Shared<'a>,
     writer: Writer<'a>,
-    usual_lines: LineShapes,
+    investigator: Investigator<'a>,
     topology: RefCell<Topology>,
     results: &'a RefCell<Exploration>,
     /// The experiments that a copy has begun, or that belong to other parts.
@@ -149,7 +149,13 @@ impl<'a> Explorer<'a> {
         let explorer = Self {
             shared,
             writer,
-            usual_lines,
+            investigator: Investigator {
+                shared,
+                writer,
+                usual_lines,
+                results,
+                started,
+            },
             results,
             started,
             topology: topology.into(),
@@ -243,8 +249,8 @@ impl<'a> Explorer<'a> {
                 return Ok(());
             }
         };
-        if let Some(doubt) =
-            find_doubt(&seen).filter(|_| seen.failure().is_some_and(|it| it.cause != Cause::Config))
+        if let Some(doubt) = find_disturbance(&seen)
+            .filter(|_| seen.failure().is_some_and(|it| it.cause != Cause::Config))
         {
             self.note(format!("{name} runs again on new machines: {doubt}"));
             baseline::set_up(lab, self.writer, "new machines").await?;
@@ -256,9 +262,13 @@ impl<'a> Explorer<'a> {
         }
         let symptoms = find_symptoms(experiment, &seen, settings);
         self.add_trial(experiment, &seen, &symptoms);
+        let history = lab.history.borrow().clone();
         for symptom in &symptoms {
-            self.investigate(lab, experiment, symptom, &seen).await?;
+            self.investigator
+                .investigate(lab, (experiment, &history), symptom, &seen)
+                .await?;
         }
+        lab.history.borrow_mut().push(experiment.clone());
         Ok(())
     }
 
@@ -299,137 +309,6 @@ impl<'a> Explorer<'a> {
             .difference(&topology.finished_jobs)
             .cloned()
             .collect();
-    }
-
-    fn describe(&self, experiment: &Experiment, symptom: &Symptom, seen: &Observation) -> Finding {
-        let mut finding = Finding::new(
-            self.shared.stack,
-            &self.results.borrow().map,
-            experiment,
-            symptom,
-        );
-        finding.add_logs(self.shared.stack, seen, &self.usual_lines);
-        finding
-    }
-
-    async fn investigate(
-        &self,
-        lab: &Lab<'_>,
-        experiment: &Experiment,
-        symptom: &Symptom,
-        seen: &Observation,
-    ) -> Result<(), Failure> {
-        let (stack, suspicion) = (self.shared.stack, self.describe(experiment, symptom, seen));
-        let is_simpler = self
-            .results
-            .borrow()
-            .findings
-            .iter()
-            .any(|it| suspicion.simplifies(it));
-        if self.results.borrow_mut().merge_into_known(&suspicion) && !is_simpler {
-            return Ok(());
-        }
-        let candidates = self
-            .writer
-            .reproducers(experiment, symptom.rule, has_rare_failures(seen));
-        self.write_reproducer(&suspicion, &candidates[candidates.len() - 1].1)?;
-        if suspicion.is_accepted(stack) {
-            self.results.borrow_mut().accepted.push(suspicion);
-            return Ok(());
-        }
-        // Stored first, so that an interruption does not lose it.
-        self.results
-            .borrow_mut()
-            .unconfirmed
-            .push(suspicion.clone());
-        self.store()?;
-        if self.shared.ending.is_cancelled() {
-            return Ok(());
-        }
-        self.note(format!("Confirming on new machines: {}", suspicion.message));
-        for (experiment, lines) in &candidates {
-            if let Some(finding) = self.repeat(lab, experiment, lines, &suspicion).await? {
-                // The confirmed one can have another name.
-                remove_if_exists(&stack.root().join(&suspicion.reproducer))?;
-                return self.add_confirmed(finding, lines);
-            }
-        }
-        self.note("It did not repeat, so it is listed as unconfirmed.".into());
-        Ok(())
-    }
-
-    async fn repeat(
-        &self,
-        lab: &Lab<'_>,
-        experiment: &Experiment,
-        lines: &[Line],
-        suspicion: &Finding,
-    ) -> Result<Option<Finding>, Failure> {
-        let name = format!("confirm {}", experiment.name());
-        let seen = lab.run(&name, lab.prepare(&[], lines)?).await?;
-        // A reproducer can end with its fault in force.
-        lab.is_healthy.set(false);
-        if let Some(doubt) = find_doubt(&seen) {
-            self.note(format!("{name} has no result: {doubt}"));
-        }
-        let symptoms = find_symptoms(experiment, &seen, &self.shared.stack.settings);
-        let repeated = symptoms
-            .first()
-            .filter(|it| seen.failure().is_some() && it.rule.is_related_to(suspicion.rule));
-        Ok(repeated.map(|it| Finding {
-            confirmed: true,
-            shown_by: suspicion.shown_by.clone(),
-            ..self.describe(experiment, it, &seen)
-        }))
-    }
-
-    fn add_confirmed(&self, mut finding: Finding, lines: &[Line]) -> Result<(), Failure> {
-        self.write_reproducer(&finding, lines)?;
-        let (stack, mut results) = (self.shared.stack, self.results.borrow_mut());
-        let mut earlier = Vec::from_iter(
-            results
-                .unconfirmed
-                .extract_if(.., |it| finding.explains(it)),
-        );
-        earlier.extend(results.findings.extract_if(.., |it| finding.simplifies(it)));
-        finding
-            .shown_by
-            .extend(earlier.into_iter().flat_map(|it| it.shown_by));
-        // Another copy may have been faster.
-        if results.merge_into_known(&finding) {
-            return Ok(());
-        }
-        if finding.is_accepted(stack) {
-            results.accepted.push(finding);
-            return Ok(());
-        }
-        (self.shared.report)(Update::Found(&finding));
-        results.findings.push(finding);
-        if stack.settings.fail_fast {
-            self.shared.ending.cancel();
-        }
-        Ok(())
-    }
-
-    fn write_reproducer(&self, finding: &Finding, lines: &[Line]) -> std::io::Result<()> {
-        let Finding {
-            message,
-            hint,
-            reproducer,
-            ..
-        } = finding;
-        let title = format!(
-            "{message}\n{hint}\nRun this test in the project: {}",
-            finding.reproduce_command("kitchen")
-        );
-        let template = &self.shared.stack.template;
-        template.write(
-            reproducer,
-            &template.render(
-                &title,
-                lines.iter().map(|it| (it.comment.as_str(), &it.step)),
-            ),
-        )
     }
 
     fn require_progress(&self) -> Result<(), Failure> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::catalog::hash;
-use super::experiment::{Experiment, Fault, Rule};
+use super::experiment::{Experiment, Fault, Rule, Variation};
 use super::observation::{LineShapes, Observation};
 use super::results::{Exploration, Finding, ServiceMap};
 use super::stack::Stack;
@@ -30,28 +30,34 @@ impl Finding {
     ) -> Self {
         let rule = symptom.rule;
         let (fault, name) = match rule {
-            Rule::Stops => (Fault::Stop, experiment.target.name.clone()),
+            Rule::Stops if experiment.earlier.is_empty() => {
+                (Fault::Stop, experiment.target.name.clone())
+            }
             _ => (experiment.fault, experiment.name()),
         };
-        let qualifier = if fault.extends_restart() && rule.is_related_to(Rule::Recovers) {
-            format!(", fault: {}", fault.word())
-        } else {
-            String::new()
-        };
+        let cumulative = !experiment.earlier.is_empty();
+        let qualifier =
+            if fault.extends_restart() && rule.is_related_to(Rule::Recovers) && !cumulative {
+                format!(", fault: {}", fault.word())
+            } else {
+                String::new()
+            };
         let hit = experiment
             .other
             .as_ref()
             .filter(|_| matches!(fault, Fault::Cut | Fault::Slow))
             .unwrap_or(&experiment.target);
+        let hit = &hit.singles()[0];
         let member = if stack.is_named(&hit.members[0], &hit.service) {
             &hit.service
         } else {
             &hit.members[0]
         };
+        let hit_members = experiment.rounds().flat_map(Experiment::members);
         Self {
             rule,
             fault,
-            members: BTreeSet::from_iter(experiment.members().chain(&symptom.members).cloned())
+            members: BTreeSet::from_iter(hit_members.chain(&symptom.members).cloned())
                 .into_iter()
                 .collect(),
             reproducer: format!("{DIRECTORY}/{}-{}.yml", rule.word(), file_stem(&name)),
@@ -61,7 +67,11 @@ impl Finding {
             logs: Vec::from_iter(symptom.detail.clone()),
             accept: format!("{{rule: {}, member: {member}{qualifier}}}", rule.word()),
             shown_by: [(experiment.name(), experiment.fault)].into(),
-            causes: list_causes(map, experiment, rule),
+            causes: experiment
+                .rounds()
+                .flat_map(|it| list_causes(map, it, rule))
+                .collect(),
+            cumulative,
         }
     }
 
@@ -97,12 +107,10 @@ impl Finding {
     /// Whether `experiment` would probably only show this finding again.
     pub(super) fn predicts(&self, experiment: &Experiment) -> bool {
         let is_restart = experiment.fault.switches_off() || experiment.fault.extends_restart();
-        experiment
-            .targets()
-            .any(|it| self.causes.contains(&it.service))
+        experiment.services().any(|it| self.causes.contains(it))
             && self.shown_by.values().any(|it| {
                 (*it == experiment.fault && !experiment.is_of_edge())
-                    || (*it == Fault::Stop && is_restart)
+                    || ((*it == Fault::Stop || self.cumulative) && is_restart)
             })
     }
 
@@ -117,6 +125,7 @@ impl Finding {
             return false;
         }
         if !self.rule.is_related_to(Rule::Recovers)
+            || self.cumulative
             || self.shown_by.values().any(|it| *it == Fault::Stop)
         {
             return true;
@@ -170,12 +179,15 @@ fn file_stem(experiment: &str) -> String {
 
 /// The services of which the experiment deprives their clients.
 fn list_causes(map: &ServiceMap, experiment: &Experiment, rule: Rule) -> BTreeSet<String> {
-    let mut causes = BTreeSet::from_iter(experiment.targets().map(|it| it.service.clone()));
+    let mut causes = BTreeSet::from_iter(experiment.services().cloned());
     match (experiment.fault, &experiment.other) {
-        (Fault::Cut | Fault::Slow, Some(server)) => causes.retain(|it| *it == server.service),
+        (Fault::Cut | Fault::Slow, Some(server)) => {
+            causes.retain(|name| server.singles().iter().any(|it| it.service == *name));
+        }
         // It also loses its own servers, or their connections time out.
         (Fault::Isolate | Fault::Pause, _) if rule.is_related_to(Rule::Recovers) => {
-            causes.extend(map.servers_of(&experiment.target.service).cloned());
+            let servers = experiment.services().flat_map(|it| map.servers_of(it));
+            causes.extend(servers.cloned());
         }
         _ => {}
     }
@@ -191,6 +203,7 @@ fn suggest(stack: &Stack, experiment: &Experiment, rule: Rule) -> String {
         (Rule::Stops, ..) => {
             "the program has no handler for the signal, or a shell script starts it without `exec`"
         }
+        (Rule::Answers, Fault::Slow, _) => "a request makes many round trips, and has no deadline",
         (Rule::Answers, ..) => "a client has no timeout",
         (Rule::FailsOver, ..) => {
             "a proxy or client neither checks its servers nor tries the next one"
@@ -200,6 +213,21 @@ fn suggest(stack: &Stack, experiment: &Experiment, rule: Rule) -> String {
                 "The suite {} has no `start`. If no init system starts its service, add one.",
                 member.suite
             );
+        }
+        _ if experiment.variation == Variation::Busy => {
+            "an interrupted request leaves a partial write, or a lock"
+        }
+        _ if experiment.is_repeated() => {
+            "each fault leaves something behind, such as a file or a leak"
+        }
+        _ if !experiment.earlier.is_empty() => {
+            "the earlier fault does damage that stays hidden at first, for example by a cache"
+        }
+        (_, Fault::Slow, _) => {
+            "a limit, queue or circuit breaker does not recover from slow answers"
+        }
+        (_, Fault::Pause, _) if experiment.is_long() => {
+            "a session or lease expires, and the program does not renew it"
         }
         (Rule::Recovers, Fault::Recreate, _) => "data is kept outside of a volume",
         (_, Fault::Recreate, _) => {

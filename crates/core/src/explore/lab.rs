@@ -8,6 +8,7 @@ use banquet_sdk::names::RunId;
 use tokio::time::{Instant, interval_at};
 use tokio_util::sync::CancellationToken;
 
+use super::experiment::Experiment;
 use super::observation::Observation;
 use super::record::Record;
 use super::results::{Finding, ServiceMap, Trial};
@@ -68,6 +69,8 @@ pub(super) struct Lab<'a> {
     may_have_machines: Cell<bool>,
     /// Whether its last run has shown that the cluster works.
     pub is_healthy: Cell<bool>,
+    /// The experiments that its machines have been through.
+    pub history: RefCell<Vec<Experiment>>,
 }
 
 /// A test that nothing keeps from running.
@@ -89,6 +92,7 @@ impl<'a> Lab<'a> {
             suffix,
             may_have_machines: false.into(),
             is_healthy: false.into(),
+            history: RefCell::default(),
         }
     }
 
@@ -211,7 +215,7 @@ impl<'a> Lab<'a> {
                 () = cancel.cancelled(), if !stop.soon.is_cancelled() => stop.soon.cancel(),
                 () = shared.options.stop.now.cancelled(), if !stop.now.is_cancelled() => stop.now.cancel(),
                 Some(event) = events.recv() => {
-                    self.follow(&event.kind, &mut doing, name);
+                    self.follow(&event.kind, &seen, &mut doing, name);
                     seen.add_event(&event.kind);
                     shared.record.borrow_mut().add_event(&seen.subject, event);
                 }
@@ -227,12 +231,14 @@ impl<'a> Lab<'a> {
         seen
     }
 
-    fn follow(&self, event: &EventKind, doing: &mut String, name: &str) {
+    fn follow(&self, event: &EventKind, seen: &Observation, doing: &mut String, name: &str) {
         match event {
             EventKind::StepStarted { title, place, .. } if place.step.len() == 1 => {
                 doing.clone_from(title);
             }
-            EventKind::ActionStarted { action, place } if place.step.is_empty() => {
+            EventKind::ActionStarted { action, place }
+                if place.step.is_empty() && !seen.has_begun_steps() =>
+            {
                 *doing = action.word().into();
             }
             // Later runs would repeat them.

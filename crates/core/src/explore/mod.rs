@@ -3,10 +3,12 @@
 //!
 //! `explorer` has the loop. `topology` learns the map, `catalog` lists the experiments for it, and `schedule`
 //! chooses one. `script` turns that into steps and `template` into a file, which `lab` runs and `record` stores.
-//! `symptom` finds the broken rules in the `observation`, and `findings` merges them into the `results`.
+//! `symptom` finds the broken rules in the `observation`. `confirmation` repeats them with the experiment or its
+//! `variants`, and `findings` merges them into the `results`.
 
 mod baseline;
 mod catalog;
+mod confirmation;
 mod coverage;
 mod experiment;
 mod explorer;
@@ -23,6 +25,7 @@ mod stack;
 mod symptom;
 mod template;
 mod topology;
+mod variants;
 
 pub use experiment::{Fault, Rule, Variation};
 pub use explorer::explore;

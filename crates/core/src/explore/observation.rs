@@ -12,7 +12,7 @@ use super::script::Role;
 use super::template::CURRENT_FILE;
 use crate::event::{EventKind, Failure, Outcome};
 use crate::run::mask_apparent_secrets;
-use crate::timeline::members::MemberChange;
+use crate::timeline::members::{Change, MemberChange};
 use crate::timeline::{Entry, Observed, Repetitions};
 
 /// Kinds of lines that are kept, and shown, for each member.
@@ -103,6 +103,10 @@ impl Observation {
         self.failure.as_ref()
     }
 
+    pub fn has_begun_steps(&self) -> bool {
+        self.last_step > 0
+    }
+
     pub fn last_role(&self) -> Role {
         self.roles
             .get(&self.last_step)
@@ -139,6 +143,12 @@ impl Observation {
                 Observed::Member(it) => Some((self.suite(&it.member)?, entry, it)),
                 _ => None,
             })
+    }
+
+    /// Whether a restart policy has acted.
+    pub fn has_restarts(&self) -> bool {
+        self.changes()
+            .any(|it| matches!(it.2.change, Change::Restarted(_)))
     }
 
     pub fn last_states(&self) -> BTreeMap<&str, &MemberChange> {

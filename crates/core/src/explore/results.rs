@@ -52,6 +52,9 @@ pub struct Finding {
     pub shown_by: BTreeMap<String, Fault>,
     /// The services whose loss causes it.
     pub causes: BTreeSet<String>,
+    /// Whether its reproducer needs several faults, one after another.
+    #[serde(default)]
+    pub cumulative: bool,
 }
 
 /// One experiment that has run. Times are seconds.

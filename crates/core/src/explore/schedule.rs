@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use super::catalog::{MINOR_RANKS, VARIATION_RANK, list_experiments};
-use super::experiment::{Experiment, Fault, Rule, Variation};
+use super::catalog::{LATE_RANK, MINOR_RANKS, VARIATION_RANK, list_experiments};
+use super::experiment::{Experiment, Fault, Rule, Target, Variation};
 use super::results::{Exploration, Finding, Trial};
 use super::script::fault_length;
 use super::settings::Settings;
@@ -26,14 +26,38 @@ pub(super) fn list_open(
         .chain(results.not_covered.unsupported.keys())
         .chain(taken)
         .collect();
-    let mut list = list_experiments(&results.map, stack.settings.seed());
-    list.retain(|it| !closed.contains(&it.name()) && is_wanted(stack, it));
-    // Docker's own pause between restarts would exceed the rule after so long an outage.
+    // A known bug would hide those of the other services.
+    let has_finding = |target: &Target| {
+        let mut known = results.findings.iter().chain(&results.accepted);
+        known.any(|it| it.rule.is_related_to(Rule::Recovers) && it.causes.contains(&target.service))
+    };
+    let may_join = |target: &Target| {
+        is_chosen(stack, target) && !runs_check(stack, target) && !has_finding(target)
+    };
+    let mut list = list_experiments(&results.map, stack.settings.seed(), &may_join);
     list.retain(|it| {
-        it.variation != Variation::Longer
-            || long_outage(results, it).is_some_and(|it| it.recovery.is_some() && !it.restarted)
+        !closed.contains(&it.name()) && is_wanted(stack, it) && has_useful_length(results, it)
     });
+    for experiment in &mut list {
+        let targets = experiment.target.singles().iter();
+        let times = targets.filter_map(|it| fastest_restart(&results.experiments, &it.name));
+        experiment.startup = Duration::from_secs(times.fold(0.0, f64::max) as u64);
+    }
     list
+}
+
+/// After the longer outage, Docker's own pause between restarts would break the rule `recovers`. So it is
+/// only for clusters in which no restart policy acts, and there it replaces the long outage of a group.
+fn has_useful_length(results: &Exploration, experiment: &Experiment) -> bool {
+    let has_restarts = results.experiments.iter().any(|it| it.restarted);
+    let is_first = experiment.rank == VARIATION_RANK && experiment.fault == Fault::Kill;
+    match experiment.variation {
+        Variation::Longer if is_first && !has_restarts => true,
+        Variation::Longer => long_outage(results, experiment)
+            .is_some_and(|it| it.recovery.is_some() && !it.restarted),
+        Variation::Long if is_first => has_restarts,
+        _ => true,
+    }
 }
 
 /// The number of brief experiments, if they cannot all fit into the budget.
@@ -57,15 +81,17 @@ fn long_outage<'a>(results: &'a Exploration, experiment: &Experiment) -> Option<
     results.experiments.iter().find(|it| it.name == name)
 }
 
+fn fastest_restart(trials: &[Trial], target: &str) -> Option<f64> {
+    let restarts = trials
+        .iter()
+        .filter(|it| it.target == target && it.fault.switches_off());
+    restarts.filter_map(|it| it.recovery).reduce(f64::min)
+}
+
 /// Whether a recovery took much longer than after a brief restart, as with a growing backoff. One outage
 /// can end just before a retry, so the early starts of the clients count too.
 fn has_slowed_down(trials: &[Trial], service: &str) -> bool {
-    let fastest = |name: &str| {
-        let restarts = trials
-            .iter()
-            .filter(|it| it.target == name && it.fault.switches_off());
-        restarts.filter_map(|it| it.recovery).reduce(f64::min)
-    };
+    let fastest = |name: &str| fastest_restart(trials, name);
     let expected = |trial: &Trial| match (trial.fault, trial.variation) {
         (Fault::Kill, Variation::Long) if trial.target == service => fastest(service),
         (Fault::EarlyStart, _) => {
@@ -102,7 +128,7 @@ pub(super) fn choose(
         .filter(|it| elapsed + fault_length(it) < settings.budget());
     fitting.min_by_key(|next| {
         let rank = if is_late && MINOR_RANKS.contains(&next.rank) {
-            VARIATION_RANK + 2
+            LATE_RANK
         } else {
             next.rank
         };
@@ -121,27 +147,28 @@ fn follows_up(next: &Experiment, known: &[&Finding], results: &Exploration) -> b
     match (next.fault, next.variation) {
         // A plain restart tells whether later symptoms have the same cause.
         (Fault::Stop, Variation::Brief) => known.iter().copied().any(hits_cause),
-        // Damage such as a leak adds up over brief experiments, and new machines need a long one for that.
-        (_, Variation::Long) => results.unconfirmed.iter().any(hits_cause),
         (_, Variation::Longer) => has_slowed_down(&results.experiments, &next.target.name),
         _ => false,
     }
 }
 
+/// Whether `--only` allows faults on `target`.
+fn is_chosen(stack: &Stack, target: &Target) -> bool {
+    let only = &stack.settings.only;
+    let is_named = |member: &String| only.iter().any(|it| stack.is_named(member, it));
+    only.is_empty() || target.members.iter().all(is_named)
+}
+
+fn runs_check(stack: &Stack, target: &Target) -> bool {
+    let from = stack.settings.from.as_ref();
+    from.is_some_and(|it| target.members.contains(it))
+}
+
 fn is_wanted(stack: &Stack, experiment: &Experiment) -> bool {
-    let settings = &stack.settings;
-    if experiment
-        .members()
-        .any(|it| settings.from.as_ref() == Some(it))
-    {
+    if experiment.targets().any(|it| runs_check(stack, it)) {
         return false;
     }
-    let is_chosen = |member: &String| {
-        settings.only.is_empty() || settings.only.iter().any(|it| stack.is_named(member, it))
-    };
-    let mut targets = experiment
-        .targets()
-        .map(|it| it.members.iter().all(is_chosen));
+    let mut targets = experiment.targets().map(|it| is_chosen(stack, it));
     let is_allowed = if matches!(experiment.fault, Fault::Cut | Fault::Slow) {
         targets.any(|it| it)
     } else {

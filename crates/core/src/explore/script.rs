@@ -9,7 +9,7 @@ use super::experiment::{Experiment, Fault, Rule, Variation};
 use super::stack::Stack;
 
 const BRIEF: Duration = Duration::from_secs(2);
-/// A program needs some time to reach the point at which it connects.
+/// The time in which a program that has started can give up on its server.
 const HEAD_START: Duration = Duration::from_secs(5);
 /// More than the 30 seconds after which many clients give up.
 const LONG: Duration = Duration::from_secs(35);
@@ -145,54 +145,19 @@ impl<'a> Writer<'a> {
         lines
     }
 
-    /// The tests that may show `rule` on new machines, the simplest first.
-    pub fn reproducers(
-        self,
-        experiment: &Experiment,
-        rule: Rule,
-        needs_control: bool,
-    ) -> Vec<(Experiment, Vec<Line>)> {
+    /// The test that may show `rule` on new machines. With `needs_control`, it first shows that the check
+    /// does not fail by itself.
+    pub fn reproducer(self, experiment: &Experiment, rule: Rule, needs_control: bool) -> Vec<Line> {
         let writer = Self {
             focus: Some(rule),
             ..self
         };
-        let mut setup = writer.setup();
+        let mut lines = writer.setup();
         let control = writer
             .probe(&json!({"for": seconds(2 * LONG), "limit": self.hang_limit()}))
             .filter(|_| needs_control);
-        setup.extend(control.map(|it| line(Role::Health, "The check is not flaky by itself.", it)));
-        let test =
-            |experiment: &Experiment| (experiment.clone(), writer.until_rule(experiment, rule));
-        let mut candidates = Vec::new();
-        match (rule, experiment.variation) {
-            // After a silent kill, timing decides whether a client gets the error that ends it.
-            (Rule::Returns, _) if experiment.fault == Fault::SilentKill => {
-                candidates.push(test(&Experiment {
-                    fault: Fault::Kill,
-                    ..experiment.clone()
-                }));
-            }
-            // The key `for` would be shorter, but it waits for `ready` before the rule's time begins.
-            (Rule::Recovers, Variation::Brief)
-                if experiment.fault.switches_off() && self.stack.check.is_some() =>
-            {
-                let (experiment, mut idle) = test(experiment);
-                for watch in idle.iter_mut().filter(|it| it.role == Role::Watch) {
-                    *watch = line(Role::Watch, "", sleep(BRIEF));
-                }
-                candidates.push((experiment, idle));
-            }
-            _ => {}
-        }
-        candidates.push(test(experiment));
-        candidates
-            .into_iter()
-            .map(|(experiment, lines)| (experiment, [setup.clone(), lines].concat()))
-            .collect()
-    }
-
-    fn until_rule(&self, experiment: &Experiment, rule: Rule) -> Vec<Line> {
-        let mut lines = self.disturbance(experiment);
+        lines.extend(control.map(|it| line(Role::Health, "The check is not flaky by itself.", it)));
+        lines.extend(experiment.rounds().flat_map(|it| writer.disturbance(it)));
         let role = match rule {
             Rule::Stops => Role::Fault,
             Rule::Answers | Rule::FailsOver => Role::Watch,
@@ -214,7 +179,7 @@ impl<'a> Writer<'a> {
         let mut faults = self.fault_steps(experiment, &own, &other);
         let mut repairs = Vec::from_iter(match experiment.fault {
             Fault::Recreate => None,
-            Fault::Pause => Some(json!(format!("resume {own}"))),
+            Fault::Pause => Some(json!({"step": format!("resume {own}"), "wait": false})),
             Fault::Isolate | Fault::Cut | Fault::Slow => Some(json!("heal")),
             Fault::EarlyStart => Some(start(&other)),
             Fault::Kill | Fault::SilentKill | Fault::Stop | Fault::NewAddress => Some(start(&own)),
@@ -226,10 +191,10 @@ impl<'a> Writer<'a> {
             }
             Variation::InTurn => faults = [self.earlier_restart(&other), faults].concat(),
             Variation::Busy => faults = vec![self.under_traffic(faults)],
-            Variation::Brief | Variation::Long | Variation::Longer | Variation::Idle => {}
+            _ => {}
         }
         let mut lines = Vec::from_iter(faults.into_iter().map(|it| line(Role::Fault, "", it)));
-        lines[0].comment = format!("The fault: {}.", experiment.describe());
+        lines[0].comment = format!("The fault: {}.", experiment.describe_own_fault());
         if !repairs.is_empty() {
             lines.push(self.watch(experiment));
         }
@@ -260,10 +225,11 @@ impl<'a> Writer<'a> {
             Fault::Recreate => json!(format!("recreate {own}")),
             Fault::Cut => json!(format!("partition {own} | {other}")),
             Fault::Slow => {
-                let delay = if experiment.variation == Variation::Long {
-                    "6s"
-                } else {
-                    "500ms"
+                let delay = match experiment.variation {
+                    Variation::Severe => "6s",
+                    // Requests must still succeed, so that queues and limits come under pressure.
+                    Variation::Long => "200ms",
+                    _ => "500ms",
                 };
                 json!({"step": format!("delay {other} > {own}"), "by": delay})
             }
@@ -303,9 +269,12 @@ impl<'a> Writer<'a> {
 
     fn watch(&self, experiment: &Experiment) -> Line {
         let (length, fault) = (fault_length(experiment), experiment.fault);
-        let hits_entrance = fault != Fault::Cut && experiment.targets().any(|it| it.is_entrance);
-        // A delay adds up over the round trips of a request, which is not a hang.
-        let must_answer = self.judges(Rule::Answers) && !hits_entrance && fault != Fault::Slow;
+        let hits_entrance = !matches!(fault, Fault::Cut | Fault::Slow)
+            && experiment.targets().any(|it| it.is_entrance);
+        // A delay adds up over round trips. That is a hang only if it is small, and the check is quick.
+        let may_add_up =
+            fault == Fault::Slow && (!experiment.is_long() || self.usual_check > SLOW_CHECK);
+        let must_answer = self.judges(Rule::Answers) && !hits_entrance && !may_add_up;
         let is_one_replica = experiment.target.is_redundant
             && !experiment.is_of_edge()
             && experiment.variation != Variation::Pair;
@@ -452,13 +421,22 @@ impl<'a> Writer<'a> {
     }
 }
 
+/// No check runs during the faults.
+pub(super) fn without_requests(mut lines: Vec<Line>) -> Vec<Line> {
+    for watch in lines.iter_mut().filter(|it| it.role == Role::Watch) {
+        *watch = line(Role::Watch, "", sleep(BRIEF));
+    }
+    lines
+}
+
 /// The least time for which the fault is in force.
 pub(super) fn fault_length(experiment: &Experiment) -> Duration {
     match (experiment.variation, experiment.fault) {
-        (Variation::Long, Fault::Slow) => LONG / 5,
+        (Variation::Severe, _) => LONG / 5,
+        (Variation::Long, Fault::EarlyStart) => LONG + experiment.startup,
         (Variation::Long, _) => LONG,
         (Variation::Longer, _) => 2 * LONG,
-        (_, Fault::EarlyStart) => HEAD_START,
+        (_, Fault::EarlyStart) => HEAD_START + experiment.startup,
         _ => BRIEF,
     }
 }

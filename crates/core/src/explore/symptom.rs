@@ -6,7 +6,7 @@ use banquet_sdk::Status;
 use banquet_sdk::monitor::Ending;
 use banquet_sdk::wording::time;
 
-use super::experiment::{Experiment, Fault, Rule};
+use super::experiment::{Experiment, Fault, Rule, Variation};
 use super::observation::Observation;
 use super::results::Trial;
 use super::script::Role;
@@ -28,7 +28,21 @@ pub(super) struct Symptom {
 }
 
 /// Why the run says nothing about the fault.
-pub(super) fn find_doubt(seen: &Observation) -> Option<String> {
+pub(super) fn find_doubt(experiment: &Experiment, seen: &Observation) -> Option<String> {
+    let is_too_long = experiment
+        .rounds()
+        .any(|it| it.variation == Variation::Longer)
+        && matches!(seen.last_role(), Role::Recovery | Role::Return)
+        && seen.failure().is_some()
+        && seen.has_restarts();
+    find_disturbance(seen).or_else(|| {
+        is_too_long
+            .then(|| "after so long an outage, a restart policy pauses for up to a minute".into())
+    })
+}
+
+/// A problem beside the fault, which new machines may not have.
+pub(super) fn find_disturbance(seen: &Observation) -> Option<String> {
     let failure = seen.failure()?;
     if matches!(seen.last_role(), Role::Setup | Role::Health) {
         return Some(format!(
@@ -44,7 +58,7 @@ pub(super) fn find_symptoms(
     seen: &Observation,
     settings: &Settings,
 ) -> Vec<Symptom> {
-    if find_doubt(seen).is_some() {
+    if find_doubt(experiment, seen).is_some() {
         return Vec::new();
     }
     let event = experiment.describe();
@@ -248,13 +262,11 @@ pub(super) fn summarize(
         fault: experiment.fault,
         variation: experiment.variation,
         broken: symptoms.iter().map(|it| it.rule).collect(),
-        undecided: find_doubt(seen),
+        undecided: find_doubt(experiment, seen),
         outage: outage.map(seconds),
         recovery: recovery.map(seconds),
         noticed: during.iter().chain(&after).any(|it| it.failures > 0),
-        restarted: seen
-            .changes()
-            .any(|it| matches!(it.2.change, Change::Restarted(_))),
+        restarted: seen.has_restarts(),
         survived: during.map(|it| it.passing_since.is_some()),
         seconds: seconds(seen.took.as_micros() as u64),
     }

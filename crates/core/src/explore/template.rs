@@ -25,7 +25,7 @@ pub(super) struct Template {
 
 impl Template {
     fn copy_keys() -> Value {
-        json!({"mounts": "private", "ports": "publish", "restart": "keep"})
+        json!({"mounts": "private", "ports": "publish", "restart": "keep", "health": "direct"})
     }
 
     pub fn based_on(options: SessionOptions, project: &Session, cluster: &Cluster) -> Self {

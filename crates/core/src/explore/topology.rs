@@ -36,6 +36,13 @@ impl Topology {
             let ports = state.ports.iter().flatten().copied();
             topology.listeners.insert(suite.into(), ports.collect());
         }
+        // Later runs also lose sight of members that crash.
+        for entry in &seen.entries {
+            if let Observed::NotMeasured { member, .. } = &entry.observed {
+                let suite = seen.suite(member).map(String::from);
+                topology.not_measured.extend(suite);
+            }
+        }
         topology.learn(seen);
         let began = seen.last_repetitions().map_or(u64::MAX, |it| it.began);
         for entry in seen.entries.iter().filter(|it| it.at > began) {
@@ -59,23 +66,14 @@ impl Topology {
     /// Restarts show connections that were idle, or that are made only at the start.
     pub fn learn(&mut self, seen: &Observation) {
         for entry in &seen.entries {
-            match &entry.observed {
-                Observed::Flow(flow) if flow.refused == 0 || flow.attempts > flow.refused => {
-                    let [client, server] =
-                        [&flow.from, &flow.to].map(|it| seen.suite(it.as_ref()?));
-                    if let (Some(client), Some(server), Some(port)) = (client, server, flow.port) {
-                        self.add_flow(
-                            client,
-                            server,
-                            port,
-                            format!("{:?}", flow.protocol).to_lowercase(),
-                        );
-                    }
-                }
-                Observed::NotMeasured { member, .. } => self
-                    .not_measured
-                    .extend(seen.suite(member).map(String::from)),
-                _ => {}
+            if let Observed::Flow(flow) = &entry.observed
+                && (flow.refused == 0 || flow.attempts > flow.refused)
+                && let [Some(client), Some(server)] =
+                    [&flow.from, &flow.to].map(|it| seen.suite(it.as_ref()?))
+                && let Some(port) = flow.port
+            {
+                let protocol = format!("{:?}", flow.protocol).to_lowercase();
+                self.add_flow(client, server, port, protocol);
             }
         }
         // After a pass, only jobs can be off.
