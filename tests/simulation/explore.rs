@@ -254,7 +254,8 @@ fn bug_that_needs_two_outages_gets_a_brief_reproducer_with_both() {
 fn early_start_lasts_until_a_slow_client_has_started() {
     let outage = |start: &str| {
         let suite = format!("name: lb, start: 'service stop; later {start} service start'");
-        let results = project("only: [lb, app], budget: 4m", &[("name: lb", &suite)]).explore(|_| {});
+        let results =
+            project("only: [lb, app], budget: 4m", &[("name: lb", &suite)]).explore(|_| {});
         let mut trials = results.experiments.into_iter();
         trials
             .rfind(|it| it.name == "early-start lb > app")

@@ -162,9 +162,13 @@ fn open_stack(args: &Explore) -> Result<(Stack, bool), CliError> {
             .iter()
             .any(|it| files.root.join(it).exists());
     let (mut settings, mut cluster) = (Settings::default(), None);
-    let loaded = (has_file || args.cluster.is_some())
-        .then(|| Loaded::read(&args.common))
-        .transpose()?;
+    if let Some(name) = args.cluster.as_ref().filter(|_| !has_file) {
+        return Err(CliError::usage(
+            format!("there is no kitchen.yml, and so no cluster `{name}`"),
+            ["A Compose project needs no name. To choose services, use `--only`."],
+        ));
+    }
+    let loaded = has_file.then(|| Loaded::read(&args.common)).transpose()?;
     if let Some(loaded) = &loaded {
         let mut problems = Problems::default();
         settings = Settings::read(loaded.session.configuration(), &mut problems);

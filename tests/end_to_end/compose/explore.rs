@@ -146,6 +146,14 @@ fn stack_that_cannot_start_is_not_a_finding_and_leaves_nothing() {
         .kitchen("explore --prepare false")
         .exits(11)
         .complains("could not be set up");
+    project.write("kitchen.yml", "explore: {rules: {recovers: 1s}}");
+    project
+        .kitchen("explore --check false")
+        .exits(3)
+        .complains("The host ports of the file are");
+    project.write("compose.override.yaml", "services: [");
+    let refused = project.kitchen("explore").exits(3).complains("cannot read");
+    assert!(!refused.err.contains(".kitchen/explore"), "{}", refused.err);
     project.write(
         "compose.override.yaml",
         "services: {web: {command: cat /missing}}",

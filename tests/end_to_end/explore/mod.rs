@@ -70,6 +70,7 @@ fn copies_run_side_by_side_and_an_interruption_removes_them() {
     project
         .kitchen("explore --resume --budget 1s")
         .succeeds()
+        .prints("are not tested again")
         .prints_no("in 0 experiments");
 }
 
@@ -116,6 +117,10 @@ fn wrong_input_is_refused_before_anything_starts() {
         .kitchen("explore")
         .exits(3)
         .complains("no cluster to explore");
+    Project::new()
+        .kitchen("explore web")
+        .exits(2)
+        .complains("needs no name");
     fixture()
         .kitchen("explore --only stoer")
         .exits(3)

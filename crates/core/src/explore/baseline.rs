@@ -111,19 +111,23 @@ fn require_pass(
             .iter()
             .any(|word| it.contains(word))
     });
+    let mut ports = Vec::new();
     let (summary, hint) = match seen.repetitions(Role::Health).filter(|it| !it.passed) {
         Some(it) if it.has_hung => (
             "the check hangs without any fault",
             "If it needs more time, raise `--check-timeout`.",
         ),
         Some(it) if has_passed_before || it.failures < it.runs => (
-            "the check is flaky without any fault",
+            "the check is flaky without any fault: it has passed, and then failed",
             "It runs hundreds of times, so it must be safe to repeat. Put one-time work into `--prepare`.",
         ),
-        Some(_) => (
-            "the check always fails, even without a fault",
-            "It must exit with 0 on a new cluster. Compare its port with the file, and store its data with `--prepare`.",
-        ),
+        Some(_) => {
+            ports.extend(writer.stack.host_ports().map(|it| it.to_string()));
+            (
+                "the check always fails, even without a fault",
+                "It must exit with 0 on a new cluster. Compare its port with the file, and store its data with `--prepare`.",
+            )
+        }
         None if seen.last_role() == Role::Health
             && writer.stack.check.is_some()
             && list_crashed(&seen).is_empty()
@@ -153,5 +157,12 @@ fn require_pass(
     failure
         .hints
         .insert(0, std::mem::replace(&mut failure.message, summary.into()));
-    Err(failure.hint(hint))
+    failure.hints.push(hint.into());
+    if !ports.is_empty() {
+        failure.hints.push(format!(
+            "The host ports of the file are: {}.",
+            ports.join(", ")
+        ));
+    }
+    Err(failure)
 }

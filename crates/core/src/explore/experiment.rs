@@ -133,7 +133,7 @@ pub(super) struct Target {
     /// Whether other replicas should hide its loss.
     pub is_redundant: bool,
     /// The services of a group. Empty for other targets.
-    pub parts: Vec<Target>,
+    pub parts: Vec<Self>,
 }
 
 impl Target {
@@ -186,7 +186,7 @@ pub(super) struct Experiment {
     /// The measured time that the target needs to start.
     pub startup: Duration,
     /// The experiments that a reproducer runs first.
-    pub earlier: Vec<Experiment>,
+    pub earlier: Vec<Self>,
 }
 
 impl Experiment {

@@ -24,6 +24,7 @@ use super::symptom::{Symptom, find_disturbance, find_symptoms, summarize};
 use super::template::CURRENT_FILE;
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
+use crate::verdict::text::count_of;
 
 const MAX_COPIES: usize = 32;
 /// After so many experiments in a row without a result, more would be in vain.
@@ -60,6 +61,14 @@ pub async fn explore(
         stack.cluster.name,
         time(stack.settings.budget())
     )));
+    if options.resume {
+        let kept = results.borrow();
+        report(Update::Note(format!(
+            "Resuming with {} and {} of the last run. They are not tested again, even if you have changed the code.",
+            count_of(kept.experiments.len(), "experiment"),
+            count_of(kept.findings.len(), "finding"),
+        )));
+    }
     let labs = Vec::from_iter((0..count_copies(&shared)).map(|number| Lab::new(&shared, number)));
     let mut error = match baseline::measure(&shared, &labs[0]).await {
         Ok(baseline) => Explorer::new(&shared, baseline, &results, started)

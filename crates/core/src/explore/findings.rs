@@ -223,6 +223,9 @@ fn suggest(stack: &Stack, experiment: &Experiment, rule: Rule) -> String {
         _ if !experiment.earlier.is_empty() => {
             "the earlier fault does damage that stays hidden at first, for example by a cache"
         }
+        _ if experiment.is_of_group() && !experiment.is_long() => {
+            "the program survives the loss of each of these services, but not of all at once"
+        }
         (_, Fault::Slow, _) => {
             "a limit, queue or circuit breaker does not recover from slow answers"
         }

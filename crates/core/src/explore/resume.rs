@@ -31,7 +31,7 @@ pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Explor
     let mut results = Exploration::default();
     if options.resume {
         let refuse = |message: String| {
-            Failure::new(Cause::Config, message).hint("Add `--resume` to the command that you want to continue. Without it, a new exploration begins.")
+            Failure::new(Cause::Config, message).hint("`--resume` continues only the last exploration, with the same settings. Leave it out to begin a new one.")
         };
         results = match Exploration::read(&stack.root().join(LAST_FILE)) {
             Ok(Some(last)) if last.settings == settings => last,

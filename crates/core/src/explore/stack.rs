@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::settings::Settings;
-use super::template::Template;
+use super::template::{CURRENT_FILE, Template};
 use crate::config::{self, Problem, Problems, Report};
 use crate::matrix::{Cluster, Instance};
 use crate::plan::{self, Command, Plan};
@@ -45,7 +45,9 @@ impl Stack {
             Some((project, cluster)) => Template::based_on(options, project, cluster),
             None => Template::of_compose(options, project)?,
         };
-        let session = template.open(&template.render("", [("", &json!("sleep 1ms"))]))?;
+        let session = template
+            .open(&template.render("", [("", &json!("sleep 1ms"))]))
+            .map_err(without_generated_places)?;
         let cluster = session.matrix().clusters.first().cloned();
         let cluster = cluster.ok_or_else(|| {
             Problem::error("the Compose files have no active service")
@@ -171,10 +173,15 @@ impl Stack {
             .collect()
     }
 
+    /// The first host port of each mapping in the Compose files.
+    pub(super) fn host_ports(&self) -> impl Iterator<Item = u16> {
+        let ports = self.outline.services.iter().flat_map(|it| &it.ports);
+        ports.filter_map(|it| Some(*it.host_ports.as_ref()?.start()))
+    }
+
     /// The reason why copies cannot run side by side.
     pub(super) fn obstacle_to_copies(&self) -> Option<&'static str> {
-        let mut ports = self.outline.services.iter().flat_map(|it| &it.ports);
-        if ports.any(|it| it.host_ports.is_some()) {
+        if self.host_ports().next().is_some() {
             return Some("the services have fixed host ports");
         }
         (!self.foreign_members().is_empty()).then_some("the kitchen cannot copy these machines")
@@ -211,6 +218,16 @@ pub(super) fn plan_only_cluster(session: &Session, command: Command) -> Result<P
         ..plan::Options::default()
     };
     session.plan(&selection, command, &options)
+}
+
+/// The user has not written the generated file.
+fn without_generated_places(mut error: config::Error) -> config::Error {
+    for problem in &mut error.problems {
+        problem
+            .places
+            .retain(|it| !it.0.shown().starts_with(CURRENT_FILE));
+    }
+    error
 }
 
 /// `web` of `web2`, `web-2` and `web_b`.
