@@ -197,7 +197,7 @@ impl Shell {
                 self.with_machine(|it| it.pool = (suites, tries.parse().unwrap()));
             }
             ["service", "gives-up", seconds, ref suites @ ..] => {
-                self.give_up_later(seconds, suites)
+                self.give_up_later(seconds, suites);
             }
             ["test-on", suite, path] => {
                 let other = Self::new(&self.machines, &format!("{suite}-host"));
