@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use banquet_sdk::wording::time;
 
-use super::lab::{FIRST_SETUP, Lab, Shared, Update};
+use super::lab::{FIRST_SETUP, Lab};
 use super::observation::{LineShapes, Observation};
 use super::script::{Role, Writer};
+use super::shared::Shared;
 use super::symptom::list_crashed;
 use super::topology::Topology;
 use crate::event::{Cause, Failure};
@@ -37,10 +38,10 @@ pub(super) async fn measure<'a>(
         true,
     )?;
     writer.usual_check = slowest(&seen);
-    (shared.report)(Update::Note(match seen.repetitions(Role::Health) {
+    shared.note(match seen.repetitions(Role::Health) {
         Some(it) => format!("The check passed {} times in a row, each within {}.", it.runs, time(writer.usual_check)),
         None => "There is no check, so only health checks and ports are asked. That proves little: add `--check` or `--url`.".into(),
-    }));
+    });
     let mut topology = Topology::from_baseline(stack, &seen);
     topology.learn(&setup);
     if stack.check.is_some() && !topology.is_reached && stack.settings.from.is_none() {

@@ -1,17 +1,16 @@
 //! Repeats a symptom on new machines, and makes the simplest test that shows it the reproducer.
 
-use std::cell::RefCell;
 use std::time::Duration;
 
 use banquet_sdk_tools::files::remove_if_exists;
 use tokio::time::Instant;
 
 use super::experiment::{Experiment, Fault, Rule, Variation};
-use super::lab::{Lab, Shared, Update};
+use super::lab::Lab;
 use super::observation::{LineShapes, Observation};
-use super::results::{Exploration, Finding};
-use super::resume::store;
+use super::results::Finding;
 use super::script::{Line, Writer, without_requests};
+use super::shared::{Shared, Update};
 use super::symptom::{Symptom, find_doubt, find_symptoms, has_rare_failures};
 use super::variants::{list_harsher, list_simpler, repeated};
 use crate::event::Failure;
@@ -23,9 +22,6 @@ pub(super) struct Investigator<'a> {
     pub shared: &'a Shared<'a>,
     pub writer: Writer<'a>,
     pub usual_lines: LineShapes,
-    pub results: &'a RefCell<Exploration>,
-    /// The start of the exploration.
-    pub started: Instant,
 }
 
 struct Test {
@@ -41,28 +37,34 @@ struct Search<'a> {
     /// Whether a flaky check could explain the symptom.
     needs_control: bool,
     /// The simplest test that has failed so far.
-    best: Option<(Finding, Test)>,
+    best: Option<(Finding, Vec<Line>)>,
     /// Whether a test had no result, so that harsher ones would be in vain.
     has_doubt: bool,
 }
 
 impl Investigator<'_> {
-    /// `history` has the experiments that ran on the same machines before.
     pub async fn investigate(
         &self,
         lab: &Lab<'_>,
-        (experiment, history): (&Experiment, &[Experiment]),
+        experiment: &Experiment,
         symptom: &Symptom,
         seen: &Observation,
     ) -> Result<(), Failure> {
         let (stack, suspicion) = (self.shared.stack, self.describe(experiment, symptom, seen));
         let is_simpler = self
+            .shared
             .results
             .borrow()
             .findings
             .iter()
             .any(|it| suspicion.simplifies(it));
-        if self.results.borrow_mut().merge_into_known(&suspicion) && !is_simpler {
+        if self
+            .shared
+            .results
+            .borrow_mut()
+            .merge_into_known(&suspicion)
+            && !is_simpler
+        {
             return Ok(());
         }
         let mut search = Search {
@@ -76,28 +78,31 @@ impl Investigator<'_> {
         self.write_reproducer(&suspicion, &search.write(experiment).lines)?;
         // In a group, the guilty service may be another than the accepted one.
         if suspicion.is_accepted(stack) && !experiment.is_of_group() {
-            self.results.borrow_mut().accepted.push(suspicion);
+            self.shared.results.borrow_mut().accepted.push(suspicion);
             return Ok(());
         }
         // Stored first, so that an interruption does not lose it.
-        self.results
+        self.shared
+            .results
             .borrow_mut()
             .unconfirmed
             .push(suspicion.clone());
-        store(self.shared, &mut self.results.borrow_mut(), self.started)?;
+        self.shared.store()?;
         if self.shared.ending.is_cancelled() {
             return Ok(());
         }
-        self.note(format!("Confirming on new machines: {}", suspicion.message));
-        let searched = search.run(experiment, history).await;
+        self.shared
+            .note(format!("Confirming on new machines: {}", suspicion.message));
+        let searched = search.run(experiment).await;
         match search.best {
-            Some((finding, test)) => {
+            Some((finding, lines)) => {
                 // The confirmed one can have another name.
                 remove_if_exists(&stack.root().join(&suspicion.reproducer))?;
-                self.add_confirmed(finding, &suspicion, &test.lines)?;
+                self.add_confirmed(finding, &suspicion, &lines)?;
             }
             None if searched.is_ok() => {
-                self.note("It did not repeat, so it is listed as unconfirmed.".into());
+                self.shared
+                    .note("It did not repeat, so it is listed as unconfirmed.");
             }
             None => {}
         }
@@ -107,7 +112,7 @@ impl Investigator<'_> {
     fn describe(&self, experiment: &Experiment, symptom: &Symptom, seen: &Observation) -> Finding {
         let mut finding = Finding::new(
             self.shared.stack,
-            &self.results.borrow().map,
+            &self.shared.results.borrow().map,
             experiment,
             symptom,
         );
@@ -122,7 +127,7 @@ impl Investigator<'_> {
         lines: &[Line],
     ) -> Result<(), Failure> {
         self.write_reproducer(&finding, lines)?;
-        let (stack, mut results) = (self.shared.stack, self.results.borrow_mut());
+        let (stack, mut results) = (self.shared.stack, self.shared.results.borrow_mut());
         let is_settled =
             |it: &mut Finding| it.reproducer == suspicion.reproducer || finding.explains(it);
         let mut earlier = Vec::from_iter(results.unconfirmed.extract_if(.., is_settled));
@@ -166,18 +171,10 @@ impl Investigator<'_> {
             ),
         )
     }
-
-    fn note(&self, text: String) {
-        (self.shared.report)(Update::Note(text));
-    }
 }
 
 impl Search<'_> {
-    async fn run(
-        &mut self,
-        experiment: &Experiment,
-        history: &[Experiment],
-    ) -> Result<(), Failure> {
+    async fn run(&mut self, experiment: &Experiment) -> Result<(), Failure> {
         // If a part of a group shows the symptom, the whole group need not run again.
         self.simplify(experiment).await?;
         if self.best.is_some() {
@@ -188,7 +185,8 @@ impl Search<'_> {
                 return Ok(());
             }
         }
-        for harsher in list_harsher(experiment, history) {
+        let candidates = list_harsher(experiment, &self.lab.history.borrow());
+        for harsher in candidates {
             // More faults would only give a flaky check more chances.
             if self.needs_control || self.has_doubt {
                 break;
@@ -201,7 +199,7 @@ impl Search<'_> {
     }
 
     async fn simplify(&mut self, experiment: &Experiment) -> Result<(), Failure> {
-        let results = self.investigator.results;
+        let results = &self.investigator.shared.results;
         let list = |it: &Experiment| list_simpler(it, &results.borrow().map).into_iter();
         let (mut candidates, began) = (list(experiment), Instant::now());
         while began.elapsed() < SIMPLIFYING_LIMIT
@@ -254,6 +252,7 @@ impl Search<'_> {
 
     async fn try_variant(&mut self, experiment: &Experiment) -> Result<bool, Failure> {
         self.investigator
+            .shared
             .note(format!("Trying {}", experiment.describe()));
         self.repeats(self.write(experiment)).await
     }
@@ -266,7 +265,9 @@ impl Search<'_> {
         // A reproducer can end with its fault in force.
         self.lab.is_healthy.set(false);
         if let Some(doubt) = find_doubt(experiment, &seen) {
-            investigator.note(format!("{name} has no result: {doubt}"));
+            investigator
+                .shared
+                .note(format!("{name} has no result: {doubt}"));
             self.has_doubt = true;
         }
         let symptoms = find_symptoms(experiment, &seen, &investigator.shared.stack.settings);
@@ -281,7 +282,7 @@ impl Search<'_> {
             shown_by: self.suspicion.shown_by.clone(),
             ..investigator.describe(experiment, symptom, &seen)
         };
-        self.best = Some((finding, test));
+        self.best = Some((finding, test.lines));
         Ok(true)
     }
 }

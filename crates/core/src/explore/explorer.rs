@@ -12,13 +12,14 @@ use super::catalog::hash;
 use super::confirmation::Investigator;
 use super::coverage::conclude;
 use super::experiment::Experiment;
-use super::lab::{Lab, Options, Shared, Update};
+use super::lab::Lab;
 use super::observation::Observation;
 use super::record::Record;
 use super::results::Exploration;
-use super::resume::{initial_results, store};
+use super::resume::initial_results;
 use super::schedule;
 use super::script::{Role, Writer};
+use super::shared::{Options, Shared, Update};
 use super::stack::Stack;
 use super::symptom::{Symptom, find_disturbance, find_symptoms, summarize};
 use super::template::CURRENT_FILE;
@@ -39,21 +40,13 @@ pub async fn explore(
     options: &Options,
     report: &dyn Fn(Update<'_>),
 ) -> Result<Exploration, Failure> {
-    let (started, results) = (
-        Instant::now(),
-        RefCell::new(initial_results(stack, options)?),
-    );
-    let record = RefCell::new(Record::begin(
-        stack,
-        &options.id,
-        &options.records,
-        options.part,
-    )?);
     let shared = Shared {
         stack,
         options,
         report,
-        record,
+        started: Instant::now(),
+        results: initial_results(stack, options)?.into(),
+        record: Record::begin(stack, &options.id, &options.records, options.part)?.into(),
         ending: options.stop.soon.child_token(),
     };
     report(Update::Phase(format!(
@@ -62,19 +55,16 @@ pub async fn explore(
         time(stack.settings.budget())
     )));
     if options.resume {
-        let kept = results.borrow();
-        report(Update::Note(format!(
+        let kept = shared.results.borrow();
+        shared.note(format!(
             "Resuming with {} and {} of the last run. They are not tested again, even if you have changed the code.",
             count_of(kept.experiments.len(), "experiment"),
             count_of(kept.findings.len(), "finding"),
-        )));
+        ));
     }
     let labs = Vec::from_iter((0..count_copies(&shared)).map(|number| Lab::new(&shared, number)));
     let mut error = match baseline::measure(&shared, &labs[0]).await {
-        Ok(baseline) => Explorer::new(&shared, baseline, &results, started)
-            .run(&labs)
-            .await
-            .err(),
+        Ok(baseline) => Explorer::new(&shared, baseline).run(&labs).await.err(),
         Err(failure) => Some(failure),
     };
     report(Update::Phase("Removing the machines".into()));
@@ -93,27 +83,32 @@ pub async fn explore(
             .hints
             .extend(failure.hints.last().cloned()),
     }
-    let mut results = results.take();
+    Ok(finish(&shared, error))
+}
+
+/// Draws the conclusions, and completes the record.
+fn finish(shared: &Shared<'_>, error: Option<Failure>) -> Exploration {
+    let mut results = shared.results.take();
     results.error = error;
-    conclude(&mut results, stack);
-    if let Some(weakness) = results.warnings.first().filter(|_| options.gate) {
+    conclude(&mut results, shared.stack);
+    if let Some(weakness) = results.warnings.first().filter(|_| shared.options.gate) {
         results.error = Some(Failure::new(
             Cause::Verify,
             format!("a gate allows no weak pass: {}", weakness.code),
         ));
     }
-    let stored = store(&shared, &mut results, started).and_then(|()| {
-        shared
-            .record
-            .borrow_mut()
-            .finish(&results, started.elapsed())
+    shared.results.replace(results);
+    let (stored, mut results) = (shared.store(), shared.results.take());
+    let stored = stored.and_then(|()| {
+        let mut record = shared.record.borrow_mut();
+        record.finish(&results, shared.started.elapsed())
     });
     if let Err(error) = stored {
         results
             .error
             .get_or_insert(Failure::from(error).prefixed("store the results"));
     }
-    Ok(results)
+    results
 }
 
 fn count_copies(shared: &Shared<'_>) -> usize {
@@ -126,9 +121,7 @@ fn count_copies(shared: &Shared<'_>) -> usize {
     let Some(reason) = shared.stack.obstacle_to_copies().filter(|_| wanted > 1) else {
         return wanted;
     };
-    (shared.report)(Update::Note(format!(
-        "The experiments run in turn, because {reason}."
-    )));
+    shared.note(format!("The experiments run in turn, because {reason}."));
     1
 }
 
@@ -137,19 +130,12 @@ struct Explorer<'a> {
     writer: Writer<'a>,
     investigator: Investigator<'a>,
     topology: RefCell<Topology>,
-    results: &'a RefCell<Exploration>,
     /// The experiments that a copy has begun, or that belong to other parts.
     taken: RefCell<HashSet<String>>,
-    started: Instant,
 }
 
 impl<'a> Explorer<'a> {
-    fn new(
-        shared: &'a Shared<'a>,
-        baseline: Baseline<'a>,
-        results: &'a RefCell<Exploration>,
-        started: Instant,
-    ) -> Self {
+    fn new(shared: &'a Shared<'a>, baseline: Baseline<'a>) -> Self {
         let Baseline {
             writer,
             topology,
@@ -162,11 +148,7 @@ impl<'a> Explorer<'a> {
                 shared,
                 writer,
                 usual_lines,
-                results,
-                started,
             },
-            results,
-            started,
             topology: topology.into(),
             taken: RefCell::default(),
         };
@@ -183,11 +165,11 @@ impl<'a> Explorer<'a> {
     }
 
     async fn run(&self, labs: &[Lab<'_>]) -> Result<(), Failure> {
-        (self.shared.report)(Update::Mapped(&self.results.borrow().map));
+        (self.shared.report)(Update::Mapped(&self.shared.results.borrow().map));
         if let Some(count) =
             schedule::count_excess(&self.list_open(), &self.shared.stack.settings, labs.len())
         {
-            self.note(format!("The budget is too short for the {count} brief experiments. To cover more, use `--budget`, `--only` or `--partition`."));
+            self.shared.note(format!("The budget is too short for the {count} brief experiments. To cover more, use `--budget`, `--only` or `--partition`."));
         }
         let work = labs.iter().map(|lab| async {
             self.work(lab)
@@ -196,7 +178,7 @@ impl<'a> Explorer<'a> {
         });
         let mut failures = join_all(work).await.into_iter().filter_map(Result::err);
         let open = self.list_open().iter().map(Experiment::name).collect();
-        self.results.borrow_mut().not_covered.not_run = open;
+        self.shared.results.borrow_mut().not_covered.not_run = open;
         if self.shared.options.stop.soon.is_cancelled() {
             return Err(
                 Failure::interrupted().hint("The same command with `--resume` goes on from here.")
@@ -213,7 +195,8 @@ impl<'a> Explorer<'a> {
                 match baseline::set_up(lab, self.writer, "new machines").await {
                     // Under other names or beside a twin, a cluster may not work at all.
                     Err(failure) if !lab.is_first() && failure.cause != Cause::Interrupted => {
-                        self.note(format!("A copy takes no part: {}", failure.message));
+                        self.shared
+                            .note(format!("A copy takes no part: {}", failure.message));
                         break;
                     }
                     result => result?,
@@ -224,7 +207,7 @@ impl<'a> Explorer<'a> {
             let result = self.try_experiment(lab, &experiment).await;
             self.taken.borrow_mut().remove(&experiment.name());
             result?;
-            self.store()?;
+            self.shared.store()?;
             self.require_progress()?;
         }
         Ok(())
@@ -233,7 +216,7 @@ impl<'a> Explorer<'a> {
     fn list_open(&self) -> Vec<Experiment> {
         schedule::list_open(
             self.shared.stack,
-            &self.results.borrow(),
+            &self.shared.results.borrow(),
             &self.taken.borrow(),
         )
     }
@@ -242,8 +225,8 @@ impl<'a> Explorer<'a> {
         let next = schedule::choose(
             self.list_open(),
             &self.shared.stack.settings,
-            &self.results.borrow(),
-            self.started.elapsed(),
+            &self.shared.results.borrow(),
+            self.shared.started.elapsed(),
         );
         next.filter(|_| !self.shared.ending.is_cancelled())
     }
@@ -261,7 +244,8 @@ impl<'a> Explorer<'a> {
         if let Some(doubt) = find_disturbance(&seen)
             .filter(|_| seen.failure().is_some_and(|it| it.cause != Cause::Config))
         {
-            self.note(format!("{name} runs again on new machines: {doubt}"));
+            self.shared
+                .note(format!("{name} runs again on new machines: {doubt}"));
             baseline::set_up(lab, self.writer, "new machines").await?;
             seen = lab.run(&name, prepare()?).await?;
         }
@@ -271,10 +255,9 @@ impl<'a> Explorer<'a> {
         }
         let symptoms = find_symptoms(experiment, &seen, settings);
         self.add_trial(experiment, &seen, &symptoms);
-        let history = lab.history.borrow().clone();
         for symptom in &symptoms {
             self.investigator
-                .investigate(lab, (experiment, &history), symptom, &seen)
+                .investigate(lab, experiment, symptom, &seen)
                 .await?;
         }
         lab.history.borrow_mut().push(experiment.clone());
@@ -282,7 +265,7 @@ impl<'a> Explorer<'a> {
     }
 
     fn add_unsupported(&self, name: String, failure: &Failure) {
-        let gaps = &mut self.results.borrow_mut().not_covered;
+        let gaps = &mut self.shared.results.borrow_mut().not_covered;
         gaps.unsupported.insert(name, failure.message.clone());
     }
 
@@ -300,17 +283,17 @@ impl<'a> Explorer<'a> {
                 .extend(experiment.target.members.clone());
         }
         self.update_map();
-        let done = self.results.borrow().experiments.len() + 1;
+        let done = self.shared.results.borrow().experiments.len() + 1;
         (self.shared.report)(Update::Tried {
             trial: &trial,
             done,
             total: done + self.list_open().len(),
         });
-        self.results.borrow_mut().experiments.push(trial);
+        self.shared.results.borrow_mut().experiments.push(trial);
     }
 
     fn update_map(&self) {
-        let (topology, mut results) = (self.topology.borrow(), self.results.borrow_mut());
+        let (topology, mut results) = (self.topology.borrow(), self.shared.results.borrow_mut());
         results.map = topology.map(self.shared.stack);
         results.not_covered.finished_jobs = topology.finished_jobs.iter().cloned().collect();
         results.not_covered.not_measured = topology
@@ -321,7 +304,7 @@ impl<'a> Explorer<'a> {
     }
 
     fn require_progress(&self) -> Result<(), Failure> {
-        let results = self.results.borrow();
+        let results = self.shared.results.borrow();
         let doubts = Vec::from_iter(
             results
                 .experiments
@@ -339,13 +322,5 @@ impl<'a> Explorer<'a> {
                 doubts[0]
             ),
         ))
-    }
-
-    fn store(&self) -> std::io::Result<()> {
-        store(self.shared, &mut self.results.borrow_mut(), self.started)
-    }
-
-    fn note(&self, text: String) {
-        (self.shared.report)(Update::Note(text));
     }
 }

@@ -4,63 +4,24 @@ use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 use std::time::Duration;
 
-use banquet_sdk::names::RunId;
 use tokio::time::{Instant, interval_at};
 use tokio_util::sync::CancellationToken;
 
 use super::experiment::Experiment;
 use super::observation::Observation;
-use super::record::Record;
-use super::results::{Finding, ServiceMap, Trial};
 use super::script::Line;
+use super::shared::Shared;
 use super::stack::{Stack, plan_only_cluster};
 use super::template::CURRENT_FILE;
 use crate::Session;
 use crate::event::{Cause, EventKind, Failure};
 use crate::plan::{Command, Item, Plan};
-use crate::record::{Keep, Runs};
-use crate::run::{self, Control, RunHandle, Stop};
+use crate::run::{self, RunHandle};
 
 /// The name of the first run.
 pub(super) const FIRST_SETUP: &str = "setup";
 /// A long run says this often what it is doing.
 const REMINDER: Duration = Duration::from_secs(20);
-
-/// The settings that only the caller has.
-pub struct Options {
-    pub id: RunId,
-    pub records: (Runs, Keep),
-    pub resume: bool,
-    /// The number of this part, from 1, and the number of parts.
-    pub part: Option<(usize, usize)>,
-    /// Whether a weak pass fails.
-    pub gate: bool,
-    pub control: Control,
-    pub stop: Stop,
-}
-
-/// Progress for the user. Its texts can have secrets.
-pub enum Update<'a> {
-    Phase(String),
-    Note(String),
-    Mapped(&'a ServiceMap),
-    Tried {
-        trial: &'a Trial,
-        done: usize,
-        total: usize,
-    },
-    Found(&'a Finding),
-}
-
-/// The parts that all copies share.
-pub(super) struct Shared<'a> {
-    pub stack: &'a Stack,
-    pub options: &'a Options,
-    pub record: RefCell<Record>,
-    pub report: &'a dyn Fn(Update<'_>),
-    /// Cancelled by a signal, and when the exploration ends early.
-    pub ending: CancellationToken,
-}
 
 pub(super) struct Lab<'a> {
     shared: &'a Shared<'a>,
@@ -220,7 +181,7 @@ impl<'a> Lab<'a> {
                     shared.record.borrow_mut().add_event(&seen.subject, event);
                 }
                 _ = &mut run, if !has_ended => has_ended = true,
-                _ = reminders.tick() => (shared.report)(Update::Note(format!("… {name}, {}s so far: {doing}", started.elapsed().as_secs()))),
+                _ = reminders.tick() => shared.note(format!("… {name}, {}s so far: {doing}", started.elapsed().as_secs())),
             }
         }
         seen.entries = entries.try_iter().collect();
@@ -243,7 +204,7 @@ impl<'a> Lab<'a> {
             }
             // Later runs would repeat them.
             EventKind::Warned { message, .. } if name == FIRST_SETUP => {
-                (self.shared.report)(Update::Note(message.clone()));
+                self.shared.note(message);
             }
             EventKind::Warned { message, .. } if doing.is_empty() => doing.clone_from(message),
             _ => {}

@@ -21,6 +21,7 @@ mod resume;
 mod schedule;
 mod script;
 mod settings;
+mod shared;
 mod stack;
 mod symptom;
 mod template;
@@ -29,7 +30,7 @@ mod variants;
 
 pub use experiment::{Fault, Rule, Variation};
 pub use explorer::explore;
-pub use lab::{Options, Update};
 pub use results::{Exploration, Finding, ServiceMap, Trial};
 pub use settings::Settings;
+pub use shared::{Options, Update};
 pub use stack::Stack;

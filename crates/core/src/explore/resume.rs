@@ -1,17 +1,15 @@
-//! Stores the results after each experiment, and reads them back for `--resume`.
-
-use tokio::time::Instant;
+//! Reads the last results back for `--resume`.
 
 use super::catalog::hash;
 use super::experiment::Rule;
-use super::lab::{Options, Shared};
 use super::results::Exploration;
+use super::shared::Options;
 use super::stack::Stack;
 use crate::event::{Cause, Failure};
 use crate::state::Format;
 
 /// The results for `--resume`.
-const LAST_FILE: &str = ".kitchen/explore/last.json";
+pub(super) const LAST_FILE: &str = ".kitchen/explore/last.json";
 
 pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Exploration, Failure> {
     let (own, cluster) = (&stack.settings, stack.cluster.name.clone());
@@ -74,21 +72,4 @@ fn prepare_resumption(results: &mut Exploration, stack: &Stack) {
         };
         trial.undecided.is_none() && trial.broken.iter().all(is_settled)
     });
-}
-
-pub(super) fn store(
-    shared: &Shared<'_>,
-    results: &mut Exploration,
-    started: Instant,
-) -> std::io::Result<()> {
-    results.seconds = started.elapsed().as_secs() as f64;
-    results.mask(shared.stack.session.secrets());
-    let json = serde_json::to_string(results)?;
-    shared.record.borrow().store_results(&json)?;
-    // A mistyped command must not replace the results that `--resume` needs.
-    if results.map.services.is_empty() {
-        Ok(())
-    } else {
-        shared.stack.template.write(LAST_FILE, &json)
-    }
 }

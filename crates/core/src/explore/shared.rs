@@ -1,0 +1,72 @@
+//! The parts of an exploration that all of its copies share.
+
+use std::cell::RefCell;
+
+use banquet_sdk::names::RunId;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::record::Record;
+use super::results::{Exploration, Finding, ServiceMap, Trial};
+use super::resume::LAST_FILE;
+use super::stack::Stack;
+use crate::record::{Keep, Runs};
+use crate::run::{Control, Stop};
+
+/// The settings that only the caller has.
+pub struct Options {
+    pub id: RunId,
+    pub records: (Runs, Keep),
+    pub resume: bool,
+    /// The number of this part, from 1, and the number of parts.
+    pub part: Option<(usize, usize)>,
+    /// Whether a weak pass fails.
+    pub gate: bool,
+    pub control: Control,
+    pub stop: Stop,
+}
+
+/// Progress for the user. Its texts can have secrets.
+pub enum Update<'a> {
+    Phase(String),
+    Note(String),
+    Mapped(&'a ServiceMap),
+    Tried {
+        trial: &'a Trial,
+        done: usize,
+        total: usize,
+    },
+    Found(&'a Finding),
+}
+
+pub(super) struct Shared<'a> {
+    pub stack: &'a Stack,
+    pub options: &'a Options,
+    pub results: RefCell<Exploration>,
+    pub record: RefCell<Record>,
+    pub report: &'a dyn Fn(Update<'_>),
+    pub started: Instant,
+    /// Cancelled by a signal, and when the exploration ends early.
+    pub ending: CancellationToken,
+}
+
+impl Shared<'_> {
+    pub fn note(&self, text: impl Into<String>) {
+        (self.report)(Update::Note(text.into()));
+    }
+
+    /// Masks the results so far, and writes them to the record and for `--resume`.
+    pub fn store(&self) -> std::io::Result<()> {
+        let mut results = self.results.borrow_mut();
+        results.seconds = self.started.elapsed().as_secs() as f64;
+        results.mask(self.stack.session.secrets());
+        let json = serde_json::to_string(&*results)?;
+        self.record.borrow().store_results(&json)?;
+        // A mistyped command must not replace the results that `--resume` needs.
+        if results.map.services.is_empty() {
+            Ok(())
+        } else {
+            self.stack.template.write(LAST_FILE, &json)
+        }
+    }
+}
