@@ -12,11 +12,40 @@ pub(super) const VARIATION_RANK: u8 = 10;
 /// The rank of the minor brief experiments once time is short.
 pub(super) const LATE_RANK: u8 = VARIATION_RANK + 3;
 
-/// Groups have only the services that `may_join`.
+/// What the results so far allow. After the longer outage, Docker's own pause between restarts would
+/// break the rule `recovers`, so that outage is only for services on which no restart policy acts.
+pub(super) struct Limits<'a> {
+    pub may_join_group: &'a dyn Fn(&Target) -> bool,
+    /// Whether a restart policy has acted in any experiment.
+    pub has_restarts: bool,
+    /// Whether the cluster has recovered from a long outage of the target without a restart policy.
+    pub may_be_off_longer: &'a dyn Fn(&Target) -> bool,
+}
+
+/// The experiments after the brief ones. Lower rounds run first.
+#[derive(Default)]
+struct Variations(Vec<Experiment>);
+
+impl Variations {
+    fn add(
+        &mut self,
+        round: u8,
+        fault: Fault,
+        variation: Variation,
+        target: &Target,
+        other: Option<&Target>,
+    ) {
+        self.0.push(Experiment {
+            rank: VARIATION_RANK + round,
+            ..Experiment::new(fault, variation, target, other)
+        });
+    }
+}
+
 pub(super) fn list_experiments(
     map: &ServiceMap,
     seed: u32,
-    may_join: &dyn Fn(&Target) -> bool,
+    limits: &Limits<'_>,
 ) -> Vec<Experiment> {
     let mut brief = Vec::from_iter(list_brief(map).into_iter().map(|it| Experiment {
         rank: rank(map, &it),
@@ -33,7 +62,7 @@ pub(super) fn list_experiments(
             first.rank = 1;
         }
     }
-    let mut variations = [list_group_faults(map, may_join), list_variations(map)].concat();
+    let mut variations = [list_group_faults(map, limits), list_variations(map, limits)].concat();
     variations.sort_by_cached_key(|it| (it.rank, hash(&format!("{seed} {}", it.name()))));
     // A group with one service gives an experiment that is also in a later round.
     let mut names = HashSet::new();
@@ -105,32 +134,26 @@ fn list_brief(map: &ServiceMap) -> Vec<Experiment> {
 
 /// A long fault takes as much time on many services as on one, and a confirmation finds the guilty one.
 /// These also show the bugs that need two faults at once.
-fn list_group_faults(map: &ServiceMap, may_join: &dyn Fn(&Target) -> bool) -> Vec<Experiment> {
+fn list_group_faults(map: &ServiceMap, limits: &Limits<'_>) -> Vec<Experiment> {
     use Variation::{Long, Longer};
-    let services = map.services.iter().map(whole).filter(may_join);
+    let services = map.services.iter().map(whole).filter(limits.may_join_group);
     let (clients, mut backends): (Vec<_>, Vec<_>) =
         services.partition(|it| map.servers_of(&it.service).next().is_some());
     backends.retain(|it| map.has_clients(&it.service));
-    let mut list = Vec::new();
-    let mut add = |round: u8, fault, variation, target: &Target, other: Option<&Target>| {
-        list.push(Experiment {
-            rank: VARIATION_RANK + round,
-            ..Experiment::new(fault, variation, target, other)
-        });
-    };
+    let mut list = Variations::default();
     if let Some(backends) = Target::group("all backends", backends) {
-        add(0, Fault::Kill, Longer, &backends, None);
-        add(0, Fault::Kill, Long, &backends, None);
+        let length = if limits.has_restarts { Long } else { Longer };
+        list.add(0, Fault::Kill, length, &backends, None);
         if let Some((users, used)) = group_with_clients(map, &clients, backends) {
-            add(2, Fault::EarlyStart, Long, &users, Some(&used));
-            add(2, Fault::Slow, Long, &users, Some(&used));
+            list.add(2, Fault::EarlyStart, Long, &users, Some(&used));
+            list.add(2, Fault::Slow, Long, &users, Some(&used));
         }
     }
     let inner = clients.into_iter().filter(|it| !it.is_entrance).collect();
     if let Some(inner) = Target::group("all clients", inner) {
-        add(1, Fault::Pause, Long, &inner, None);
+        list.add(1, Fault::Pause, Long, &inner, None);
     }
-    list
+    list.0
 }
 
 /// The `candidates` that use one of `servers`, and then `servers`.
@@ -149,48 +172,39 @@ pub(super) fn group_with_clients(
     ))
 }
 
-fn list_variations(map: &ServiceMap) -> Vec<Experiment> {
+fn list_variations(map: &ServiceMap, limits: &Limits<'_>) -> Vec<Experiment> {
     use Variation::{Brief, Busy, Idle, InTurn, Long, Longer, Pair, Severe};
-    let mut list = Vec::new();
-    let mut add = |round: u8, fault, variation, target: &Target, other: Option<&Target>| {
-        list.push(Experiment {
-            rank: VARIATION_RANK + round,
-            ..Experiment::new(fault, variation, target, other)
-        });
-    };
+    let mut list = Variations::default();
     for service in &map.services {
         let (all, replicas) = (whole(service), replicas(map, service));
         let is_used = map.has_clients(&service.name);
         let round = if is_used { 2 } else { 5 };
-        add(
-            if is_used { 0 } else { 5 },
-            Fault::SilentKill,
-            Idle,
-            &all,
-            None,
-        );
-        add(1, Fault::Kill, Busy, &all, None);
-        add(round + 1, Fault::Kill, Long, &all, None);
-        add(round + 3, Fault::Kill, Longer, &all, None);
-        add(4, Fault::Stop, Busy, &all, None);
-        add(round + 2, Fault::Pause, Long, &all, None);
+        let idle_round = if is_used { 0 } else { 5 };
+        list.add(idle_round, Fault::SilentKill, Idle, &all, None);
+        list.add(1, Fault::Kill, Busy, &all, None);
+        list.add(round + 1, Fault::Kill, Long, &all, None);
+        if (limits.may_be_off_longer)(&all) {
+            list.add(round + 3, Fault::Kill, Longer, &all, None);
+        }
+        list.add(4, Fault::Stop, Busy, &all, None);
+        list.add(round + 2, Fault::Pause, Long, &all, None);
         if let [first, second, ..] = &replicas[..] {
-            add(1, Fault::Kill, InTurn, second, Some(first));
-            add(3, Fault::Isolate, Long, first, None);
+            list.add(1, Fault::Kill, InTurn, second, Some(first));
+            list.add(3, Fault::Isolate, Long, first, None);
         }
         for replica in replicas.iter().skip(1) {
             for fault in member_faults(map, replica) {
                 let is_basic = matches!(fault, Fault::Kill | Fault::Pause);
-                add(if is_basic { 2 } else { 6 }, fault, Brief, replica, None);
+                list.add(if is_basic { 2 } else { 6 }, fault, Brief, replica, None);
             }
         }
     }
     for (client, server) in edges(map) {
-        add(4, Fault::Slow, Severe, &client, Some(&server));
-        add(4, Fault::Kill, Pair, &server, Some(&client));
-        add(5, Fault::EarlyStart, Long, &client, Some(&server));
-        add(5, Fault::Cut, Long, &client, Some(&server));
-        add(6, Fault::Slow, Long, &client, Some(&server));
+        list.add(4, Fault::Slow, Severe, &client, Some(&server));
+        list.add(4, Fault::Kill, Pair, &server, Some(&client));
+        list.add(5, Fault::EarlyStart, Long, &client, Some(&server));
+        list.add(5, Fault::Cut, Long, &client, Some(&server));
+        list.add(6, Fault::Slow, Long, &client, Some(&server));
     }
     for (index, first) in map.services.iter().enumerate() {
         let share_client = |second: &&Service| {
@@ -201,10 +215,10 @@ fn list_variations(map: &ServiceMap) -> Vec<Experiment> {
             clients.any(|edge| map.servers_of(&edge.from).any(|it| *it == second.name))
         };
         if let Some(second) = map.services[index + 1..].iter().find(share_client) {
-            add(5, Fault::Pause, Pair, &whole(first), Some(&whole(second)));
+            list.add(5, Fault::Pause, Pair, &whole(first), Some(&whole(second)));
         }
     }
-    list
+    list.0
 }
 
 fn member_faults(map: &ServiceMap, target: &Target) -> impl Iterator<Item = Fault> {

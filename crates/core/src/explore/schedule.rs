@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use super::catalog::{LATE_RANK, MINOR_RANKS, VARIATION_RANK, list_experiments};
+use super::catalog::{LATE_RANK, Limits, MINOR_RANKS, VARIATION_RANK, list_experiments};
 use super::experiment::{Experiment, Fault, Rule, Target, Variation};
 use super::results::{Exploration, Finding, Trial};
 use super::script::fault_length;
@@ -31,33 +31,19 @@ pub(super) fn list_open(
         let mut known = results.findings.iter().chain(&results.accepted);
         known.any(|it| it.rule.is_related_to(Rule::Recovers) && it.causes.contains(&target.service))
     };
-    let may_join = |target: &Target| {
-        is_chosen(stack, target) && !runs_check(stack, target) && !has_finding(target)
+    let limits = Limits {
+        may_join_group: &|it| is_chosen(stack, it) && !runs_check(stack, it) && !has_finding(it),
+        has_restarts: results.experiments.iter().any(|it| it.restarted),
+        may_be_off_longer: &|it| has_borne_long_outage(&results.experiments, it),
     };
-    let mut list = list_experiments(&results.map, stack.settings.seed(), &may_join);
-    list.retain(|it| {
-        !closed.contains(&it.name()) && is_wanted(stack, it) && has_useful_length(results, it)
-    });
+    let mut list = list_experiments(&results.map, stack.settings.seed(), &limits);
+    list.retain(|it| !closed.contains(&it.name()) && is_wanted(stack, it));
     for experiment in &mut list {
         let targets = experiment.target.singles().iter();
         let times = targets.filter_map(|it| fastest_restart(&results.experiments, &it.name));
         experiment.startup = Duration::from_secs(times.fold(0.0, f64::max) as u64);
     }
     list
-}
-
-/// After the longer outage, Docker's own pause between restarts would break the rule `recovers`. So it is
-/// only for clusters in which no restart policy acts, and there it replaces the long outage of a group.
-fn has_useful_length(results: &Exploration, experiment: &Experiment) -> bool {
-    let has_restarts = results.experiments.iter().any(|it| it.restarted);
-    let is_first = experiment.rank == VARIATION_RANK && experiment.fault == Fault::Kill;
-    match experiment.variation {
-        Variation::Longer if is_first && !has_restarts => true,
-        Variation::Longer => long_outage(results, experiment)
-            .is_some_and(|it| it.recovery.is_some() && !it.restarted),
-        Variation::Long if is_first => has_restarts,
-        _ => true,
-    }
 }
 
 /// The number of brief experiments, if they cannot all fit into the budget.
@@ -72,13 +58,11 @@ pub(super) fn count_excess(
     (least.div_f64(copies as f64) > settings.budget()).then(|| brief().count())
 }
 
-fn long_outage<'a>(results: &'a Exploration, experiment: &Experiment) -> Option<&'a Trial> {
-    let name = Experiment {
-        variation: Variation::Long,
-        ..experiment.clone()
-    }
-    .name();
-    results.experiments.iter().find(|it| it.name == name)
+fn has_borne_long_outage(trials: &[Trial], target: &Target) -> bool {
+    let name = Experiment::new(Fault::Kill, Variation::Long, target, None).name();
+    trials
+        .iter()
+        .any(|it| it.name == name && it.recovery.is_some() && !it.restarted)
 }
 
 fn fastest_restart(trials: &[Trial], target: &str) -> Option<f64> {
