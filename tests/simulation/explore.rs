@@ -241,6 +241,26 @@ fn long_outage_of_all_backends_is_reduced_to_the_guilty_one() {
 }
 
 #[test]
+fn interruption_keeps_the_reproducer_that_is_not_yet_the_simplest() {
+    let mut sim = project_with_backends("service gives-up 1 cache db");
+    let whole = sim.explore(|_| {}).seconds;
+    let results = sim.explore(|options| {
+        let stop = options.stop.soon.clone();
+        tokio::spawn(async move {
+            tokio::time::sleep(Duration::from_secs_f64(whole - 5.0)).await;
+            stop.cancel();
+        });
+    });
+    assert_eq!(results.cause(), Some(Cause::Interrupted));
+    assert_eq!(
+        describe(&results.findings),
+        ["recovers kill cache db queue"]
+    );
+    let path = &results.findings[0].reproducer;
+    sim.kitchen(&format!("test --file {path}")).exits(10);
+}
+
+#[test]
 fn bug_that_needs_two_outages_gets_a_brief_reproducer_with_both() {
     let mut sim = project_with_backends("service gives-up 1 cache db");
     let results = sim.explore(|_| {});
@@ -248,6 +268,16 @@ fn bug_that_needs_two_outages_gets_a_brief_reproducer_with_both() {
     let path = &results.findings[0].reproducer;
     let test = sim.kitchen(&format!("test --file {path}")).exits(10);
     assert!(test.took < Duration::from_secs(60), "{:?}", test.took);
+}
+
+#[test]
+fn client_is_killed_while_it_waits_for_its_server() {
+    let bug = (
+        "name: app1,",
+        "name: app1, start: 'test ! -e /interrupted || service stop',",
+    );
+    let reproducer = assert_found(bug, "[app, db], budget: 6m", "returns kill app1 app2 db");
+    assert!(reproducer.contains("while it waits for db"), "{reproducer}");
 }
 
 #[test]

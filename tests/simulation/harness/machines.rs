@@ -54,6 +54,8 @@ pub struct Machine {
     /// Its service refuses each request whose number is a multiple of this, unless it is 0.
     pub lose_every: u32,
     requests: Cell<u32>,
+    /// When a request of its service last got no answer.
+    pub blocked_at: Option<tokio::time::Instant>,
     /// Cancelled when the input of its workload is closed.
     pub end_of_input: CancellationToken,
 }
@@ -113,6 +115,7 @@ impl Machines {
                 counter: 0,
                 has_failed: false,
                 lose_every: 0,
+                blocked_at: None,
                 requests: Cell::new(0),
                 end_of_input: CancellationToken::new(),
             });
@@ -175,6 +178,9 @@ impl Machines {
                 to.1,
                 progress,
             );
+            if matches!(result, Err(ExchangeFailure::Timeout)) {
+                machine.blocked_at = Some(tokio::time::Instant::now());
+            }
         }
         drop(list);
         if let (Ok(time), (suites, tries @ 1..)) = (&result, pool) {

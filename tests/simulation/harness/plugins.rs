@@ -140,6 +140,12 @@ impl Driver for Machines {
                 Power::Pause => Status::Paused,
                 Power::Start | Power::Reboot | Power::Resume => Status::Running,
             };
+            let is_waiting = machine
+                .blocked_at
+                .is_some_and(|it| it.elapsed().as_secs() < 1);
+            if power == Power::Kill && is_waiting {
+                machine.files.insert("/interrupted".into(), String::new());
+            }
             if !matches!(power, Power::Pause | Power::Resume) {
                 machine.ending = Some(Ending::Outside);
                 machine.links = Links::default();

@@ -3,7 +3,7 @@
 //! | command | effect |
 //! | --- | --- |
 //! | `true`, `false`, `exit CODE`, `sleep SECONDS`, `test A = B`, `test A != B` | as in `sh` |
-//! | `echo WORDS [>> FILE]`, `touch FILE`, `rm FILE`, `cat FILE`, `test -e FILE` | as in `sh` |
+//! | `echo WORDS [>> FILE]`, `touch FILE`, `rm FILE`, `cat FILE`, `test [!] -e FILE` | as in `sh` |
 //! | `cat` | waits for the end of a workload's input |
 //! | `count-on SUITE` | a whole workload for `counter`, whose writes need the service of a member |
 //! | `lose-every N` | lets the machine's service lose each Nth request; 0 ends that |
@@ -19,7 +19,8 @@
 //! | `fail-once` | fails at its first call in the project, whatever happens to the machines |
 //!
 //! Any other command is not found, and exits with 127. A machine with the file `/clocks` shares the clock of
-//! its host, and has the processes that it lists as `PID ROLE SOURCE NAME`.
+//! its host, and has the processes that it lists as `PID ROLE SOURCE NAME`. A kill within a second of
+//! a request without an answer leaves the file `/interrupted`.
 
 use std::time::Duration;
 
@@ -169,6 +170,7 @@ impl Shell {
             ["sleep", seconds] => sleep(Duration::from_secs_f64(seconds.parse().unwrap())).await,
             ["test", left, "=", right] => require(left == right)?,
             ["test", left, "!=", right] => require(left != right)?,
+            ["test", "!", "-e", path] => require(self.read_file(path).is_none())?,
             ["test", "-e", path] => require(self.read_file(path).is_some())?,
             ["echo", ref text @ .., ">>", path] => self.append(path, &(text.join(" ") + "\n")),
             ["echo", ref text @ ..] => return Ok(text.join(" ")),

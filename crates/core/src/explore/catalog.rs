@@ -173,7 +173,7 @@ pub(super) fn group_with_clients(
 }
 
 fn list_variations(map: &ServiceMap, limits: &Limits<'_>) -> Vec<Experiment> {
-    use Variation::{Brief, Busy, Idle, InTurn, Long, Longer, Pair, Severe};
+    use Variation::{Blocked, Brief, Busy, Idle, InTurn, Long, Longer, Pair, Severe};
     let mut list = Variations::default();
     for service in &map.services {
         let (all, replicas) = (whole(service), replicas(map, service));
@@ -200,6 +200,10 @@ fn list_variations(map: &ServiceMap, limits: &Limits<'_>) -> Vec<Experiment> {
         }
     }
     for (client, server) in edges(map) {
+        // A request is in the middle of its work for only a moment, unless something holds it there.
+        let is_backend = map.servers_of(&server.service).next().is_none();
+        let round = if is_backend { 1 } else { 4 };
+        list.add(round, Fault::Kill, Blocked, &client, Some(&server));
         list.add(4, Fault::Slow, Severe, &client, Some(&server));
         list.add(4, Fault::Kill, Pair, &server, Some(&client));
         list.add(5, Fault::EarlyStart, Long, &client, Some(&server));

@@ -224,6 +224,7 @@ impl Search<'_> {
                 };
                 return vec![self.write(&plain), self.write(&repeated(experiment))];
             }
+            (_, Variation::Blocked) => return vec![self.write(&repeated(experiment))],
             // After a silent kill, timing decides whether a client gets the error that ends it.
             (Rule::Returns, _) if experiment.fault == Fault::SilentKill => {
                 Some(self.write(&Experiment {

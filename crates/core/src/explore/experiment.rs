@@ -117,6 +117,8 @@ pub enum Variation {
     Idle,
     /// The fault hits while the check runs without a pause.
     Busy,
+    /// The fault hits while requests wait for the other target, to which the link is cut.
+    Blocked,
     /// The other target is killed at the same time.
     Pair,
     /// The other target was killed before, and is back.
@@ -227,6 +229,7 @@ impl Experiment {
             Variation::Severe => ", severe",
             Variation::Idle => ", idle",
             Variation::Busy => ", busy",
+            Variation::Blocked => &format!(", waiting for {other}"),
             Variation::Pair => &format!(" with kill {other}"),
             Variation::InTurn => &format!(" after kill {other}"),
         };
@@ -244,6 +247,11 @@ impl Experiment {
 
     pub fn is_long(&self) -> bool {
         matches!(self.variation, Variation::Long | Variation::Longer)
+    }
+
+    /// Whether the fault must hit a request at the right moment.
+    pub fn interrupts_requests(&self) -> bool {
+        matches!(self.variation, Variation::Busy | Variation::Blocked)
     }
 
     pub fn is_of_group(&self) -> bool {
@@ -320,6 +328,7 @@ impl Experiment {
             Variation::Brief | Variation::Long | Variation::Longer | Variation::Severe => event,
             Variation::Idle => format!("{event}, without requests"),
             Variation::Busy => format!("{event}, under traffic"),
+            Variation::Blocked => format!("{event} while it waits for {other}"),
             Variation::Pair => format!("{event} together with a kill of {other}"),
             Variation::InTurn => format!("{event} that follows a restart of {other}"),
         }

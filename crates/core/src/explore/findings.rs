@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::catalog::hash;
-use super::experiment::{Experiment, Fault, Rule, Variation};
+use super::experiment::{Experiment, Fault, Rule};
 use super::observation::{LineShapes, Observation};
 use super::results::{Exploration, Finding, ServiceMap};
 use super::stack::Stack;
@@ -214,7 +214,7 @@ fn suggest(stack: &Stack, experiment: &Experiment, rule: Rule) -> String {
                 member.suite
             );
         }
-        _ if experiment.variation == Variation::Busy => {
+        _ if experiment.interrupts_requests() => {
             "an interrupted request leaves a partial write, or a lock"
         }
         _ if experiment.is_repeated() => {

@@ -158,9 +158,8 @@ fn is_wanted(stack: &Stack, experiment: &Experiment) -> bool {
     } else {
         targets.all(|it| it)
     };
-    is_allowed
-        && (stack.check.is_some()
-            || !matches!(experiment.variation, Variation::Idle | Variation::Busy))
+    let needs_check = experiment.interrupts_requests() || experiment.variation == Variation::Idle;
+    is_allowed && (stack.check.is_some() || !needs_check)
 }
 
 #[cfg(test)]

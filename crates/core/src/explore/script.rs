@@ -190,7 +190,16 @@ impl<'a> Writer<'a> {
                 repairs.insert(0, start(&other));
             }
             Variation::InTurn => faults = [self.earlier_restart(&other), faults].concat(),
-            Variation::Busy => faults = vec![self.under_traffic(faults)],
+            Variation::Busy => faults = vec![self.under_traffic(faults, BRIEF / 2)],
+            Variation::Blocked => {
+                // A slow check needs time to reach the link.
+                let lead = BRIEF / 2 + Duration::from_secs(self.usual_check.as_secs());
+                faults = vec![
+                    json!(format!("partition {own} | {other}")),
+                    self.under_traffic(faults, lead),
+                    json!("heal"),
+                ];
+            }
             _ => {}
         }
         let mut lines = Vec::from_iter(faults.into_iter().map(|it| line(Role::Fault, "", it)));
@@ -255,9 +264,10 @@ impl<'a> Writer<'a> {
         ]
     }
 
-    fn under_traffic(&self, faults: Vec<Value>) -> Value {
-        let delayed = [vec![sleep(BRIEF / 2)], faults].concat();
-        json!({"concurrent": [self.traffic(BRIEF, Some("1ms")), {"steps": delayed}]})
+    /// The `faults` begin when the check has run for the time `lead`.
+    fn under_traffic(&self, faults: Vec<Value>, lead: Duration) -> Value {
+        let delayed = [vec![sleep(lead)], faults].concat();
+        json!({"concurrent": [self.traffic(lead + BRIEF / 2, Some("1ms")), {"steps": delayed}]})
     }
 
     /// Runs the check, whatever its results are.

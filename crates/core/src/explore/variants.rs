@@ -23,7 +23,7 @@ pub(super) fn repeated(experiment: &Experiment) -> Experiment {
 /// The cheapest first. `history` has the experiments that the machines had been through.
 pub(super) fn list_harsher(experiment: &Experiment, history: &[Experiment]) -> Vec<Experiment> {
     let mut list = Vec::new();
-    if !experiment.is_long() && experiment.variation != Variation::Busy {
+    if !experiment.is_long() && !experiment.interrupts_requests() {
         list.push(repeated(experiment));
     }
     // Damage such as a leak adds up over brief experiments, and a long one does as much.
