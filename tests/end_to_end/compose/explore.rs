@@ -145,7 +145,7 @@ fn stack_that_cannot_start_is_not_a_finding_and_leaves_nothing() {
     project
         .kitchen("explore --prepare false")
         .exits(11)
-        .complains("could not be set up");
+        .complains("`--prepare` failed");
     project.write("kitchen.yml", "explore: {rules: {recovers: 1s}}");
     project
         .kitchen("explore --check false")

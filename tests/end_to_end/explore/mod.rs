@@ -126,6 +126,14 @@ fn wrong_input_is_refused_before_anything_starts() {
         .exits(3)
         .complains("store, web");
     fixture()
+        .file(
+            "kitchen.local.yml",
+            "explore:\n  accept:\n  - {rule: stops, member: stoer}\n",
+        )
+        .kitchen("explore")
+        .exits(3)
+        .complains("kitchen.local.yml:3");
+    fixture()
         .kitchen("explore --url localhost")
         .exits(3)
         .complains("is not a URL");

@@ -114,10 +114,14 @@ fn require_pass(
     });
     let mut ports = Vec::new();
     let (summary, hint) = match seen.repetitions(Role::Health).filter(|it| !it.passed) {
-        Some(it) if it.has_hung => (
-            "the check hangs without any fault",
-            "If it needs more time, raise `--check-timeout`.",
-        ),
+        Some(it) if it.has_hung => {
+            let limit = time(writer.stack.settings.check_timeout());
+            failure.message = format!("It had no result after {limit}.");
+            (
+                "the check hangs without any fault",
+                "If it needs more time, raise `--check-timeout`.",
+            )
+        }
         Some(it) if has_passed_before || it.failures < it.runs => (
             "the check is flaky without any fault: it has passed, and then failed",
             "It runs hundreds of times, so it must be safe to repeat. Put one-time work into `--prepare`.",
@@ -149,7 +153,11 @@ fn require_pass(
             );
             failure.hints.extend(new);
             failure.cause = failure.cause.max(Cause::Converge);
-            return Err(failure.prefixed("the cluster could not be set up"));
+            return Err(failure.prefixed(if seen.last_role() == Role::Prepare {
+                "`--prepare` failed"
+            } else {
+                "the cluster could not be set up"
+            }));
         }
     };
     if failure.cause == Cause::Verify {

@@ -20,6 +20,8 @@ const SLOW_CHECK: Duration = Duration::from_secs(3);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     Setup,
+    /// The command of `--prepare`.
+    Prepare,
     /// Shows that the cluster works before the fault.
     Health,
     Fault,
@@ -86,7 +88,7 @@ impl<'a> Writer<'a> {
                 .as_ref()
                 .map_or("run".into(), |it| format!("exec {it}"));
             lines.push(line(
-                Role::Setup,
+                Role::Prepare,
                 "",
                 json!({"step": step, "command": stack.portable(command), "timeout": "10m"}),
             ));

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::experiment::{Fault, Rule};
 use crate::config::file_keys::TOP;
-use crate::config::{Config, Node, Problems};
+use crate::config::{Config, Node, Place, Problems, Value};
 use crate::matrix::values::fields::Fields;
 
 /// `config::file_keys` describes the fields.
@@ -26,6 +26,8 @@ pub struct Settings {
     /// The rules that the file changes. `None` switches one off.
     pub(super) rules: Vec<(Rule, Option<Duration>)>,
     pub(super) accept: Vec<Acceptance>,
+    /// Where the file has each word that can name a member.
+    pub(super) places: BTreeMap<String, Place>,
 }
 
 #[derive(Clone, Debug)]
@@ -45,7 +47,14 @@ impl Settings {
         let Some(mut fields) = top.inner("explore") else {
             return Self::default();
         };
+        let mut places = BTreeMap::new();
+        for key in ["only", "from", "entrance", "replicas", "accept"] {
+            if let Some(node) = fields.take(key) {
+                add_places(node, config, &mut places);
+            }
+        }
         let settings = Self {
+            places,
             prepare: fields.command("prepare"),
             check: fields.command("check"),
             url: fields.text("url"),
@@ -93,6 +102,26 @@ impl Settings {
 
     pub(super) fn check_timeout(&self) -> Duration {
         self.check_timeout.unwrap_or(Duration::from_secs(60))
+    }
+}
+
+fn add_places(node: &Node, config: &Config, places: &mut BTreeMap<String, Place>) {
+    match &node.value {
+        Value::List(items) => {
+            for item in items {
+                add_places(item, config, places);
+            }
+        }
+        Value::Map(entries) => {
+            for entry in entries.values() {
+                add_places(&entry.node, config, places);
+            }
+        }
+        Value::Scalar(text) => {
+            let words = text.as_str().unwrap_or_default().split_whitespace();
+            places
+                .extend(words.filter_map(|it| Some((it.into(), config.sources.place(node.span)?))));
+        }
     }
 }
 

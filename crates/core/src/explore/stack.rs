@@ -120,8 +120,12 @@ impl Stack {
             .chain(from)
             .filter(|it| !suites.contains(&it.as_str()));
         let list = groups.chain(single).map(|name| {
-            Problem::error(format!("the cluster has no member `{name}`"))
-                .help(format!("Its members are: {}.", suites.join(", ")))
+            let place = self.settings.places.get(name).cloned();
+            Problem {
+                places: Vec::from_iter(place.map(|it| (it, "not a member".into()))),
+                ..Problem::error(format!("the cluster has no member `{name}`"))
+                    .help(format!("Its members are: {}.", suites.join(", ")))
+            }
         });
         Problems {
             list: list.collect(),

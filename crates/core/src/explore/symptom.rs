@@ -44,7 +44,7 @@ pub(super) fn find_doubt(experiment: &Experiment, seen: &Observation) -> Option<
 /// A problem beside the fault, which new machines may not have.
 pub(super) fn find_disturbance(seen: &Observation) -> Option<String> {
     let failure = seen.failure()?;
-    if matches!(seen.last_role(), Role::Setup | Role::Health) {
+    if matches!(seen.last_role(), Role::Setup | Role::Prepare | Role::Health) {
         return Some(format!(
             "the cluster did not work before the fault: {}",
             failure.message
