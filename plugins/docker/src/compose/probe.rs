@@ -25,14 +25,21 @@ pub async fn confirm(engine: &Engine, subject: &Subject, is_recreated: bool) -> 
     let found = find::inspect(engine, &subject.container)
         .await?
         .ok_or_else(gone)?;
-    let config = found.config.clone().unwrap_or_default();
-    let Some(command) = check_command(&config) else {
-        return confirm_by_uptime(engine, subject, &found, is_recreated).await;
-    };
-    let nanos = config
-        .healthcheck
-        .and_then(|it| it.timeout)
-        .filter(|it| *it > 0);
+    match run_check(engine, subject, &found).await {
+        Some(health) => Ok(health),
+        None => confirm_by_uptime(engine, subject, &found, is_recreated).await,
+    }
+}
+
+/// Returns `None` if the container has no health check.
+async fn run_check(
+    engine: &Engine,
+    subject: &Subject,
+    found: &ContainerInspectResponse,
+) -> Option<Health> {
+    let config = found.config.as_ref()?;
+    let command = check_command(config)?;
+    let nanos = config.healthcheck.as_ref()?.timeout.filter(|it| *it > 0);
     let limit = nanos.map_or(CHECK_TIMEOUT, |it| Duration::from_nanos(it.unsigned_abs()));
     let (output, plain) = (Collect::default(), Exec::new(""));
     let running = exec::run_program(
@@ -44,7 +51,7 @@ pub async fn confirm(engine: &Engine, subject: &Subject, is_recreated: bool) -> 
         &output,
     );
     let reason = match tokio::time::timeout(limit, running).await {
-        Ok(Ok(status)) if status.success() => return Ok(Health::Ready),
+        Ok(Ok(status)) if status.success() => return Some(Health::Ready),
         Ok(Ok(status)) => {
             let (out, err) = output.into_parts();
             let last = err.lines().last().or(out.lines().last());
@@ -55,7 +62,7 @@ pub async fn confirm(engine: &Engine, subject: &Subject, is_recreated: bool) -> 
         Ok(Err(error)) => format!("could not run: {error}"),
         Err(_) => "does not end in time".to_owned(),
     };
-    Ok(Health::NotReady(format!(
+    Some(Health::NotReady(format!(
         "is not healthy: its health check {reason}"
     )))
 }
@@ -63,14 +70,13 @@ pub async fn confirm(engine: &Engine, subject: &Subject, is_recreated: bool) -> 
 /// Runs the health check of a server whose container is running. Otherwise the engine knows better.
 pub async fn recheck(engine: &Engine, subject: &Subject) -> Result<Option<Health>> {
     let found = find::inspect(engine, &subject.container).await?;
-    let can_answer = found.is_some_and(|it| {
-        let state = it.state.unwrap_or_default();
-        state.status == Some(ContainerStateStatusEnum::RUNNING) && state.health.is_some()
-    });
-    if !can_answer || subject.lifetime == Lifetime::OneShot {
-        return Ok(None);
+    let is_running = |it: &ContainerInspectResponse| {
+        it.state.as_ref().and_then(|it| it.status) == Some(ContainerStateStatusEnum::RUNNING)
+    };
+    match found.filter(|it| is_running(it) && subject.lifetime != Lifetime::OneShot) {
+        Some(found) => Ok(run_check(engine, subject, &found).await),
+        None => Ok(None),
     }
-    confirm(engine, subject, false).await.map(Some)
 }
 
 pub async fn required_uptime(engine: &Engine, subject: &Subject) -> Result<Duration> {
