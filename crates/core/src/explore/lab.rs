@@ -11,7 +11,7 @@ use super::experiment::Experiment;
 use super::observation::Observation;
 use super::script::Line;
 use super::shared::Shared;
-use super::stack::{Stack, plan_only_cluster};
+use super::stack::plan_only_cluster;
 use super::template::CURRENT_FILE;
 use crate::Session;
 use crate::event::{Cause, EventKind, Failure};
