@@ -241,7 +241,7 @@ fn long_outage_of_all_backends_is_reduced_to_the_guilty_one() {
 }
 
 #[test]
-fn interruption_keeps_the_reproducer_that_is_not_yet_the_simplest() {
+fn interrupted_search_keeps_its_simplest_reproducer() {
     let mut sim = project_with_backends("service gives-up 1 cache db");
     let whole = sim.explore(|_| {}).seconds;
     let results = sim.explore(|options| {
@@ -252,10 +252,7 @@ fn interruption_keeps_the_reproducer_that_is_not_yet_the_simplest() {
         });
     });
     assert_eq!(results.cause(), Some(Cause::Interrupted));
-    assert_eq!(
-        describe(&results.findings),
-        ["recovers kill cache db queue"]
-    );
+    assert_eq!(describe(&results.findings), ["recovers kill cache db"]);
     let path = &results.findings[0].reproducer;
     sim.kitchen(&format!("test --file {path}")).exits(10);
 }
