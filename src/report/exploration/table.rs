@@ -156,6 +156,9 @@ pub fn group_findings(results: &Exploration) -> impl Iterator<Item = (&'static s
 }
 
 pub fn headline(results: &Exploration) -> String {
+    if results.experiments.is_empty() {
+        return "No experiment ran".into();
+    }
     let findings = match results.findings.len() {
         0 if results.accepted.is_empty() => "No finding".into(),
         0 => "No new finding".into(),

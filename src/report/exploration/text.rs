@@ -121,7 +121,7 @@ pub fn describe_finding(finding: &Finding, program: &str) -> Vec<String> {
         format!("Shown by:  {}", table::list(&experiments)),
         format!("Reproduce: {}", finding.reproduce_command(program)),
         format!(
-            "To accept it, add {} to `accept` of `explore` in kitchen.yml.",
+            "To accept it, and any other finding that fits, add {} to `accept` of `explore` in kitchen.yml.",
             finding.accept
         ),
     ]);

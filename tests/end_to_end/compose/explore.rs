@@ -142,10 +142,23 @@ fn stack_that_cannot_start_is_not_a_finding_and_leaves_nothing() {
         .exits(20)
         .complains("is in use by");
     drop(listener);
-    project
-        .kitchen("explore --prepare false")
+    project.write(
+        "compose.override.yaml",
+        "services: {job: {command: echo migrated}}",
+    );
+    let failed = project
+        .kitchen("explore --prepare 'rm /missing'")
         .exits(11)
         .complains("`--prepare` failed");
+    let position = |text: &str| failed.err.find(text).expect(text);
+    assert!(position("workstation | rm") < position("job | migrated"));
+    let failed = project.kitchen("explore --check smoke").exits(3);
+    assert_eq!(
+        failed.err.matches("job | migrated").count(),
+        1,
+        "{}",
+        failed.err
+    );
     project.write("kitchen.yml", "explore: {rules: {recovers: 1s}}");
     project
         .kitchen("explore --check false")

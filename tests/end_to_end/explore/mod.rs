@@ -71,7 +71,7 @@ fn copies_run_side_by_side_and_an_interruption_removes_them() {
         .kitchen("explore --resume --budget 1s")
         .succeeds()
         .prints("are not tested again")
-        .prints_no("in 0 experiments");
+        .prints_no("No experiment ran");
 }
 
 #[test]

@@ -143,35 +143,43 @@ fn require_pass(
                 "It is a command for a shell. Write a script of the project as `./NAME`, quote a name with spaces, and make it executable.",
             )
         }
-        None => {
-            let lines = seen.unusual_lines(&LineShapes::new(), &["workstation".into()]);
-            let new = Vec::from_iter(
-                lines
-                    .iter()
-                    .map(|it| format!("  {it}"))
-                    .filter(|it| !failure.hints.contains(it)),
-            );
-            failure.hints.extend(new);
-            failure.cause = failure.cause.max(Cause::Converge);
-            return Err(failure.prefixed(if seen.last_role() == Role::Prepare {
-                "`--prepare` failed"
-            } else {
-                "the cluster could not be set up"
-            }));
-        }
+        None => return Err(explain_setup(&seen, failure)),
     };
     if failure.cause == Cause::Verify {
         failure.cause = Cause::Config;
     }
-    failure
+    // The output of the services is long, and says the least.
+    let (check, others): (Vec<_>, Vec<_>) = failure
         .hints
-        .insert(0, std::mem::replace(&mut failure.message, summary.into()));
-    failure.hints.push(hint.into());
-    if !ports.is_empty() {
-        failure.hints.push(format!(
-            "The host ports of the file are: {}.",
-            ports.join(", ")
-        ));
-    }
+        .drain(..)
+        .partition(|it| it.starts_with("  check | "));
+    let detail = std::mem::replace(&mut failure.message, summary.into());
+    let ports = (!ports.is_empty())
+        .then(|| format!("The host ports of the file are: {}.", ports.join(", ")));
+    failure.hints = [
+        vec![detail],
+        check,
+        vec![hint.into()],
+        Vec::from_iter(ports),
+        others,
+    ]
+    .concat();
     Err(failure)
+}
+
+/// Puts the output of the user's commands before that of the services.
+fn explain_setup(seen: &Observation, mut failure: Failure) -> Failure {
+    let lines = seen.unusual_lines(&LineShapes::new(), &["workstation".into()]);
+    let lines = lines.iter().map(|it| format!("  {it}"));
+    let (own, others): (Vec<_>, Vec<_>) = lines
+        .filter(|it| !failure.hints.contains(it))
+        .partition(|it| it.starts_with("  workstation | "));
+    let heading = (!own.is_empty()).then(|| "Last output of the command:".into());
+    failure.hints = [Vec::from_iter(heading), own, failure.hints, others].concat();
+    failure.cause = failure.cause.max(Cause::Converge);
+    failure.prefixed(if seen.last_role() == Role::Prepare {
+        "`--prepare` failed"
+    } else {
+        "the cluster could not be set up"
+    })
 }

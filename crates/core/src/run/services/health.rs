@@ -13,6 +13,8 @@ use crate::run::engine::context::quiet_context;
 use crate::run::engine::job::Job;
 use crate::run::members::member::Member;
 
+const OUTPUT_HEADING: &str = "Last output of services:";
+
 const START_LIMIT: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(100);
 
@@ -138,11 +140,12 @@ pub(crate) async fn explain_failure(
         Err(exit) => exit.hint(format!("The step failed with: {}", failure.message)),
         Ok(()) => {
             let lines = job.services.last_output(suite);
-            if lines.is_empty() {
+            // A step inside of this one may have added it.
+            if lines.is_empty() || failure.hints.iter().any(|it| it == OUTPUT_HEADING) {
                 return failure;
             }
             let indented = lines.iter().map(|line| format!("  {line}"));
-            let mut failure = failure.hint("Last output of services:");
+            let mut failure = failure.hint(OUTPUT_HEADING);
             failure.hints.extend(indented);
             failure
         }
