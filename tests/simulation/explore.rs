@@ -192,6 +192,17 @@ fn bug_of_the_second_restart_is_confirmed_by_repeating_the_fault() {
 }
 
 #[test]
+fn symptom_after_a_slow_check_gets_no_harsher_faults() {
+    let changes = [
+        ("test -e /data/rows", "fail-on 2"),
+        ("command: 'true'", "command: later 9 touch /slow"),
+        ("sleep 0.4;", "sleep 0.4; test ! -e /slow || sleep 2.5;"),
+    ];
+    let results = project("only: db, budget: 45s", &changes).explore(|_| {});
+    assert_eq!((results.cause(), results.unconfirmed.len()), (None, 1));
+}
+
+#[test]
 fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
     // Only `recreate` removes the file, and only the next start of app1 misses it.
     let bug = (

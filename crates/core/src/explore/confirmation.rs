@@ -11,7 +11,7 @@ use super::observation::{LineShapes, Observation};
 use super::results::Finding;
 use super::script::{Line, Writer, without_requests};
 use super::shared::{Shared, Update};
-use super::symptom::{Symptom, find_doubt, find_symptoms, has_rare_failures};
+use super::symptom::{Symptom, find_doubt, find_symptoms, has_rare_failures, was_slow_before};
 use super::variants::{list_harsher, list_simpler, repeated};
 use crate::event::Failure;
 
@@ -34,7 +34,7 @@ struct Search<'a> {
     investigator: &'a Investigator<'a>,
     lab: &'a Lab<'a>,
     suspicion: &'a Finding,
-    /// Whether a flaky check could explain the symptom.
+    /// Whether a flaky check or an overload could explain the symptom.
     needs_control: bool,
     /// The simplest test that has failed so far.
     best: Option<(Finding, Vec<Line>)>,
@@ -71,7 +71,8 @@ impl Investigator<'_> {
             investigator: self,
             lab,
             suspicion: &suspicion,
-            needs_control: has_rare_failures(seen),
+            needs_control: has_rare_failures(seen)
+                || was_slow_before(seen, self.writer.usual_check),
             best: None,
             has_doubt: false,
         };
@@ -187,7 +188,7 @@ impl Search<'_> {
         }
         let candidates = list_harsher(experiment, &self.lab.history.borrow());
         for harsher in candidates {
-            // More faults would only give a flaky check more chances.
+            // More faults would only give these causes more chances.
             if self.needs_control || self.has_doubt {
                 break;
             }

@@ -90,6 +90,12 @@ pub(super) fn has_rare_failures(seen: &Observation) -> bool {
     probes.any(|it| !it.passed && !it.has_hung && it.failures * 5 < it.runs)
 }
 
+/// Whether the check was much slower than `usual` before the fault, as on an overloaded workstation.
+pub(super) fn was_slow_before(seen: &Observation, usual: Duration) -> bool {
+    seen.repetitions(Role::Health)
+        .is_some_and(|it| Duration::from_micros(it.slowest) > 3 * usual + Duration::from_secs(1))
+}
+
 fn forced_stop(seen: &Observation) -> Option<Symptom> {
     let (mut members, mut how) = (Vec::new(), None);
     for entry in &seen.entries {
