@@ -5,11 +5,9 @@ use super::experiment::Rule;
 use super::results::Exploration;
 use super::shared::Options;
 use super::stack::Stack;
+use super::template::LAST_FILE;
 use crate::event::{Cause, Failure};
 use crate::state::Format;
-
-/// The results for `--resume`.
-pub(super) const LAST_FILE: &str = ".kitchen/explore/last.json";
 
 pub(super) fn initial_results(stack: &Stack, options: &Options) -> Result<Exploration, Failure> {
     let (own, cluster) = (&stack.settings, stack.cluster.name.clone());

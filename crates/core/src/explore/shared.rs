@@ -8,8 +8,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::record::Record;
 use super::results::{Exploration, Finding, ServiceMap, Trial};
-use super::resume::LAST_FILE;
 use super::stack::Stack;
+use super::template::LAST_FILE;
 use crate::record::{Keep, Runs};
 use crate::run::{Control, Stop};
 

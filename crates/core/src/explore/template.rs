@@ -14,6 +14,8 @@ use crate::{Session, SessionOptions};
 pub(super) const DIRECTORY: &str = ".kitchen/explore";
 /// The file of the running experiment. After a crash, `kitchen destroy` can read it.
 pub(super) const CURRENT_FILE: &str = ".kitchen/explore/kitchen.yml";
+/// The results for `--resume`.
+pub(super) const LAST_FILE: &str = ".kitchen/explore/last.json";
 
 /// A kitchen file without its steps.
 pub(super) struct Template {
