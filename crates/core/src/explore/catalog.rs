@@ -12,8 +12,8 @@ pub(super) const VARIATION_RANK: u8 = 10;
 /// The rank of the minor brief experiments once time is short.
 pub(super) const LATE_RANK: u8 = VARIATION_RANK + 3;
 
-/// What the results so far allow. After the longer outage, Docker's own pause between restarts would
-/// break the rule `recovers`, so that outage is only for services on which no restart policy acts.
+/// Restrictions on the experiments, derived from the results so far. An outage of 70 seconds is only for
+/// services on which no restart policy acts, because Docker's pause between restarts would break `recovers`.
 pub(super) struct Limits<'a> {
     pub may_join_group: &'a dyn Fn(&Target) -> bool,
     /// Whether a restart policy has acted in any experiment.

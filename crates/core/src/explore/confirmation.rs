@@ -188,7 +188,7 @@ impl Search<'_> {
         }
         let candidates = list_harsher(experiment, &self.lab.history.borrow());
         for harsher in candidates {
-            // More faults would only give these causes more chances.
+            // More faults would only give a flaky check or an overload more chances.
             if self.needs_control || self.has_doubt {
                 break;
             }
