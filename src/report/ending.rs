@@ -290,8 +290,12 @@ fn failure(progress: &Progress, subject: &Subject, failed: &Failed, more: More<'
             .flat_map(|it| it.lines())
             .map(indented),
     );
-    let tail = progress.last_output(failed).into_iter();
+    let tail = progress.last_output(failed);
+    if failed.place.step.is_empty() && tail.iter().any(|line| asks_for_terminal(line)) {
+        lines.push(indented(NO_TERMINAL));
+    }
     let mut tail = tail
+        .into_iter()
         .filter(|line| !reason.is_some_and(|it| repeats_reason(line, it)))
         .peekable();
     if tail.peek().is_some() {
@@ -310,6 +314,23 @@ fn failure(progress: &Progress, subject: &Subject, failed: &Failed, more: More<'
         More::Nowhere => None,
     });
     lines
+}
+
+const NO_TERMINAL: &str = "Unlike in Test Kitchen, commands on the instance have no terminal. \
+                           `transport: {name: ssh, request_pty: true}` gives them one.";
+
+/// Recognises the complaints of common programs, such as `tty`, `su`, `sudo`, `screen` and `docker`.
+fn asks_for_terminal(line: &str) -> bool {
+    const COMPLAINTS: [&str; 6] = [
+        "not a tty",
+        "not a terminal",
+        "must have a tty",
+        "run from a terminal",
+        "connected to a terminal",
+        "/dev/tty: no such device",
+    ];
+    let line = line.to_lowercase();
+    COMPLAINTS.iter().any(|it| line.contains(it))
 }
 
 fn title(subject: &Subject, failed: &Failed) -> String {

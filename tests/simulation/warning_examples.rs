@@ -8,7 +8,15 @@ use banquet_test_kit::Ran;
 use crate::harness::Simulation;
 
 /// The programs of the examples, and what the simulated machines do in their place.
-const STAND_INS: [(&str, &str); 17] = [
+const STAND_INS: [(&str, &str); 19] = [
+    (
+        "{name: docker, image: busybox}",
+        "{name: simulation, unprepared: true}",
+    ),
+    (
+        "{name: docker, image: busybox, prepare: false}",
+        "simulation",
+    ),
     (
         "LD_PRELOAD=libfaketime.so.1 shop start",
         "echo 7 service cache shop >> /clocks",
@@ -69,7 +77,9 @@ fn build_file(diff: &str, omitted: char) -> String {
             file += &format!("{key}: {value}\n");
         }
     }
-    file += &format!("multisuites:\n- name: shop\n  steps:\n{steps}");
+    if !steps.is_empty() {
+        file += &format!("multisuites:\n- name: shop\n  steps:\n{steps}");
+    }
     STAND_INS.iter().fold(file, |file, (real, simulated)| {
         file.replace(real, simulated)
     })

@@ -21,6 +21,9 @@ pub mod http;
 pub mod internet;
 pub mod lease;
 pub mod links;
+// Shared by the built-in crates, and not meant for other plugins.
+#[doc(hidden)]
+pub mod login;
 pub mod lookup;
 // Shared by the built-in drivers, and not meant for other plugins.
 #[doc(hidden)]

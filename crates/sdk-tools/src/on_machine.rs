@@ -91,7 +91,13 @@ impl<'a> Bench<'a> {
         let first = command.trim().lines().next().unwrap_or_default();
         let what = format!("install the test tool: {first}");
         let command = Host::instance(self.0.cx).prepare(command)?;
-        let code = format!("as_root sh -c {}", quote(&command));
+        // `BASH` is set if the login shell runs this line.
+        let shell = if crate::login::applies(self.0.cx) {
+            r#""${BASH:-sh}""#
+        } else {
+            "sh"
+        };
+        let code = format!("as_root {shell} -c {}", quote(&command));
         self.0.must(&what, &code).await
     }
 

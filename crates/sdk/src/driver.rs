@@ -165,6 +165,12 @@ pub trait Driver: Send + Sync {
         Map::new()
     }
 
+    /// The values that the name of the platform selects, such as the image, for keys that
+    /// `settings` lacks. `kitchen plan` and `kitchen diagnose` show them; the section stays as it is.
+    fn platform_defaults(&self, _settings: &crate::Section, _platform: &str) -> Map<String, Value> {
+        Map::new()
+    }
+
     /// Learns all members before any of them exists. It may store in `state` what `create` needs
     /// (network, address, host name). Makes no machine. It may reserve an address,
     /// which [`Driver::destroy`] gives back.

@@ -205,6 +205,16 @@ pub trait Verifier: Send + Sync {
         Ok(Vec::new())
     }
 
+    /// Lists the tools that a new machine lacks and that the verifier will not install. The kitchen
+    /// shows them as warnings before the first converge, which may still install them.
+    async fn missing_tools(
+        &self,
+        _cx: &Context,
+        _connection: &dyn Connection,
+    ) -> Result<Vec<crate::Finding>> {
+        Ok(Vec::new())
+    }
+
     /// Checks what it needs on a machine that is there.
     async fn examine(
         &self,

@@ -10,8 +10,14 @@ use shell_words::quote;
 use crate::play::{self, TOOL};
 use crate::settings::Config;
 
-/// Adds `spec`, `additional_copy` and, beside a generated inventory, `hosts`.
+/// Adds the directories that always exist, `spec`, `additional_copy` and, beside a generated
+/// inventory, `hosts`.
 pub fn stage(cx: &Context, config: &Config, stage: &Stage, generated: bool) -> Result<()> {
+    for name in ["group_vars", "host_vars", "modules", "spec"] {
+        if !stage.path().join(name).exists() {
+            stage.directory(name)?;
+        }
+    }
     let spec = cx.root.join("spec");
     if spec.is_dir() {
         stage.copy(&spec, "spec", &|_| true)?;

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use banquet_sdk::{Changes, Context, Error, ExitStatus, Result, async_trait};
+use banquet_sdk_tools::login;
 use banquet_sdk_tools::os::slashed;
 use banquet_sdk_tools::skeleton::{Steps, install_tool, snippets};
 use banquet_sdk_tools::tool::{self, Guest, Stage, Watch, file_name};
@@ -13,11 +15,13 @@ use shell_words::quote;
 use crate::play::{self, TOOL};
 use crate::recap::Recap;
 use crate::settings::Config;
-use crate::{conventions, install, inventory};
+use crate::{conventions, directory, install, inventory};
 
 /// What the instance is called in its own inventory, as in kitchen-ansible.
 const OWN: &str = "localhost";
 const INVENTORY: &str = "kitchen-inventory.yml";
+/// The same with a group for the suite, if [`INVENTORY`] has none.
+const SUITE_INVENTORY: &str = "kitchen-inventory-with-suite.yml";
 const VARIABLES: &str = "kitchen-variables.json";
 /// What earlier converges left below `root_path`.
 const OLD: [&str; 10] = [
@@ -41,6 +45,8 @@ pub struct Files {
     variables: Vec<String>,
     vaults: Vec<String>,
     configured: bool,
+    /// Whether the playbook has turned out to need [`SUITE_INVENTORY`].
+    needs_suite_group: AtomicBool,
 }
 
 #[async_trait]
@@ -136,6 +142,7 @@ async fn stage(cx: &Context, config: &Config) -> Result<Files> {
         variables,
         vaults,
         configured,
+        needs_suite_group: AtomicBool::new(false),
     })
 }
 
@@ -240,15 +247,40 @@ fn inventory(cx: &Context, config: &Config, stage: &Stage) -> Result<Option<Stri
         None => {
             let groups = play::groups(config);
             let mut hosts = inventory::hosts(cx, OWN, &groups, &|_, _| Map::new());
-            let connection = config.ansible_connection.as_deref().unwrap_or("local");
-            if connection != "none" {
-                let own = &mut hosts[0].variables;
-                own.insert("ansible_connection".into(), json!(connection));
+            // `ansible_connection` is only the default for other hosts, as in kitchen-ansible.
+            let own = &mut hosts[0].variables;
+            own.insert("ansible_connection".into(), json!("local"));
+            let render = |hosts: &[_]| inventory::render(hosts, &BTreeMap::new());
+            if lacks_suite_group(cx, config) {
+                stage.write(SUITE_INVENTORY, render(&hosts))?;
+                hosts[0].groups = groups;
             }
-            stage.write(INVENTORY, inventory::render(&hosts, &Default::default()))?;
+            stage.write(INVENTORY, render(&hosts))?;
             Ok(Some(INVENTORY.into()))
         }
     }
+}
+
+/// Whether the generated inventory has only the groups of `hosts`, as that of kitchen-ansible, which
+/// requires this key.
+fn lacks_suite_group(cx: &Context, config: &Config) -> bool {
+    let groups = play::groups(config);
+    play::own_inventory(config).is_none()
+        && !login::has_multisuites(cx)
+        && !groups.is_empty()
+        && !groups.contains(&cx.identity.suite)
+}
+
+/// Leaves out the peers, which are there to be known and not to be converged from here. Hosts that a
+/// play adds stay in.
+fn limit_without_peers(cx: &Context) -> Option<String> {
+    let peers = cx.peers.0.iter().filter(|it| it.suite != cx.identity.suite);
+    let names = Vec::from_iter(peers.map(|it| it.instance.as_str()));
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_.".contains(it);
+    if !names.concat().chars().all(is_plain) {
+        return Some(OWN.into());
+    }
+    (!names.is_empty()).then(|| format!("all,!{}", names.join(",!")))
 }
 
 /// Fails where there is no `ansible-playbook`, saying where it was sought.
@@ -340,16 +372,17 @@ fn command(guest: &Guest<'_>, config: &Config, files: &Files, second: bool) -> R
         let own = config.env_vars.get(name).map(|own| own.0.clone());
         format!("{name}={}", own.unwrap_or(value))
     });
+    let variables = variables.chain(second.then(|| play::READABLE_OUTPUT.join("=")));
     let mut arguments = Vec::new();
-    if let Some(inventory) = &files.inventory {
+    if files.needs_suite_group.load(Ordering::Relaxed) {
+        arguments.extend(["-i".into(), below(SUITE_INVENTORY)]);
+    } else if let Some(inventory) = &files.inventory {
         arguments.extend(["-i".into(), below(inventory)]);
     }
-    // Peers are there to be known, not to be converged from here.
     let generated = files.inventory.as_deref() == Some(INVENTORY);
-    match play::limit(config) {
-        Some(limit) => arguments.extend(["--limit".into(), limit]),
-        None if generated => arguments.extend(["--limit".into(), OWN.into()]),
-        None => {}
+    let default_limit = || limit_without_peers(guest.cx).filter(|_| generated);
+    if let Some(limit) = play::limit(config).or_else(default_limit) {
+        arguments.extend(["--limit".into(), limit]);
     }
     match config.ansible_connection.as_deref().unwrap_or("local") {
         "none" => {}
@@ -360,7 +393,9 @@ fn command(guest: &Guest<'_>, config: &Config, files: &Files, second: bool) -> R
         arguments.push(format!("--vault-password-file={}", below(vault)));
     }
     if let Some(key) = &config.private_key {
-        arguments.extend(["--private-key".into(), key.clone()]);
+        let is_of_home = key.starts_with('~');
+        let key = if is_of_home { key.clone() } else { below(key) };
+        arguments.extend(["--private-key".into(), key]);
     }
     for file in &files.variables {
         arguments.extend(["-e".into(), format!("@{}", below(file))]);
@@ -377,9 +412,52 @@ fn command(guest: &Guest<'_>, config: &Config, files: &Files, second: bool) -> R
 }
 
 async fn run(guest: &Guest<'_>, config: &Config, files: &Files, second: bool) -> Result<Changes> {
+    let (cx, suite) = (guest.cx, &guest.cx.identity.suite);
+    let (mut status, mut recap) = run_once(guest, config, files, second).await?;
+    if !second && lacks_suite_group(cx, config) && recap.missed(suite) {
+        let advice = format!("Add `{suite}` to `hosts`");
+        if recap.nobody() && config.ansible_playbook_command.is_none() {
+            cx.note(format!(
+                "warning: every play was skipped, so the playbook runs again with a group for the \
+                 suite. {advice}: Test Kitchen has no such group."
+            ))
+            .await;
+            files.needs_suite_group.store(true, Ordering::Relaxed);
+            // The first run has removed the files with secrets.
+            files.upload(guest, config).await?;
+            (status, recap) = run_once(guest, config, files, second).await?;
+        } else {
+            cx.note(format!(
+                "warning: a play for `{suite}` was skipped, as in Test Kitchen: outside of \
+                 multisuites, a suite is no group. {advice} to run it."
+            ))
+            .await;
+        }
+    }
+    result_of(cx, config, recap, status, &files.playbook).await
+}
+
+async fn run_once(
+    guest: &Guest<'_>,
+    config: &Config,
+    files: &Files,
+    second: bool,
+) -> Result<(ExitStatus, Recap)> {
     let root = quote(guest.root()).into_owned();
     let play = match &config.ansible_playbook_command {
-        Some(command) => command.clone(),
+        Some(command) => {
+            let mut exports = String::new();
+            // The command may run in another directory than the one with this file.
+            if files.configured {
+                exports += &format!(
+                    "[ -n \"${{ANSIBLE_CONFIG-}}\" ] || export ANSIBLE_CONFIG={root}/ansible.cfg\n"
+                );
+            }
+            if second {
+                exports += &format!("export {}\n", play::READABLE_OUTPUT.join("="));
+            }
+            exports + command
+        }
         None if config.ansible_sudo == Some(false) => command(guest, config, files, second)?,
         None => format!("as_root {}", command(guest, config, files, second)?),
     };
@@ -399,10 +477,14 @@ async fn run(guest: &Guest<'_>, config: &Config, files: &Files, second: bool) ->
     let before = config.custom_pre_play_command.as_deref();
     let after = config.custom_post_play_command.as_deref().unwrap_or(":");
     let play = snippets::with_hooks(before, &play, &format!("{after}\n{remove}"));
-    let code = format!("(\ncd {root} || exit\n{play}\n)");
+    let code = if directory::is_home(guest.cx, config, files.stage.path()) {
+        format!("(\n{play}\n)")
+    } else {
+        format!("(\ncd {root} || exit\n{play}\n)")
+    };
     let watch = Watch::new(&*guest.cx.output, Recap::see);
     let status = guest.run(&code, &watch).await?;
-    result_of(guest.cx, config, watch.seen(), status, &files.playbook).await
+    Ok((status, watch.seen()))
 }
 
 /// What a run changed, or why it failed.

@@ -8,6 +8,18 @@ use crate::settings::Config;
 /// Where pip and sources put Ansible.
 const HOME: &str = "/opt/kitchen-ansible";
 
+/// Roles and `ansible-galaxy` expect git, which kitchen-ansible installs. Red Hat and Oracle have no
+/// package `epel-release`, and Fedora and Amazon Linux need none.
+const HELPERS: &str = r#"install_git() { have git || packages_install git || true; }
+install_epel() {
+    case $distribution in fedora | amzn) return ;; esac
+    packages_install epel-release && return
+    case $(rpm -E %rhel) in
+    7) packages_install https://archives.fedoraproject.org/pub/archive/epel/7/x86_64/Packages/e/epel-release-7-14.noarch.rpm ;;
+    *) packages_install "https://dl.fedoraproject.org/pub/epel/epel-release-latest-$(rpm -E %rhel).noarch.rpm" ;;
+    esac
+}"#;
+
 /// Shell code that installs Ansible as the `require_*` keys say, in kitchen-ansible's order; none
 /// where they say that nothing is to be installed. It needs `tool::PACKAGES` and
 /// `script::CLEAN_DOWNLOAD`.
@@ -79,26 +91,30 @@ fn packages(config: &Config, version: Option<&str>) -> String {
     format!(
         "{update}
 distribution=$(. /etc/os-release 2>/dev/null && echo \"$ID\")
+{HELPERS}
 if have apt-get; then
     if [ \"$distribution\" = ubuntu ]; then
         packages_install software-properties-common && as_root add-apt-repository -y {apt_repo} &&
             packages_update
     fi &&
-    packages_install {apt}
+    packages_install {apt} && install_git
+elif have amazon-linux-extras && [ {name} = ansible ]; then
+    as_root amazon-linux-extras install -y ansible2 && install_git
 elif have dnf || have yum; then
-    {epel}; {yum}; packages_install {rpm}
+    {epel}; {yum}; packages_install {rpm} && install_git
 elif have zypper; then
     {suse}; packages_install {rpm}
 else
     packages_install {apt}
 fi",
         update = update_packages(config.update_package_repos),
+        name = quote(name),
         apt = versioned("="),
         rpm = versioned("-"),
         apt_repo = quote(apt_repo),
         epel = on(
             config.enable_yum_epel || (yum_repo.is_empty() && name == "ansible"),
-            "[ \"$distribution\" = fedora ] || packages_install epel-release".into()
+            "install_epel".into()
         ),
         yum = on(
             !yum_repo.is_empty(),
@@ -125,7 +141,7 @@ mod tests {
     #[test]
     fn the_keys_choose_how() {
         for (values, want) in [
-            (json!({}), "packages_install ansible\n"),
+            (json!({}), "packages_install ansible && install_git\n"),
             (
                 json!({"ansible_version": "2.9.6"}),
                 "packages_install 'ansible=2.9.6'",

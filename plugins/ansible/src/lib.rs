@@ -3,6 +3,7 @@
 
 mod cluster;
 mod conventions;
+mod directory;
 mod guest;
 mod install;
 mod inventory;

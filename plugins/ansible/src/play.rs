@@ -150,6 +150,9 @@ pub fn variables(cx: &Context, config: &Config) -> (Map<String, Value>, Vec<Stri
     (all, files)
 }
 
+/// The variable for the run of `idempotency_test`: other callbacks do not say what has changed.
+pub const READABLE_OUTPUT: [&str; 2] = ["ANSIBLE_STDOUT_CALLBACK", "default"];
+
 /// Options that are the same everywhere. `second`: for the run of `idempotency_test`.
 pub fn options(config: &Config, second: bool) -> Result<Vec<String>> {
     let mut words = Vec::new();

@@ -17,6 +17,8 @@ pub struct Recap {
     plays: usize,
     plays_for_nobody: usize,
     count: Option<u64>,
+    /// The patterns of plays that name no host and no group.
+    unknown_patterns: Vec<String>,
 }
 
 impl Recap {
@@ -36,6 +38,8 @@ impl Recap {
             self.plays += 1;
         } else if line == "skipping: no hosts matched" {
             self.plays_for_nobody += 1;
+        } else if let Some((_, pattern)) = line.split_once("host pattern, ignoring: ") {
+            self.unknown_patterns.push(pattern.to_owned());
         } else if line.starts_with("ERROR!") || line.starts_with("[ERROR]:") {
             self.in_error = true;
             self.failures.push(shorten_line(line));
@@ -55,9 +59,16 @@ impl Recap {
         }
     }
 
-    /// What was changed; unknown where no host is in the recap.
+    /// Whether a play named `group`, which the inventory lacks.
+    pub fn missed(&self, group: &str) -> bool {
+        self.unknown_patterns.iter().any(|it| it == group)
+    }
+
+    /// What was changed; unknown without a recap, or if no play was for any host.
     pub fn changes(self) -> Changes {
         match self.count {
+            // Tags have left no task.
+            None if self.in_recap && !self.nobody() => Changes::Unchanged,
             None => Changes::Unknown,
             Some(0) => Changes::Unchanged,
             Some(count) if self.changed.is_empty() => {

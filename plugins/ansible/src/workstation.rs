@@ -354,6 +354,11 @@ impl Run<'_> {
                 quote(&self.playbook.to_string_lossy())
             ),
         };
+        let line = if second {
+            format!("export {};\n{line}", play::READABLE_OUTPUT.join("="))
+        } else {
+            line
+        };
         let (status, recap) = self.run(&line).await?;
         let name = shown(&self.playbook, &self.cx.root);
         result_of(self.cx, self.config, recap, status, &name).await

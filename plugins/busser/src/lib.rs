@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use banquet_sdk::lenient::Text;
 use banquet_sdk::{
     CaseStatus, Connection, Context, Error, Finding, PluginInfo, Result, State, TestCase, Tests,
     Verifier, async_trait,
@@ -37,6 +38,35 @@ pub struct Config {
     /// Without effect: which gem it is.
     pub version: Option<Value>,
 }
+
+/// The keys of the tools that their messages recommend. Busser passes them on.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default)]
+struct ToolKeys {
+    /// Command that installs BATS or Testinfra, run as root on the instance before the first tests.
+    install_command: Option<String>,
+    /// The same for Serverspec, RSpec and Goss.
+    custom_install_command: Option<String>,
+    /// Variables of the tests.
+    env_vars: BTreeMap<String, Text>,
+    /// Address from which Goss is downloaded.
+    goss_link: Option<String>,
+    /// The program of InSpec on the workstation.
+    inspec: Option<String>,
+    /// The program of Testinfra on the instance.
+    pytest: Option<String>,
+}
+
+/// With one of these keys, `setup` installs a tool.
+const INSTALL_KEYS: [&str; 4] = [
+    "install_command",
+    "custom_install_command",
+    "additional_install_command",
+    "gemfile",
+];
+
+/// The tools that `setup` installs by default.
+const SELF_INSTALLING: [&str; 2] = ["goss", "pester"];
 
 /// Runs each directory of tests by the verifier for it.
 #[derive(Clone)]
@@ -128,11 +158,16 @@ fn inner(cx: &Context, tool: &Tool) -> Context {
     inner
 }
 
+fn installs(cx: &Context) -> bool {
+    let is_set = |key: &&str| cx.section.values.get(*key).is_some_and(|it| !it.is_null());
+    INSTALL_KEYS.iter().any(is_set)
+}
+
 #[async_trait]
 impl Verifier for Busser {
     fn info(&self) -> PluginInfo {
         let summary = "the tests of a suite, by the names of their directories";
-        verifier_info::<Config>("busser", summary)
+        verifier_info::<Config>("busser", summary).with::<ToolKeys>()
     }
 
     fn tests(&self, cx: &Context) -> Result<Tests> {
@@ -227,6 +262,21 @@ impl Verifier for Busser {
         let mut findings = Vec::new();
         for (_, tool) in self.tools(cx)? {
             findings.extend(tool.verifier.doctor(&inner(cx, tool)).await?);
+        }
+        Ok(findings)
+    }
+
+    async fn missing_tools(
+        &self,
+        cx: &Context,
+        connection: &dyn Connection,
+    ) -> Result<Vec<Finding>> {
+        let mut findings = Vec::new();
+        for (name, tool) in self.tools(cx)? {
+            let inner = inner(cx, tool);
+            if !SELF_INSTALLING.contains(&name) && !installs(&inner) {
+                findings.extend(tool.verifier.examine(&inner, connection).await?);
+            }
         }
         Ok(findings)
     }

@@ -107,6 +107,16 @@ impl Driver for Docker {
         Map::from_iter(default.map(|value| ("prepare".into(), value.into())))
     }
 
+    fn platform_defaults(&self, section: &Section, platform: &str) -> Map<String, Value> {
+        let has = |key: &str| section.values.get(key).is_some_and(|it| !it.is_null());
+        let image = match self.flavor {
+            _ if has("image") || has("dockerfile") => return Map::new(),
+            Flavor::Dokken => crate::config::dokken::default_image(platform),
+            Flavor::Docker | Flavor::Cli => banquet_sdk_tools::container::default_image(platform),
+        };
+        Map::from_iter([("image".into(), image.into())])
+    }
+
     async fn gossip(&self, cx: &Context, _peers: &Peers, state: &mut State) -> Result<()> {
         let settings = self.settings(cx)?;
         if let (Some(cluster), None, None) =

@@ -6,16 +6,17 @@ mod config;
 mod licence;
 mod local_profile;
 mod options;
+mod prepared;
 mod report;
 mod reporters;
 mod target;
 
 use banquet_sdk::{
     Connection, Context, Error, ExitStatus, Finding, LocalPath, Placement, PluginInfo, Result,
-    State, Stdin, TestCase, Tests, Verifier, async_trait,
+    State, Stdin, Target, TestCase, Tests, Verifier, async_trait,
 };
 use banquet_sdk_tools::on_machine::base;
-use banquet_sdk_tools::tool::{self, Base, Stage};
+use banquet_sdk_tools::tool::{self, Base, Stage, Watch};
 use banquet_sdk_tools::{cases, process, script};
 use serde_json::{Map, Value, json};
 
@@ -139,31 +140,78 @@ impl Verifier for Inspec {
         }
         let program = self.program(&config);
         tool::needs(program, INSTALL)?;
-        let stage = Stage::new(&cx.kitchen_dir)?;
-        let (way, variables) = target::way(cx, &config, &base)?;
-        let mut options = Options::of_user(cx)?;
-        options.add_target(way);
-        options.add_settings(cx, &config, &stage)?;
-        let report = stage.path().join(REPORT);
-        let reporters = Reporters::new(config.reporters(cx), options.reporters(), &report);
-        let mut words = vec![program.to_owned(), "exec".into()];
-        words.extend(arguments(&config, &profiles, &reporters, &stage)?);
-        words.extend(options.arguments());
-        let mut command = script::local_command(cx, &banquet_sdk_tools::os::join(&words))?;
-        command.envs(state.environment()).envs(variables);
-        command.envs(licence::variables(cx, &config)?);
-        let stdin = Stdin::bytes(options.into_json().to_string());
-        let status = process::run(command, &stdin, &*cx.output).await?;
-        let report = cases::read(&report);
-        if let Ok(report) = &report {
-            reporters.copy_report(cx, report)?;
+        let run = Run {
+            cx,
+            config: &config,
+            base: &base,
+            profiles: &profiles,
+            program,
+            state,
+        };
+        if let Some(login) = prepared::login(cx, state) {
+            if prepared::answers(&login).await {
+                let (cases, is_refused) = run.against(Target::Ssh(login.into())).await?;
+                // As root, the tests of another user would prove nothing.
+                if cases.is_ok() || !is_refused || !base.sudo {
+                    return cases;
+                }
+            }
+            cx.note("InSpec cannot log in by ssh, so it goes through the engine")
+                .await;
         }
-        results(program, status, report)
+        if !base.sudo && matches!(cx.target(), Target::Container(_)) {
+            cx.note(
+                "warning: `sudo: false` has no effect: through the engine, InSpec runs as root, or as \
+                 the user of the image. Use a prepared image with the transport `ssh`.",
+            )
+            .await;
+        }
+        run.against(cx.target()).await?.0
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let config: Config = cx.config()?;
         Ok(tool::doctor(self.program(&config), INSTALL))
+    }
+}
+
+/// One `verify`.
+struct Run<'a> {
+    cx: &'a Context,
+    config: &'a Config,
+    base: &'a Base,
+    profiles: &'a Profiles,
+    program: &'a str,
+    state: &'a State,
+}
+
+impl Run<'_> {
+    /// Runs InSpec. Returns its results, and whether the instance refused its login.
+    async fn against(&self, target: Target) -> Result<(Result<Vec<TestCase>>, bool)> {
+        let (cx, config) = (self.cx, self.config);
+        let stage = Stage::new(&cx.kitchen_dir)?;
+        let (way, variables) = target::way(cx, target, config, self.base)?;
+        let mut options = Options::of_user(cx)?;
+        options.add_target(way);
+        options.add_settings(cx, config, &stage)?;
+        let report = stage.path().join(REPORT);
+        let reporters = Reporters::new(config.reporters(cx), options.reporters(), &report);
+        let mut words = vec![self.program.to_owned(), "exec".into()];
+        words.extend(arguments(config, self.profiles, &reporters, &stage)?);
+        words.extend(options.arguments());
+        let mut command = script::local_command(cx, &banquet_sdk_tools::os::join(&words))?;
+        command.envs(self.state.environment()).envs(variables);
+        command.envs(licence::variables(cx, config)?);
+        let stdin = Stdin::bytes(options.into_json().to_string());
+        let watch = Watch::new(&*cx.output, |is_refused: &mut bool, line: &str| {
+            *is_refused |= prepared::is_refusal(line);
+        });
+        let status = process::run(command, &stdin, &watch).await?;
+        let report = cases::read(&report);
+        if let Ok(report) = &report {
+            reporters.copy_report(cx, report)?;
+        }
+        Ok((results(self.program, status, report), watch.seen()))
     }
 }
 

@@ -26,8 +26,8 @@ const SSH_KEYS: [&str; 6] = [
 ];
 
 /// How InSpec reaches the instance (kitchen-inspec, `runner_options_for_*`).
-pub(crate) fn way(cx: &Context, config: &Config, base: &Base) -> Result<Way> {
-    match cx.target() {
+pub(crate) fn way(cx: &Context, target: Target, config: &Config, base: &Base) -> Result<Way> {
+    match target {
         Target::Ssh(ssh) => {
             let mut options = transport_options(cx, &[&RETRY_KEYS[..], &SSH_KEYS].concat());
             options.extend(over_ssh(cx.shell(), &ssh, config, base));

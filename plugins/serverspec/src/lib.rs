@@ -149,7 +149,7 @@ impl ToolVerifier for Serverspec {
     async fn run(&self, run: Verification<'_, Config>, state: &State) -> Result<Vec<TestCase>> {
         let directory = run.cx.tests().join(self.directory);
         if run.config.remote_exec {
-            remote::run(run.bench, run.config, &directory).await
+            remote::run(run, &directory).await
         } else {
             local::run(run.cx, run.config, &directory, state).await
         }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use banquet_sdk::{Error, Result, TestCase};
-use banquet_sdk_tools::on_machine::Bench;
+use banquet_sdk_tools::login;
 use banquet_sdk_tools::skeleton::Verification;
 use banquet_sdk_tools::tool::file_name;
 use shell_words::quote;
@@ -26,11 +26,9 @@ pub(crate) async fn install_gems(run: &Verification<'_, Config>, gemfile: &str) 
 }
 
 /// Runs the tests, after sending those of `directory` if they are wanted.
-pub(crate) async fn run(
-    mut bench: Bench<'_>,
-    config: &Config,
-    directory: &Path,
-) -> Result<Vec<TestCase>> {
+pub(crate) async fn run(run: Verification<'_, Config>, directory: &Path) -> Result<Vec<TestCase>> {
+    let as_root = as_root(&run);
+    let (mut bench, config) = (run.bench, run.config);
     let report = bench.report_path("serverspec.json");
     let work = if let Some(command) = config.custom() {
         bench.set("SPEC_OPTS", spec_opts(&config.format, &report));
@@ -40,10 +38,9 @@ pub(crate) async fn run(
         bench.send(&name, &[directory.to_owned()]).await?;
         let remote = format!("{}/{name}", bench.suites());
         let patterns = [format!("{remote}/**/*_spec.rb")];
-        format!(
-            "as_root {}",
-            config.command(&remote, &patterns, &report, shell_words::quote)
-        )
+        let line = config.command(&remote, &patterns, &report, shell_words::quote);
+        // kitchen-verifier-serverspec has this directory on Ruby's path.
+        format!("{as_root} {line} -I {}", quote(&config.default_path))
     } else {
         let line = config.command(
             &config.default_path,
@@ -51,10 +48,21 @@ pub(crate) async fn run(
             &report,
             shell_words::quote,
         );
-        format!("as_root {line}")
+        format!("{as_root} {line}")
     };
     let status = bench.run(&code(config, &work, &report)).await?;
     results(config, status, bench.report(&report).await)
+}
+
+/// The words before `rspec`. The default of kitchen-verifier-serverspec is `sudo -E -H`, which gives
+/// the tests root's home; that of Busser is `sudo -E`.
+fn as_root(run: &Verification<'_, Config>) -> &'static str {
+    let is_default = run.base.sudo && run.base.sudo_command.is_none();
+    if is_default && run.cx.plugins.verifier == "serverspec" && login::applies(run.cx) {
+        r#"as_root env HOME="$(echo ~root)""#
+    } else {
+        "as_root"
+    }
 }
 
 /// Shell code around `work`: its directory before, the report readable after.

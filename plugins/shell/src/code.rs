@@ -8,7 +8,7 @@ use shell_words::quote;
 
 /// What the user wants to run.
 pub enum Work<'a> {
-    /// Code that may exit, or not even be well-formed. As in Test Kitchen, it gets no sudo and no data.
+    /// Code that may exit, or not even be well-formed. As in Test Kitchen, it gets no sudo.
     Command(&'a str),
     /// A script in `root_path`. It runs there, because each driver begins in another directory.
     Script {

@@ -4,6 +4,7 @@
 
 mod changes;
 mod code;
+mod directory;
 mod paths;
 pub mod provisioner;
 mod reports;

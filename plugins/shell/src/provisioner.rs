@@ -11,13 +11,13 @@ use banquet_sdk::{
 use banquet_sdk_tools::script::{CleanFiles, Host};
 use banquet_sdk_tools::shell::{Commands, stop_on_error_in_gate};
 use banquet_sdk_tools::tool::{self, Base, Guest, Stage, Sudo, exit_error, file_name};
-use banquet_sdk_tools::{first_line, with_defaults};
+use banquet_sdk_tools::{first_line, login, with_defaults};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::changes::Sieve;
 use crate::code::{Code, Work};
-use crate::paths;
+use crate::{directory, paths};
 
 with_defaults! {
     /// Settings of the provisioner, Test Kitchen's (provisioner/shell.rb, provisioner/base.rb) but for
@@ -65,6 +65,15 @@ with_defaults! {
     }
 }
 
+impl Config {
+    /// The directory that arrives as `data`. A command in a cluster gets only one that is named.
+    fn data_directory(&self, cx: &Context) -> Option<PathBuf> {
+        let is_wanted =
+            self.command.is_none() || self.data_path.is_some() || cx.identity.cluster.is_none();
+        paths::data(cx, self.data_path.as_deref()).filter(|_| is_wanted)
+    }
+}
+
 /// Arguments of a script.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "expected a text or a list of texts")]
@@ -104,6 +113,7 @@ impl Provisioner for Shell {
 
     fn check(&self, cx: &Context) -> Result<()> {
         let config: Config = cx.config()?;
+        // Beside a command, a missing directory is only reported, as in Test Kitchen.
         if config.command.is_some() {
             return Ok(());
         }
@@ -114,6 +124,17 @@ impl Provisioner for Shell {
         }
     }
 
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        let config = cx.config::<Config>().ok();
+        let is_unused =
+            |it: &Config| it.command.is_some() && !it.arguments.line(cx.shell()).is_empty();
+        let warning = |_| {
+            Error::config("/arguments", "`arguments` has no effect beside `command`")
+                .hint("Write them into the command.")
+        };
+        Vec::from_iter(config.filter(is_unused).map(warning))
+    }
+
     /// A script may declare its changes; whether it does is known only once it has run.
     fn reports_changes(&self, _cx: &Context) -> Result<()> {
         Ok(())
@@ -122,16 +143,15 @@ impl Provisioner for Shell {
     fn inputs(&self, cx: &Context) -> Result<Option<Vec<PathBuf>>> {
         let config: Config = cx.config()?;
         if config.command.is_some() {
-            return Ok(Some(Vec::new()));
+            return Ok(Some(Vec::from_iter(config.data_directory(cx))));
         }
-        let script = config
-            .script
+        let script = (config.script.as_ref())
             .map(|it| cx.root.join(it))
             .or(paths::script(cx, None)?);
         Ok(Some(
             script
                 .into_iter()
-                .chain(paths::data(cx, config.data_path.as_deref()))
+                .chain(config.data_directory(cx))
                 .collect(),
         ))
     }
@@ -185,17 +205,17 @@ struct Run<'a> {
 impl Run<'_> {
     fn exec(&self, code: String) -> Exec {
         let prefix = self.config.command_prefix.as_deref();
-        Exec::new(tool::prefixed(self.code.shell, prefix, code))
+        login::exec(self.cx, tool::prefixed(self.code.shell, prefix, code))
             .env(self.environment)
             .var("KITCHEN_CHANGES", &self.code.changes)
     }
 
     /// Puts everything on the instance; the code to run, if there is any.
     async fn prepare(&self) -> Result<Option<Work<'_>>> {
-        if let Some(command) = &self.config.command {
-            return Ok(Some(Work::Command(command)));
-        }
-        let script = paths::script(self.cx, self.config.script.as_deref())?;
+        let script = match self.config.command {
+            Some(_) => None,
+            None => paths::script(self.cx, self.config.script.as_deref())?,
+        };
         let data = self.data().await?;
         let clean = data.is_none();
         let followed = self.followed(data.as_deref().unwrap_or_default())?;
@@ -214,7 +234,7 @@ impl Run<'_> {
             self.connection.upload(data, &remote).await?;
         }
         let Some(script) = script else {
-            return Ok(None);
+            return Ok(self.config.command.as_deref().map(Work::Command));
         };
         self.connection.upload(program, &self.code.root).await?;
         Ok(Some(Work::Script {
@@ -238,7 +258,7 @@ impl Run<'_> {
     /// What is to arrive as data; a directory that is configured and not there is only reported, as in
     /// Test Kitchen.
     async fn data(&self) -> Result<Option<Vec<PathBuf>>> {
-        let Some(path) = paths::data(self.cx, self.config.data_path.as_deref()) else {
+        let Some(path) = self.config.data_directory(self.cx) else {
             return Ok(None);
         };
         if !path.is_dir() {
@@ -283,6 +303,12 @@ impl Run<'_> {
         let exec = self.exec(code);
         let sieve = Sieve::new(&mark, &*self.cx.output);
         let status = self.connection.exec(&exec, &sieve).await?;
+        if matches!(work, Work::Script { .. })
+            && login::applies(self.cx)
+            && let Ok(Some(script)) = paths::script(self.cx, self.config.script.as_deref())
+        {
+            directory::warn(self.cx, self.connection, &self.code.root, &script, status).await;
+        }
         match sieve.changes() {
             changes if status.success() => Ok(Converged { changes }),
             Changes::Changed(changes) => Err(self.explained(status).await.with_changes(&changes)),

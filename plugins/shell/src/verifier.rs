@@ -6,14 +6,14 @@ use std::time::Instant;
 
 use banquet_sdk::lenient::{List, Seconds, Text};
 use banquet_sdk::{
-    CaseStatus, Connection, Context, Environment, Error, Exec, ExitStatus, LocalPath, Output,
-    Placement, PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
+    CaseStatus, Connection, Context, Environment, Error, ExitStatus, LocalPath, Output, Placement,
+    PluginInfo, Result, State, Stdin, TestCase, Verifier, async_trait, wording,
 };
 use banquet_sdk_tools::script::Host;
 use banquet_sdk_tools::shell::stop_locally_on_error_in_gate;
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use banquet_sdk_tools::tool::{Watch, pause, text_variables};
-use banquet_sdk_tools::{cases, first_line, process};
+use banquet_sdk_tools::{cases, first_line, login, process};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -112,7 +112,7 @@ impl Verifier for Shell {
         let status = if config.remote_exec {
             let command = Host::instance(cx).prepare(&config.command)?;
             let command = stop_on_error_in_gate(&command, cx.shell(), &cx.environment);
-            let exec = Exec::new(command).env(&variables);
+            let exec = login::exec(cx, command).env(&variables);
             connection.exec(&exec, output).await?
         } else {
             local(cx, &config, &variables, output).await?

@@ -2,10 +2,11 @@
 
 use banquet_sdk::{
     Capabilities, Context, Disk, DiskAction, Driver, Error, Finding, LinkFault, LocalPath, Orphan,
-    Peers, PluginInfo, Power, Result, Snapshots, State, Status, WeakSetting, async_trait,
+    Peers, PluginInfo, Power, Result, Section, Snapshots, State, Status, WeakSetting, async_trait,
 };
 use banquet_sdk_tools::os;
 use banquet_sdk_tools::{links, weaker};
+use serde_json::{Map, Value};
 
 use crate::environment::Hold;
 use crate::machine::{self, Place};
@@ -41,6 +42,13 @@ impl Driver for Vagrant {
 
     fn check(&self, cx: &Context) -> Result<()> {
         Settings::of(cx).map(drop)
+    }
+
+    fn platform_defaults(&self, section: &Section, platform: &str) -> Map<String, Value> {
+        let settings = section.written().parse::<Settings>().ok();
+        let name = settings.filter(|it| it.box_name.is_none());
+        let name = name.and_then(|it| it.the_box(platform));
+        Map::from_iter(name.map(|it| ("box".into(), it.into())))
     }
 
     fn warnings(&self, cx: &Context) -> Vec<Error> {

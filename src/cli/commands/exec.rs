@@ -126,7 +126,7 @@ impl Group<'_> {
         let output = Printed::new(machine.instance, self.cluster);
         let line = Host::instance(&context).prepare(command);
         let line = line.map_err(|error| machine.name_in(error))?;
-        let mut exec = banquet_sdk::Exec::new(line).env(&context.environment);
+        let mut exec = banquet_sdk_tools::login::exec(&context, line).env(&context.environment);
         exec.environment.share(self.peers.clone());
         let mut signals = Signals::take()?;
         // Dropping the work ends the command on the machine.

@@ -52,6 +52,8 @@ struct NoSettings {}
 pub struct Settings {
     /// Whether the driver measures ports and traffic.
     pub measure: bool,
+    /// Whether the preparation of the image fails.
+    pub unprepared: bool,
 }
 
 impl Machines {
@@ -112,6 +114,9 @@ impl Driver for Machines {
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
         state.set("address", self.address_of(cx).to_string());
         state.set("host_name", cx.identity.instance.as_str());
+        if cx.config::<Settings>()?.unprepared {
+            state.set(banquet_sdk_tools::login::NOT_PREPARED, "no packages");
+        }
         if self.status(cx, state).await? == Status::Absent {
             self.change(cx, "create", reset_machine).await;
         }

@@ -25,6 +25,7 @@ impl Session {
             .map(|(key, property)| (key.clone(), default_of(property)))
             .collect();
         settings.extend(plugin.section.values.clone());
+        settings.extend(plugin.section.platform_defaults().clone());
         settings.insert("name".into(), plugin.name.as_str().into());
         settings.sort_keys();
         settings

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::Session;
 use crate::config::{self, Config, Node, Problem, Severity};
 use crate::matrix::actions::ACTIONS;
-use crate::matrix::{Instance, Plugins, plugin_uses, strangers};
+use crate::matrix::{Instance, Kind, Plugins, plugin_uses, strangers};
 use crate::registry::Registry;
 use crate::run::check_hook;
 
@@ -33,9 +33,18 @@ pub(super) fn unknown_keys(
         if !sections.insert((kind, Arc::as_ptr(&*plugin.section))) {
             continue;
         }
+        // Without a name, the section is written for Test Kitchen's default, which is ssh. The
+        // transport `docker` itself warns of the keys whose effect is missing.
+        let replaces_ssh = kind == Kind::Transport && !plugin.named && plugin.name == "docker";
         let keys = known
-            .entry((kind, plugin.name.as_str()))
-            .or_insert_with(|| registry.keys(kind, &plugin.name));
+            .entry((kind, plugin.name.as_str(), replaces_ssh))
+            .or_insert_with(|| {
+                let mut keys = registry.keys(kind, &plugin.name)?;
+                if replaces_ssh {
+                    keys.extend(registry.keys(kind, "ssh").unwrap_or_default());
+                }
+                Some(keys)
+            });
         let Some(keys) = keys else { continue };
         let what = format!("{} {}", kind.key(), plugin.name);
         let (section, foreign) = (&plugin.section, plugin.section.foreign());

@@ -8,6 +8,7 @@ use banquet_sdk::{
     Target,
 };
 use banquet_sdk_tools::Secrets;
+use banquet_sdk_tools::login::MULTISUITES_VARIABLE;
 use banquet_sdk_tools::shell::Commands;
 use tokio_util::sync::CancellationToken;
 
@@ -66,6 +67,9 @@ pub fn context(
         ("KITCHEN_PLATFORM_NAME", &instance.platform),
     ] {
         cx.environment.insert(name, value);
+    }
+    if instance.cluster.is_none() && instance.driver.section.has_multisuites() {
+        cx.environment.insert(MULTISUITES_VARIABLE, "1");
     }
     cx
 }

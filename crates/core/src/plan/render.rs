@@ -94,7 +94,7 @@ impl Printer<'_> {
             let mut written = Section::clone(&used.section);
             written.values.retain(|key, _| !defaults.contains_key(key));
             self.section(4, &written);
-            for (key, value) in defaults {
+            for (key, value) in used.section.platform_defaults().iter().chain(defaults) {
                 self.line(4, format_args!("{key}: {value}  (default)"));
             }
         }

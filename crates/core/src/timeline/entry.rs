@@ -67,6 +67,11 @@ pub(crate) enum Observed {
     NotTested {
         member: String,
     },
+    /// The driver could not prepare the image of this instance, and has used it as it is.
+    NotPrepared {
+        member: String,
+        reason: String,
+    },
     /// A step begins to choose among these faults and instances.
     FaultsListed {
         faults: Vec<String>,

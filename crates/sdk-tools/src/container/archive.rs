@@ -28,6 +28,15 @@ pub enum Keep {
     Nothing,
 }
 
+/// The numeric owner of the entries of an archive; by default root.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Owner {
+    /// The id of the user.
+    pub user: u64,
+    /// The id of the group.
+    pub group: u64,
+}
+
 /// Appends file, directory (without what is in it) or link `path` under `name`. Sockets, pipes and
 /// devices are left out.
 pub fn append(
@@ -36,11 +45,21 @@ pub fn append(
     name: &Path,
     keep: Keep,
 ) -> std::io::Result<()> {
+    append_for(archive, path, name, keep, Owner::default())
+}
+
+fn append_for(
+    archive: &mut tar::Builder<impl Write>,
+    path: &Path,
+    name: &Path,
+    keep: Keep,
+    owner: Owner,
+) -> std::io::Result<()> {
     let meta = path.symlink_metadata()?;
     let mut header = tar::Header::new_gnu();
     header.set_metadata_in_mode(&meta, tar::HeaderMode::Complete);
-    header.set_uid(0);
-    header.set_gid(0);
+    header.set_uid(owner.user);
+    header.set_gid(owner.group);
     header.set_mode(crate::os::mode(path, &meta));
     if keep == Keep::Nothing {
         header.set_mtime(0);
@@ -64,14 +83,14 @@ fn append_all(
     archive: &mut tar::Builder<impl Write>,
     path: &Path,
     name: &Path,
-    keep: Keep,
+    owner: Owner,
 ) -> std::io::Result<()> {
-    append(archive, path, name, keep)?;
+    append_for(archive, path, name, Keep::Times, owner)?;
     if path.symlink_metadata()?.is_dir() {
         for entry in crate::files::walk(path, |_| true) {
             let inner = entry?.into_path();
             let relative = inner.strip_prefix(path).unwrap_or(&inner);
-            append(archive, &inner, &name.join(relative), keep)?;
+            append_for(archive, &inner, &name.join(relative), Keep::Times, owner)?;
         }
     }
     Ok(())
@@ -80,6 +99,11 @@ fn append_all(
 /// Writes an archive of `locals`, each under its own name, and returns the writer. It blocks. An
 /// error names the path.
 pub fn pack<W: Write>(locals: &[PathBuf], to: W) -> std::io::Result<W> {
+    pack_for(locals, Owner::default(), to)
+}
+
+/// As [`pack`], for a reader that keeps the owners of the entries.
+pub fn pack_for<W: Write>(locals: &[PathBuf], owner: Owner, to: W) -> std::io::Result<W> {
     let mut archive = tar::Builder::new(BufWriter::with_capacity(64 * 1024, to));
     for path in locals {
         let full = match path.file_name() {
@@ -87,7 +111,7 @@ pub fn pack<W: Write>(locals: &[PathBuf], to: W) -> std::io::Result<W> {
             None => path.canonicalize()?,
         };
         let name = full.file_name().map(PathBuf::from).unwrap_or_default();
-        append_all(&mut archive, &full, &name, Keep::Times).map_err(|error| {
+        append_all(&mut archive, &full, &name, owner).map_err(|error| {
             std::io::Error::new(error.kind(), format!("{}: {error}", path.display()))
         })?;
     }

@@ -3,10 +3,11 @@
 use std::path::Path;
 
 use banquet_sdk::{
-    Changes, Connection, Context, Converged, Environment, Exec, ExitStatus, Output, Result, Shell,
+    Changes, Connection, Context, Converged, Environment, ExitStatus, Output, Result, Shell,
 };
 
 use super::{Base, Stage, Sudo, Tail, Watch, download, exit_error, prefixed, upload, variables};
+use crate::login;
 use crate::process::Collect;
 
 /// Shell functions for code that runs with [`Guest`]: `packages_update`, `packages_install NAME...`
@@ -100,7 +101,7 @@ impl<'a> Guest<'a> {
             Shell::PowerShell => code.into(),
         };
         let code = prefixed(self.cx.shell(), self.base.command_prefix.as_deref(), code);
-        let exec = Exec::new(code).env(&self.environment);
+        let exec = login::exec(self.cx, code).env(&self.environment);
         self.connection.exec(&exec, output).await
     }
 

@@ -49,7 +49,7 @@ pub struct Place {
     /// Directory; none: the image's.
     pub directory: Option<String>,
     pub environment: Vec<String>,
-    /// The shell of a prepared container. With it, `USER` and `LOGNAME` are set as in a login.
+    /// The shell of a prepared container. With it, `USER`, `LOGNAME` and `SHELL` are set as in a login.
     pub login_shell: Option<String>,
     /// The settings of proxies that commands inherit from the container and from `environment`.
     pub proxies: std::collections::BTreeMap<String, String>,
@@ -250,9 +250,11 @@ pub async fn run_program(
     if exec.user.is_some() {
         place.user.clone_from(&exec.user);
     }
-    if let (Some(_), Some(user)) = (&place.login_shell, &place.user) {
-        let names = ["USER", "LOGNAME"].map(|name| format!("{name}={user}"));
-        place.environment.splice(..0, names);
+    if let Some(shell) = &place.login_shell {
+        let user = place.user.iter();
+        let names = user.flat_map(|it| ["USER", "LOGNAME"].map(|name| format!("{name}={it}")));
+        let login = names.chain([format!("SHELL={shell}")]);
+        place.environment.splice(..0, login);
     }
     let Running {
         process,

@@ -4,9 +4,12 @@
 
 use std::path::{Path, PathBuf};
 
-use banquet_sdk::{Error, ExitStatus, Result};
-use banquet_sdk_tools::container::archive::{self, PACK, UNPACK, split, unpacked, unpacking_ended};
+use banquet_sdk::{Error, Exec, ExitStatus, Result};
+use banquet_sdk_tools::container::archive::{
+    self, Owner, PACK, UNPACK, split, unpacked, unpacking_ended,
+};
 use banquet_sdk_tools::outside::archive::LeftOut;
+use banquet_sdk_tools::process::Collect;
 use bollard::container::LogOutput;
 use bollard::query_parameters::{
     DownloadFromContainerOptionsBuilder, UploadToContainerOptionsBuilder,
@@ -16,7 +19,7 @@ use tokio::io::{AsyncWriteExt, DuplexStream};
 use tokio::task::JoinHandle;
 use tokio_util::io::{ReaderStream, SyncIoBridge};
 
-use crate::access::exec::{Place, Running, lost};
+use crate::access::exec::{self, Place, Running, lost};
 use crate::engine::client::Engine;
 
 /// What is kept of a tool's complaints, in bytes: it may complain without end.
@@ -40,8 +43,8 @@ pub async fn upload(
         process,
         mut output,
         mut input,
-    } = Running::start(engine, container, command, place).await?;
-    let (mut pipe, packing) = packed(locals);
+    } = Running::start(engine, container, command, place.clone()).await?;
+    let (mut pipe, packing) = packed(locals, Owner::default());
     let mut said = Vec::new();
     let feed = async move {
         // Where tar ends early, its exit code and its words say more than the broken pipe.
@@ -66,7 +69,7 @@ pub async fn upload(
         packing_ended(packing).await?;
     }
     if status == NOT_FOUND {
-        return put(engine, container, locals, remote).await;
+        return put(engine, container, place, locals, remote).await;
     }
     result(&doing, status, &said)
 }
@@ -128,11 +131,12 @@ fn result(doing: &str, status: ExitStatus, said: &[u8]) -> Result<()> {
 
 /// Packs `locals` on a thread of its own; the other end of the pipe is read as they are packed.
 /// Ends early when that end is dropped.
-fn packed(locals: &[&Path]) -> (DuplexStream, JoinHandle<std::io::Result<()>>) {
+fn packed(locals: &[&Path], owner: Owner) -> (DuplexStream, JoinHandle<std::io::Result<()>>) {
     let (near, far) = tokio::io::duplex(archive::BUFFER);
     let locals: Vec<PathBuf> = locals.iter().map(|path| path.to_path_buf()).collect();
     let bridge = SyncIoBridge::new(near);
-    let packing = tokio::task::spawn_blocking(move || archive::pack(&locals, bridge)?.shutdown());
+    let packing =
+        tokio::task::spawn_blocking(move || archive::pack_for(&locals, owner, bridge)?.shutdown());
     (far, packing)
 }
 
@@ -157,10 +161,49 @@ pub fn archive(files: &[(&str, &[u8])], mode: u32) -> Result<Vec<u8>> {
     Ok(archive.into_inner()?)
 }
 
-async fn put(engine: &Engine, container: &str, locals: &[&Path], remote: &str) -> Result<()> {
-    let (pipe, packing) = packed(locals);
+/// The user of `place`, and the absolute path of its directory `remote`. The engine's archive calls
+/// know neither that user nor the working directory.
+async fn destination(
+    engine: &Engine,
+    container: &str,
+    place: Place,
+    remote: &str,
+) -> Result<(Owner, String)> {
+    // Only built-ins, because the image may lack `id` too. The columns are real and effective ids.
+    const ASK: &str = r#"
+cd -- "$DIRECTORY" || exit
+[ -w . ] || { echo 'Permission denied' >&2; exit 1; }
+while read -r name _ id _; do
+    case $name in Uid: | Gid:) echo "$id" ;; esac
+done </proc/self/status
+pwd"#;
+    let (ask, output) = (Exec::new(ASK).var("DIRECTORY", remote), Collect::default());
+    let status = exec::run(engine, container, place, &ask, &output).await?;
+    let (out, err) = output.into_parts();
+    let mut lines = out.lines();
+    let mut id = || lines.next()?.parse().ok();
+    match (id(), id(), lines.next()) {
+        (Some(user), Some(group), Some(path)) => Ok((Owner { user, group }, path.into())),
+        // Without a shell, nothing runs as a user who could own the files.
+        _ if status.not_started() => Ok((Owner::default(), remote.into())),
+        _ => Err(Error::machine(format!(
+            "upload to {remote}: {}",
+            err.trim()
+        ))),
+    }
+}
+
+async fn put(
+    engine: &Engine,
+    container: &str,
+    place: Place,
+    locals: &[&Path],
+    remote: &str,
+) -> Result<()> {
+    let (owner, path) = destination(engine, container, place, remote).await?;
+    let (pipe, packing) = packed(locals, owner);
     let options = UploadToContainerOptionsBuilder::default()
-        .path(remote)
+        .path(&path)
         .build();
     let body = bollard::body_try_stream(ReaderStream::new(pipe));
     engine

@@ -139,7 +139,8 @@ impl Transport for DockerTransport {
     fn warnings(&self, cx: &Context) -> Vec<Error> {
         match self.flavor {
             Flavor::Cli => warnings::of_cli_transport(cx),
-            Flavor::Docker | Flavor::Dokken => self.expanded(cx).1.warnings,
+            Flavor::Docker => [self.expanded(cx).1.warnings, warnings::of_ssh_keys(cx)].concat(),
+            Flavor::Dokken => self.expanded(cx).1.warnings,
         }
     }
 
@@ -250,7 +251,7 @@ impl DockerTransport {
         } else {
             &[]
         };
-        let findings = expand::section(&mut section, keys, &cx.root);
+        let findings = expand::section(&mut section, keys, cx);
         (section, findings)
     }
 

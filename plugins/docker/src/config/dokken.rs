@@ -77,18 +77,21 @@ pub fn add_defaults(cx: &Context, section: &mut Section) {
         values.entry(key).or_insert(value);
     };
     default("pull_platform_image", json!(true));
-    let mut parts = cx.identity.platform.split('-');
-    let name = parts.next().unwrap_or_default();
-    let image = parts
-        .next()
-        .map_or(name.to_owned(), |release| format!("{name}:{release}"));
-    default("image", json!(image));
+    default("image", json!(default_image(&cx.identity.platform)));
     if cx.identity.cluster.is_none() {
         default("hostname", json!("dokken"));
     }
     if values.get("privileged").and_then(lenient::as_bool) == Some(true) {
         values.insert("userns_host".into(), json!(true));
     }
+}
+
+/// The image for the name of a platform: `centos-7` is `centos:7`.
+pub fn default_image(platform: &str) -> String {
+    let mut parts = platform.split('-');
+    let name = parts.next().unwrap_or_default();
+    let release = parts.next();
+    release.map_or(name.to_owned(), |release| format!("{name}:{release}"))
 }
 
 #[cfg(test)]

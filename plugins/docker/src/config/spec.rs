@@ -19,7 +19,7 @@ use crate::config::{cli, dokken, flags};
 use crate::containers::container;
 use crate::engine::endpoint::Endpoint;
 use crate::images::prepare;
-use crate::images::prepare::{Preparation, SSH_PORT};
+use crate::images::prepare::{Preparation, SSH_PORT, first_process, sources};
 use crate::networks::attachment::Attachment;
 
 /// More keys of the driver. [`Settings`] is public, so it cannot get new fields.
@@ -60,6 +60,8 @@ pub struct Spec {
     pub keys: MoreKeys,
     pub flavor: Flavor,
     pub preparation: Option<Preparation>,
+    /// Whether an image without a preparation gets the package sources of its archive.
+    pub repairs_sources: bool,
     /// The options in the first network. Its name is `network`, or that of the cluster.
     pub first_network: Attachment,
     pub more_networks: Vec<Attachment>,
@@ -89,7 +91,7 @@ impl Spec {
             Flavor::Cli => expand::CLI,
             Flavor::Dokken => &[],
         };
-        let findings = expand::section(&mut section, expanded, &cx.root);
+        let findings = expand::section(&mut section, expanded, cx);
         if flavor == Flavor::Cli {
             cli::translate(cx, &mut section)?;
         }
@@ -129,6 +131,10 @@ impl Spec {
                 is_optional: !section.origins.contains_key("/prepare"),
             });
         }
+        self.repairs_sources = (self.keys.prepare.is_none() || self.fallback().is_some())
+            && self.flavor != Flavor::Dokken
+            && self.dockerfile.is_none()
+            && sources::may_have_moved(&cx.identity.platform, &self.image(&cx.identity.platform));
         if self.keys.systemd {
             if self.init == Some(true) {
                 let message = "systemd must be the first process, so `init` cannot be true";
@@ -214,6 +220,14 @@ impl Spec {
             .filter(|_| self.dockerfile.is_none())
     }
 
+    /// Whether the package sources are repaired in the build, because it has commands. Otherwise
+    /// they are repaired in the new container.
+    pub fn repairs_sources_in_build(&self) -> bool {
+        let mut lines = self.intermediate_instructions.0.iter();
+        let runs = lines.any(|it| it.trim_start().to_uppercase().starts_with("RUN"));
+        self.repairs_sources && (runs || !self.provision_command.0.is_empty())
+    }
+
     /// Whether the container gets a user, a key and sshd.
     pub fn has_login(&self) -> bool {
         self.preparation
@@ -251,14 +265,26 @@ impl Spec {
         self.has_login() && self.has_own_network() && !self.keys.use_internal_docker_network
     }
 
+    /// Whether sshd is meant to be the first process, as in kitchen-docker. In a cluster it is an
+    /// ordinary process, so that a step can kill it.
+    pub fn sshd_is_first(&self, cx: &Context) -> bool {
+        let has_entrypoint = self.entrypoint.as_ref().is_some_and(|it| !it.0.is_empty());
+        let has_command = self.run_command.is_some() || has_entrypoint || self.keys.systemd;
+        self.has_login() && self.has_own_network() && !has_command && cx.identity.cluster.is_none()
+    }
+
     /// The settings of the container, with the command and the port that its flavor implies.
-    pub fn container_settings(&self, endpoint: &Endpoint) -> Settings {
+    pub fn container_settings(&self, cx: &Context, endpoint: &Endpoint) -> Settings {
         let mut settings = self.settings.clone();
         // The plugins of Test Kitchen always pass a command, so the entry point of the image runs.
         let has_entrypoint = self.entrypoint.as_ref().is_some_and(|it| !it.0.is_empty());
         if self.flavor != Flavor::Docker || (self.has_login() && !has_entrypoint) {
-            let waiting = || Command(container::waiting_command());
-            settings.run_command.get_or_insert_with(waiting);
+            let command = if self.has_login() && !self.keys.systemd {
+                first_process::command(self.sshd_is_first(cx))
+            } else {
+                container::waiting_command()
+            };
+            settings.run_command.get_or_insert(Command(command));
         }
         let (published, _) = crate::config::values::ports(&self.all_ports()).unwrap_or_default();
         if self.publishes_ssh() && !published.contains(&format!("{SSH_PORT}/tcp")) {

@@ -72,6 +72,36 @@ fn ssh_without_network(cx: &Context, spec: &Spec) -> Option<Error> {
     is_affected.then(|| Error::config("/network", message).hint("Use the transport `docker`."))
 }
 
+/// Keys of the transport `ssh` that change what a command sees or where it runs. Its other keys
+/// only tune a connection, or give way to the login that the driver sets up.
+const VISIBLE_SSH_KEYS: [&str; 8] = [
+    "forward_agent",
+    "proxy_command",
+    "proxy_jump",
+    "request_pty",
+    "ssh_gateway",
+    "ssh_http_proxy",
+    "ssh_proxy_command",
+    "sudo_password",
+];
+
+/// For the transport `docker` in a file that names no transport, and so is written for `ssh`.
+pub fn of_ssh_keys(cx: &Context) -> Vec<Error> {
+    if cx.section.origins.contains_key("/name") {
+        return Vec::new();
+    }
+    let is_set = |key: &&str| {
+        let value = cx.section.values.get(*key);
+        value.is_some_and(|it| !it.is_null() && lenient::as_bool(it) != Some(false))
+    };
+    let warning = |key| {
+        let message = format!("`{key}` has no effect: commands go through the engine");
+        Error::config(format!("/{key}"), message).hint("Add `name: ssh` to the transport.")
+    };
+    let keys = VISIBLE_SSH_KEYS.into_iter();
+    keys.filter(is_set).map(warning).collect()
+}
+
 /// For the transport `docker_cli`.
 pub fn of_cli_transport(cx: &Context) -> Vec<Error> {
     let changed = [

@@ -15,7 +15,7 @@ use crate::containers::labels;
 use crate::engine::endpoint::Endpoint;
 
 /// Keeps a container alive, ends at once when it is asked to, and reaps what is left to it.
-const WAIT: &str = "trap 'exit 0' TERM INT; while :; do sleep 3600 & wait; done";
+pub const WAIT: &str = "trap 'exit 0' TERM INT; while :; do sleep 3600 & wait; done";
 
 /// Networks that know no names of their members.
 const WITHOUT_NAMES: [&str; 4] = ["host", "none", "bridge", "default"];

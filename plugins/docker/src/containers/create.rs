@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use banquet_sdk::{Context, Result, State};
+use banquet_sdk_tools::login::NOT_PREPARED;
 use bollard::models::NetworkingConfig;
 use bollard::query_parameters::CreateContainerOptions;
 use serde_json::json;
@@ -134,10 +135,18 @@ impl Shared {
             state.set(RESTORED, &**image);
             return Ok(image.clone());
         }
+        let is_prepared = settings.preparation.is_some();
         let image = self
             .images
             .ensure_or_fall_back(engine, cx, settings)
             .await?;
+        if is_prepared && settings.preparation.is_none() {
+            let base = settings.image(&cx.identity.platform);
+            let reason = format!("preparing the image {base} failed, so it is used as it is");
+            state.set(NOT_PREPARED, reason);
+        } else {
+            state.remove(NOT_PREPARED);
+        }
         // After a fallback, this is another image.
         note_removable_image(cx, settings, state)?;
         Ok(image)
@@ -196,7 +205,7 @@ async fn request(
         name: Some(name.to_owned()),
         platform: settings.platform().unwrap_or_default().to_owned(),
     };
-    let mut adjusted = settings.container_settings(&engine.endpoint);
+    let mut adjusted = settings.container_settings(cx, &engine.endpoint);
     let proxies = proxies::defaults(settings, &engine.endpoint, &settings.environment());
     adjusted.env.0.extend(proxies);
     let mut body = container::body(&adjusted, &cx.identity, image, network);

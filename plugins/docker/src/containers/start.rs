@@ -13,6 +13,7 @@ use crate::containers::find::{ID, NETWORK};
 use crate::containers::{binds, boot, chef_container, container, remove};
 use crate::engine::client::Engine;
 use crate::images::prepare::login::{Login, Started};
+use crate::images::prepare::sources;
 use crate::images::snapshot::Saved;
 use crate::networks::attach;
 
@@ -62,7 +63,15 @@ impl Starter<'_> {
             }
             return Err(error.residue(Residue::Resources(vec![format!("container {id}")])));
         }
-        self.started(&spec, &id, state).await
+        self.started(&spec, &id, state).await?;
+        let is_repaired = spec.preparation.is_some() || spec.repairs_sources_in_build();
+        if is_new && saved.is_none() && spec.repairs_sources && !is_repaired {
+            // The command of the container may have ended.
+            if let Ok(connection) = self.transport.connect_plainly(cx, state).await {
+                sources::repair(cx, &*connection).await;
+            }
+        }
+        Ok(())
     }
 
     async fn start(&self, spec: &Spec, id: &str, is_new: bool) -> Result<()> {

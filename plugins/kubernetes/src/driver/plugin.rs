@@ -69,6 +69,19 @@ impl Driver for Kubernetes {
             .paths([LocalPath::file("/pod_template")])
     }
 
+    fn platform_defaults(
+        &self,
+        section: &banquet_sdk::Section,
+        platform: &str,
+    ) -> serde_json::Map<String, serde_json::Value> {
+        let is_unset = section.values.get("image").is_none_or(|it| it.is_null());
+        let image = is_unset.then(|| banquet_sdk_tools::container::default_image(platform));
+        image
+            .map(|it| ("image".into(), it.into()))
+            .into_iter()
+            .collect()
+    }
+
     fn capabilities(&self) -> Capabilities {
         Capabilities {
             power: Power::ALL.into(),

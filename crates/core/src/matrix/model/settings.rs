@@ -6,7 +6,8 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use banquet_sdk::Section;
+use banquet_sdk::{Origin, Section};
+use serde::Serialize;
 
 use super::kind::Kind;
 use crate::config::{self, Entry, Map, Node, Problem, Sources, Value};
@@ -23,6 +24,8 @@ pub(in crate::matrix) struct Layered {
 
 /// The key that is joined and not replaced.
 const RUN_LIST: &str = "run_list";
+/// Test Kitchen moves this key from the driver to any provisioner, and only those for Chef read it.
+const CHEF_KEY_OF_DRIVER: &str = "require_chef_omnibus";
 
 impl Layered {
     /// All levels as one.
@@ -38,7 +41,7 @@ impl Layered {
                     }
                     _ => config::merge_entry(&mut merged.map, key, entry, sources)?,
                 }
-                if another {
+                if another || key == CHEF_KEY_OF_DRIVER {
                     merged.foreign.insert(key.clone())
                 } else {
                     merged.foreign.remove(key)
@@ -50,6 +53,15 @@ impl Layered {
 
     fn is_ours(&self, key: &str) -> bool {
         key == "name" || self.kind.kitchen_keys().contains(&key)
+    }
+
+    /// The place at which a file names the transport. Plugins see it as the origin of `/name`.
+    fn transport_name_origin(&self, sources: &Sources) -> Option<Origin> {
+        let mut naming = self.levels.iter().filter(|it| name_of(it).is_some());
+        let level = naming
+            .next_back()
+            .filter(|_| self.kind == Kind::Transport)?;
+        sources.origin(level.get("name")?.node.span)
     }
 
     /// Whether the levels may be at odds: only where something is put over a map.
@@ -90,10 +102,20 @@ struct Lazy {
     sources: Sources,
     /// For the result of [`Settings::adapted`]: the settings that it was made from.
     original: Option<Settings>,
-    defaults: Defaults,
+    adaptation: Adaptation,
 }
 
 type Defaults = serde_json::Map<String, serde_json::Value>;
+
+/// The facts about the project and the platform that belong to the settings of a driver.
+#[derive(Default, PartialEq, Serialize)]
+pub(in crate::matrix) struct Adaptation {
+    /// Values for keys that the files do not set.
+    pub defaults: Defaults,
+    /// Values that the name of the platform selects. They are only shown.
+    pub platform_defaults: Defaults,
+    pub has_multisuites: bool,
+}
 
 impl Settings {
     /// The section that `layered` makes. Levels that are at odds are reported now, all else is left for
@@ -110,25 +132,25 @@ impl Settings {
             layered,
             sources: sources.clone(),
             original: None,
-            defaults: Defaults::new(),
+            adaptation: Adaptation::default(),
         })))
     }
 
-    /// These settings without the keys `ignored`, and with `defaults`. A default that is false is
+    /// These settings without the keys `ignored`, and with the defaults. A default that is false is
     /// not added to the section, so the hashes of stored snapshots and checkpoints stay valid.
-    pub(in crate::matrix) fn adapted(&self, ignored: &[String], defaults: Defaults) -> Self {
-        if ignored.is_empty() && defaults.is_empty() {
+    pub(in crate::matrix) fn adapted(&self, ignored: &[String], adaptation: Adaptation) -> Self {
+        if ignored.is_empty() && adaptation == Adaptation::default() {
             return self.clone();
         }
         let mut section = Section::clone(self);
         section.values.retain(|key, _| !ignored.contains(key));
-        for (key, value) in defaults.iter().filter(|(_, value)| **value != false) {
+        for (key, value) in adaptation.defaults.iter().filter(|it| *it.1 != false) {
             section.values.insert(key.clone(), value.clone());
             section.origins.remove(&format!("/{key}"));
         }
         Self(Arc::new(Lazy {
             original: Some(self.clone()),
-            defaults,
+            adaptation,
             ..Lazy::from(section)
         }))
     }
@@ -140,7 +162,17 @@ impl Settings {
 
     /// The values that the plugin chose for this project, for keys that the files do not set.
     pub fn defaults(&self) -> &serde_json::Map<String, serde_json::Value> {
-        &self.0.defaults
+        &self.0.adaptation.defaults
+    }
+
+    /// The values that the name of the platform selects, such as the image.
+    pub(crate) fn platform_defaults(&self) -> &Defaults {
+        &self.0.adaptation.platform_defaults
+    }
+
+    /// For a built-in driver: whether its file has multisuites.
+    pub(crate) fn has_multisuites(&self) -> bool {
+        self.0.adaptation.has_multisuites
     }
 
     /// The section, for a context to keep.
@@ -198,7 +230,7 @@ impl From<Section> for Lazy {
             },
             sources: Sources::default(),
             original: None,
-            defaults: Defaults::new(),
+            adaptation: Adaptation::default(),
         }
     }
 }
@@ -207,7 +239,14 @@ impl Deref for Settings {
     type Target = Arc<Section>;
 
     fn deref(&self) -> &Arc<Section> {
-        let make = || Arc::new(config::section(&self.merged().map, &self.0.sources));
+        let make = || {
+            let mut section = config::section(&self.merged().map, &self.0.sources);
+            let origin = self.0.layered.transport_name_origin(&self.0.sources);
+            section
+                .origins
+                .extend(origin.map(|it| ("/name".into(), it)));
+            Arc::new(section)
+        };
         self.0.section.get_or_init(make)
     }
 }

@@ -61,6 +61,7 @@ warning_codes! {
     IgnoredNegation "ignored-negation",
     CheckNeverFailed "check-never-failed",
     FaultIneffective "fault-ineffective",
+    NotPrepared "not-prepared",
 }
 
 impl WarningCode {

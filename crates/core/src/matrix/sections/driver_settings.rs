@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use banquet_sdk::{Driver, Section};
 
-use super::extensions::{is_test_kitchen_project, plugin_name};
+use super::extensions::{has_multisuites, is_test_kitchen_project, plugin_name};
 use crate::config::{self, Config, Map, Node, Problem};
-use crate::matrix::model::settings::Settings;
+use crate::matrix::model::settings::{Adaptation, Settings};
 use crate::matrix::plugins::Plugins;
 use crate::matrix::{Kind, PluginUse};
 
@@ -55,14 +55,18 @@ impl<'a> DriverSettings<'a> {
             used.section = known.clone();
             return used;
         }
-        let defaults =
-            driver.conditional_defaults(&used.section, platform, self.is_test_kitchen_project);
-        let shared = (address, serde_json::json!(defaults).to_string());
+        let section = &used.section;
+        let adaptation = Adaptation {
+            defaults: driver.conditional_defaults(section, platform, self.is_test_kitchen_project),
+            platform_defaults: driver.platform_defaults(section, platform),
+            has_multisuites: has_multisuites(self.config),
+        };
+        let shared = (address, serde_json::json!(adaptation).to_string());
         used.section = if let Some(known) = self.by_defaults.get(&shared) {
             known.clone()
         } else {
             let ignored = self.keys_of_other_drivers(&**driver, &used);
-            let adapted = used.section.adapted(&ignored, defaults);
+            let adapted = used.section.adapted(&ignored, adaptation);
             self.by_defaults.insert(shared, adapted.clone());
             adapted
         };

@@ -77,11 +77,15 @@ const DOCKER: &[&str] = &[
     "userns_mode",
 ];
 
+pub(super) fn has_multisuites(config: &Config) -> bool {
+    CLUSTERS.iter().any(|key| config.tree.contains_key(*key))
+}
+
 /// Whether the project has no cluster, and its own file has no key that only Banquet knows. Keys
 /// of the local and the global file do not count: they adapt a project to one workstation.
 pub(in crate::matrix) fn is_test_kitchen_project(config: &Config) -> bool {
     let tree = &config.tree;
-    if CLUSTERS.iter().any(|key| tree.contains_key(*key)) {
+    if has_multisuites(config) {
         return false;
     }
     let file = ProjectFile(config);

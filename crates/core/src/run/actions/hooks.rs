@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use banquet_sdk::lenient::{List, Text};
-use banquet_sdk::{Context, Exec, State, Stdin, wording};
+use banquet_sdk::{Context, State, Stdin, wording};
 use banquet_sdk_tools::script::Host;
-use banquet_sdk_tools::{first_line, os, process};
+use banquet_sdk_tools::{first_line, login, os, process};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -267,7 +267,7 @@ impl HookCall<'_> {
         name_peers_file(job.registry(), &work.instance, &mut cx);
         let connection = connect(job, member, work, &state, scope).await?;
         let command = &expand(job, work, command, scope)?;
-        let exec = Exec::new(Host::instance(&cx).prepare(command)?).env(&cx.environment);
+        let exec = login::exec(&cx, Host::instance(&cx).prepare(command)?).env(&cx.environment);
         let status = connection.exec(&exec, &*cx.output).await?;
         let result = status.into_result(&format!("hook `{command}`"));
         let Some(error) = result.err().filter(|_| !hook.skippable) else {

@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use banquet_sdk_tools::login::NOT_PREPARED;
 use futures::{FutureExt, StreamExt};
 use tokio::time::Instant;
 
@@ -33,6 +34,7 @@ use crate::run::services::health::check_services;
 use crate::run::services::output::with_service_output;
 use crate::run::services::uptime::observe_recent_updates;
 use crate::state::Ended;
+use crate::timeline::Observed;
 use crate::verdict::rules;
 
 /// Does the work of one job.
@@ -140,6 +142,9 @@ impl<'a> Executor<'a> {
         let (job, run) = (&self.job, self.job.run);
         confirm_faults(job).boxed().await;
         observe_recent_updates(job).boxed().await?;
+        if matches!(run.command, Command::Test | Command::Verify) {
+            self.record_unprepared_members();
+        }
         let judgement = job.recorder.read(|evidence, timeline| {
             rules::judge_timeline(job.task, evidence, timeline, run.options.gate)
         });
@@ -147,6 +152,17 @@ impl<'a> Executor<'a> {
             .report_weak_passes(job.task.subject.name(), &judgement.warnings)
             .await;
         judgement.failure.map_or(Ok(()), Err)
+    }
+
+    /// Reads the states, because an earlier run may have created the machines.
+    fn record_unprepared_members(&self) {
+        for member in self.job.members.living() {
+            if let Some(reason) = member.state().str(NOT_PREPARED) {
+                let (member, reason) = (member.instance.name.clone(), reason.to_owned());
+                let observed = Observed::NotPrepared { member, reason };
+                self.job.record(&[], observed);
+            }
+        }
     }
 
     /// Stores what a later `--resume` or `--reuse` must know about this test.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use banquet_sdk::{Context, State, Verifier, VerifierKeys};
+use banquet_sdk::{Connection, Context, State, Verifier, VerifierKeys};
 use banquet_sdk_tools::lookup::{Lookup, look_up};
 
 use crate::step::*;
@@ -58,6 +58,33 @@ impl VerifierCall {
         let scope = scope.within(limit.as_ref());
         self.cx.deadline = scope.deadline;
         scope
+    }
+}
+
+/// Warns before a converge of the tools that the tests after it will miss. In a cluster, each step
+/// can have another verifier, so only other instances are examined.
+pub(super) async fn warn_of_missing_tools(
+    machine: &Machine<'_>,
+    connection: &dyn Connection,
+    state: &State,
+) {
+    let instance = machine.instance();
+    if instance.cluster.is_some() || !machine.task().checks() {
+        return;
+    }
+    let examining = async {
+        let verifier = machine.registry().verifier(&instance.verifier.name)?;
+        let cx = machine.plugin_context(Kind::Verifier, state).await?;
+        let found = verifier.missing_tools(&cx, connection).await;
+        found.map_err(|error| verifier_failure(error, &cx))
+    };
+    // The converge or the verify reports the same error.
+    for finding in examining.await.unwrap_or_default() {
+        let message = format!(
+            "the tests will fail unless the converge installs their tool: {}\n{}",
+            finding.message, finding.advice
+        );
+        machine.report().warn(message).await;
     }
 }
 

@@ -27,6 +27,12 @@ pub(super) fn unkept_promises(timeline: &[Entry]) -> Vec<WeakPass> {
             format!("{member} was verified, but no test that can fail ran for it"),
             "Check the groups and conditions that choose its tests. If it needs none, leave it out of the step, or write `allow_empty: true`.",
         )),
+        Observed::NotPrepared { member, reason } => Some(WeakPass::new(
+            WarningCode::NotPrepared,
+            step,
+            format!("{member} was tested on another machine than Test Kitchen makes: {reason}"),
+            "Repair the package sources of the image, and create the instance again. If the image is right as it is, write `prepare: false`.",
+        )),
         Observed::FaultsListed {
             faults,
             members,

@@ -5,9 +5,8 @@
 pub mod paths;
 mod shell;
 
-use std::path::Path;
-
-use banquet_sdk::{Error, Section};
+use banquet_sdk::{Context, Error, Section};
+use banquet_sdk_tools::login;
 use serde_json::Value;
 
 pub use shell::Position;
@@ -90,9 +89,9 @@ pub struct Findings {
     pub values: Vec<String>,
 }
 
-/// Expands the values of `keys` in place. `root` is the working directory.
-pub fn section(section: &mut Section, keys: Keys, root: &Path) -> Findings {
-    let directory = root.display().to_string();
+/// Expands the values of `keys` in place, with the project as the working directory.
+pub fn section(section: &mut Section, keys: Keys, cx: &Context) -> Findings {
+    let directory = cx.root.display().to_string();
     let lookup = |name: &str| std::env::var(name).ok();
     let mut findings = Findings::default();
     for (position, names) in keys {
@@ -105,6 +104,7 @@ pub fn section(section: &mut Section, keys: Keys, root: &Path) -> Findings {
                 continue;
             }
             let mut expander = Expander::new(&directory, &lookup);
+            expander.keeps_unknown = login::has_multisuites(cx);
             expand_value(value, *position, &mut expander);
             findings.add(key, expander);
         }

@@ -19,6 +19,8 @@ pub struct Expander<'a> {
     /// The value of `$PWD` and `$(pwd)`.
     directory: &'a str,
     lookup: &'a dyn Fn(&str) -> Option<String>,
+    /// Whether a substitution without a value stays as it is written, for a shell in the container.
+    pub keeps_unknown: bool,
     /// The values of the variables that were used.
     pub values: Vec<String>,
     /// Whether a variable without a default was not set.
@@ -33,6 +35,12 @@ pub enum Refused {
     Command(String),
     /// The content of `${…}`.
     Parameter(String),
+}
+
+enum Substituted {
+    Value(String),
+    /// The text stays as it is written.
+    Kept,
 }
 
 type Input<'a> = Peekable<Chars<'a>>;
@@ -67,6 +75,7 @@ impl<'a> Expander<'a> {
         Self {
             directory,
             lookup,
+            keeps_unknown: false,
             values: Vec::new(),
             saw_unset: false,
             refused: None,
@@ -107,7 +116,13 @@ impl<'a> Expander<'a> {
                     words.push_str(&home.unwrap_or_else(|| "~".into()));
                 }
                 '$' | '`' => {
-                    let value = self.substitute(character, &mut input)?;
+                    let start = input.clone();
+                    let Substituted::Value(value) = self.substitute(character, &mut input)? else {
+                        let length = start.clone().count() - input.clone().count();
+                        words.push(character);
+                        words.push_str(&String::from_iter(start.take(length)));
+                        continue;
+                    };
                     // Unlike in a shell, a project in a directory with a blank works unquoted.
                     if splits && value != self.directory {
                         value.chars().for_each(|it| words.push_splitting(it));
@@ -124,7 +139,7 @@ impl<'a> Expander<'a> {
     }
 
     /// The value of the substitution that begins with `first`; none if it is not closed.
-    fn substitute(&mut self, first: char, input: &mut Input<'_>) -> Option<String> {
+    fn substitute(&mut self, first: char, input: &mut Input<'_>) -> Option<Substituted> {
         if first == '`' {
             return Some(self.command(&take_until(input, None, '`')?));
         }
@@ -132,36 +147,47 @@ impl<'a> Expander<'a> {
             Some('(') => self.command(&take_until(input, Some('('), ')')?),
             Some(_) => self.parameter(&take_until(input, Some('{'), '}')?),
             None => match take_name(input) {
-                name if name.is_empty() => "$".into(),
+                name if name.is_empty() => Substituted::Kept,
                 name => self.parameter(&name),
             },
         })
     }
 
-    fn command(&mut self, command: &str) -> String {
+    fn command(&mut self, command: &str) -> Substituted {
         if command.trim() == "pwd" {
-            return self.directory.to_owned();
+            return Substituted::Value(self.directory.to_owned());
         }
-        self.refused.get_or_insert(Refused::Command(command.into()));
-        format!("$({command})")
+        self.refuse(Refused::Command(command.into()))
+    }
+
+    fn refuse(&mut self, refused: Refused) -> Substituted {
+        if !self.keeps_unknown {
+            self.refused.get_or_insert(refused);
+        }
+        Substituted::Kept
     }
 
     /// Expands `NAME`, `NAME-default` or `NAME:-default`.
-    fn parameter(&mut self, text: &str) -> String {
+    fn parameter(&mut self, text: &str) -> Substituted {
         let name = take_name(&mut text.chars().peekable());
         let rest = &text[name.len()..];
         let default = rest.strip_prefix(":-").or_else(|| rest.strip_prefix('-'));
         if name.is_empty() || (default.is_none() && !rest.is_empty()) {
-            self.refused.get_or_insert(Refused::Parameter(text.into()));
-            return format!("${{{text}}}");
+            return self.refuse(Refused::Parameter(text.into()));
         }
         if name == "PWD" {
-            return self.directory.to_owned();
+            return Substituted::Value(self.directory.to_owned());
         }
         let value = (self.lookup)(&name).filter(|it| !(it.is_empty() && rest.starts_with(':')));
+        let is_unset = value.is_none() && default.is_none();
+        if is_unset && self.keeps_unknown {
+            return Substituted::Kept;
+        }
         self.values.push(value.clone().unwrap_or_default());
-        self.saw_unset |= value.is_none() && default.is_none();
-        value.unwrap_or_else(|| self.expand(default.unwrap_or_default(), Position::Argument))
+        self.saw_unset |= is_unset;
+        let value =
+            value.unwrap_or_else(|| self.expand(default.unwrap_or_default(), Position::Argument));
+        Substituted::Value(value)
     }
 }
 
@@ -258,6 +284,18 @@ mod tests {
         ];
         assert_eq!(words, expected);
         assert!(expander.saw_unset && expander.refused.is_none());
+    }
+
+    #[test]
+    fn substitutions_without_a_value_can_stay() {
+        let mut expander = Expander::new("/p", &lookup);
+        expander.keeps_unknown = true;
+        let text = r#"sh -c "echo $n ${n} ${n%x} $(date +%s) `id` $$ \$HOME $HOME ${n:-1} $(pwd)""#;
+        let words = shell_words::split(&expander.expand(text, Arguments)).unwrap();
+        let expected = "echo $n ${n} ${n%x} $(date +%s) `id` $$ $HOME /home/me 1 /p";
+        assert_eq!(words, ["sh", "-c", expected]);
+        assert_eq!(expander.expand("pa$word", Quoted), "pa$word");
+        assert!(!expander.saw_unset && expander.refused.is_none());
     }
 
     #[test]

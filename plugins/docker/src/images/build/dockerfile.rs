@@ -10,6 +10,7 @@ use super::stages::Stages;
 use crate::config::flavor::Flavor;
 use crate::config::spec::Spec;
 use crate::images::prepare::key::KeyFiles;
+use crate::images::prepare::sources;
 
 const MAX_DOCKERFILE_BYTES: u64 = 16 << 20;
 
@@ -32,6 +33,8 @@ pub fn text(cx: &Context, settings: &Spec, base: &str) -> Result<String> {
     }
     if let Some(preparation) = settings.image_preparation() {
         text.push_str(&preparation.instructions());
+    } else if settings.repairs_sources_in_build() {
+        text.push_str(&sources::instructions());
     }
     for line in &settings.intermediate_instructions.0 {
         text.push_str(&format!("{line}\n"));

@@ -140,7 +140,8 @@ impl Plan {
             dockerfile: settings.dockerfile.as_ref().map(|path| cx.root.join(path)),
             directory,
             options: options.to_string(),
-            is_prepared: settings.image_preparation().is_some(),
+            is_prepared: settings.image_preparation().is_some()
+                || settings.repairs_sources_in_build(),
         };
         Ok(Self {
             tag: inputs.packed(std::io::sink())?,

@@ -1,9 +1,12 @@
-#!/bin/sh
-# Runs as root in the build of an image. Usage: image.sh login USER DISABLE_UPSTART | image.sh tools
+# Runs as root in the build of an image, after sources.sh.
+# Usage: image.sh login USER DISABLE_UPSTART | image.sh tools | image.sh sources
 # `login` installs sudo, sshd and curl, and adds USER. `tools` installs sudo, curl and tar.
-set -eu
-rm -f "$0"
 mode=$1
+# An image whose user is not root keeps its sources.
+use_archive '' || true
+rm -f "$0" 2>/dev/null
+[ "$mode" != sources ] || exit 0
+set -eu
 
 has() {
     command -v "$1" >/dev/null 2>&1
@@ -21,7 +24,13 @@ install_packages() {
     if has apt-get; then
         # Without a mirror, the default retries and timeouts would take minutes.
         set -- -o Acquire::Retries=1 -o Acquire::http::Timeout=15 -o Acquire::Languages=none
-        apt-get "$@" update || true
+        answer=$(apt-get "$@" update 2>&1) || true
+        echo "$answer"
+        # The mirrors have dropped a release that sources.sh does not know as an old one.
+        if echo "$answer" | grep -Eq '(debian\.org|ubuntu\.com).* (no longer has|does not have) a Release file'; then
+            use_archive '' moved
+            apt-get "$@" update || true
+        fi
         export DEBIAN_FRONTEND=noninteractive
         apt-get "$@" -o Dpkg::Options::=--force-unsafe-io install -y $(packages openssh-server lsb-release)
     elif has tdnf || has dnf || has yum; then
@@ -29,6 +38,8 @@ install_packages() {
         "$manager" clean all
         "$manager" install -y $(packages openssh-server openssh-clients which)
         has useradd || "$manager" install -y /usr/sbin/useradd
+        # With the mode 0000, sudo fails on a host whose AppArmor confines unix_chkpwd, as Ubuntu 24.04 does.
+        [ ! -f /etc/shadow ] || chmod u+r /etc/shadow
     elif has zypper; then
         zypper --non-interactive install $(packages openssh which gawk)
     elif has pacman; then

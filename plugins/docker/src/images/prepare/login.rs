@@ -5,14 +5,15 @@
 use std::time::Duration;
 
 use banquet_sdk::{Connection, Context, Error, Exec, Result, State};
+use banquet_sdk_tools::login::engine_replaces_ssh;
 use banquet_sdk_tools::process::Collect;
 use bollard::models::ContainerInspectResponse;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::net::TcpStream;
 
-use super::SSH_PORT;
 use super::key::KeyFiles;
+use super::{SSH_PORT, first_process};
 use crate::config::spec::Spec;
 use crate::containers::{boot, container};
 use crate::engine::client::blocking;
@@ -46,16 +47,6 @@ if ! grep -qxF "$PUBLIC_KEY" "$keys" 2>/dev/null; then
     chown "$LOGIN_USER" "$LOGIN_HOME/.ssh" "$keys"
 fi
 "#;
-
-/// Starts sshd unless something listens on port 22 (0016; 0A is the state LISTEN).
-const START_SSHD: &str = r"
-set -e
-if ! grep -qs ':0016 0*:0000 0A' /proc/net/tcp /proc/net/tcp6; then
-    mkdir -p -m 755 /run/sshd
-    ssh-keygen -A >/dev/null 2>&1 || true
-    /usr/sbin/sshd -o UseDNS=no -o UsePAM=no -o PasswordAuthentication=yes -o PidFile=/tmp/sshd.pid
-fi
-";
 
 /// The directory and shell in which the transport runs commands, to imitate an ssh login.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -104,7 +95,13 @@ impl Started<'_> {
         let Some(home) = fact("home") else {
             let note = format!("the image has no user {user}, so commands run as the image's user");
             self.cx.note(note).await;
-            return Ok(());
+            // kitchen-docker's transport always uses bash.
+            let login = Login {
+                shell: fact("shell").filter(|_| self.cx.identity.cluster.is_none()),
+                ..Login::default()
+            };
+            login.save(state);
+            return state.checkpoint();
         };
         let config = self.container.config.as_ref();
         let directory = config.and_then(|it| it.working_dir.as_deref());
@@ -113,6 +110,10 @@ impl Started<'_> {
             shell: fact("shell"),
             absent_user: fact("absent"),
         };
+        if engine_replaces_ssh(self.cx) {
+            let directory = directory.filter(|it| !it.is_empty() && *it != home);
+            self.warn_of_differences(&login, directory).await;
+        }
         login.save(state);
         state.set(USERNAME, user);
         state.set("image_id", self.container.image.clone());
@@ -121,6 +122,26 @@ impl Started<'_> {
             self.set_up_ssh(&home, state).await?;
         }
         state.checkpoint()
+    }
+
+    /// Names the settings that count here, and not in the ssh login that Test Kitchen would use.
+    async fn warn_of_differences(&self, login: &Login, directory: Option<&str>) {
+        const HINT: &str = "`transport: {name: ssh}` does the same here.";
+        let (user, other) = (self.spec.username(), self.transport_user());
+        if !other.is_empty() && other != user && login.absent_user.is_none() {
+            let warning = format!(
+                "warning: commands run as {other}, the transport's `username`. Test Kitchen runs \
+                 them as {user}. {HINT}"
+            );
+            self.cx.note(warning).await;
+        }
+        if let Some(directory) = directory {
+            let warning = format!(
+                "warning: commands start in {directory}, the working directory of the image. Test \
+                 Kitchen starts them in the home of {user}. {HINT}"
+            );
+            self.cx.note(warning).await;
+        }
     }
 
     /// The name in the transport's `username`; empty if there is none, or if it is a number.
@@ -148,8 +169,8 @@ impl Started<'_> {
             && !self.spec.keys.systemd
             && !boot::has_init(self.container)
         {
-            self.run_as_root(Exec::new(START_SSHD), "start sshd")
-                .await?;
+            let code = first_process::start_sshd(self.spec.sshd_is_first(self.cx));
+            self.run_as_root(Exec::new(code), "start sshd").await?;
         }
         state.set("ssh_key", private);
         self.note_port(state).await;

@@ -1,8 +1,11 @@
 //! The key `prepare`: an image and a container as kitchen-docker makes them. `image.sh` is a step of
-//! the build, `login` sets up the running container, and `key` provides the key pair.
+//! the build, `login` sets up the running container, and `key` provides the key pair. `sources`
+//! serves the distributions whose mirrors have moved.
 
+pub mod first_process;
 pub mod key;
 pub mod login;
+pub mod sources;
 
 use banquet_sdk::{Error, Result, Section, lenient};
 use serde_json::Value;
@@ -10,7 +13,7 @@ use serde_json::Value;
 use crate::config::flavor::Flavor;
 
 /// The script, and its name in the context of the build.
-pub const SCRIPT: &str = include_str!("image.sh");
+pub const SCRIPT: &str = concat!(include_str!("sources.sh"), include_str!("image.sh"));
 pub const SCRIPT_NAME: &str = ".banquet-prepare.sh";
 
 pub const DEFAULT_USER: &str = "kitchen";

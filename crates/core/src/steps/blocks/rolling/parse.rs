@@ -102,7 +102,11 @@ impl Reader<'_> {
             [("max_unavailable", 1), ("canary", 0), ("min_in_service", 0)]
                 .map(|(key, default)| fields.number(key).unwrap_or(default));
         let goes_back = fields.one_of("on_failure", &["stop", "back"]) == Some("back");
-        let window = fields.text("window");
+        let window = if has_window_of_step(inner) {
+            None
+        } else {
+            fields.text("window")
+        };
         if !inner.contains_key("step") {
             for key in OWN.into_iter().chain(["over", "steps"]) {
                 fields.take(key);
@@ -149,7 +153,8 @@ impl Reader<'_> {
         let mut steps = self.for_member("before", suite, inner)?;
         if let Some(word) = word {
             let mut own = inner.clone();
-            own.retain(|key, _| !OWN.contains(&key.as_str()));
+            let keeps_window = has_window_of_step(inner);
+            own.retain(|key, _| !OWN.contains(&key.as_str()) || (keeps_window && key == "window"));
             let value = &inner.get("step")?.node;
             steps.push(self.in_turn(|it| {
                 it.step(&format!("{word} {suite}"), value.span, value, &own, &OWN)
@@ -202,6 +207,22 @@ impl Reader<'_> {
         });
         Parsed::named_block(name, self.sources.origin(span), content)
     }
+}
+
+/// Whether `window` is a setting of the step's plugin, and not a range of times.
+fn has_window_of_step(rolling: &Map) -> bool {
+    static TIMES: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"^ *[0-9]+:[0-9:]+ *[-–] *[0-9]+:[0-9]").expect("a valid pattern")
+    });
+    let is_times = |node: &Node| node.as_str().is_some_and(|it| TIMES.is_match(it));
+    let takes_settings = |node: &Node| {
+        let word = node.as_str().and_then(|it| it.split_whitespace().next());
+        matches!(word, Some("converge" | "setup" | "verify"))
+    };
+    rolling
+        .get("step")
+        .is_some_and(|it| takes_settings(&it.node))
+        && rolling.get("window").is_some_and(|it| !is_times(&it.node))
 }
 
 /// Writes `suite` for `{{member.suite}}`, and `{{peers.SUITE.FACT}}` for the other facts.

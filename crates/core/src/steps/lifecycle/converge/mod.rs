@@ -4,6 +4,7 @@ mod files;
 
 use banquet_sdk::{Changes, ExitStatus, Retry, State, wording};
 
+use super::verifier::warn_of_missing_tools;
 use crate::matrix::StepOptions;
 use crate::step::*;
 use files::Files;
@@ -175,6 +176,9 @@ async fn provision(machine: &Machine<'_>, state: &mut State) -> Result<Changes, 
     let mut retries = 0;
     let converged = loop {
         let connection = machine.connect_with(state).await?;
+        if retries == 0 {
+            warn_of_missing_tools(machine, &*connection, state).await;
+        }
         let result = if provisioner.as_batch().is_some() {
             machine.lifecycle().converge_in_batch(&cx).await?
         } else {
