@@ -111,6 +111,16 @@ pub fn uses_makers_script(settings: &Settings, flavour: &Flavour) -> bool {
         && settings.download_url.is_none()
 }
 
+/// Advice for a failed download of Chef without a licence key.
+pub fn licence_hint(settings: &Settings, flavour: &Flavour) -> Option<String> {
+    let is_unlicensed = uses_makers_script(settings, flavour)
+        && !flavour.is_cinc(settings)
+        && licence::key(settings, flavour).is_none();
+    let advice = "Chef announced the end of downloads without a licence key for September 2026. Set \
+                  CHEF_LICENSE_KEY, or use Cinc with `product_name: cinc`.";
+    is_unlicensed.then(|| advice.to_owned())
+}
+
 fn custom_script(settings: &Settings) -> Option<&String> {
     if settings.shell == Shell::PowerShell {
         return settings.install_ps1_url.as_ref();

@@ -158,7 +158,9 @@ impl Run<'_> {
         if let Some(code) = installation {
             let product = self.plan.flavour.product(&self.plan.settings);
             let what = format!("install {product}");
-            self.guest.must(&what, &code).await?;
+            let hint = install::licence_hint(&self.plan.settings, &self.plan.flavour);
+            let installed = self.guest.must(&what, &code).await;
+            installed.map_err(|error| error.with_hints(Vec::from_iter(hint)))?;
         }
         Ok(())
     }

@@ -39,7 +39,8 @@ impl Steps<Config> for Files {
     }
 
     async fn install(&self, guest: &Guest<'_>, config: &Config) -> Result<()> {
-        install_tool(guest, "Puppet", install::code(config).as_deref()).await?;
+        let installed = install_tool(guest, "Puppet", install::code(config).as_deref()).await;
+        installed.map_err(|error| error.with_hints(install::hints(config)))?;
         if config.puppet_apply_command.is_none() {
             find(guest, config).await?;
         }

@@ -3,7 +3,7 @@
 use banquet_sdk_tools::skeleton::snippets::{run_installer, update_packages};
 use shell_words::quote;
 
-use crate::settings::Config;
+use crate::settings::{APT_RELEASE, Config, OMNIBUS_SCRIPT, YUM_RELEASE};
 
 /// Shell code that installs Puppet as the `require_*` keys say, in kitchen-puppet's order; none
 /// where they say that nothing is to be installed. It needs `tool::PACKAGES` and
@@ -25,6 +25,23 @@ pub fn code(config: &Config) -> Option<String> {
         gems(config),
         lines(&config.custom_install_command)
     ))
+}
+
+/// Advice for a failed installation from kitchen-puppet's default addresses, which fit no current
+/// system. Other defaults would install another major version than the project was written for.
+pub fn hints(config: &Config) -> Vec<String> {
+    let is_default = if config.require_puppet_omnibus {
+        config.puppet_omnibus_url == OMNIBUS_SCRIPT
+    } else {
+        config.require_puppet_collections
+            && config.puppet_apt_collections_repo == APT_RELEASE
+            && config.puppet_yum_collections_repo == YUM_RELEASE
+    };
+    let advice = "The default addresses are for Puppet 5 and 6 on systems of their time. Name the \
+        release package of your system in `puppet_apt_collections_repo` or \
+        `puppet_yum_collections_repo`, such as https://apt.puppet.com/puppet8-release-bookworm.deb, \
+        or set `require_puppet_collections: false` for the Puppet of the distribution.";
+    Vec::from_iter(is_default.then(|| advice.to_owned()))
 }
 
 fn omnibus(config: &Config) -> String {

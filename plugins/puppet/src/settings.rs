@@ -167,6 +167,12 @@ pub struct Config {
     pub remove_puppet_repo: bool,
 }
 
+// The default addresses of kitchen-puppet.
+pub(crate) const APT_RELEASE: &str = "http://apt.puppetlabs.com/puppet5-release-wheezy.deb";
+pub(crate) const YUM_RELEASE: &str =
+    "https://yum.puppetlabs.com/puppet5/puppet5-release-el-6.noarch.rpm";
+pub(crate) const OMNIBUS_SCRIPT: &str = "https://raw.githubusercontent.com/petems/puppet-install-shell/master/install_puppet_6_agent.sh";
+
 /// The values of keys that the file leaves out.
 fn defaults() -> Config {
     Config {
@@ -180,10 +186,10 @@ fn defaults() -> Config {
         puppet_binary: "puppet".into(),
         require_puppet_collections: true,
         puppet_coll_remote_path: "/opt/puppetlabs".into(),
-        puppet_apt_collections_repo: "http://apt.puppetlabs.com/puppet5-release-wheezy.deb".into(),
-        puppet_yum_collections_repo: "https://yum.puppetlabs.com/puppet5/puppet5-release-el-6.noarch.rpm".into(),
+        puppet_apt_collections_repo: APT_RELEASE.into(),
+        puppet_yum_collections_repo: YUM_RELEASE.into(),
         require_puppet_repo: true,
-        puppet_omnibus_url: "https://raw.githubusercontent.com/petems/puppet-install-shell/master/install_puppet_6_agent.sh".into(),
+        puppet_omnibus_url: OMNIBUS_SCRIPT.into(),
         hiera_package: "hiera-puppet".into(),
         update_package_repos: true,
         spec_files_remote_path: "/etc/puppet/spec".into(),

@@ -36,23 +36,11 @@ pub fn salt_call(config: &Config) -> &str {
 /// Shell code that installs Salt where it is missing, as `salt_install` says. It needs
 /// `tool::PACKAGES` and `script::CLEAN_DOWNLOAD`. `root` is `root_path`.
 pub fn code(cx: &Context, config: &Config, root: &str) -> Result<Option<String>> {
-    let version = &config.salt_version.0;
     let install = match config.salt_install.0.as_str() {
         "none" | "false" => return Ok(None),
         "bootstrap" => bootstrap(config, root),
         "pip" => pip(cx, config, root),
-        "apt" => format!(
-            "packages_update; packages_install ca-certificates; have curl || packages_install curl
-codename=$(. /etc/os-release && echo \"$VERSION_CODENAME\")
-as_root mkdir -p /etc/apt/keyrings &&
-fetch {key} /tmp/salt.asc && as_root cp /tmp/salt.asc /etc/apt/keyrings/salt.asc &&
-echo \"deb [signed-by=/etc/apt/keyrings/salt.asc] \"{repo}/{version}\" $codename main\" |
-    as_root tee /etc/apt/sources.list.d/salt.list >/dev/null &&
-packages_update && packages_install salt-minion salt-common",
-            key = quote(&config.salt_apt_repo_key),
-            repo = quote(&config.salt_apt_repo),
-            version = quote(version),
-        ),
+        "apt" => apt(config),
         "ppa" => format!(
             "packages_install software-properties-common; as_root add-apt-repository -y {} &&
 packages_update && packages_install salt-minion salt-common",
@@ -118,27 +106,69 @@ as_root env PIP_BREAK_SYSTEM_PACKAGES=1 {}",
     )
 }
 
-fn yum(config: &Config) -> String {
-    let version = &config.salt_version.0;
-    if version == "latest" || version.is_empty() {
-        return format!(
-            "packages_install {} && packages_install salt-minion salt-common",
-            quote(&config.salt_yum_repo_latest)
-        );
+/// The version that is asked for, as a pattern for packages; none for the latest.
+fn version_pattern(config: &Config) -> Option<String> {
+    let version = config.salt_version.0.trim_start_matches('v');
+    match version {
+        "" | "latest" => None,
+        exact if exact.contains('.') => Some(exact.into()),
+        release => Some(format!("{release}.*")),
     }
-    let at = |url: &str| url.replace("%s", version);
+}
+
+fn apt(config: &Config) -> String {
+    let repository = &config.salt_apt_repo;
+    // The current repository, and each mirror of it, has all versions for all distributions.
+    let (source, pattern) = if repository.contains("saltproject-deb") {
+        let source = format!("{} stable", quote(repository));
+        (source, version_pattern(config))
+    } else {
+        let directory = format!("{repository}/{}", config.salt_version.0);
+        (format!("{} \"$codename\"", quote(&directory)), None)
+    };
+    let packages = ["salt-minion", "salt-common"].map(|name| match &pattern {
+        Some(pattern) => format!("{name}={pattern}"),
+        None => name.into(),
+    });
+    format!(
+        "packages_update; packages_install ca-certificates; have curl || packages_install curl
+codename=$(. /etc/os-release && echo \"$VERSION_CODENAME\")
+as_root mkdir -p /etc/apt/keyrings &&
+fetch {key} /tmp/salt.asc && as_root cp /tmp/salt.asc /etc/apt/keyrings/salt.asc &&
+echo 'deb [signed-by=/etc/apt/keyrings/salt.asc]' {source} main |
+    as_root tee /etc/apt/sources.list.d/salt.list >/dev/null &&
+packages_update && packages_install {}",
+        shell_words::join(packages),
+        key = quote(&config.salt_apt_repo_key),
+    )
+}
+
+/// There is no RPM `salt-common`: `salt-minion` has `salt-call`.
+fn yum(config: &Config) -> String {
+    let pattern = version_pattern(config);
+    if pattern.is_none() && !config.salt_yum_repo_latest.is_empty() {
+        let repository = quote(&config.salt_yum_repo_latest);
+        return format!("packages_install {repository} && packages_install salt-minion");
+    }
+    let at = |url: &str| url.replace("%s", &config.salt_version.0);
     let file = format!(
         "[saltstack-repo]\nname=SaltStack repo for RHEL/CentOS $releasever\nbaseurl={}\nenabled=1\n\
          gpgcheck=1\ngpgkey={}\n",
         at(&config.salt_yum_repo),
         at(&config.salt_yum_repo_key)
     );
+    // An address with `%s` selects the version itself.
+    let package = match pattern.filter(|_| !config.salt_yum_repo.contains("%s")) {
+        Some(pattern) => format!("salt-minion-{pattern}"),
+        None => "salt-minion".into(),
+    };
     format!(
         "as_root rpm --import {} &&
 printf %s {} | as_root tee /etc/yum.repos.d/saltstack.repo >/dev/null &&
-packages_install salt-minion salt-common",
+packages_install {}",
         quote(&at(&config.salt_yum_rpm_key)),
-        quote(&file)
+        quote(&file),
+        quote(&package)
     )
 }
 
@@ -180,7 +210,7 @@ mod tests {
         for (values, want) in [
             (
                 json!({}),
-                "fetch https://bootstrap.saltproject.io /tmp/kitchen/bootstrap.sh",
+                "/releases/latest/download/bootstrap-salt.sh /tmp/kitchen/bootstrap.sh",
             ),
             (
                 json!({"salt_version": 3006.4}),
@@ -200,7 +230,15 @@ mod tests {
             ),
             (
                 json!({"salt_install": "apt", "salt_version": "3006"}),
-                "amd64/3006",
+                "saltproject-deb stable main",
+            ),
+            (
+                json!({"salt_install": "apt", "salt_version": "3006"}),
+                "packages_install 'salt-minion=3006.*' 'salt-common=3006.*'",
+            ),
+            (
+                json!({"salt_install": "apt", "salt_version": "3004", "salt_apt_repo": "http://x/amd64"}),
+                "http://x/amd64/3004 \"$codename\" main",
             ),
             (
                 json!({"salt_install": "distrib"}),
@@ -210,9 +248,13 @@ mod tests {
                 json!({"salt_install": "ppa"}),
                 "add-apt-repository -y ppa:saltstack/salt",
             ),
-            (json!({"salt_install": "yum"}), "salt-repo-latest"),
+            (json!({"salt_install": "yum"}), "saltproject-rpm/\n"),
             (
-                json!({"salt_install": "yum", "salt_version": "3004"}),
+                json!({"salt_install": "yum", "salt_version": "3008.2"}),
+                "packages_install salt-minion-3008.2\n",
+            ),
+            (
+                json!({"salt_install": "yum", "salt_version": "3004", "salt_yum_repo": "http://x/archive/%s"}),
                 "archive/3004",
             ),
         ] {

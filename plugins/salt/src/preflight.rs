@@ -19,6 +19,43 @@ pub fn check(cx: &Context, config: &Config) -> Result<()> {
     states::check(cx, config)
 }
 
+/// The hosts that Salt's makers retired in 2024.
+const RETIRED: [&str; 4] = [
+    "//bootstrap.saltproject.io",
+    "//bootstrap.saltstack.com",
+    "//repo.saltproject.io",
+    "//repo.saltstack.com",
+];
+
+/// Hints for a failed installation, one for each retired address that it has asked.
+pub fn retired_addresses(config: &Config) -> Vec<String> {
+    let addresses = [
+        (
+            "bootstrap",
+            "salt_bootstrap_url",
+            &config.salt_bootstrap_url,
+        ),
+        ("apt", "salt_apt_repo", &config.salt_apt_repo),
+        ("apt", "salt_apt_repo_key", &config.salt_apt_repo_key),
+        ("yum", "salt_yum_repo", &config.salt_yum_repo),
+        ("yum", "salt_yum_repo_key", &config.salt_yum_repo_key),
+        ("yum", "salt_yum_rpm_key", &config.salt_yum_rpm_key),
+        ("yum", "salt_yum_repo_latest", &config.salt_yum_repo_latest),
+    ];
+    let is_retired = |address: &str| RETIRED.iter().any(|host| address.contains(host));
+    let used = addresses
+        .into_iter()
+        .filter(|it| it.0 == config.salt_install.0);
+    used.filter(|it| is_retired(it.2))
+        .map(|(_, key, _)| {
+            format!(
+                "`{key}` names a host that Salt's makers retired in 2024. Remove the key: its \
+                 default is the current address, which has Salt 3006 and later."
+            )
+        })
+        .collect()
+}
+
 /// Settings that are accepted and have no effect.
 pub fn warnings(config: &Config) -> Vec<Error> {
     let mut warnings = Vec::new();

@@ -98,11 +98,12 @@ pub struct Config {
     pub salt_bootstrap_url: String,
     /// Arguments of the bootstrap script; `%s` is `salt_version`.
     pub salt_bootstrap_options: Text,
-    /// Package repository for Debian's family.
+    /// Package repository for Debian's family. One whose path has no `saltproject-deb` is read as
+    /// `REPO/VERSION CODENAME main`.
     pub salt_apt_repo: String,
     /// Address of the key of the apt repository.
     pub salt_apt_repo_key: String,
-    /// Package repository for Ubuntu.
+    /// Package repository for Ubuntu. The default is no longer maintained.
     pub salt_ppa: String,
     /// Package repository for Red Hat's family; `%s` is `salt_version`.
     pub salt_yum_repo: String,
@@ -110,7 +111,8 @@ pub struct Config {
     pub salt_yum_repo_key: String,
     /// Key of its packages; `%s` is `salt_version`.
     pub salt_yum_rpm_key: String,
-    /// Package with the repository of the latest version for Red Hat's family.
+    /// Package with a repository for Red Hat's family, used instead of `salt_yum_repo` for the
+    /// latest version.
     pub salt_yum_repo_latest: String,
     /// The package for pip, `%s` is `salt_version`; or a file.
     pub pip_pkg: String,
@@ -128,6 +130,11 @@ pub struct Config {
     pub gpg_home: String,
 }
 
+const BOOTSTRAP: &str =
+    "https://github.com/saltstack/salt-bootstrap/releases/latest/download/bootstrap-salt.sh";
+const KEY: &str =
+    "https://packages.broadcom.com/artifactory/api/security/keypair/SaltProjectKey/public";
+
 /// The values of keys that the file leaves out.
 fn defaults() -> Config {
     Config {
@@ -141,14 +148,13 @@ fn defaults() -> Config {
         run_salt_call: true,
         salt_install: Text("bootstrap".into()),
         salt_version: Text("latest".into()),
-        salt_bootstrap_url: "https://bootstrap.saltproject.io".into(),
-        salt_apt_repo: "https://repo.saltproject.io/apt/ubuntu/16.04/amd64".into(),
-        salt_apt_repo_key: "https://repo.saltproject.io/apt/ubuntu/16.04/amd64/latest/SALTSTACK-GPG-KEY.pub".into(),
+        salt_bootstrap_url: BOOTSTRAP.into(),
+        salt_apt_repo: "https://packages.broadcom.com/artifactory/saltproject-deb".into(),
+        salt_apt_repo_key: KEY.into(),
         salt_ppa: "ppa:saltstack/salt".into(),
-        salt_yum_repo: "https://repo.saltproject.io/yum/redhat/$releasever/$basearch/archive/%s".into(),
-        salt_yum_repo_key: "https://repo.saltproject.io/yum/redhat/$releasever/$basearch/archive/%s/SALTSTACK-GPG-KEY.pub".into(),
-        salt_yum_rpm_key: "https://repo.saltproject.io/yum/redhat/7/x86_64/archive/%s/SALTSTACK-GPG-KEY.pub".into(),
-        salt_yum_repo_latest: "https://repo.saltproject.io/yum/redhat/salt-repo-latest-2.el7.noarch.rpm".into(),
+        salt_yum_repo: "https://packages.broadcom.com/artifactory/saltproject-rpm/".into(),
+        salt_yum_repo_key: KEY.into(),
+        salt_yum_rpm_key: KEY.into(),
         pip_pkg: "salt==%s".into(),
         pip_bin: "pip".into(),
         pip_index_url: Some("https://pypi.org/simple/".into()),

@@ -12,7 +12,7 @@ use crate::highstate::Highstate;
 use crate::minion::below;
 use crate::settings::Config;
 use crate::states::advice;
-use crate::{dependencies, install, minion, states};
+use crate::{dependencies, install, minion, preflight, states};
 
 /// Salt's answer, below `root_path`.
 const ANSWER: &str = "highstate.json";
@@ -66,7 +66,8 @@ impl Steps<Config> for Files {
         if let Some(code) = &config.prepare_salt_environment {
             guest.must("prepare_salt_environment", code).await?;
         }
-        install_tool(guest, "Salt", self.install.as_deref()).await?;
+        let installed = install_tool(guest, "Salt", self.install.as_deref()).await;
+        installed.map_err(|error| error.with_hints(preflight::retired_addresses(config)))?;
         let fetch = dependencies::code(config, root);
         if !fetch.is_empty() {
             let code = format!("{}\n{fetch}", tool::PACKAGES);
