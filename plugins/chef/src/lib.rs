@@ -20,6 +20,7 @@ mod nodes;
 mod patterns;
 mod program;
 mod provisioner;
+mod ruby_role;
 mod run_list;
 mod sandbox;
 mod settings;

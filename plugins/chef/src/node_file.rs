@@ -55,6 +55,15 @@ pub async fn write(guest: &Guest<'_>, settings: &Settings, state: &State) -> Res
         .and_then(Value::as_str);
     let environment = environment.unwrap_or("_default");
     let roles = data_paths(cx, &settings.roles_path.0, "roles", Path::is_dir);
+    let mut computed = Vec::new();
+    let recipes = run_list::recipes(&settings.run_list(), &roles, environment, &mut computed)?;
+    for role in computed {
+        cx.note(format!(
+            "warning: Ruby computes the run list of the role {role}, so the node file lacks its \
+             recipes. Write them as a plain list."
+        ))
+        .await;
+    }
     let platform = cx.identity.platform.split('-').next().unwrap_or_default();
     let node = json!({
         "id": name,
@@ -63,7 +72,7 @@ pub async fn write(guest: &Guest<'_>, settings: &Settings, state: &State) -> Res
             "ipaddress": address(state.address(), &facts),
             "platform": platform.to_lowercase(),
             "fqdn": facts.lines().next().map(str::trim),
-            "recipes": run_list::recipes(&settings.run_list(), &roles, environment)?,
+            "recipes": recipes,
         },
         "normal": settings.attributes,
         "run_list": settings.run_list(),

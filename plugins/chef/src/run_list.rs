@@ -6,16 +6,27 @@ use banquet_sdk::{Error, Result};
 use banquet_sdk_tools::tool::read_json;
 use serde_json::Value;
 
+use crate::ruby_role;
+
 /// The recipes of `run_list`, each once and in order. A role that is in none of the directories
-/// `roles` adds nothing; the client reports it.
-pub fn recipes(run_list: &[&str], roles: &[PathBuf], environment: &str) -> Result<Vec<String>> {
+/// `roles` adds nothing; the client reports it. Nor does one whose list Ruby computes; its name is
+/// added to `computed`.
+pub fn recipes(
+    run_list: &[&str],
+    roles: &[PathBuf],
+    environment: &str,
+    computed: &mut Vec<String>,
+) -> Result<Vec<String>> {
     let mut pending: Vec<String> = run_list.iter().rev().map(|it| (*it).to_owned()).collect();
     let (mut recipes, mut seen_roles) = (Vec::new(), Vec::new());
     while let Some(entry) = pending.pop() {
         let inside = |kind: &str| entry.strip_prefix(kind)?.strip_suffix(']');
         if let Some(role) = inside("role[") {
             if !seen_roles.contains(&entry) {
-                pending.extend(of_role(role, roles, environment)?.into_iter().rev());
+                match of_role(role, roles, environment)? {
+                    Some(entries) => pending.extend(entries.into_iter().rev()),
+                    None => computed.push(role.to_owned()),
+                }
                 seen_roles.push(entry);
             }
             continue;
@@ -29,18 +40,18 @@ pub fn recipes(run_list: &[&str], roles: &[PathBuf], environment: &str) -> Resul
     Ok(recipes)
 }
 
-fn of_role(name: &str, directories: &[PathBuf], environment: &str) -> Result<Vec<String>> {
+fn of_role(name: &str, directories: &[PathBuf], environment: &str) -> Result<Option<Vec<String>>> {
     // A later directory overwrites an earlier one on the instance.
     for directory in directories.iter().rev() {
         let json = directory.join(format!("{name}.json"));
         if json.is_file() {
-            return of_json_role(&json, environment);
+            return of_json_role(&json, environment).map(Some);
         }
         if let Ok(text) = std::fs::read_to_string(directory.join(format!("{name}.rb"))) {
-            return Ok(of_ruby_role(&text));
+            return Ok(ruby_role::run_list(&text, environment));
         }
     }
-    Ok(Vec::new())
+    Ok(Some(Vec::new()))
 }
 
 fn of_json_role(path: &Path, environment: &str) -> Result<Vec<String>> {
@@ -52,34 +63,6 @@ fn of_json_role(path: &Path, environment: &str) -> Result<Vec<String>> {
         .filter_map(Value::as_str)
         .map(String::from)
         .collect())
-}
-
-/// The quoted texts or the `%w` words of the call of `run_list`, which may span lines.
-fn of_ruby_role(text: &str) -> Vec<String> {
-    let lines = text
-        .lines()
-        .map(|line| line.split('#').next().unwrap_or(line).trim());
-    let mut call = String::new();
-    for line in lines.skip_while(|line| !line.starts_with("run_list")) {
-        call = format!("{call} {line}");
-        let is_open = call.matches(['(', '[', '{']).count() > call.matches([')', ']', '}']).count();
-        if !is_open && !call.trim_end().ends_with([',', '\\']) {
-            break;
-        }
-    }
-    if let Some((_, words)) = call.split_once("%w") {
-        let words = words.get(1..).unwrap_or_default();
-        let words = match words.strip_suffix(']') {
-            Some(words) => words,
-            None => words.trim_end_matches([')', '}']),
-        };
-        return words.split_whitespace().map(String::from).collect();
-    }
-    call.split(['"', '\''])
-        .skip(1)
-        .step_by(2)
-        .map(String::from)
-        .collect()
 }
 
 #[cfg(test)]
@@ -99,11 +82,14 @@ mod tests {
                 "name 'b'\nrun_list(\n  'recipe[y::z@1.0]', # it's y\n  \"role[c]\"\n)\ndescription 'no'",
             ),
             ("c.rb", "run_list %w(role[a] recipe[w])\n"),
+            ("d.rb", "run_list others"),
         ] {
             std::fs::write(roles.path().join(name), text).unwrap();
         }
-        let run_list = ["role[a]", "role[missing]", "recipe[x]"];
-        let recipes = recipes(&run_list, &[roles.path().into()], "test").unwrap();
+        let run_list = ["role[a]", "role[missing]", "role[d]", "recipe[x]"];
+        let mut computed = Vec::new();
+        let recipes = recipes(&run_list, &[roles.path().into()], "test", &mut computed).unwrap();
         assert_eq!(recipes, ["y::z", "w", "x"]);
+        assert_eq!(computed, ["d"]);
     }
 }
