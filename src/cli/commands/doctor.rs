@@ -11,6 +11,7 @@ use banquet_sdk::{Line, Output, Stream, async_trait};
 use clap::Args;
 
 use crate::cli::args::{Common, Names, duration};
+use crate::cli::commands::migrate::gem;
 use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
@@ -68,6 +69,14 @@ pub fn doctor(doctor: &Doctor) -> Result<Exit, CliError> {
     let mut examiner = loaded.session.doctor(doctor.timeout, Arc::new(Notes));
     for instance in instances {
         print(runtime.block_on(examiner.examine(&instance))?)?;
+    }
+    for found in gem::find(Path::new(".")) {
+        healthy &= !found.runs_gem;
+        let mark = if found.runs_gem { ">>>>>>" } else { "      " };
+        writeln!(out, "{mark} {}: {}:", found.place, found.message)?;
+        for line in &found.change {
+            writeln!(out, "         {line}")?;
+        }
     }
     if healthy {
         writeln!(out, "       No problems found.")?;

@@ -37,7 +37,7 @@ pub struct Init {
 }
 
 /// Rake tasks with the names of Test Kitchen's (lib/kitchen/rake_tasks.rb).
-const RAKE: &str = r#"
+pub(super) const RAKE: &str = r#"
 # Tasks of kitchen: `rake kitchen:all`, `kitchen:NAME`, `kitchen:ACTION`, `kitchen:ACTION:NAME`.
 rule(/\Akitchen:/) do |task|
   action, name = task.name.split(":").drop(1)
@@ -48,7 +48,7 @@ end
 "#;
 
 /// Thor tasks with the names of Test Kitchen's (lib/kitchen/thor_tasks.rb).
-const THOR: &str = r#"
+pub(super) const THOR: &str = r#"
 # Tasks of kitchen: `thor kitchen:all`, `thor kitchen:NAME` with `_` for `-`.
 class KitchenTasks < Thor
   namespace :kitchen

@@ -4,6 +4,7 @@
 
 mod calls;
 mod defaults;
+pub(super) mod gem;
 mod propose;
 mod scripts;
 #[cfg(test)]
@@ -24,6 +25,7 @@ use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::loaded;
 use crate::cli::terminal::mask;
+use gem::GemUse;
 use propose::{Proposal, Step};
 use scripts::Script;
 use yaml::scalar;
@@ -38,7 +40,8 @@ pub struct Migrate {
 pub fn migrate(migrate: &Migrate) -> Result<Exit, CliError> {
     let findings = Validation::check(&loaded::options(&migrate.common)?);
     let scripts = scripts::read(Path::new("."));
-    mask::out().write_all(document(&findings, &scripts).as_bytes())?;
+    let uses = gem::find(Path::new("."));
+    mask::out().write_all(document(&findings, &scripts, &uses).as_bytes())?;
     Ok(match findings.count(Severity::Error) {
         0 => Exit::Success,
         _ => Exit::Config,
@@ -46,7 +49,7 @@ pub fn migrate(migrate: &Migrate) -> Result<Exit, CliError> {
 }
 
 /// The whole answer.
-fn document(findings: &Validation, scripts: &[Script]) -> String {
+fn document(findings: &Validation, scripts: &[Script], uses: &[GemUse]) -> String {
     let file = findings
         .config
         .as_ref()
@@ -57,6 +60,13 @@ fn document(findings: &Validation, scripts: &[Script]) -> String {
     let mut text =
         format!("# {file}, as `kitchen migrate` sees it. Nothing has been changed.\n#\n");
     problems(findings, &mut text);
+    for found in uses {
+        let _ = writeln!(text, "# {}: {}:", found.place, found.message);
+        for line in &found.change {
+            let _ = writeln!(text, "#   {line}");
+        }
+        text.push_str("#\n");
+    }
     if let Some(matrix) = &findings.matrix {
         defaults::write(matrix, &file, &mut text);
     }

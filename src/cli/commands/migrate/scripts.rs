@@ -64,6 +64,15 @@ pub struct Script {
 
 /// The scripts of the project in `root`.
 pub fn read(root: &Path) -> Vec<Script> {
+    let script = |(path, text): (String, String)| {
+        let calls = calls(&text);
+        (!calls.is_empty()).then_some(Script { path, calls })
+    };
+    texts(root).into_iter().filter_map(script).collect()
+}
+
+/// The path and the text of each file in `root` that may call `kitchen`.
+pub fn texts(root: &Path) -> Vec<(String, String)> {
     let mut paths: Vec<PathBuf> = FILES.iter().map(PathBuf::from).collect();
     for (directory, end) in DIRECTORIES {
         let entries = root.join(directory).read_dir().into_iter().flatten();
@@ -73,17 +82,16 @@ pub fn read(root: &Path) -> Vec<Script> {
         let directory = Path::new(directory.trim_end_matches('.'));
         paths.extend(names.iter().map(|name| directory.join(name)));
     }
-    let script = |path: PathBuf| {
-        let data = std::fs::metadata(root.join(&path)).ok()?;
-        if !data.is_file() || data.len() > LARGEST {
-            return None;
-        }
-        let text = std::fs::read(root.join(&path)).ok()?;
-        let calls = calls(&banquet_sdk_tools::text::decode_lossy(&text));
-        (!calls.is_empty()).then(|| Script {
-            path: path.display().to_string(),
-            calls,
-        })
-    };
-    paths.into_iter().filter_map(script).collect()
+    let with_text = |path: PathBuf| Some((path.display().to_string(), text(&root.join(path))?));
+    paths.into_iter().filter_map(with_text).collect()
+}
+
+/// The text of a file that is small enough for a script.
+pub fn text(path: &Path) -> Option<String> {
+    let data = std::fs::metadata(path).ok()?;
+    if !data.is_file() || data.len() > LARGEST {
+        return None;
+    }
+    let bytes = std::fs::read(path).ok()?;
+    Some(banquet_sdk_tools::text::decode_lossy(&bytes).to_string())
 }

@@ -30,7 +30,7 @@ fn migrated(config: &str, script: &str) -> String {
     let mut findings = Validation::default();
     findings.problems.clone_from(&config.warnings);
     (findings.config, findings.matrix) = (Some(config), Some(matrix));
-    document(&findings, &scripts::read(dir.path()))
+    document(&findings, &scripts::read(dir.path()), &[])
 }
 
 /// The multisuites that are proposed, with the reasons.
