@@ -138,8 +138,16 @@ fn approvals_that_could_not_stop_the_run() {
 #[test]
 fn invalid_window() {
     let mut sim = Simulation::default();
-    sim.steps(&["rolling: {step: converge a b, window: at night}"]);
-    sim.kitchen("validate").exits(3).prints("`window`: ");
+    for rolling in [
+        "step: converge a b, window: 22:00-25:00",
+        "step: reboot a b, window: at night",
+    ] {
+        sim.steps(&[&format!("rolling: {{{rolling}}}")]);
+        sim.kitchen("validate").exits(3).prints("`window`: ");
+    }
+    sim.steps(&["rolling: {step: converge a b, window: 5}"]);
+    let unknown = "does not know the key `window`";
+    sim.kitchen("validate").exits(3).prints(unknown);
     assert_snapshot!(sim);
 }
 

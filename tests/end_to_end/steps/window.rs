@@ -27,6 +27,16 @@ fn a_turn_begins_only_when_the_window_is_open() {
 }
 
 #[test]
+fn a_window_that_is_no_range_of_times_reaches_the_plugin() {
+    let project = Project::new().file(
+        "kitchen.yml",
+        "driver: dummy\ntransport: dummy\nprovisioner: {name: own}\nplatforms: [{name: p}]\n\
+         suites: [{name: a}]\nmultisuites: [{name: m, steps: [{rolling: {step: converge a, window: 5m}}]}]",
+    );
+    project.kitchen("plan").prints("window: \"5m\"");
+}
+
+#[test]
 fn the_wait_is_announced_and_ends_with_the_timeout_or_a_signal() {
     let later = Timestamp::now() + SignedDuration::from_hours(3);
     let ran = opening(later, "timeout: 2s")

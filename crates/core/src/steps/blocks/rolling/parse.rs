@@ -153,11 +153,20 @@ impl Reader<'_> {
         let mut steps = self.for_member("before", suite, inner)?;
         if let Some(word) = word {
             let mut own = inner.clone();
-            let keeps_window = has_window_of_step(inner);
-            own.retain(|key, _| !OWN.contains(&key.as_str()) || (keeps_window && key == "window"));
+            let mut of_block = OWN.to_vec();
+            if has_window_of_step(inner) {
+                of_block.retain(|key| *key != "window");
+            }
+            own.retain(|key, _| !of_block.contains(&key.as_str()));
             let value = &inner.get("step")?.node;
             steps.push(self.in_turn(|it| {
-                it.step(&format!("{word} {suite}"), value.span, value, &own, &OWN)
+                it.step(
+                    &format!("{word} {suite}"),
+                    value.span,
+                    value,
+                    &own,
+                    &of_block,
+                )
             })?);
         } else {
             steps.extend(self.for_member("steps", suite, inner)?);
