@@ -23,6 +23,7 @@ mod serve;
 mod steps;
 mod stored_data;
 mod support;
+mod test_kitchen;
 mod tooling;
 mod verdicts;
 mod windows;

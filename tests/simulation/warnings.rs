@@ -30,6 +30,15 @@ fn every_warning_code_is_in_a_snapshot() {
 }
 
 #[test]
+fn machine_without_its_preparation() {
+    let mut sim = Simulation::default();
+    let driver = "driver: {name: simulation, unprepared: true}";
+    sim.steps_with(driver, &["verify a"]);
+    assert_weak_pass(&mut sim, "not-prepared", 10);
+    assert_snapshot!(sim);
+}
+
+#[test]
 fn step_accepts_a_warning_by_its_code() {
     let mut sim = Simulation::default();
     sim.steps(&[

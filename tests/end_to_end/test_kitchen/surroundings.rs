@@ -1,0 +1,166 @@
+//! Compares the output of fixtures/surroundings with that of Test Kitchen.
+
+use std::collections::BTreeMap;
+
+use super::Building;
+use crate::support::{Project, needs};
+
+/// One value of the probe.
+struct Fact<'a> {
+    transport: &'a str,
+    suite: &'a str,
+    place: &'a str,
+    name: &'a str,
+    /// The value with Test Kitchen.
+    theirs: &'a str,
+}
+
+const PATH_OF_IMAGE: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+/// The value with this program. Each arm is a difference that docs/compatibility.md lists.
+fn our_value(fact: &Fact<'_>) -> String {
+    let theirs = fact.theirs;
+    let value = match (fact.suite, fact.place, fact.name) {
+        // A terminal would merge the streams, and end the services that a command has started.
+        (_, _, "terminal") => "no",
+        // Earlier releases have documented these, so their users rely on them.
+        ("script", "script", "directory") | ("serverspec-command", _, "directory") => {
+            "/tmp/kitchen"
+        }
+        ("serverspec", "install", "user") => "root in root",
+        ("serverspec", "install", "path") => PATH_OF_IMAGE,
+        ("ansible", "play", "variable") => "$HOME/settings",
+        ("inspec" | "inspec-user", ..) => theirs,
+        (_, _, "directory") if theirs == "/" => "/home/kitchen",
+        (_, _, "path") if fact.transport == "default" => PATH_OF_IMAGE,
+        // Test Kitchen sends the data, but loses it if `root_path` does not exist.
+        ("command", _, "file /tmp/kitchen/data/text") => "kitchen:kitchen 644",
+        // Pillars can have secrets.
+        (_, _, "file /tmp/kitchen/srv/pillar/probe.sls") => "kitchen:kitchen 600",
+        // /etc/ansible has links, and uploads always belong to the user.
+        (_, _, "configuration") => "/tmp/kitchen/ansible.cfg",
+        (_, _, name) if name.starts_with("file ") => return theirs.replace("root", "kitchen"),
+        // The tools report their results, and get variables in a private file.
+        (_, "puppet", "arguments") => return format!("{theirs} --detailed-exitcodes"),
+        (_, "ansible-playbook", "arguments") => {
+            return theirs.replace("/hosts", "/kitchen-inventory.yml").replace(
+                r#"{"colour":"green"}"#,
+                "@/tmp/kitchen/kitchen-variables.json",
+            );
+        }
+        (_, "salt-call", "arguments") => {
+            let output = " --out=json --out-file=/tmp/kitchen/highstate.json";
+            return theirs.replace("--state-output=changes ", "") + output;
+        }
+        (_, "rspec", "arguments") => {
+            let tests = "/tmp/verifier/suites/serverspec";
+            return format!(
+                "--format documentation --format json --out /tmp/verifier/serverspec.json \
+                 --default-path {tests} --color -I {tests} --pattern {tests}/**/*_spec.rb -I /tmp/kitchen"
+            );
+        }
+        _ => theirs,
+    };
+    value.into()
+}
+
+/// The variables of Test Kitchen that are missing. More variables are no difference.
+fn missing_variables<'a>(fact: &Fact<'a>, ours: &str) -> Vec<&'a str> {
+    let may_lack = |name: &str| match name {
+        "SSH_TTY" => true,
+        "MAIL" | "SSH_CLIENT" | "SSH_CONNECTION" => {
+            fact.transport == "default" && fact.place != "control"
+        }
+        // Only Puppet itself gets it.
+        "MANIFESTDIR" => fact.place == "post-apply",
+        _ => false,
+    };
+    let is_missing = |name: &&str| !may_lack(name) && !ours.split(' ').any(|it| it == *name);
+    fact.theirs.split(' ').filter(is_missing).collect()
+}
+
+fn key_and_value(line: &str) -> (&str, &str) {
+    let (key, value) = line.split_once(':').unwrap();
+    (key, value.trim())
+}
+
+fn compare(suite: &str, image: &str) {
+    if !needs(image) || !needs("python3") {
+        return;
+    }
+    let building = Building::new(Project::copy_of("fixtures/surroundings"));
+    let (project, mut wrong) = (&building.0, Vec::new());
+    for (transport, recorded) in [("default", "ssh"), ("ssh", "ssh"), ("docker", "docker")] {
+        let ran = project.kitchen(&format!("test '^{suite}-debian-{transport}$'"));
+        let output = ran.succeeds().out;
+        let observed = output
+            .lines()
+            .filter_map(|it| it.trim().strip_prefix("observed: "));
+        let observed: BTreeMap<_, _> = observed.map(key_and_value).collect();
+        let recorded = project.read(&format!("expected/{recorded}.txt"));
+        let (_, section) = recorded.split_once(&format!("[{suite}]\n")).unwrap();
+        let lines = Vec::from_iter(section.lines().take_while(|it| !it.starts_with('[')));
+        assert_eq!(observed.len(), lines.len(), "{output}");
+        for (key, theirs) in lines.into_iter().map(key_and_value) {
+            let (place, name) = key.split_once(' ').unwrap();
+            let fact = Fact {
+                transport,
+                suite,
+                place,
+                name,
+                theirs,
+            };
+            let ours = observed.get(key).copied().unwrap_or_default();
+            let is_right = match name {
+                "variables" => missing_variables(&fact, ours).is_empty(),
+                _ => ours == our_value(&fact),
+            };
+            if !is_right {
+                wrong.push(format!(
+                    "{transport}, {key}: {ours}\n  Test Kitchen: {theirs}"
+                ));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn hooks_and_the_remote_verifier() {
+    compare("hooks", "docker-packages");
+}
+
+#[test]
+fn shell_provisioner() {
+    compare("command", "docker-ssh");
+    compare("script", "docker-ssh");
+}
+
+#[test]
+fn ansible() {
+    compare("ansible", "docker-ansible");
+    compare("ansible-command", "docker-ansible");
+}
+
+#[test]
+fn puppet() {
+    compare("puppet", "docker-puppet");
+    compare("puppet-command", "docker-puppet");
+}
+
+#[test]
+fn salt() {
+    compare("salt", "docker-salt");
+}
+
+#[test]
+fn inspec() {
+    compare("inspec", "docker-ssh");
+    compare("inspec-user", "docker-ssh");
+}
+
+#[test]
+fn serverspec() {
+    compare("serverspec", "docker-tests");
+    compare("serverspec-command", "docker-tests");
+}
