@@ -20,19 +20,25 @@ packages() {
 }
 
 # shellcheck disable=SC2046 # `packages` prints words
+install_with_apt() {
+    # Without a mirror, the default retries and timeouts would take minutes.
+    set -- -o Acquire::Retries=1 -o Acquire::http::Timeout=15 -o Acquire::Languages=none
+    apt-get "$@" update || true
+    DEBIAN_FRONTEND=noninteractive apt-get "$@" -o Dpkg::Options::=--force-unsafe-io install -y \
+        $(packages openssh-server lsb-release)
+}
+
+# shellcheck disable=SC2046 # `packages` prints words
 install_packages() {
     if has apt-get; then
-        # Without a mirror, the default retries and timeouts would take minutes.
-        set -- -o Acquire::Retries=1 -o Acquire::http::Timeout=15 -o Acquire::Languages=none
-        answer=$(apt-get "$@" update 2>&1) || true
-        echo "$answer"
-        # The mirrors have dropped a release that sources.sh does not know as an old one.
-        if echo "$answer" | grep -Eq '(debian\.org|ubuntu\.com).* (no longer has|does not have) a Release file'; then
-            use_archive '' moved
-            apt-get "$@" update || true
-        fi
-        export DEBIAN_FRONTEND=noninteractive
-        apt-get "$@" -o Dpkg::Options::=--force-unsafe-io install -y $(packages openssh-server lsb-release)
+        log=/tmp/banquet-apt.log
+        { install_with_apt || echo 'The installation failed.'; } 2>&1 | tee "$log"
+        answer=$(cat "$log" && rm "$log")
+        echo "$answer" | grep -qx 'The installation failed.' || return 0
+        # The mirrors may have dropped a release that sources.sh does not know as an old one.
+        echo "$answer" | grep -Eq '(debian\.org|ubuntu\.com).*(a Release file|is expired| 404 )' || return 1
+        use_archive '' moved
+        install_with_apt
     elif has tdnf || has dnf || has yum; then
         manager=$(command -v tdnf || command -v dnf || command -v yum)
         "$manager" clean all

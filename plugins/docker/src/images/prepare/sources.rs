@@ -8,9 +8,8 @@ use super::SCRIPT_NAME;
 
 const SCRIPT: &str = include_str!("sources.sh");
 
-const OLD_DEBIAN: [&str; 10] = [
-    "7", "8", "9", "10", "11", "wheezy", "jessie", "stretch", "buster", "bullseye",
-];
+const OLD_DEBIAN_NUMBERS: [&str; 4] = ["7", "8", "9", "10"];
+const OLD_DEBIAN_NAMES: [&str; 4] = ["wheezy", "jessie", "stretch", "buster"];
 
 /// Whether the name of the platform or the image suggests an old release. Other containers are
 /// spared the command.
@@ -21,13 +20,13 @@ pub fn may_have_moved(platform: &str, image: &str) -> bool {
         let number = |word: &str| word.parse::<u32>().ok();
         match words[..] {
             [first, ..] if first.starts_with("centos") => true,
-            ["debian", release, ..] => OLD_DEBIAN.contains(&release),
+            ["debian", release, ..] if OLD_DEBIAN_NUMBERS.contains(&release) => true,
             // Only the April release of an even year has long-term support.
             ["ubuntu", year, month, ..] => number(year)
                 .zip(number(month))
                 .is_some_and(|(year, month)| year < 14 || year % 2 == 1 || month != 4),
             // The tags of many images end with the name of their Debian release.
-            _ => words.iter().any(|it| OLD_DEBIAN[5..].contains(it)),
+            _ => words.iter().any(|it| OLD_DEBIAN_NAMES.contains(it)),
         }
     })
 }

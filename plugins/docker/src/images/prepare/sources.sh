@@ -2,21 +2,23 @@
 # and changes only the addresses of the distribution itself.
 
 # Usage: use_archive ROOT [moved]. With `moved`, any release of Debian or Ubuntu counts as an old one.
-use_archive() (
+use_archive() {
     root=$1
     if [ -r "$root/etc/os-release" ]; then
+        # shellcheck source=/dev/null
         release=$(. "$root/etc/os-release" && echo "${ID-}-${VERSION_ID-}")
     else
         release=centos-6
     fi
     case $release:${2-} in
     centos-[678]:* | centos-[678].*) use_centos_vault ;;
-    debian-[789]:* | debian-1[01]:* | debian-*:moved) use_debian_archive ;;
+    debian-*:moved) use_debian_archive . ;;
+    debian-[789]:* | debian-10:*) use_debian_archive 'wheezy|jessie|stretch|buster' ;;
     # Releases with long-term support stay on the mirrors, from 14.04 on.
     ubuntu-1[0-3].*:* | ubuntu-1[4-9].10:* | ubuntu-1[579].04:* | ubuntu-2[0-4].10:* | \
         ubuntu-2[13].04:* | ubuntu-*:moved) use_ubuntu_archive ;;
     esac
-)
+}
 
 # Usage: rewrite PATTERN EXPRESSION FILE... Applies the expression to the files that match the pattern.
 rewrite() {
@@ -43,11 +45,13 @@ use_centos_vault() {
     " "$root"/etc/yum.repos.d/*.repo
 }
 
+# The argument is a pattern for the lines of the old release.
 use_debian_archive() {
     hosts='https?://(deb|security|httpredir|ftp(\.[a-z]+)?)\.debian\.org'
     # The archive has no -updates of the releases before Debian 10.
-    rewrite "^[^#]*$hosts" "
+    rewrite "^[^#]*$hosts.*($1)" "
         /^#/b
+        /$1/!b
         s,^deb.*$hosts.* (wheezy|jessie|stretch)-updates .*,# &,
         s,https?://security\.debian\.org(/debian-security)?/?( |\$),http://archive.debian.org/debian-security\2,g
         s,$hosts/,http://archive.debian.org/,g

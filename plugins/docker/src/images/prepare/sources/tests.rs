@@ -54,6 +54,7 @@ deb http://security.debian.org stretch/updates main
 deb http://security.debian.org/debian-security/ stretch/updates contrib
 deb http://deb.debian.org/debian stretch-updates main
 deb http://mirror.example.com/debian stretch-updates main
+deb http://deb.debian.org/debian bookworm main
 ";
     let expected = "\
 # deb http://deb.debian.org/debian stretch-backports main
@@ -62,6 +63,7 @@ deb http://archive.debian.org/debian-security stretch/updates main
 deb http://archive.debian.org/debian-security stretch/updates contrib
 # deb http://archive.debian.org/debian stretch-updates main
 deb http://mirror.example.com/debian stretch-updates main
+deb http://deb.debian.org/debian bookworm main
 ";
     assert_eq!(
         rewritten("debian-9", APT, text, ""),
@@ -118,6 +120,7 @@ fn names_suggest_an_old_release() {
         ("centos-7", "example.com/base", true),
         ("old", "quay.io/centos/centos:stream8", true),
         ("debian-10", "debian:10", true),
+        ("debian-11", "debian:11", false),
         ("db", "postgres:12-buster", true),
         ("ubuntu-23.10", "ubuntu:23.10", true),
         ("ubuntu-22.04", "ubuntu:22.04", false),
