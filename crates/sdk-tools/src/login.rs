@@ -59,12 +59,28 @@ pub fn exec(cx: &Context, code: impl Into<String>) -> Exec {
     };
     // The transport `ssh` looks for this word, to find out whether sudo needs a terminal.
     let comment = if code.contains("sudo") { " # sudo" } else { "" };
+    let is_login = engine_replaces_ssh(cx) || !uses_engine(cx);
+    let language = std::env::var("LANG").ok().filter(|_| is_login);
+    let variables = login_variables(language.as_deref().unwrap_or_default());
     // Over ssh, the login shell has already read its files.
     Exec::new(format!(
-        "export TERM=\"${{TERM:-xterm}}\"; case ${{SHELL-}} in \
+        "{variables}; case ${{SHELL-}} in \
          */bash) \"$SHELL\" --norc -c '{bashrc}{run}' bash ;; *) sh -c '{run}' sh ;; esac{comment}"
     ))
     .var(CODE_VARIABLE, code)
+}
+
+/// Shell code that sets `TERM` and `LANG` as Test Kitchen's login does. A locale that the instance
+/// lacks is left out: it would only cause warnings.
+fn login_variables(language: &str) -> String {
+    let terminal = "[ \"${TERM:-dumb}\" != dumb ] || export TERM=xterm";
+    if language.is_empty() {
+        return terminal.into();
+    }
+    let language = shell_words::quote(language);
+    format!(
+        "{terminal}; [ -n \"${{LANG-}}$(env LC_ALL={language} locale 2>&1 >/dev/null)\" ] || export LANG={language}"
+    )
 }
 
 #[cfg(all(test, target_os = "linux"))]
@@ -129,6 +145,22 @@ mod tests {
             (output("docker"), output("ssh")),
             ("[1]\n".into(), "[]\n".into())
         );
+    }
+
+    #[test]
+    fn only_a_locale_that_exists_is_set_and_none_is_replaced() {
+        let language = |wanted: &str, own: &str| {
+            let code = format!("{}; echo \"$TERM $LANG\"", login_variables(wanted));
+            let mut shell = Command::new("sh");
+            shell
+                .args(["-c", &code])
+                .env("LANG", own)
+                .env("TERM", "dumb");
+            String::from_utf8(shell.output().unwrap().stdout).unwrap()
+        };
+        assert_eq!(language("POSIX", ""), "xterm POSIX\n");
+        assert_eq!(language("POSIX", "C"), "xterm C\n");
+        assert_eq!(language("xx_XX; echo", ""), "xterm \n");
     }
 
     #[test]

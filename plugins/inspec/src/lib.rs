@@ -156,8 +156,16 @@ impl Verifier for Inspec {
                     return cases;
                 }
             }
-            cx.note("InSpec cannot log in by ssh, so it goes through the engine")
-                .await;
+            let hint = "If the container was restarted, `kitchen create` finds its new port.";
+            if !base.sudo {
+                let message = "InSpec cannot log in by ssh, which `sudo: false` needs";
+                return Err(Error::machine(message).hint(hint));
+            }
+            cx.note(format!(
+                "warning: InSpec cannot log in by ssh, so it goes through the engine, and sees the \
+                 variables of the image. {hint}"
+            ))
+            .await;
         }
         if !base.sudo && matches!(cx.target(), Target::Container(_)) {
             cx.note(
