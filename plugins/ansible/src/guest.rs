@@ -5,7 +5,6 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use banquet_sdk::{Changes, Context, Error, ExitStatus, Result, async_trait};
-use banquet_sdk_tools::login;
 use banquet_sdk_tools::os::slashed;
 use banquet_sdk_tools::skeleton::{Steps, install_tool, snippets};
 use banquet_sdk_tools::tool::{self, Guest, Stage, Watch, file_name};
@@ -14,11 +13,10 @@ use shell_words::quote;
 
 use crate::play::{self, TOOL};
 use crate::recap::Recap;
+use crate::selection::{OWN, lacks_suite_group, limit_without_peers, warn_of_suite_variables};
 use crate::settings::Config;
 use crate::{conventions, directory, install, inventory};
 
-/// What the instance is called in its own inventory, as in kitchen-ansible.
-const OWN: &str = "localhost";
 const INVENTORY: &str = "kitchen-inventory.yml";
 /// The same with a group for the suite, if [`INVENTORY`] has none.
 const SUITE_INVENTORY: &str = "kitchen-inventory-with-suite.yml";
@@ -134,6 +132,7 @@ async fn stage(cx: &Context, config: &Config) -> Result<Files> {
     let vaults = vaults(cx, config, &stage)?;
     let variables = variables(cx, config, &stage)?;
     let inventory = inventory(cx, config, &stage)?;
+    warn_of_suite_variables(cx, config, &stage).await;
     conventions::stage(cx, config, &stage, inventory.as_deref() == Some(INVENTORY))?;
     Ok(Files {
         stage,
@@ -259,28 +258,6 @@ fn inventory(cx: &Context, config: &Config, stage: &Stage) -> Result<Option<Stri
             Ok(Some(INVENTORY.into()))
         }
     }
-}
-
-/// Whether the generated inventory has only the groups of `hosts`, as that of kitchen-ansible, which
-/// requires this key.
-fn lacks_suite_group(cx: &Context, config: &Config) -> bool {
-    let groups = play::groups(config);
-    play::own_inventory(config).is_none()
-        && !login::has_multisuites(cx)
-        && !groups.is_empty()
-        && !groups.contains(&cx.identity.suite)
-}
-
-/// Leaves out the peers, which are there to be known and not to be converged from here. Hosts that a
-/// play adds stay in.
-fn limit_without_peers(cx: &Context) -> Option<String> {
-    let peers = cx.peers.0.iter().filter(|it| it.suite != cx.identity.suite);
-    let names = Vec::from_iter(peers.map(|it| it.instance.as_str()));
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_.".contains(it);
-    if !names.concat().chars().all(is_plain) {
-        return Some(OWN.into());
-    }
-    (!names.is_empty()).then(|| format!("all,!{}", names.join(",!")))
 }
 
 /// Fails where there is no `ansible-playbook`, saying where it was sought.

@@ -12,6 +12,7 @@ mod play;
 mod preflight;
 mod provisioner;
 mod recap;
+mod selection;
 mod settings;
 mod workstation;
 

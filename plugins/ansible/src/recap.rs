@@ -19,12 +19,21 @@ pub struct Recap {
     count: Option<u64>,
     /// The patterns of plays that name no host and no group.
     unknown_patterns: Vec<String>,
+    /// Whether the last line named one. Ansible wraps a long warning.
+    in_pattern: bool,
 }
 
 impl Recap {
     /// Takes a line without colours.
     pub fn see(&mut self, line: &str) {
         let line = line.trim_end();
+        if std::mem::take(&mut self.in_pattern)
+            && !line.contains(' ')
+            && let Some(pattern) = self.unknown_patterns.last_mut()
+        {
+            pattern.push_str(line);
+            return;
+        }
         if let Some(task) = ["TASK [", "RUNNING HANDLER ["]
             .iter()
             .find_map(|start| line.strip_prefix(start))
@@ -38,8 +47,9 @@ impl Recap {
             self.plays += 1;
         } else if line == "skipping: no hosts matched" {
             self.plays_for_nobody += 1;
-        } else if let Some((_, pattern)) = line.split_once("host pattern, ignoring: ") {
-            self.unknown_patterns.push(pattern.to_owned());
+        } else if let Some((_, pattern)) = line.split_once("host pattern, ignoring:") {
+            self.unknown_patterns.push(pattern.trim().to_owned());
+            self.in_pattern = pattern.is_empty() || pattern.ends_with('-');
         } else if line.starts_with("ERROR!") || line.starts_with("[ERROR]:") {
             self.in_error = true;
             self.failures.push(shorten_line(line));
@@ -202,5 +212,16 @@ web                        : ok=1    changed=0    unreachable=0    failed=0    s
         assert!(error.hints[0].contains("sshpass"));
         let refused = seen("fatal: [db]: UNREACHABLE! => {}").error("site.yml", 4);
         assert_eq!(refused.kind, banquet_sdk::ErrorKind::Machine);
+    }
+
+    #[test]
+    fn an_unknown_group_is_found_in_a_wrapped_warning() {
+        const WARNING: &str = "[WARNING]: Could not match supplied host pattern, ignoring:";
+        for rest in [" web-server", "\nweb-server", " web-\nserver"] {
+            let mut recap = Recap::default();
+            let text = format!("{WARNING}{rest}\n\nPLAY [web-server] ***");
+            text.lines().for_each(|line| recap.see(line));
+            assert!(recap.missed("web-server") && !recap.missed("web"), "{rest}");
+        }
     }
 }

@@ -29,16 +29,15 @@ pub struct Code {
 }
 
 impl Code {
-    /// Takes old data away.
+    /// Takes old data away. It asks sudo only if necessary, because a `command` may run without one.
     pub fn clean(&self) -> String {
         let data = format!("{}/data", self.root);
         match self.shell {
             Shell::Posix => format!(
-                "{}\nas_root rm -rf {} {}\nmkdir -p {} || exit",
+                "{}\nrm -rf {old} 2>/dev/null || as_root rm -rf {old}\nmkdir -p {} || exit",
                 self.sudo.definition(),
-                quote(&data),
-                quote(&self.changes),
-                quote(&self.root)
+                quote(&self.root),
+                old = shell_words::join([&data, &self.changes]),
             ),
             Shell::PowerShell => powershell::script("Remove-KitchenPath $kitchen", &json!(data)),
         }

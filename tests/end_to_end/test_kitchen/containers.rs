@@ -143,6 +143,18 @@ fn a_failed_preparation_is_a_weak_pass_also_in_a_later_run() {
     project.kitchen("test --gate").succeeds();
 }
 
+/// Lets a project of [`with_login`] build an image, and returns its name.
+fn build(project: &Project, dockerfile: &str) -> String {
+    project.write("Dockerfile", dockerfile);
+    project.kitchen("create").succeeds();
+    let state = project.read(".kitchen/a-debian-12.yml");
+    let mut lines = state.lines();
+    let container = lines.find_map(|it| it.strip_prefix("container_id: "));
+    let container = container.unwrap().trim_matches(['"', '\'']);
+    let image = ask_docker(&["inspect", "--format", "{{.Config.Image}}", container]);
+    image.trim().into()
+}
+
 /// A stand-in for CentOS 7. Its `yum` fails as the real one does while a repository names the old hosts.
 const CENTOS: &str = r#"FROM banquet/debian-ssh:1
 RUN userdel -r kitchen; rm /usr/bin/apt-get /etc/os-release && mkdir /etc/yum.repos.d \
@@ -159,14 +171,7 @@ fn centos_7_installs_from_the_vault_with_and_without_a_cluster() {
         return;
     }
     let maker = with_login("");
-    maker.0.write("Dockerfile", CENTOS);
-    maker.0.kitchen("create").succeeds();
-    let state = maker.0.read(".kitchen/a-debian-12.yml");
-    let container = state
-        .lines()
-        .find_map(|it| it.strip_prefix("container_id: "));
-    let container = container.unwrap().trim_matches(['"', '\'']);
-    let image = ask_docker(&["inspect", "--format", "{{.Config.Image}}", container]);
+    let image = build(&maker.0, CENTOS);
     let cluster = "multisuites: [{name: m, steps: [converge web, verify web]}]";
     for (keys, user, more, code) in [
         ("", "kitchen", "", 0),
@@ -175,14 +180,43 @@ fn centos_7_installs_from_the_vault_with_and_without_a_cluster() {
         ("prepare: false", "root", cluster, 11),
     ] {
         let kitchen = format!(
-            "driver: {{name: docker, image: '{}', {keys}}}\nplatforms: [{{name: centos-7}}]\n\
+            "driver: {{name: docker, image: '{image}', {keys}}}\nplatforms: [{{name: centos-7}}]\n\
              provisioner: {{command: yum install nginx}}\nsuites: [{{name: web}}]\n\
-             verifier: {{name: shell, remote_exec: true, command: 'test $(id -un) = {user}'}}\n{more}",
-            image.trim()
+             verifier: {{name: shell, remote_exec: true, command: 'test $(id -un) = {user}'}}\n{more}"
         );
         let building = Building::new(Project::new().file("kitchen.yml", &kitchen));
         building.0.kitchen("test --gate").exits(code);
     }
+}
+
+/// A stand-in for a release of Debian that the mirrors have dropped, with the messages of apt 2.6.
+const DROPPED: &str = "FROM banquet/debian-ssh:1
+COPY apt-get /usr/bin/apt-get
+RUN rm -f /etc/apt/sources.list.d/* && echo 'deb http://deb.debian.org/debian bookworm main' >/etc/apt/sources.list
+";
+const DROPPED_APT: &str = r#"#!/bin/sh
+grep -q archive.debian.org /etc/apt/sources.list && exit
+echo "E: The repository 'http://deb.debian.org/debian bookworm Release' does not have a Release file." >&2
+exit 100
+"#;
+
+#[test]
+fn a_preparation_tries_the_archive_if_the_mirrors_lack_the_release() {
+    if !needs("docker-ssh") {
+        return;
+    }
+    let maker = with_login("");
+    maker.0.write_script("apt-get", DROPPED_APT);
+    let image = build(&maker.0, DROPPED);
+    let building = Building::new(Project::new().file(
+        "kitchen.yml",
+        &format!(
+            "driver: {{name: docker, image: '{image}', prepare: true}}\n\
+             platforms: [{{name: debian-12}}]\nsuites: [{{name: web}}]"
+        ),
+    ));
+    let ran = building.0.kitchen("create").succeeds();
+    ran.prints("/etc/apt/sources.list now names the archive");
 }
 
 #[test]

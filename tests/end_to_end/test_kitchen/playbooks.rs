@@ -41,8 +41,10 @@ fn a_suite_is_a_group_only_if_nothing_else_would_run() {
     }
     let for_suite = play("web", "debug: {msg: play of the suite}");
     let mixed = play("all", "debug: {}") + &for_suite;
-    let ran = project("hosts: app", &mixed).kitchen("converge web");
+    let with_variables = project("hosts: app", &mixed).file("group_vars/web.yml", "a: 1");
+    let ran = with_variables.kitchen("converge web");
     ran.succeeds()
+        .prints("group_vars/web is not used")
         .prints("a play for `web` was skipped")
         .prints_no("play of the suite");
 

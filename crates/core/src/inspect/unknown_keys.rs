@@ -29,13 +29,14 @@ pub(super) fn unknown_keys(
     let mut known = HashMap::new();
     let (mut sections, mut reported) = (HashSet::new(), HashSet::new());
     let mut found: Vec<Problem> = Vec::new();
-    for (_, kind, plugin) in plugin_uses(instances) {
+    for (instance, kind, plugin) in plugin_uses(instances) {
         if !sections.insert((kind, Arc::as_ptr(&*plugin.section))) {
             continue;
         }
         // Without a name, the section is written for Test Kitchen's default, which is ssh. The
         // transport `docker` itself warns of the keys whose effect is missing.
-        let replaces_ssh = kind == Kind::Transport && !plugin.named && plugin.name == "docker";
+        let replaces_ssh =
+            kind == Kind::Transport && !plugin.named && instance.driver.name == "docker";
         let keys = known
             .entry((kind, plugin.name.as_str(), replaces_ssh))
             .or_insert_with(|| {

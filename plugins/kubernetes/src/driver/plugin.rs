@@ -74,7 +74,10 @@ impl Driver for Kubernetes {
         section: &banquet_sdk::Section,
         platform: &str,
     ) -> serde_json::Map<String, serde_json::Value> {
-        let is_unset = section.values.get("image").is_none_or(|it| it.is_null());
+        let is_unset = section
+            .values
+            .get("image")
+            .is_none_or(serde_json::Value::is_null);
         let image = is_unset.then(|| banquet_sdk_tools::container::default_image(platform));
         image
             .map(|it| ("image".into(), it.into()))

@@ -10,7 +10,7 @@ const USE_QEMU: &str = "Use the driver `qemu`, whose members have their own cloc
 
 /// Programs that start, keep or reach a service. They count only if the suite's `process` names them.
 const UTILITIES: &str = "sh ash sleep tail cat tee su sudo runuser timeout faketime init docker-init tini \
-    dumb-init catatonit pause runsv runsvdir supervisord sshd sshd-session dropbear agetty dbus-daemon";
+    dumb-init catatonit pause runsv runsvdir supervisord sshd sshd-session dropbear agetty dbus-daemon kitchen-wait";
 
 /// The reason to take a process for the service, from the weakest to the strongest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
