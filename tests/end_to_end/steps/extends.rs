@@ -76,8 +76,9 @@ fn an_inherited_verify_runs_the_tests_of_its_own_multisuite() {
         .file("kitchen.yml", &format!("{head}{SCENARIOS}"))
         .file("test/integration/install/bats/a.bats", &test("installed"))
         .file("test/integration/failover/bats/a.bats", &test("survived"))
-        .kitchen("test failover --gate")
+        .kitchen("test failover")
         .succeeds()
+        .prints_no("tests-not-run")
         .prints_in_order(&["installed", "In force: kill db", "survived"]);
 }
 
