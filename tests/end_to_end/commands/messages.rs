@@ -209,11 +209,12 @@ fn diagnose_shows_every_setting_with_its_default_for_every_plugin() {
     assert_eq!(driver["api_token"], "******");
     assert_eq!(driver["pull"], "missing");
     assert_eq!(driver["remove_images"], false);
+    assert_eq!(driver["image"], "debian:12");
     assert!(
-        driver["image"]["default"]
+        driver["hostname"]["default"]
             .as_str()
             .expect("words")
-            .contains("platform")
+            .contains("instance")
     );
 
     // Every plugin of the build has some.
