@@ -424,8 +424,10 @@ async fn run_once(
     let play = match &config.ansible_playbook_command {
         Some(command) => {
             let mut exports = String::new();
-            // The command may run in another directory than the one with this file.
-            if files.configured {
+            // The command starts in the user's home. If it changes the directory, an `ansible.cfg`
+            // there must win, which it would not against the variable.
+            let mut commands = config.custom_pre_play_command.iter().chain([command]);
+            if files.configured && !commands.any(|it| it.contains("cd ")) {
                 exports += &format!(
                     "[ -n \"${{ANSIBLE_CONFIG-}}\" ] || export ANSIBLE_CONFIG={root}/ansible.cfg\n"
                 );

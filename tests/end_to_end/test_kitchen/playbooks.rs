@@ -82,3 +82,18 @@ fn a_command_that_names_an_uploaded_file_starts_beside_it() {
     let project = project(keys, &play("all", "debug: {msg: found}"));
     project.kitchen("converge web").succeeds().prints("found");
 }
+
+#[test]
+fn a_command_gets_the_configuration_of_the_project_or_of_its_own_directory() {
+    if !needs("docker-ansible") {
+        return;
+    }
+    let show = "ansible-config dump --only-changed";
+    let elsewhere = format!("cd /srv && printf \"[defaults]\\\\nforks=9\" >ansible.cfg && {show}");
+    for (command, forks) in [(show, 7), (&elsewhere, 9)] {
+        let keys = format!("hosts: all, sudo: false, ansible_playbook_command: '{command}'");
+        let project = project(&keys, "").file("ansible.cfg", "[defaults]\nforks=7");
+        let ran = project.kitchen("converge web").succeeds();
+        ran.prints(&format!("ansible.cfg) = {forks}"));
+    }
+}
