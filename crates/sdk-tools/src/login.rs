@@ -27,9 +27,14 @@ pub fn has_multisuites(cx: &Context) -> bool {
 /// Whether commands go through Docker's engine where Test Kitchen logs in by ssh, because the file
 /// names no transport.
 pub fn engine_replaces_ssh(cx: &Context) -> bool {
+    cx.identity.cluster.is_none() && uses_engine(cx) && !names_transport(cx)
+}
+
+/// Whether a file names the transport of the instance.
+pub fn names_transport(cx: &Context) -> bool {
     // A transport's own calls have no `transport`.
     let section: &Section = cx.transport.as_ref().map_or(&cx.section, |it| &it.1);
-    cx.identity.cluster.is_none() && uses_engine(cx) && !section.origins.contains_key("/name")
+    section.origins.contains_key("/name")
 }
 
 fn uses_engine(cx: &Context) -> bool {
@@ -79,7 +84,8 @@ fn login_variables(language: &str) -> String {
     }
     let language = shell_words::quote(language);
     format!(
-        "{terminal}; [ -n \"${{LANG-}}$(env LC_ALL={language} locale 2>&1 >/dev/null)\" ] || export LANG={language}"
+        "{terminal}; [ -n \"${{LANG-}}\" ] || \
+         [ -n \"$(env LC_ALL={language} locale 2>&1 >/dev/null)\" ] || export LANG={language}"
     )
 }
 

@@ -74,7 +74,7 @@ impl Recap {
         self.unknown_patterns.iter().any(|it| it == group)
     }
 
-    /// What was changed; unknown without a recap, or if no play was for any host.
+    /// The changes of the run; unknown without a recap, or if no play was for any host.
     pub fn changes(self) -> Changes {
         match self.count {
             // Tags have left no task.

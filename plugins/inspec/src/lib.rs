@@ -151,7 +151,7 @@ impl Verifier for Inspec {
         if let Some(login) = prepared::login(cx, state) {
             if prepared::answers(&login).await {
                 let (cases, is_refused) = run.against(Target::Ssh(login.into())).await?;
-                // As root, the tests of another user would prove nothing.
+                // The engine would run the tests as root, so `sudo: false` gets no second attempt.
                 if cases.is_ok() || !is_refused || !base.sudo {
                     return cases;
                 }

@@ -103,7 +103,7 @@ pub struct Config {
     pub salt_apt_repo: String,
     /// Address of the key of the apt repository.
     pub salt_apt_repo_key: String,
-    /// Package repository for Ubuntu. The default is no longer maintained.
+    /// Package repository for Ubuntu. The default is unmaintained.
     pub salt_ppa: String,
     /// Package repository for Red Hat's family; `%s` is `salt_version`.
     pub salt_yum_repo: String,

@@ -102,7 +102,7 @@ pub fn pack<W: Write>(locals: &[PathBuf], to: W) -> std::io::Result<W> {
     pack_for(locals, Owner::default(), to)
 }
 
-/// As [`pack`], for a reader that keeps the owners of the entries.
+/// Writes the archive of [`pack`] with `owner` in each entry, for a reader that keeps the owners.
 pub fn pack_for<W: Write>(locals: &[PathBuf], owner: Owner, to: W) -> std::io::Result<W> {
     let mut archive = tar::Builder::new(BufWriter::with_capacity(64 * 1024, to));
     for path in locals {

@@ -359,6 +359,10 @@ impl Settings {
         }
     }
 
+    pub(crate) fn has_entrypoint(&self) -> bool {
+        self.entrypoint.as_ref().is_some_and(|it| !it.0.is_empty())
+    }
+
     /// When to pull.
     pub fn pull(&self) -> Pull {
         match (self.pull, self.pull_platform_image) {

@@ -131,7 +131,8 @@ impl Spec {
                 is_optional: !section.origins.contains_key("/prepare"),
             });
         }
-        self.repairs_sources = (self.keys.prepare.is_none() || self.fallback().is_some())
+        let is_optional = self.preparation.as_ref().is_some_and(|it| it.is_optional);
+        self.repairs_sources = (self.keys.prepare.is_none() || is_optional)
             && self.flavor != Flavor::Dokken
             && self.dockerfile.is_none()
             && sources::may_have_moved(&cx.identity.platform, &self.image(&cx.identity.platform));
@@ -268,8 +269,7 @@ impl Spec {
     /// Whether sshd is meant to be the first process, as in kitchen-docker. In a cluster it is an
     /// ordinary process, so that a step can kill it.
     pub fn sshd_is_first(&self, cx: &Context) -> bool {
-        let has_entrypoint = self.entrypoint.as_ref().is_some_and(|it| !it.0.is_empty());
-        let has_command = self.run_command.is_some() || has_entrypoint || self.keys.systemd;
+        let has_command = self.run_command.is_some() || self.has_entrypoint() || self.keys.systemd;
         self.has_login() && self.has_own_network() && !has_command && cx.identity.cluster.is_none()
     }
 
@@ -277,8 +277,7 @@ impl Spec {
     pub fn container_settings(&self, cx: &Context, endpoint: &Endpoint) -> Settings {
         let mut settings = self.settings.clone();
         // The plugins of Test Kitchen always pass a command, so the entry point of the image runs.
-        let has_entrypoint = self.entrypoint.as_ref().is_some_and(|it| !it.0.is_empty());
-        if self.flavor != Flavor::Docker || (self.has_login() && !has_entrypoint) {
+        if self.flavor != Flavor::Docker || (self.has_login() && !self.has_entrypoint()) {
             let command = if self.has_login() && !self.keys.systemd {
                 first_process::command(self.sshd_is_first(cx))
             } else {

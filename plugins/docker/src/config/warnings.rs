@@ -1,6 +1,7 @@
 //! Settings that are accepted, but lack the effect that they have in Test Kitchen.
 
 use banquet_sdk::{Context, Error, lenient};
+use banquet_sdk_tools::login;
 use serde_json::Value;
 
 use crate::config::flavor::Flavor;
@@ -87,7 +88,7 @@ const VISIBLE_SSH_KEYS: [&str; 8] = [
 
 /// For the transport `docker` in a file that names no transport, and so is written for `ssh`.
 pub fn of_ssh_keys(cx: &Context) -> Vec<Error> {
-    if cx.section.origins.contains_key("/name") {
+    if login::names_transport(cx) {
         return Vec::new();
     }
     let is_set = |key: &&str| {

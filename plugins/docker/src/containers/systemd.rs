@@ -47,11 +47,7 @@ pub async fn configure(
 ) -> Result<(), Error> {
     let (info, version) = tokio::try_join!(engine.asked.info(), engine.asked.version())?;
     let access = choose_access(&info, &version, settings);
-    let has_entrypoint = settings
-        .entrypoint
-        .as_ref()
-        .is_some_and(|it| !it.0.is_empty());
-    if settings.run_command.is_none() && !has_entrypoint {
+    if settings.run_command.is_none() && !settings.has_entrypoint() {
         let init = match access {
             CgroupAccess::Podman => vec![PODMAN_INIT.into()],
             _ => ["sh", "-c", FIND_INIT].map(String::from).into(),

@@ -10,7 +10,7 @@ use super::stages::Stages;
 use crate::config::flavor::Flavor;
 use crate::config::spec::Spec;
 use crate::images::prepare::key::KeyFiles;
-use crate::images::prepare::sources;
+use crate::images::prepare::script_instructions;
 
 const MAX_DOCKERFILE_BYTES: u64 = 16 << 20;
 
@@ -34,7 +34,7 @@ pub fn text(cx: &Context, settings: &Spec, base: &str) -> Result<String> {
     if let Some(preparation) = settings.image_preparation() {
         text.push_str(&preparation.instructions());
     } else if settings.repairs_sources_in_build() {
-        text.push_str(&sources::instructions());
+        text.push_str(&script_instructions("sources"));
     }
     for line in &settings.intermediate_instructions.0 {
         text.push_str(&format!("{line}\n"));

@@ -65,13 +65,17 @@ impl Preparation {
 
     /// The lines of the Dockerfile.
     pub fn instructions(&self) -> String {
-        let arguments = self.arguments();
-        let mut text = format!("COPY {SCRIPT_NAME} /\nRUN sh /{SCRIPT_NAME} {arguments}\n");
+        let mut text = script_instructions(&self.arguments());
         if self.user.is_some() {
             text.push_str("ENV container=docker DEBIAN_FRONTEND=noninteractive\n");
         }
         text
     }
+}
+
+/// The lines of a Dockerfile that run the script.
+pub fn script_instructions(arguments: &str) -> String {
+    format!("COPY {SCRIPT_NAME} /\nRUN sh /{SCRIPT_NAME} {arguments}\n")
 }
 
 /// Whether the value of `platform` is a family of systems, and not an architecture.

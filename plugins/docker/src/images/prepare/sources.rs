@@ -4,8 +4,6 @@
 use banquet_sdk::{Connection, Context, Exec};
 use banquet_sdk_tools::process::Collect;
 
-use super::SCRIPT_NAME;
-
 const SCRIPT: &str = include_str!("sources.sh");
 
 const OLD_DEBIAN_NUMBERS: [&str; 4] = ["7", "8", "9", "10"];
@@ -29,11 +27,6 @@ pub fn may_have_moved(platform: &str, image: &str) -> bool {
             _ => words.iter().any(|it| OLD_DEBIAN_NAMES.contains(it)),
         }
     })
-}
-
-/// The lines of a Dockerfile, for an image whose build may install packages.
-pub fn instructions() -> String {
-    format!("COPY {SCRIPT_NAME} /\nRUN sh /{SCRIPT_NAME} sources\n")
 }
 
 /// Repairs a new container. One without a shell or a writable `/etc` installs nothing anyway, so a
