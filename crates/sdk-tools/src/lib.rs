@@ -39,6 +39,9 @@ pub mod os;
 pub mod outside;
 mod owner;
 pub mod peer_files;
+// Shared by the built-in drivers, and not meant for other plugins.
+#[doc(hidden)]
+pub mod power_commands;
 pub mod powershell;
 pub mod private;
 pub mod process;

@@ -8,8 +8,8 @@ use banquet_sdk::{
 };
 use banquet_sdk_tools::lease::{Lease, Leases};
 use banquet_sdk_tools::links;
+use banquet_sdk_tools::power_commands::{self, POWER};
 
-use crate::power::{self, POWER};
 use crate::settings::{Host, Settings};
 
 /// How often a pool without a free host is asked again.
@@ -49,7 +49,9 @@ impl Driver for Proxy {
         match Settings::of(cx) {
             Ok(settings) => {
                 let commands = settings.commands();
-                commands.iter().find_map(|it| power::lacks(it, power))
+                commands
+                    .iter()
+                    .find_map(|it| power_commands::lacks("proxy", it.of(power), power))
             }
             // Reported by whoever uses them.
             Err(_) => None,
@@ -91,7 +93,7 @@ impl Driver for Proxy {
             }
         }
         if state.str("hostname").is_some() {
-            power::restore(cx, &settings, state).await?;
+            restore_power(cx, &settings, state).await?;
             if is_lost || cx.after_crash {
                 recover(cx, state, is_lost).await;
             }
@@ -113,16 +115,15 @@ impl Driver for Proxy {
             (Some(_), Some(_)) => true,
             (None, Some(_)) => Leases(settings.leases(cx)?).of(&cx.identity)?.is_some(),
         };
-        Ok(match (is_ours, state.str(POWER)) {
-            (false, _) => Status::Absent,
-            (true, Some("paused")) => Status::Paused,
-            (true, Some(_)) => Status::Stopped,
-            (true, None) => Status::Running,
+        Ok(if is_ours {
+            power_commands::status(state)
+        } else {
+            Status::Absent
         })
     }
 
     async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
-        power::switch(cx, &Settings::of(cx)?, state, power).await
+        switch(cx, &Settings::of(cx)?, state, power).await
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
@@ -154,6 +155,31 @@ impl Driver for Proxy {
         }
         Ok(true)
     }
+}
+
+async fn switch(cx: &Context, settings: &Settings, state: &mut State, power: Power) -> Result<()> {
+    let commands = settings.commands_of(state);
+    let reboot_timeout = Duration::from_secs(settings.reboot_timeout);
+    power_commands::switch(
+        cx,
+        "proxy",
+        commands.of(power),
+        reboot_timeout,
+        state,
+        power,
+    )
+    .await
+}
+
+/// Before the host is given back: on, and thawed.
+async fn restore_power(cx: &Context, settings: &Settings, state: &mut State) -> Result<()> {
+    let power = match power_commands::status(state) {
+        Status::Paused => Power::Resume,
+        Status::Stopped => Power::Start,
+        Status::Running | Status::Absent => return Ok(()),
+    };
+    let restored = switch(cx, settings, state, power).await;
+    restored.map_err(|error| error.while_doing("give the host back as it was"))
 }
 
 /// A host of the pool that nobody else has; waits for one as long as the settings say.

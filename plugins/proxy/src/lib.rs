@@ -2,7 +2,6 @@
 //! instance, or a pool from which each instance gets a host of its own. No host is ever destroyed.
 
 mod driver;
-mod power;
 mod settings;
 
 pub use driver::Proxy;

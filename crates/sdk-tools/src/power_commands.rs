@@ -4,17 +4,17 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use banquet_sdk::Shell;
-use banquet_sdk::{Context, Error, Power, Result, State, Stdin};
-use banquet_sdk_tools::process::{self, Collect};
-use banquet_sdk_tools::script;
-use banquet_sdk_tools::shell::Commands as _;
-use banquet_sdk_tools::{os, powershell};
+use banquet_sdk::{Context, Error, Power, Result, Shell, State, Status, Stdin};
 
-use crate::settings::{Commands, Settings};
+use crate::process::{self, Collect};
+use crate::shell::Commands as _;
+use crate::{os, powershell, script};
 
 /// Key of the state that is there while the host is off or frozen.
-pub(crate) const POWER: &str = "power";
+pub const POWER: &str = "power";
+
+/// Key of the state with the name of the machine at its provider, if the driver knows one.
+pub const MACHINE_ID: &str = "machine_id";
 
 /// How often a host that reboots is asked whether it has.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -24,14 +24,14 @@ fn word(power: Power) -> String {
     format!("{power:?}").to_lowercase()
 }
 
-/// Why a host with these commands cannot be switched so; none where it can.
-pub(crate) fn lacks(commands: &Commands, power: Power) -> Option<Error> {
-    if power == Power::Reboot || commands.of(power).is_some() {
+/// Why a host cannot be switched with the `command` that its settings have for `power`; none if it can.
+pub fn lacks(driver: &str, command: Option<&str>, power: Power) -> Option<Error> {
+    if power == Power::Reboot || command.is_some() {
         return None;
     }
     let word = word(power);
     let error = Error::unsupported(format!(
-        "driver proxy cannot {word}: its setting `power` has no command `{word}`"
+        "driver {driver} cannot {word}: its setting `power` has no command `{word}`"
     ));
     let back = match power {
         Power::Stop | Power::Kill => ", start: COMMAND",
@@ -44,20 +44,18 @@ pub(crate) fn lacks(commands: &Commands, power: Power) -> Option<Error> {
 }
 
 /// Switches the host of `state`. What keeps it from answering is in the state before it is done.
-pub(crate) async fn switch(
+pub async fn switch(
     cx: &Context,
-    settings: &Settings,
+    driver: &str,
+    command: Option<&str>,
+    reboot_timeout: Duration,
     state: &mut State,
     power: Power,
 ) -> Result<()> {
-    let commands = settings.commands_of(state);
-    let command = match (commands.of(power), lacks(&commands, power)) {
+    let command = match (command, lacks(driver, command, power)) {
         (Some(command), _) => command,
         (None, Some(error)) => return Err(error),
-        (None, None) => {
-            let limit = Duration::from_secs(settings.reboot_timeout);
-            return reboot(cx, state, limit).await;
-        }
+        (None, None) => return reboot(cx, state, reboot_timeout).await,
     };
     let silent = match power {
         Power::Stop | Power::Kill => Some("stopped"),
@@ -75,15 +73,13 @@ pub(crate) async fn switch(
     Ok(())
 }
 
-/// Before the host is given back: on, and thawed.
-pub(crate) async fn restore(cx: &Context, settings: &Settings, state: &mut State) -> Result<()> {
-    let power = match state.str(POWER) {
-        Some("paused") => Power::Resume,
-        Some(_) => Power::Start,
-        None => return Ok(()),
-    };
-    let restored = switch(cx, settings, state, power).await;
-    restored.map_err(|error| error.while_doing("give the host back as it was"))
+/// The status of a host that exists.
+pub fn status(state: &State) -> Status {
+    match state.str(POWER) {
+        Some("paused") => Status::Paused,
+        Some(_) => Status::Stopped,
+        None => Status::Running,
+    }
 }
 
 /// Runs a command of the workstation that is informed which host it is about.
@@ -95,6 +91,9 @@ async fn run(cx: &Context, state: &State, power: Power, line: &str) -> Result<()
     );
     if let Some(port) = state.u64("port") {
         command.env("KITCHEN_INSTANCE_PORT", port.to_string());
+    }
+    if let Some(id) = state.str(MACHINE_ID) {
+        command.env("KITCHEN_MACHINE_ID", id);
     }
     let status = process::run(command, &Stdin::Empty, cx.output.as_ref()).await?;
     if status.success() {
