@@ -42,6 +42,14 @@ pub fn state_home() -> Option<PathBuf> {
     configured.or_else(|| Some(std::env::home_dir()?.join(".local/state")))
 }
 
+/// The user's directory for caches: `$XDG_CACHE_HOME` or `~/.cache`.
+#[doc(hidden)]
+pub fn cache_home() -> Option<PathBuf> {
+    let configured = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
+    let configured = configured.filter(|path| path.is_absolute());
+    configured.or_else(|| Some(std::env::home_dir()?.join(".cache")))
+}
+
 /// Turns the error "not found" into `None`.
 pub fn if_exists<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {

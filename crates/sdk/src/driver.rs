@@ -13,8 +13,8 @@ use crate::link_control::LinkControl;
 use crate::monitor::Monitoring;
 use crate::power_control::PowerControl;
 use crate::{
-    Context, Disk, DiskAction, Error, Hypervisor, Identity, Installer, LinkFault, Links, Peers,
-    PluginInfo, Relay, RelayPlace, Result, Services, Snapshots, State, Status, async_trait,
+    Context, Disk, DiskAction, Error, Hypervisor, Identity, Installer, LinkFault, Links, Modules,
+    Peers, PluginInfo, Relay, RelayPlace, Result, Services, Snapshots, State, Status, async_trait,
 };
 
 /// What a driver can do; the plan refuses what it cannot before anything runs.
@@ -383,6 +383,12 @@ pub trait Driver: Send + Sync {
     /// If this returns a value, the driver installs hosts of a pool. Plugins in other processes
     /// cannot offer this.
     fn as_installer(&self) -> Option<&dyn Installer> {
+        None
+    }
+
+    /// If this returns a value, the driver applies modules. Only built-in drivers can offer this.
+    #[doc(hidden)]
+    fn as_modules(&self) -> Option<&dyn Modules> {
         None
     }
 

@@ -21,6 +21,7 @@ pub mod link_control;
 pub mod links;
 mod local_path;
 pub mod main_process;
+mod modules;
 pub mod monitor;
 pub mod names;
 mod output;
@@ -55,6 +56,9 @@ pub use hypervisor::{CONSOLE_PREFIX, DiskErrors, DiskFault, Hypervisor};
 pub use installer::{Expand, Installer};
 pub use links::{Delay, Filter, LinkFault, Links};
 pub use local_path::{LocalPath, PathCondition, PathKind};
+// Shared by the core and the driver `terraform`, and not meant for other plugins.
+#[doc(hidden)]
+pub use modules::Modules;
 pub use names::Identity;
 pub use output::{Discard, Line, Output, Stream};
 pub use peers::{Peer, Peers};

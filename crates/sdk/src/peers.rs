@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 /// Longest list of peers that goes into a variable, in bytes: Linux refuses to start a process
 /// with one of 128 KiB.
-const LONGEST_VARIABLE: usize = 100 * 1024;
+pub(crate) const LONGEST_VARIABLE: usize = 100 * 1024;
 
 /// One member of a cluster. All of it is known after creation; during `gossip` the address is
 /// known only where the driver chose it beforehand.

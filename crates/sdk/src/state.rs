@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use serde_json::{Map, Value};
 
 use crate::Result;
+use crate::peers::LONGEST_VARIABLE;
 
 /// Stores a state so that it survives a crash. The store of the kitchen writes
 /// `.kitchen/<instance>.yml`.
@@ -108,6 +109,7 @@ impl State {
         });
         variables
             .filter(|(name, text)| !name.contains(['=', '\0']) && !text.contains('\0'))
+            .filter(|(_, text)| text.len() <= LONGEST_VARIABLE)
             .collect()
     }
 
@@ -137,6 +139,7 @@ mod tests {
         state.set("gone", Value::Null);
         state.set("a=b", 1);
         state.set("nul", "\0");
+        state.set("long", "x".repeat(LONGEST_VARIABLE + 1));
         state.set("list", serde_json::json!([1, "b"]));
         let expected = [
             ("KITCHEN_GONE", ""),

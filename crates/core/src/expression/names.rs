@@ -48,6 +48,8 @@ pub enum Shape {
     /// A list of texts.
     Texts,
     Text,
+    /// The outputs of a module, or anything in them. Their types are known only after an apply.
+    Output,
 }
 
 /// What can be named at a place.
@@ -160,6 +162,7 @@ impl Names {
             Shape::Cluster => Err(unknown_fact("a cluster", word, &CLUSTER)),
             Shape::Named if word == "name" => Ok(Shape::Text),
             Shape::Named => Err(unknown_fact("this", word, &NAME)),
+            Shape::Output => Ok(Shape::Output),
             Shape::Text => Err(Wrong::unplaced(
                 format!("a text has no `{word}`"),
                 "Leave out what is behind the fact.",

@@ -6,10 +6,14 @@ use super::names::{Names, SHORT_FORMS, Shape};
 use super::reach::{EndpointUse, Reached};
 use super::split::{BLOCKS, HELPERS, Piece, split_text};
 use super::tag::{Kind, Tag, Word};
+use super::vocabulary::Vocabulary;
 use super::wrong::{ESCAPE, Wrong};
 
 /// So many loops may be in each other: more would run for hours in a large cluster.
 const LOOPS: usize = 3;
+
+/// The helper that prints an output: text as it is, and lists and maps as JSON.
+pub(crate) const SHOW_OUTPUT: &str = "show_output";
 
 /// A checked text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,15 +58,24 @@ impl Template {
 
 /// `text`, of which all expressions name what there is. None where nothing in it is ours.
 pub fn read(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
+    read_setting(text, &names.clone().into())
+}
+
+/// Like [`read`], with outputs.
+pub(crate) fn read_setting(text: &str, names: &Vocabulary) -> Result<Option<Template>, Wrong> {
     template(text, &split_text(text, names, false)?, names)
 }
 
 /// As [`read`], for the text of a step, which can also have short forms such as `{{suite}}`.
-pub fn read_step(text: &str, names: &Names) -> Result<Option<Template>, Wrong> {
+pub(crate) fn read_step(text: &str, names: &Vocabulary) -> Result<Option<Template>, Wrong> {
     template(text, &split_text(text, names, true)?, names)
 }
 
-fn template(text: &str, pieces: &[Piece<'_>], names: &Names) -> Result<Option<Template>, Wrong> {
+fn template(
+    text: &str,
+    pieces: &[Piece<'_>],
+    names: &Vocabulary,
+) -> Result<Option<Template>, Wrong> {
     if text.is_empty() || matches!(pieces, [Piece::Text(same)] if same.len() == text.len()) {
         return Ok(None);
     }
@@ -103,7 +116,7 @@ struct Open<'a> {
 }
 
 struct Reader<'a> {
-    names: &'a Names,
+    names: &'a Vocabulary,
     blocks: Vec<Open<'a>>,
     template: Template,
 }
@@ -169,6 +182,11 @@ impl<'a> Reader<'a> {
                 let source = self.rewritten(tag, &tag.words)?;
                 self.template.source += &source;
             }
+            Shape::Output => {
+                let source = self.rewritten(tag, &tag.words)?;
+                let (before, after) = source.split_at(*at);
+                let _ = write!(self.template.source, "{before}{SHOW_OUTPUT} {after}");
+            }
             // As other Handlebars write lists.
             Shape::Texts => {
                 let path = followed.path;
@@ -219,6 +237,7 @@ impl<'a> Reader<'a> {
         inner.shape = match (name, inner.shape) {
             ("each", Shape::Members) => Shape::Member,
             ("each", Shape::Texts) => Shape::Text,
+            ("each", Shape::Output) => Shape::Output,
             ("with", shape) => shape,
             _ => {
                 let help =
@@ -349,7 +368,7 @@ impl<'a> Reader<'a> {
             let rest = rest[first.len()..].trim_start_matches(['.', '/']);
             return self.steps(start.clone(), rest).map(same);
         }
-        if scopes.len() > 1 && ups == 0 && Names::begins(rest) {
+        if scopes.len() > 1 && ups == 0 && self.names.begins(rest) {
             return self.steps(root(), rest).map(|end| Followed {
                 end,
                 path: format!("@root.{rest}"),

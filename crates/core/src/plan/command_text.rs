@@ -10,7 +10,7 @@ use banquet_sdk_tools::shell::Commands;
 use regex::Regex;
 
 use super::task::CommandFacts;
-use crate::expression::ROOTS;
+use crate::expression::{OUTPUTS, ROOTS};
 use crate::matrix::{Action, Cluster, Instance, Step, StepNode};
 use crate::registry::Registry;
 
@@ -90,7 +90,7 @@ fn classify(cluster: &Cluster, step: &Step) -> CommandFacts {
         .filter_map(|it| short_host_name(it))
         .find(|it| suite_of(it).is_none());
     CommandFacts {
-        misspelt_expression: misspelt_expression(&text),
+        misspelt_expression: misspelt_expression(&text, cluster.has_outputs()),
         unknown_host: unknown_host.map(String::from),
         runs_curl: commands.iter().any(|it| runs_one_of(it, &["curl"])),
         named_suites: host_words(&text).filter_map(suite_of).collect(),
@@ -121,13 +121,15 @@ pub(crate) fn host_words(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Braces with an unknown first word stay in the command as text, for the sake of other tools.
-fn misspelt_expression(command: &str) -> Option<String> {
+fn misspelt_expression(command: &str, has_outputs: bool) -> Option<String> {
     static EXPRESSION: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"(?:^|[^\\])(\{\{\s*([A-Za-z_][\w-]*)\.[\w.-]+\s*\}\})")
             .expect("a constant pattern")
     });
     let mut all = EXPRESSION.captures_iter(command);
-    Some(all.find(|it| &it[2] != "this" && !ROOTS.contains(&&it[2]))?[1].into())
+    let is_known =
+        |word: &str| word == "this" || ROOTS.contains(&word) || (has_outputs && word == OUTPUTS);
+    Some(all.find(|it| !is_known(&it[2]))?[1].into())
 }
 
 /// The host of `url` if it has no dot, and so can only be meant as a member.

@@ -7,7 +7,9 @@ use banquet_sdk::{Peers, Section};
 use serde_json::Value;
 
 use crate::config::for_each_text;
-use crate::expression::{Endpoint, Names, Owner, host_and_port, parse_port, read};
+use crate::expression::{
+    Endpoint, Names, Owner, Vocabulary, host_and_port, parse_port, read, read_setting,
+};
 use crate::matrix::{Cluster, Instance, Step, each};
 use crate::plan::api::describe::Request;
 use crate::plan::checks::expressions::mentions_port;
@@ -52,12 +54,13 @@ impl NamedPorts {
 
     /// The ports in `{{instance.ports.N}}` of an instance outside of clusters.
     pub fn of_instance(instance: &Instance) -> Self {
-        let names = Names::of(None, Some(instance), false);
+        let names = Vocabulary::of(None, Some(instance), false);
         let sections: [&Section; 2] = [&instance.provisioner.section, &instance.verifier.section];
         let mut ports = BTreeSet::new();
         for text in sections.into_iter().flat_map(section_texts) {
             // Rendering the text reports the errors.
-            let Some(Ok(Some(template))) = mentions_port(text).then(|| read(text, &names)) else {
+            let Some(Ok(Some(template))) = mentions_port(text).then(|| read_setting(text, &names))
+            else {
                 continue;
             };
             for used in template.endpoints() {
@@ -194,7 +197,8 @@ impl<'a> Search<'a> {
             return;
         }
         // The check of expressions reports the errors.
-        let Ok(Some(template)) = read(text, &Names::of(Some(self.cluster), own, true)) else {
+        let Ok(Some(template)) = read_setting(text, &Vocabulary::of(Some(self.cluster), own, true))
+        else {
             return;
         };
         for used in template.endpoints() {

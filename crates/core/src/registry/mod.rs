@@ -76,7 +76,7 @@ impl Registry {
         self.builtin(&self.drivers, Kind::Driver, name)
     }
 
-    fn is_builtin(&self, kind: Kind, name: &str) -> bool {
+    pub(crate) fn is_builtin(&self, kind: Kind, name: &str) -> bool {
         let is_known = match kind {
             Kind::Driver => self.drivers.contains_key(name),
             Kind::Transport => self.transports.contains_key(name),

@@ -190,6 +190,17 @@ impl Gather {
     }
 
     fn map(&mut self, name: &str, room: Option<&str>, map: &Map<String, Value>) {
+        // An output of Terraform: `{sensitive: true, type: …, value: …}`.
+        if let (Some(Value::Bool(is_sensitive)), Some(value)) =
+            (map.get("sensitive"), map.get("value"))
+            && map.contains_key("type")
+            && map.len() == 3
+        {
+            if *is_sensitive {
+                self.sensitive(value);
+            }
+            return self.visit(name, room, value);
+        }
         // A list of variables or tags: `{name: DB_PASS, value: …}`.
         let label = ["name", "key", "variable"]
             .iter()
@@ -213,6 +224,16 @@ impl Gather {
             Value::String(text) => self.add(text, Source::Declared),
             Value::Number(number) => self.add(&number.to_string(), Source::Declared),
             Value::Null | Value::Bool(_) => {}
+        }
+    }
+
+    /// All below `value`, except texts so short that masking them would garble ordinary output.
+    fn sensitive(&mut self, value: &Value) {
+        match value {
+            Value::Object(map) => map.values().for_each(|value| self.sensitive(value)),
+            Value::Array(list) => list.iter().for_each(|value| self.sensitive(value)),
+            _ if crate::text::unquoted(value).chars().count() < 3 => {}
+            _ => self.declare(value),
         }
     }
 

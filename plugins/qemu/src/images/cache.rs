@@ -21,9 +21,7 @@ const SILENT_WAIT: Duration = Duration::from_secs(3);
 
 /// The directory `name` of the cache. It is created.
 pub fn directory(cx: &Context, name: &str) -> Result<PathBuf> {
-    let configured = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
-    let home = configured.filter(|it| it.is_absolute());
-    let home = home.or_else(|| Some(std::env::home_dir()?.join(".cache")));
+    let home = banquet_sdk_tools::files::cache_home();
     let root = match home.filter(|it| is_usable(it)) {
         Some(home) => home.join("banquet/qemu"),
         None => cx.kitchen_dir.join("qemu-cache"),

@@ -32,6 +32,7 @@ pub(in crate::matrix) struct Found {
     /// The suites of the members, and the roles that any of them has, each once.
     pub suites: Arc<Vec<String>>,
     pub roles: Arc<Vec<String>>,
+    pub has_outputs: bool,
 }
 
 impl BySuite {
@@ -84,6 +85,7 @@ impl BySuite {
             let mut found = Found {
                 suites: Arc::new(suites),
                 roles: Arc::new(roles.into_iter().cloned().collect()),
+                has_outputs: members.iter().any(|it| it.driver.section.has_outputs()),
                 ..Found::default()
             };
             for (index, member) in members.iter().enumerate() {

@@ -114,6 +114,11 @@ impl Cluster {
         (found.suites.clone(), found.roles.clone())
     }
 
+    /// Whether the driver of any member has values for `{{outputs.NAME}}`.
+    pub(crate) fn has_outputs(&self) -> bool {
+        self.index().has_outputs
+    }
+
     /// The multisuites whose tests the `verify` step looks for: the one in which it is written, then
     /// those that this one extends. Without a step, those of the whole cluster.
     pub(crate) fn multisuites_of(&self, step: Option<&Step>) -> Vec<&String> {

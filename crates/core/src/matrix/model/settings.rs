@@ -115,6 +115,7 @@ pub(in crate::matrix) struct Adaptation {
     /// Values that the name of the platform selects. They are only shown.
     pub platform_defaults: Defaults,
     pub has_multisuites: bool,
+    pub has_outputs: bool,
 }
 
 impl Settings {
@@ -173,6 +174,11 @@ impl Settings {
     /// For a built-in driver: whether its file has multisuites.
     pub(crate) fn has_multisuites(&self) -> bool {
         self.0.adaptation.has_multisuites
+    }
+
+    /// For a built-in driver: whether it has values for `{{outputs.NAME}}`.
+    pub(crate) fn has_outputs(&self) -> bool {
+        self.0.adaptation.has_outputs
     }
 
     /// The section, for a context to keep.

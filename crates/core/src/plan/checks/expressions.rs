@@ -7,7 +7,7 @@ use banquet_sdk::{Origin, Section};
 use regex::Regex;
 
 use crate::config::for_each_text;
-use crate::expression::{Names, Wrong, exact, read};
+use crate::expression::{Vocabulary, Wrong, exact, read_setting};
 use crate::matrix::{Cluster, Instance, Kind, Matrix, Step, each};
 use crate::plan::Obstacle;
 use crate::plan::planner::Planner;
@@ -93,11 +93,11 @@ impl Search {
         for instance in instances {
             for kind in USERS {
                 let rolling = only_rolling.get(&(instance.suite.clone(), kind)) == Some(&true);
-                let names = Names::of(cluster, Some(instance), rolling);
+                let names = Vocabulary::of(cluster, Some(instance), rolling);
                 self.section(&instance.plugin(kind).section, &names, |_| true);
             }
             if cluster.is_some() {
-                let names = Names::of(cluster, Some(instance), false);
+                let names = Vocabulary::of(cluster, Some(instance), false);
                 self.section(&instance.lifecycle, &names, mentions_port);
             }
         }
@@ -108,7 +108,7 @@ impl Search {
             .suite
             .as_deref()
             .and_then(|suite| cluster.member(suite));
-        let names = Names::of(Some(cluster), member.map(Arc::as_ref), step.rolling);
+        let names = Vocabulary::of(Some(cluster), member.map(Arc::as_ref), step.rolling);
         let reason = step
             .options
             .failure_reason
@@ -127,7 +127,7 @@ impl Search {
         }
     }
 
-    fn section(&mut self, section: &Section, names: &Names, is_read: fn(&str) -> bool) {
+    fn section(&mut self, section: &Section, names: &Vocabulary, is_read: fn(&str) -> bool) {
         for_each_text(section, &mut |text, pointer| {
             if text.contains("{{") && is_read(text) {
                 self.text(text, names, section.origin(pointer));
@@ -135,8 +135,8 @@ impl Search {
         });
     }
 
-    fn text(&mut self, text: &str, names: &Names, at: Option<&Origin>) {
-        let Err(wrong) = read(text, names) else {
+    fn text(&mut self, text: &str, names: &Vocabulary, at: Option<&Origin>) {
+        let Err(wrong) = read_setting(text, names) else {
             return;
         };
         let at = at.map(|at| exact(at, &wrong.expression));

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use banquet_sdk::{Context, Driver, ErrorKind, State};
 use banquet_sdk_tools::cleanup;
+use futures::FutureExt;
 use tokio::time::Instant;
 
 use crate::compat;
@@ -17,6 +18,7 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
 use crate::run::fault::unlink;
+use crate::run::members::gathering::gather;
 use crate::run::members::member::Member;
 use crate::run::members::workstation;
 use crate::state::{ClusterRecord, Maker, StateFile};
@@ -40,7 +42,11 @@ pub(crate) async fn destroy(
     member.connection.forget().await;
     let cx = removal(job, work, state, scope).await?;
     let mut fading = member.fading(state);
-    let removal = driver.destroy(&cx, &mut fading);
+    let together = gather(member.take_ticket(), &cx).boxed().await;
+    let removal = match driver.as_modules() {
+        Some(modules) => modules.destroy_together(&cx, &mut fading, &together),
+        None => driver.destroy(&cx, &mut fading),
+    };
     let ended = destroying(job, &cx, &work.instance.driver.name, removal).await;
     *state = member.kept(&fading);
     if ended.is_ok()

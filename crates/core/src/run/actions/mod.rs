@@ -10,4 +10,5 @@ pub(crate) mod gossip;
 pub(crate) mod hooks;
 pub(super) mod install;
 pub(crate) mod machines;
+pub(crate) mod modules;
 pub(crate) mod snapshot;

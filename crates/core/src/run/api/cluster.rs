@@ -79,6 +79,14 @@ impl<'a> ClusterService<'a> {
         none_outlives(job, std::slice::from_ref(&member.instance))
     }
 
+    /// Call it after a step that may have replaced any machine: all get their rules and peers again.
+    pub async fn introduce_members_again(self) -> Result<(), Failure> {
+        let StepContext { job, step, scope } = self.0;
+        let _settled = wait_for(job.membership.write(), step, scope).await?;
+        late_gossip(job, scope).await?;
+        relink_all(job, scope).await
+    }
+
     pub async fn save_snapshot(self, name: &str) -> Result<(), Failure> {
         snapshot::save(self.0.job, name, self.0.scope)
             .await

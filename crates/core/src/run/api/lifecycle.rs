@@ -7,12 +7,14 @@ use futures::FutureExt;
 
 use super::handles::Machine;
 use crate::event::Failure;
+use crate::plan::no_machine;
 use crate::run::actions::action::action;
 use crate::run::actions::baselines::Baselines;
-use crate::run::actions::{batch, destroy, install};
+use crate::run::actions::{batch, destroy, install, modules};
 use crate::run::engine::cancellation::blame_cancellation;
 use crate::run::engine::scope::Scope;
 use crate::run::fault::rejoin_after_reinstall;
+use crate::run::members::gathering::gather;
 use crate::run::members::no_machine::NoMachine;
 use crate::run::members::ports::plugins::{local_tool, with_member_variables};
 use crate::run::mutex::locked;
@@ -97,6 +99,35 @@ impl<'a> Lifecycle<'a> {
             .await
     }
 
+    /// Waits for the members that are created in the same call of their driver, and returns their contexts.
+    pub async fn gather(self, cx: &Context) -> Vec<Context> {
+        gather(self.0.member.take_ticket(), cx).await
+    }
+
+    /// Whether the driver does the converge, by applying its module.
+    pub fn applies_module(self) -> bool {
+        modules::converging_driver(self.0.job, self.0.instance()).is_some()
+    }
+
+    /// `None` if the member has an ordinary provisioner. `cx` is the provisioner's context.
+    pub async fn apply_module(
+        self,
+        cx: &Context,
+        state: &mut State,
+    ) -> Result<Option<Result<Converged, Error>>, Failure> {
+        let Machine {
+            job,
+            ref work,
+            scope,
+            ..
+        } = *self.0;
+        let Some(driver) = modules::converging_driver(job, &work.instance) else {
+            return Ok(None);
+        };
+        let applied = modules::converge(job, driver, work, cx, state, scope).boxed();
+        Ok(Some(applied.await?.map(|changes| Converged { changes })))
+    }
+
     pub fn baselines(self) -> &'a Baselines {
         &self.0.job.baselines
     }
@@ -132,7 +163,7 @@ impl<'a> Lifecycle<'a> {
         let is_switched_off =
             job.run.control.mutated_run.is_some() && job.dialer().is_down(self.0.member);
         if is_switched_off || (work.action.form().runs_tests && work.instance.has_no_machine()) {
-            return Ok(Arc::new(NoMachine));
+            return Ok(Arc::new(NoMachine(no_machine)));
         }
         let connection = self.0.connect_with(state).await?;
         Ok(with_member_variables(job, work, connection, scope))

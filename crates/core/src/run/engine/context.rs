@@ -88,6 +88,11 @@ pub(crate) async fn context(
             keep_apart(job, &mut cx, kind, instance)?;
         }
         let own = plan::plugin_context(&kitchen.project, instance, Kind::Driver, &job.run.id);
+        if let Some(modules) = driver.as_modules().filter(|_| kind == Kind::Verifier) {
+            for (name, value) in modules.test_variables(&own, state) {
+                cx.environment.insert(name, value);
+            }
+        }
         cx.local_prefix = match driver.local_prefix(&own, state).await {
             Ok(prefix) => prefix,
             // Where the machine is not there yet, nothing leads to it.
@@ -147,8 +152,11 @@ fn keep_apart(
 fn section(job: &Job<'_>, work: &Work, kind: Kind, scope: &Scope) -> Result<Arc<Section>, Failure> {
     let section: &Arc<Section> = &work.instance.plugin(kind).section;
     let user_code = matches!(kind, Kind::Provisioner | Kind::Verifier);
-    // A project without clusters has no expressions, unless an instance names one of its ports.
-    let is_enabled = job.run.kitchen.expressions || !job.members.named_ports.0.is_empty();
+    // A project without clusters has no expressions, unless an instance names one of its ports
+    // or has outputs.
+    let is_enabled = job.run.kitchen.expressions
+        || !job.members.named_ports.0.is_empty()
+        || work.instance.driver.section.has_outputs();
     if !is_enabled || !user_code || !has_expressions(section) {
         return Ok(section.clone());
     }

@@ -21,7 +21,7 @@ use crate::matrix::{Action, Instance, StepNode};
 use crate::plan::{Command, DestroyPolicy, Item, Subject, inputs, title};
 use crate::run::actions::destroy::dissolve;
 use crate::run::actions::gossip::{gossip, late_gossip};
-use crate::run::actions::{collect, snapshot};
+use crate::run::actions::{collect, modules, snapshot};
 use crate::run::api::handles::Machine;
 use crate::run::events::summary::StepSummary;
 use crate::run::fault::proof::confirm_faults;
@@ -434,6 +434,11 @@ async fn all(
             noted?;
         }
     }
+    let gathered = if what.form().changes_members() {
+        modules::issue_tickets(job, members)
+    } else {
+        0
+    };
     let work = members
         .iter()
         .enumerate()
@@ -452,7 +457,10 @@ async fn all(
                         scope,
                     };
                     // Boxed, so that a member that waits for its turn needs little memory.
-                    Box::pin(machine.lifecycle().run_with_hooks()).await
+                    let ended = Box::pin(machine.lifecycle().run_with_hooks()).await;
+                    // After a failed hook, the others must not wait for it.
+                    drop(member.take_ticket());
+                    ended
                 }
                 Err(failure) => Err(failure),
             };
@@ -460,7 +468,8 @@ async fn all(
         });
     let work: Vec<_> = work.collect();
     let mut failures = Vec::new();
-    let at_once = job.run.options.members.max(1);
+    // Members that wait for each other must all get their turn.
+    let at_once = job.run.options.members.max(gathered).max(1);
     let mut running = futures::stream::iter(work).buffer_unordered(at_once);
     while let Some((index, ended)) = running.next().await {
         if let Err(failure) = ended {

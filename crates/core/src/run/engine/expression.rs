@@ -9,21 +9,26 @@ use handlebars::{Context, Handlebars, RenderErrorReason};
 use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
+use super::outputs::{Outputs, show_output};
 use super::scope::Scope;
 use crate::config::for_each_text;
 use crate::event::{Cause, Failure};
-use crate::expression::{Endpoint, Names, Template, Wrong, exact, host_and_port, read, read_step};
+use crate::expression::{
+    Endpoint, Names, OUTPUTS, SHOW_OUTPUT, Template, Vocabulary, Wrong, exact, host_and_port,
+    read_setting, read_step,
+};
 use crate::matrix::{Cluster, Instance};
 use crate::run::members::ports::table::{Forwarded, placeholder};
 
 /// What expressions may name at a moment of the run. Facts of all members are gathered when a text asks
 /// for any.
 pub(crate) struct Expressions {
-    names: Names,
+    vocabulary: Vocabulary,
     cluster: Option<Arc<Cluster>>,
     peers: Arc<Peers>,
     own: Option<Own>,
     ports: PortValues,
+    outputs: Outputs,
     made: OnceLock<Made>,
 }
 
@@ -80,12 +85,16 @@ impl Made {
         cluster: Option<&Cluster>,
         peers: &Peers,
         own: Option<&Own>,
+        outputs: &Outputs,
         facts_of: &dyn Fn(&Peer) -> Value,
     ) -> Self {
         let mut engine = Handlebars::new();
         engine.set_strict_mode(true);
         engine.register_escape_fn(handlebars::no_escape);
+        engine.register_helper(SHOW_OUTPUT, Box::new(show_output));
         let mut facts = Map::new();
+        let shared = outputs.shared(own.map(|it| it.suite.as_str()));
+        facts.insert(OUTPUTS.into(), Value::Object(shared));
         if let Some(cluster) = cluster {
             facts.insert("peers".into(), members(names, peers, facts_of));
             let all = json!({
@@ -111,17 +120,18 @@ impl Made {
 impl Expressions {
     /// With the living members, and what is known of the member that the value belongs to.
     pub fn new(
-        names: Names,
+        vocabulary: Vocabulary,
         cluster: Option<Arc<Cluster>>,
         peers: Arc<Peers>,
         own: Option<Own>,
     ) -> Self {
         Self {
-            names,
+            vocabulary,
             cluster,
             peers,
             own,
             ports: PortValues::Direct,
+            outputs: Outputs::default(),
             made: OnceLock::new(),
         }
     }
@@ -138,6 +148,11 @@ impl Expressions {
     /// For a command of the workstation that is stored and may run in a later process.
     pub fn with_port_placeholders(mut self) -> Self {
         self.ports = PortValues::Placeholders;
+        self
+    }
+
+    pub fn with_outputs(mut self, outputs: Outputs) -> Self {
+        self.outputs = outputs;
         self
     }
 
@@ -161,20 +176,24 @@ impl Expressions {
                     |port: &u16| Some((port.to_string(), self.ports.get(peer, *port)?.into()));
                 facts["ports"] = Value::Object(ports.iter().filter_map(value).collect());
             }
+            if let Some(outputs) = self.outputs.of_member(&peer.suite) {
+                facts[OUTPUTS] = outputs;
+            }
             facts
         };
         let (cluster, own) = (self.cluster.as_deref(), self.own.as_ref());
-        Made::new(&self.names, cluster, &self.peers, own, &with_ports)
+        let names = &self.vocabulary.names;
+        Made::new(names, cluster, &self.peers, own, &self.outputs, &with_ports)
     }
 
     /// The text of a step with its expressions replaced. `at` is where it is written.
     pub fn text(&self, text: &str, at: Option<&Origin>) -> Result<String, Failure> {
-        self.render(text, read_step(text, &self.names), at)
+        self.render(text, read_step(text, &self.vocabulary), at)
     }
 
     /// As [`Self::text`], outside of steps. There, `{{platform}}` belongs to other tools.
     pub fn setting(&self, text: &str, at: Option<&Origin>) -> Result<String, Failure> {
-        self.render(text, read(text, &self.names), at)
+        self.render(text, read_setting(text, &self.vocabulary), at)
     }
 
     fn render(
@@ -260,6 +279,12 @@ impl Expressions {
             .collect();
         let living = living(&self.made().living);
         let (reason, help) = match words.as_slice() {
+            [OUTPUTS, path @ ..] | ["instance" | "member", OUTPUTS, path @ ..] => {
+                self.outputs.explain_missing(path)
+            }
+            ["peers", suite, OUTPUTS, path @ ..] if self.outputs.0.contains_key(*suite) => {
+                self.outputs.explain_missing(path)
+            }
             ["peers", suite, fact, ..] if *suite != "role" => {
                 let suite = suite.trim_matches(['[', ']']);
                 if self.made().living.iter().any(|living| living == suite) {

@@ -4,14 +4,15 @@ use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-use banquet_sdk::{Driver, Placement, Target};
+use banquet_sdk::{Driver, Modules, Placement, Target};
 use futures::StreamExt;
 use tokio::time::Instant;
 
 use super::expression::{Expressions, Own};
+use super::outputs::Outputs;
 use super::scope::Scope;
 use crate::event::{Cause, EventKind, Failure, Outcome, Place};
-use crate::expression::Names;
+use crate::expression::Vocabulary;
 use crate::matrix::{ActionKind, Instance, Kind, Step, StepNode};
 use crate::plan::{self, Item, NamedPorts, Task, made_otherwise};
 use crate::registry::Registry;
@@ -220,7 +221,7 @@ impl<'a> Job<'a> {
     }
 
     /// Where a member is, for tools that connect by themselves; none where the transport cannot know.
-    fn target(&self, member: &Member) -> Option<Target> {
+    pub fn target(&self, member: &Member) -> Option<Target> {
         let (kitchen, used) = (self.run.kitchen, &member.instance.transport);
         let transport = kitchen.registry.transport(&used.name).ok()?;
         let section = used.section.shared();
@@ -306,8 +307,20 @@ impl<'a> Job<'a> {
             Own::of(instance, peer.unwrap_or_default())
         });
         let (cluster, peers) = (self.task.cluster.clone(), known.peers.clone());
-        let names = Names::of(cluster.as_deref(), instance, rolling);
-        Expressions::new(names, cluster, peers, own)
+        let vocabulary = Vocabulary::of(cluster.as_deref(), instance, rolling);
+        let members = self.members.living().take_while(|_| vocabulary.has_outputs);
+        let outputs = members.filter_map(|member| {
+            let outputs = self.modules(&member.instance)?.outputs(&member.state());
+            Some((member.instance.suite.clone(), outputs))
+        });
+        let outputs = Outputs(outputs.collect());
+        Expressions::new(vocabulary, cluster, peers, own).with_outputs(outputs)
+    }
+
+    /// The driver of `instance`, if it applies modules.
+    pub fn modules(&self, instance: &Instance) -> Option<&'a dyn Modules> {
+        let driver = self.registry().builtin_driver(&instance.driver.name);
+        driver?.as_modules()
     }
 
     /// The member that a step names.

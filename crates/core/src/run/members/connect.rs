@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Exec, State};
+use banquet_sdk::{Connection, Error, Exec, State};
 use banquet_sdk_tools::no_proxy;
 
 use super::hypervisor::guest_is_off;
 use super::logged::Logged;
 use super::member::Member;
+use super::no_machine::NoMachine;
 use super::rewriting::Rewriting;
 use crate::event::{Cause, Failure};
-use crate::matrix::Kind;
+use crate::matrix::{Instance, Kind};
 use crate::run::engine::context::context;
 use crate::run::engine::infrastructure::until_hypervisor_fails;
 use crate::run::engine::job::Job;
@@ -28,6 +29,9 @@ pub(crate) async fn connect(
     state: &State,
     scope: &Scope,
 ) -> Result<Arc<dyn Connection>, Failure> {
+    if lacks_machine(job, &work.instance, state) {
+        return Ok(Arc::new(NoMachine(module_without_machine)));
+    }
     let (asked, usual) = (&work.instance.transport, &member.instance.transport);
     let opening = async {
         let opening = Box::pin(open(job, work, state, scope));
@@ -48,6 +52,18 @@ pub(crate) async fn connect(
     let place = job.place(&work.instance, scope);
     let log = Box::new(Printed::new(&job.run.sink, place, scope));
     Ok(Arc::new(Logged { connection, log }))
+}
+
+/// Whether the instance is a module without a machine, and its transport is not the workstation's.
+pub(crate) fn lacks_machine(job: &Job<'_>, instance: &Instance, state: &State) -> bool {
+    let modules = job.modules(instance);
+    modules.is_some_and(|it| !it.has_machine(state)) && !job.is_workstation(instance)
+}
+
+fn module_without_machine() -> Error {
+    Error::unsupported("the instance is a module, and has no machine to run this on").hint(
+        "Use a step `run` or a local verifier. `kitchen help terraform` shows how a module names its machines.",
+    )
 }
 
 /// The member's shared connection, outside of an action.

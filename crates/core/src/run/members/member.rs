@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 
 use super::connection::SharedConnection;
 use super::fault_keys;
+use super::gathering::Ticket;
 use crate::event::{Cause, Failure};
 use crate::matrix::actions::Form;
 use crate::matrix::{Instance, Plugins};
@@ -35,6 +36,8 @@ pub(crate) struct Member {
     /// Notified when it is back after a start or a reboot.
     pub restarted: tokio::sync::Notify,
     pub connection: SharedConnection,
+    /// Set while it waits to be created or destroyed together with others.
+    pub ticket: Mutex<Option<Ticket>>,
 }
 
 /// Puts each checkpoint on disk, then before the eyes of all who only read.
@@ -162,7 +165,12 @@ impl Member {
             is_being_destroyed: AtomicBool::new(false),
             restarted: tokio::sync::Notify::new(),
             connection: SharedConnection::default(),
+            ticket: Mutex::default(),
         }
+    }
+
+    pub fn take_ticket(&self) -> Option<Ticket> {
+        locked(&self.ticket).take()
     }
 
     /// A copy of the state, for one action to work with.

@@ -4,6 +4,7 @@ pub(crate) mod connect;
 pub(crate) mod connection;
 pub(crate) mod dialer;
 pub(super) mod fault_keys;
+pub(crate) mod gathering;
 pub(crate) mod hypervisor;
 pub(crate) mod logged;
 pub(crate) mod member;

@@ -1,29 +1,28 @@
-//! The connection of a verifier where the configuration names no driver. The default, `dummy`, says
-//! that every command succeeds, which would pass a test that never ran.
+//! The connection of an instance that has no machine. If the configuration names no driver, the
+//! default `dummy` would say that every command succeeds, and so pass a test that never ran.
 
 use std::path::Path;
 
-use banquet_sdk::{Connection, Exec, ExitStatus, Output, PortStream, Result, async_trait};
+use banquet_sdk::{Connection, Error, Exec, ExitStatus, Output, PortStream, Result, async_trait};
 
-use crate::plan::no_machine;
-
-pub(crate) struct NoMachine;
+/// Fails each call with this error.
+pub(crate) struct NoMachine(pub fn() -> Error);
 
 #[async_trait]
 impl Connection for NoMachine {
     async fn exec(&self, _exec: &Exec, _output: &dyn Output) -> Result<ExitStatus> {
-        Err(no_machine())
+        Err(self.0())
     }
 
     async fn upload(&self, _locals: &[&Path], _remote: &str) -> Result<()> {
-        Err(no_machine())
+        Err(self.0())
     }
 
     async fn download(&self, _remotes: &[&str], _local: &Path) -> Result<()> {
-        Err(no_machine())
+        Err(self.0())
     }
 
     async fn dial(&self, _port: u16) -> Result<Box<dyn PortStream>> {
-        Err(no_machine())
+        Err(self.0())
     }
 }

@@ -127,9 +127,13 @@ async fn create(machine: &Machine<'_>, state: &mut State) -> Result<(), Failure>
         Cause::Infrastructure
     };
     let expand = |text: &str| machine.lifecycle().expand_install_file(text);
-    let created = match driver.as_installer() {
-        Some(installer) => installer.install(&cx, state, &expand).await,
-        None => driver.create(&cx, state).await,
+    let created = match (driver.as_installer(), driver.as_modules()) {
+        (Some(installer), _) => installer.install(&cx, state, &expand).await,
+        (None, Some(modules)) => {
+            let together = Box::pin(machine.lifecycle().gather(&cx)).await;
+            modules.create_together(&cx, state, &together).await
+        }
+        (None, None) => driver.create(&cx, state).await,
     };
     created.map_err(|error| Failure::plugin(cause, error, &cx, Kind::Driver))?;
     for (key, value) in state.values() {

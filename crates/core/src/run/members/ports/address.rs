@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::expression::{Endpoint, Names, read};
+use crate::expression::{Endpoint, Vocabulary, read_setting};
 use crate::matrix::{Cluster, Instance};
 use crate::plan::{owners, port_variable, suite_variable};
 use crate::run::engine::job::Job;
@@ -87,7 +87,7 @@ fn add_expressions<'a>(
     text: &str,
     own: Option<&Instance>,
 ) {
-    let Ok(Some(template)) = read(text, &Names::of(Some(cluster), own, true)) else {
+    let Ok(Some(template)) = read_setting(text, &Vocabulary::of(Some(cluster), own, true)) else {
         return;
     };
     let endpoints = template.endpoints().iter();

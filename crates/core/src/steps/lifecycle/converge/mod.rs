@@ -81,7 +81,12 @@ impl Describe for Converge {
 #[async_trait]
 impl Execute for Converge {
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
-        cx.machine()?.lifecycle().run_with_hooks().await
+        let machine = cx.machine()?;
+        machine.lifecycle().run_with_hooks().await?;
+        if machine.lifecycle().applies_module() && !machine.work.idempotent {
+            Box::pin(cx.cluster().introduce_members_again()).await?;
+        }
+        Ok(())
     }
 
     async fn perform(&self, machine: &Machine<'_>, state: &mut State) -> Result<(), Failure> {
@@ -175,15 +180,19 @@ async fn provision(machine: &Machine<'_>, state: &mut State) -> Result<Changes, 
     let retry = provisioner.retry(&cx).map_err(failure)?;
     let mut retries = 0;
     let converged = loop {
-        let connection = machine.connect_with(state).await?;
-        if retries == 0 {
-            warn_of_missing_tools(machine, &*connection, state).await;
-        }
-        let result = if provisioner.as_batch().is_some() {
-            machine.lifecycle().converge_in_batch(&cx).await?
+        let result = if let Some(result) = machine.lifecycle().apply_module(&cx, state).await? {
+            result
         } else {
-            scope.leave_batch();
-            provisioner.converge(&cx, &*connection, state).await
+            let connection = machine.connect_with(state).await?;
+            if retries == 0 {
+                warn_of_missing_tools(machine, &*connection, state).await;
+            }
+            if provisioner.as_batch().is_some() {
+                machine.lifecycle().converge_in_batch(&cx).await?
+            } else {
+                scope.leave_batch();
+                provisioner.converge(&cx, &*connection, state).await
+            }
         };
         let error = match result {
             Ok(converged) => break converged,
@@ -204,7 +213,6 @@ async fn provision(machine: &Machine<'_>, state: &mut State) -> Result<Changes, 
             retry.max_retries
         );
         machine.report().warn(message).await;
-        drop(connection);
         tokio::time::sleep(retry.wait_for_retry.0).await;
         // The next one waits for the machine.
         machine.member.connection.forget().await;
