@@ -1,7 +1,7 @@
 //! The one place that names plugins: those of this build.
 
 use std::path::Path;
-#[cfg(any(feature = "ssh", feature = "serverspec"))]
+#[cfg(any(feature = "ssh", feature = "serverspec", feature = "terraform"))]
 use std::sync::Arc;
 
 use banquet_core::matrix::Kind;
@@ -15,13 +15,17 @@ const LATER_NAMES: &[(Kind, &str)] = &[
     (Kind::Driver, "localhost"),
     (Kind::Driver, "metal"),
     (Kind::Driver, "qemu"),
+    (Kind::Driver, "terraform"),
     (Kind::Transport, "docker_cli"),
     (Kind::Transport, "localhost"),
+    (Kind::Transport, "terraform"),
     (Kind::Provisioner, "ansible"),
     (Kind::Provisioner, "compose"),
     (Kind::Provisioner, "nodes"),
     (Kind::Provisioner, "policyfile_zero"),
+    (Kind::Provisioner, "terraform"),
     (Kind::Verifier, "ansible"),
+    (Kind::Verifier, "terraform"),
 ];
 
 /// The plugins of this build, and the executables beside the project in directory `root` and on the
@@ -103,6 +107,14 @@ pub fn builtin() -> Registry {
     registry.add_driver(banquet_openstack::OpenStack::default());
     #[cfg(feature = "proxy")]
     registry.add_driver(banquet_proxy::Proxy);
+    #[cfg(feature = "terraform")]
+    {
+        let inspec = Arc::new(banquet_inspec::Inspec::delegate());
+        registry.add_driver(banquet_terraform::TerraformDriver);
+        registry.add_transport(banquet_terraform::TerraformTransport);
+        registry.add_provisioner(banquet_terraform::TerraformProvisioner);
+        registry.add_verifier(banquet_terraform::TerraformVerifier::new(inspec));
+    }
     #[cfg(feature = "vagrant")]
     registry.add_driver(banquet_vagrant::Vagrant);
     #[cfg(feature = "ansible")]

@@ -29,6 +29,7 @@ const FEATURES: &[(&str, bool, Kind, &str)] = features! {
     "sandbox": Driver "sandbox", Transport "sandbox";
     "serverspec": Verifier "serverspec";
     "ssh": Transport "ssh";
+    "terraform": Driver "terraform", Transport "terraform", Provisioner "terraform", Verifier "terraform";
     "testinfra": Verifier "testinfra";
     "vagrant": Driver "vagrant";
     "winrm": Transport "winrm";

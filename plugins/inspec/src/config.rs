@@ -147,6 +147,15 @@ impl Config {
         {
             profiles.add_local(&cx.root, &directory);
         }
+        self.add_named_profiles(cx, profiles)
+    }
+
+    /// Adds those of `inspec_tests`.
+    pub(crate) fn add_named_profiles(
+        &self,
+        cx: &Context,
+        mut profiles: Profiles,
+    ) -> Result<Profiles> {
         for (index, tests) in self.inspec_tests.0.iter().enumerate() {
             match tests {
                 Tests::Plain(text) => profiles.add_plain(&cx.root, text, index)?,

@@ -38,6 +38,8 @@ pub struct Inspec {
     name: &'static str,
     /// Programs, the one that is preferred first.
     programs: [&'static str; 2],
+    /// Whether another verifier chooses the target and the profiles.
+    is_delegate: bool,
 }
 
 impl Inspec {
@@ -46,6 +48,7 @@ impl Inspec {
         Self {
             name: "inspec",
             programs: ["inspec", "cinc-auditor"],
+            is_delegate: false,
         }
     }
 
@@ -54,6 +57,25 @@ impl Inspec {
         Self {
             name,
             programs: ["cinc-auditor", "inspec"],
+            is_delegate: false,
+        }
+    }
+
+    /// For the verifier `terraform`. It runs only `inspec_tests`, against the target that the setting
+    /// `target_options` describes with InSpec's own options.
+    #[doc(hidden)]
+    pub fn delegate() -> Self {
+        Self {
+            is_delegate: true,
+            ..Self::chef()
+        }
+    }
+
+    fn profiles(&self, cx: &Context, config: &Config) -> Result<Profiles> {
+        if self.is_delegate {
+            config.add_named_profiles(cx, Profiles::default())
+        } else {
+            config.profiles(cx)
         }
     }
 
@@ -99,7 +121,7 @@ impl Verifier for Inspec {
 
     fn check(&self, cx: &Context) -> Result<()> {
         base(cx)?;
-        cx.config::<Config>()?.profiles(cx).map(|_| ())
+        self.profiles(cx, &cx.config()?).map(|_| ())
     }
 
     fn warnings(&self, cx: &Context) -> Vec<Error> {
@@ -111,7 +133,7 @@ impl Verifier for Inspec {
         let config: Config = cx.config()?;
         let program = self.program(&config);
         // A program with a path is checked as a path of the settings.
-        if !program.contains('/') && !config.profiles(cx)?.is_empty() {
+        if !program.contains('/') && !self.profiles(cx, &config)?.is_empty() {
             tool::needs(program, INSTALL)?;
         }
         Ok(())
@@ -129,7 +151,7 @@ impl Verifier for Inspec {
         state: &mut State,
     ) -> Result<Vec<TestCase>> {
         let (config, base) = (cx.config::<Config>()?, base(cx)?);
-        let profiles = config.profiles(cx)?;
+        let profiles = self.profiles(cx, &config)?;
         if profiles.is_empty() {
             cx.note(format!(
                 "no tests in {} and no inspec_tests",
@@ -148,6 +170,10 @@ impl Verifier for Inspec {
             program,
             state,
         };
+        let options = cx.section.values.get("target_options");
+        if let Some(Value::Object(options)) = options.filter(|_| self.is_delegate) {
+            return run.with_options((options.clone(), Vec::new())).await?.0;
+        }
         if let Some(login) = prepared::login(cx, state) {
             if prepared::answers(&login).await {
                 let (cases, is_refused) = run.against(Target::Ssh(login.into())).await?;
@@ -196,9 +222,16 @@ struct Run<'a> {
 impl Run<'_> {
     /// Runs InSpec. Returns its results, and whether the instance refused its login.
     async fn against(&self, target: Target) -> Result<(Result<Vec<TestCase>>, bool)> {
+        let way = target::way(self.cx, target, self.config, self.base)?;
+        self.with_options(way).await
+    }
+
+    async fn with_options(
+        &self,
+        (way, variables): target::Way,
+    ) -> Result<(Result<Vec<TestCase>>, bool)> {
         let (cx, config) = (self.cx, self.config);
         let stage = Stage::new(&cx.kitchen_dir)?;
-        let (way, variables) = target::way(cx, target, config, self.base)?;
         let mut options = Options::of_user(cx)?;
         options.add_target(way);
         options.add_settings(cx, config, &stage)?;

@@ -1,0 +1,77 @@
+//! Finds a workspace that has no record: kitchen-terraform has made it, or files in `.kitchen` were lost.
+
+use banquet_sdk::{Context, State};
+
+use super::place::Place;
+use super::record::{Inputs, Record};
+use crate::NAME;
+use crate::members::WORKSPACE;
+use crate::settings::Module;
+use crate::variables::Variables;
+
+/// Whether the default backend has this workspace. Asking another backend would need an `init`.
+fn exists_locally(cx: &Context, module: &Module, workspace: &str) -> bool {
+    module
+        .path(&cx.root)
+        .join("terraform.tfstate.d")
+        .join(workspace)
+        .is_dir()
+}
+
+/// The deployment that `state` or the name of a workspace proves to be the instance's.
+pub(crate) fn of_instance(cx: &Context, state: &State) -> Option<(Place, Record)> {
+    let (place, module) = (Place::of_instance(cx), Module::of(cx).ok()?);
+    let is_from_gem = cx.identity.cluster.is_none()
+        && state.str("last_action").is_some()
+        && state.get("hostname").is_none();
+    let workspace = match state.str(WORKSPACE) {
+        Some(name) => name.to_owned(),
+        None if is_from_gem => place.usual_workspace(),
+        None => Some(place.own_workspace()).filter(|it| exists_locally(cx, &module, it))?,
+    };
+    let shared = Place::of_cluster(cx).filter(|it| it.own_workspace() == workspace);
+    rebuild(cx, shared.unwrap_or(place), module, workspace)
+}
+
+/// The deployment of a cluster whose members have no states.
+pub(crate) fn of_cluster(cx: &Context) -> Option<(Place, Record)> {
+    let (place, module) = (Place::of_cluster(cx)?, Module::of(cx).ok()?);
+    let workspace = Some(place.own_workspace()).filter(|it| exists_locally(cx, &module, it))?;
+    rebuild(cx, place, module, workspace)
+}
+
+fn rebuild(
+    cx: &Context,
+    place: Place,
+    module: Module,
+    workspace: String,
+) -> Option<(Place, Record)> {
+    let members = cx
+        .peers
+        .0
+        .iter()
+        .filter(|it| place.is_shared && it.driver == NAME);
+    let mut suites: Vec<String> = members.map(|it| it.suite.clone()).collect();
+    if suites.is_empty() {
+        suites.push(cx.identity.suite.clone());
+    }
+    let variables = Variables::configured(cx).ok()?;
+    let mut record = Record::new(cx, &place, module);
+    (record.workspace, record.is_applied) = (Some(workspace), true);
+    record.applied = Inputs { variables, suites };
+    Some((place, record))
+}
+
+/// A warning if the instance's usual workspace exists, although nothing shows who has made it.
+pub(crate) fn describe_foreign_workspace(cx: &Context) -> Option<String> {
+    let (module, workspace) = (
+        Module::of(cx).ok()?,
+        Place::of_instance(cx).usual_workspace(),
+    );
+    (cx.identity.cluster.is_none() && exists_locally(cx, &module, &workspace)).then(|| {
+        format!(
+            "warning: the workspace {workspace} in {} stays, because this instance has not created it. If it is yours, run `terraform destroy` or `tofu destroy` in it",
+            module.name()
+        )
+    })
+}

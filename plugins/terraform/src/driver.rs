@@ -1,0 +1,338 @@
+//! The driver: chooses the deployment of each call, and keeps the instance's state up to date.
+
+use banquet_sdk::{
+    Capabilities, Changes, Context, Driver, Error, Finding, InsideFault, LinkFault, LocalPath,
+    Modules, Orphan, PluginInfo, Power, Result, Section, State, Status, async_trait,
+};
+use banquet_sdk_tools::power_commands;
+use serde_json::{Map, Value, json};
+
+use crate::NAME;
+use crate::deployment::place::Place;
+use crate::deployment::record::Record;
+use crate::deployment::{Current, Deployment, recovery, work_on};
+use crate::members::{self, creates_machines};
+use crate::provisioner::ProvisionerSettings;
+use crate::settings::{ClientSettings, Module, Settings};
+use crate::tool::client;
+use crate::variables::{Layer, VariableSettings, Variables};
+
+/// Creates resources and machines by applying a module.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct TerraformDriver;
+
+#[async_trait]
+impl Driver for TerraformDriver {
+    fn info(&self) -> PluginInfo {
+        PluginInfo::of::<ClientSettings>(NAME, "a module of OpenTofu or Terraform")
+            .with::<VariableSettings>()
+            .with::<Settings>()
+            .paths(ClientSettings::paths())
+            .paths(VariableSettings::paths())
+            .paths([LocalPath::directory("/plugin_directory")])
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            power: Power::ALL.into(),
+            ..Capabilities::default()
+        }
+    }
+
+    fn check(&self, cx: &Context) -> Result<()> {
+        if Module::of(cx)?.options.parallelism == 0 {
+            return Err(Error::config("/parallelism", "it must be at least 1"));
+        }
+        Ok(())
+    }
+
+    fn warnings(&self, cx: &Context) -> Vec<Error> {
+        Layer::of(&cx.section).unwrap_or_default().warnings()
+    }
+
+    async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
+        self.create_together(cx, state, std::slice::from_ref(cx))
+            .await
+    }
+
+    async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
+        self.destroy_together(cx, state, std::slice::from_ref(cx))
+            .await
+    }
+
+    async fn dissolve(&self, cx: &Context) -> Result<()> {
+        let (place, initial) = match Place::of_cluster(cx).filter(Place::exists) {
+            Some(place) => (place, None),
+            None => match recovery::of_cluster(cx) {
+                Some((place, record)) => (place, Some(record)),
+                None => return Ok(()),
+            },
+        };
+        let work = async |deployment: &mut Deployment<'_>| {
+            deployment
+                .destroy(current_settings(cx))
+                .await
+                .map(|()| Changes::Unknown)
+        };
+        work_on(cx, &place, initial, "dissolve".into(), work)
+            .await
+            .map(drop)
+    }
+
+    async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
+        let exists = match Place::find(cx) {
+            Some(place) if place.is_shared => Record::read(&place)?
+                .is_some_and(|it| it.applied.suites.contains(&cx.identity.suite)),
+            Some(_) => true,
+            None => recovery::of_instance(cx, state).is_some(),
+        };
+        Ok(if exists {
+            power_commands::status(state)
+        } else {
+            Status::Absent
+        })
+    }
+
+    async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
+        let settings: Settings = cx.config()?;
+        let command = settings.power_command(power);
+        power_commands::switch(cx, NAME, command, settings.reboot_timeout.0, state, power).await
+    }
+
+    fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {
+        let settings: Settings = cx.config().ok()?;
+        power_commands::lacks(NAME, settings.power_command(power), power)
+    }
+
+    fn lacks_link(&self, cx: &Context, _fault: LinkFault) -> Option<Error> {
+        lacks_machine(cx)
+    }
+
+    fn lacks_inside(&self, cx: &Context, _fault: &InsideFault) -> Option<Error> {
+        lacks_machine(cx)
+    }
+
+    fn as_modules(&self) -> Option<&dyn Modules> {
+        Some(self)
+    }
+
+    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
+        let client = Module::of(cx)?.options.client;
+        let missing = client::find(client.as_deref(), None, &cx.root).err();
+        // The transport checks its own `client`.
+        let missing = missing.filter(|_| cx.plugins.transport != NAME || client.is_some());
+        Ok(missing.into_iter().map(Finding::from).collect())
+    }
+
+    async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
+        let mut orphans = Vec::new();
+        for place in Place::list(cx)? {
+            if let Some(Record {
+                owner,
+                module,
+                workspace: Some(workspace),
+                ..
+            }) = Record::read(&place)?
+            {
+                let mut orphan =
+                    Orphan::new(owner, format!("workspace {workspace} in {}", module.name()));
+                orphan.names.push(workspace);
+                orphans.push(orphan);
+            }
+        }
+        Ok(orphans)
+    }
+}
+
+#[async_trait]
+impl Modules for TerraformDriver {
+    fn has_machine(&self, state: &State) -> bool {
+        state.get("hostname").is_some()
+    }
+
+    fn outputs(&self, state: &State) -> Map<String, Value> {
+        members::output_values(state)
+    }
+
+    fn test_variables(&self, cx: &Context, _state: &State) -> Vec<(String, String)> {
+        let place = Place::of_instance(cx);
+        let record = Record::read(&place).ok().flatten();
+        record.map(|it| it.environment(&place)).unwrap_or_default()
+    }
+
+    async fn create_together(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        together: &[Context],
+    ) -> Result<()> {
+        let (module, variables) = (Module::of(cx)?, Variables::configured(cx)?);
+        let (place, needs_machine) = (choose_place(cx), creates_machines(cx));
+        if needs_machine && cx.plugins.transport == NAME {
+            return Err(Error::unsupported("the transport terraform cannot reach a machine")
+                .hint("Use the transport ssh or winrm, and move `root_module_directory` and `client` to the driver."));
+        }
+        let suites = list_suites(cx, &place, together)?;
+        let recovered = recovery::of_instance(cx, state).filter(|(found, _)| *found == place);
+        let initial = recovered.map_or_else(|| Record::new(cx, &place, module.clone()), |it| it.1);
+        // A missing tool must leave nothing behind.
+        initial.program(&cx.root)?;
+        let request = json!(["create", suites]).to_string();
+        let work = async |deployment: &mut Deployment<'_>| {
+            deployment.configure(&module).await?;
+            deployment.prepare().await?;
+            if needs_machine {
+                deployment.add_members(&suites, variables).await?;
+            }
+            Ok(Changes::Unknown)
+        };
+        work_on(cx, &place, Some(initial), request, work).await?;
+        update_state(cx, &place, state, needs_machine)?;
+        state.checkpoint()
+    }
+
+    async fn destroy_together(
+        &self,
+        cx: &Context,
+        state: &mut State,
+        together: &[Context],
+    ) -> Result<()> {
+        let Ok((place, initial)) = find_deployment(cx, state) else {
+            if let Some(warning) = recovery::describe_foreign_workspace(cx) {
+                cx.note(warning).await;
+            }
+            return Ok(());
+        };
+        let suites: Vec<String> = together
+            .iter()
+            .map(|it| it.identity.suite.clone())
+            .collect();
+        let request = json!(["destroy", suites]).to_string();
+        let work = async |deployment: &mut Deployment<'_>| {
+            let removed = deployment
+                .remove_members(&suites, current_settings(cx))
+                .await;
+            removed.map(|()| Changes::Unknown)
+        };
+        work_on(cx, &place, initial, request, work).await.map(drop)
+    }
+
+    async fn apply(&self, cx: &Context, state: &mut State, settings: &Section) -> Result<Changes> {
+        let changes = run_module(cx, state, settings, Action::Apply).await?;
+        self.refresh(cx, state)?;
+        // The kitchen masks sensitive outputs from here on.
+        state.checkpoint()?;
+        if settings.parse::<ProvisionerSettings>()?.idempotent
+            && let Changes::Changed(changes) = self.plan(cx, state, settings).await?
+        {
+            let message = format!(
+                "the plan after the apply is not empty: {}",
+                changes.join("; ")
+            );
+            return Err(Error::action(message));
+        }
+        Ok(changes)
+    }
+
+    async fn plan(&self, cx: &Context, state: &State, settings: &Section) -> Result<Changes> {
+        run_module(cx, state, settings, Action::Plan).await
+    }
+
+    fn refresh(&self, cx: &Context, state: &mut State) -> Result<()> {
+        Place::find(cx).map_or(Ok(()), |place| update_state(cx, &place, state, false))
+    }
+}
+
+#[derive(Clone, Copy, Debug, serde::Serialize)]
+enum Action {
+    Apply,
+    Plan,
+}
+
+async fn run_module(
+    cx: &Context,
+    state: &State,
+    settings: &Section,
+    action: Action,
+) -> Result<Changes> {
+    let (module, (place, initial)) = (Module::of(cx)?, find_deployment(cx, state)?);
+    let variables = Variables {
+        driver: Layer::of(&cx.section)?,
+        provisioner: Layer::of(settings)?,
+    };
+    let request = json!([action, variables]).to_string();
+    let work = async |deployment: &mut Deployment<'_>| {
+        deployment.configure(&module).await?;
+        deployment.prepare().await?;
+        match action {
+            Action::Apply => deployment.converge(variables).await,
+            Action::Plan => deployment.plan(variables).await,
+        }
+    };
+    work_on(cx, &place, initial, request, work).await
+}
+
+fn choose_place(cx: &Context) -> Place {
+    let shared = Place::of_cluster(cx).filter(|_| creates_machines(cx));
+    shared.unwrap_or_else(|| Place::of_instance(cx))
+}
+
+/// The instance's deployment, with a record for it if it has none.
+fn find_deployment(cx: &Context, state: &State) -> Result<(Place, Option<Record>)> {
+    let recovered =
+        || recovery::of_instance(cx, state).map(|(place, record)| (place, Some(record)));
+    let found = Place::find(cx)
+        .map(|place| (place, None))
+        .or_else(recovered);
+    found.ok_or_else(|| {
+        Error::unsupported("the instance has no workspace").hint("Run `kitchen create` first.")
+    })
+}
+
+/// The suites of `together` that share `place`. One apply creates them, so their settings must agree.
+fn list_suites(cx: &Context, place: &Place, together: &[Context]) -> Result<Vec<String>> {
+    let settings = |cx: &Context| Ok::<_, Error>((Module::of(cx)?, Layer::of(&cx.section)?));
+    let (own, mut suites) = (settings(cx)?, Vec::new());
+    for other in together
+        .iter()
+        .filter(|it| it.plugins.driver == NAME && choose_place(it) == *place)
+    {
+        if settings(other)? != own {
+            let (first, second) = (&cx.identity.suite, &other.identity.suite);
+            return Err(Error::unsupported(format!(
+                "{first} and {second} have different settings of the driver, but one apply creates both"
+            ))
+            .hint("Only `power` may differ. For values by suite, give the module a map as a variable."));
+        }
+        suites.push(other.identity.suite.clone());
+    }
+    Ok(suites)
+}
+
+/// None for an instance that the configuration has lost, and for invalid settings.
+fn current_settings(cx: &Context) -> Option<Current> {
+    let of_transport = cx
+        .transport
+        .as_ref()
+        .filter(|_| cx.plugins.transport == NAME);
+    let is_configured =
+        !cx.section.values.is_empty() || of_transport.is_some() || cx.plugins.provisioner == NAME;
+    let current = Current {
+        options: Module::of(cx).ok()?.options,
+        variables: Variables::configured(cx).ok()?,
+    };
+    is_configured.then_some(current)
+}
+
+fn update_state(cx: &Context, place: &Place, state: &mut State, needs_machine: bool) -> Result<()> {
+    match Record::read(place)? {
+        Some(record) => members::update_state(cx, (place, &record), state, needs_machine),
+        None => Ok(()),
+    }
+}
+
+fn lacks_machine(cx: &Context) -> Option<Error> {
+    let error =
+        Error::unsupported("its module has no output `kitchen_members`, so it has no machine");
+    (!creates_machines(cx)).then_some(error)
+}

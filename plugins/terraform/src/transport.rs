@@ -1,0 +1,66 @@
+//! The transport of kitchen-terraform 7. It has settings for the driver, and reaches no machine.
+
+use std::process::Command;
+
+use banquet_sdk::{
+    Connection, Context, Error, Finding, LoginCommand, PluginInfo, Result, State, Target,
+    Transport, async_trait,
+};
+use banquet_sdk_tools::os;
+
+use crate::NAME;
+use crate::deployment::place::Place;
+use crate::deployment::record::Record;
+use crate::settings::{ClientSettings, Module};
+use crate::tool::client;
+
+/// Tells [`TerraformDriver`](crate::TerraformDriver) where the module and the tool are.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct TerraformTransport;
+
+#[async_trait]
+impl Transport for TerraformTransport {
+    fn info(&self) -> PluginInfo {
+        PluginInfo::of::<ClientSettings>(
+            NAME,
+            "names the module and the tool for the driver terraform",
+        )
+        .paths(ClientSettings::paths())
+    }
+
+    async fn connect(&self, _cx: &Context, _state: &State) -> Result<Box<dyn Connection>> {
+        Err(
+            Error::unsupported("the transport terraform runs no commands")
+                .hint("Use it only with the driver terraform."),
+        )
+    }
+
+    /// A shell in the module's directory, in which the tool uses the instance's workspace.
+    async fn login(&self, cx: &Context, _state: &State) -> Result<LoginCommand> {
+        let place = Place::of_instance(cx);
+        let record = Record::read(&place)?.filter(|it| it.workspace.is_some());
+        let missing = || {
+            Error::unsupported("the instance has no workspace").hint("Run `kitchen create` first.")
+        };
+        let record = record.ok_or_else(missing)?;
+        let shell = match std::env::var_os("SHELL") {
+            _ if os::IS_WINDOWS => "powershell".into(),
+            configured => configured.unwrap_or_else(|| "sh".into()),
+        };
+        let mut command = Command::new(shell);
+        command
+            .current_dir(record.module.path(&cx.root))
+            .envs(record.environment(&place));
+        Ok(LoginCommand(command))
+    }
+
+    fn target(&self, _cx: &Context, _state: &State) -> Result<Target> {
+        Ok(Target::Local)
+    }
+
+    async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
+        let client = Module::of(cx)?.options.client;
+        let missing = client::find(client.as_deref(), None, &cx.root).err();
+        Ok(missing.into_iter().map(Finding::from).collect())
+    }
+}
