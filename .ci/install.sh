@@ -138,6 +138,8 @@ install_requirement() {
         install_for_qemu
         fixtures/known-failures/unsynced-writes/build
         ;;
+    opentofu) install_conda_package opentofu tofu ;;
+    providers) install_providers ;;
     moto) install_for_ec2 ;;
     winrm) install_for_windows ;;
     apparmor) install_apparmor_parser ;;
@@ -161,6 +163,21 @@ install_for_ec2() {
     install_python_packages moto 'moto[server,ec2]'
     export BANQUET_MOTO=$tools/moto/bin/python
     images+=(debian-ssh)
+}
+
+# conda-forge has all providers under Terraform's registry and in the namespace hashicorp.
+install_providers() {
+    local prefix=$tools/providers host source
+    export BANQUET_PROVIDERS=$prefix/mirror
+    [ ! -d "$BANQUET_PROVIDERS" ] || return 0
+    micromamba create -qy -p "$prefix" -c conda-forge --no-deps terraform-provider-{docker,local} >/dev/null
+    for host in registry.{opentofu.org,terraform.io}; do
+        for source in kreuzwerker/docker hashicorp/local; do
+            mkdir -p "$prefix/new/$host/${source%/*}"
+            cp -al "$prefix"/plugins/*/hashicorp/"${source#*/}" "$prefix/new/$host/$source"
+        done
+    done
+    mv "$prefix/new" "$BANQUET_PROVIDERS"
 }
 
 install_for_vagrant() {

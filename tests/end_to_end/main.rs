@@ -23,6 +23,8 @@ mod serve;
 mod steps;
 mod stored_data;
 mod support;
+#[cfg(target_os = "linux")]
+mod terraform;
 mod test_kitchen;
 mod tooling;
 mod verdicts;

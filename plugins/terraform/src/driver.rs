@@ -96,7 +96,21 @@ impl Driver for TerraformDriver {
     async fn power(&self, cx: &Context, state: &mut State, power: Power) -> Result<()> {
         let settings: Settings = cx.config()?;
         let command = settings.power_command(power);
-        power_commands::switch(cx, NAME, command, settings.reboot_timeout.0, state, power).await
+        power_commands::switch(cx, NAME, command, settings.reboot_timeout.0, state, power).await?;
+        if power != Power::Start || !settings.refresh_after_start {
+            return Ok(());
+        }
+        let (place, initial) = find_deployment(cx, state)?;
+        // A refresh for another member may have begun before this one was on.
+        let request = json!(["refresh", cx.identity.suite]).to_string();
+        let work = async |deployment: &mut Deployment<'_>| deployment.refresh().await;
+        work_on(cx, &place, initial, request, work).await?;
+        update_state(cx, &place, state, true)?;
+        state.checkpoint()
+    }
+
+    fn may_change_address(&self) -> bool {
+        true
     }
 
     fn lacks_power(&self, cx: &Context, power: Power) -> Option<Error> {

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use banquet_sdk::{Context, Error, Result, State, lenient};
-use banquet_sdk_tools::power_commands::MACHINE_ID;
+use banquet_sdk_tools::power_commands::{MACHINE_ID, POWER};
 use banquet_sdk_tools::{files, text};
 use regex::Regex;
 use serde::Deserialize;
@@ -161,7 +161,9 @@ pub(crate) fn update_state(
     state.set(OUTPUTS, outputs);
     state.set(VARIABLES, record.applied.variables.values());
     let suite = &cx.identity.suite;
-    let is_offered = entry(record, suite).is_some() && cx.plugins.transport != NAME;
+    // A machine that is off may have no address.
+    let is_on = state.get(POWER).is_none();
+    let is_offered = is_on && entry(record, suite).is_some() && cx.plugins.transport != NAME;
     if needs_machine || is_offered {
         let login = login(record, suite)?;
         set_login(cx, (place, record), login, state);

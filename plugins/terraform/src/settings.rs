@@ -80,6 +80,9 @@ with_defaults! {
         /// `reboot`, `pause` and `resume`.
         #[schemars(with = "BTreeMap<String, String>")]
         pub power: HashMap<Power, String>,
+        /// Whether `start` is followed by `apply -refresh-only`, for machines that come back at another
+        /// address.
+        pub refresh_after_start: bool = false,
         /// Seconds that a reboot over the transport may take.
         pub reboot_timeout: Seconds = seconds(300),
         /// Without effect: the kitchen prints the progress itself.

@@ -7,6 +7,7 @@
 //! - [`stand_ins`] has servers and data that replace real ones.
 //! - [`network_faults`] tests the effects of a back end of network faults.
 //! - [`monitoring`] tests the monitor of a driver.
+//! - [`opentofu`] keeps that tool away from registries.
 //! - [`releases`] has the files that releases stored.
 //! - [`measure`] and [`memory`] measure time and memory.
 
@@ -18,6 +19,7 @@ pub mod measure;
 pub mod memory;
 pub mod monitoring;
 pub mod network_faults;
+pub mod opentofu;
 mod plugin;
 mod process;
 pub mod releases;

@@ -83,6 +83,8 @@ fn check_requirement(need: &str) -> Result<(), String> {
             .and_then(|()| small_guest().map(drop)),
         "qemu-nats" if repository().join(NATS_RECIPE).join("images/version").exists() => check_requirement("qemu"),
         "qemu-nats" => Err(format!("run {NATS_RECIPE}/build")),
+        "opentofu" => check_command("tofu", &["version"]),
+        "providers" => crate::opentofu::providers().and_then(|_| check_requirement("opentofu")),
         "metal" => crate::stand_ins::lab::check(),
         "openstack" => check_images(&["debian-openstack"]),
         // An image on top of Debian, with what the need is named after: `docker-ssh`.

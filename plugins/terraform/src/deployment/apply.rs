@@ -15,12 +15,19 @@ use crate::variables::Variables;
 
 /// The exit code of `plan -detailed-exitcode` for a plan that is not empty.
 const HAS_CHANGES: i32 = 2;
+const REFRESH: &str = "-refresh=true";
 
 impl Deployment<'_> {
     /// Applies the module to the present members, with these variables.
     pub async fn converge(&mut self, variables: Variables) -> Result<Changes> {
         self.update_modules().await?;
-        self.apply(self.present_inputs(variables), true).await
+        self.apply(self.present_inputs(variables), REFRESH).await
+    }
+
+    /// Reads the resources again, and changes only the state and the outputs.
+    pub async fn refresh(&mut self) -> Result<Changes> {
+        self.apply(self.record.applied.clone(), "-refresh-only")
+            .await
     }
 
     /// The changes that [`Self::converge`] would make.
@@ -75,14 +82,23 @@ impl Deployment<'_> {
         if !self.record.is_applied {
             inputs.variables.provisioner = current.provisioner;
         }
-        self.apply(inputs, true).await.map(drop)
+        self.apply(inputs, REFRESH).await.map(drop)
     }
 
     /// Applies the module with another list of suites, and warns if that changes other members.
     pub(super) async fn change_members(&mut self, inputs: Inputs) -> Result<()> {
         let before = self.record.clone();
         // A refresh would find members that a fault has switched off, and the apply would repair them.
-        self.apply(inputs, before.outputs.is_none()).await?;
+        let is_complete = before.outputs.is_some();
+        self.apply(
+            inputs,
+            if is_complete {
+                "-refresh=false"
+            } else {
+                REFRESH
+            },
+        )
+        .await?;
         let changed = members::list_changed(&before, &self.record);
         if !changed.is_empty() {
             let warning = format!(
@@ -94,10 +110,9 @@ impl Deployment<'_> {
         Ok(())
     }
 
-    async fn apply(&mut self, inputs: Inputs, refresh: bool) -> Result<Changes> {
-        let refresh = format!("-refresh={refresh}");
+    async fn apply(&mut self, inputs: Inputs, refresh_option: &str) -> Result<Changes> {
         let call = self
-            .module_call(&["apply", "-auto-approve", &refresh], &inputs)
+            .module_call(&["apply", "-auto-approve", refresh_option], &inputs)
             .await?;
         let ended = self
             .run_installed(&call, Some(Running::Apply(inputs)), show_progress)

@@ -1,0 +1,232 @@
+//! `fixtures/terraform-cluster`: containers of the docker provider as members.
+
+use banquet_test_kit::ask_docker;
+
+use super::*;
+
+/// A copy of the fixture whose cluster has a name of its own, and with it the containers.
+struct Cluster {
+    project: Project,
+    name: String,
+}
+
+impl Cluster {
+    /// `steps` replace those of the fixture.
+    fn new(test: &str, steps: Option<&str>) -> Option<Self> {
+        let project = (needs("providers") && needs("docker-links"))
+            .then(|| Project::copy_of("fixtures/terraform-cluster"))?;
+        let name = format!("{test}{}", std::process::id());
+        let mut text = project
+            .read("kitchen.yml")
+            .replace("name: register", &format!("name: {name}"));
+        if let Some(steps) = steps {
+            text.replace_range(
+                text.find("  steps:\n").unwrap()..,
+                &format!("  steps:{steps}"),
+            );
+        }
+        let project = offline(project.file("kitchen.yml", &text));
+        Some(Self { project, name })
+    }
+
+    fn edit(&self, file: &str, old: &str, new: &str) {
+        let text = self.project.read(file);
+        assert!(text.contains(old), "{old}");
+        self.project.write(file, &text.replace(old, new));
+    }
+
+    fn containers(&self) -> usize {
+        ask_docker(&["ps", "-aq", "-f", &format!("name=^{}-", self.name)])
+            .lines()
+            .count()
+    }
+
+    #[track_caller]
+    fn assert_gone(&self) {
+        let networks = ask_docker(&["network", "ls", "-q", "-f", &format!("name={}-", self.name)]);
+        assert_eq!((self.containers(), networks.as_str()), (0, ""));
+        assert_eq!(list(&self.project, "machines/terraform.tfstate.d"), [""; 0]);
+    }
+}
+
+#[test]
+fn one_apply_creates_three_members_that_pass_a_partition_test() {
+    let Some(cluster) = Cluster::new("gate", None) else {
+        return;
+    };
+    let ran = cluster
+        .project
+        .kitchen("test --gate")
+        .succeeds()
+        .prints("In force: partition");
+    let calls = [
+        "Apply complete! Resources: 4 added",
+        "Apply complete!",
+        "Destroy complete!",
+    ];
+    assert_eq!(calls.map(|it| ran.out.matches(it).count()), [1, 1, 1]);
+    cluster.assert_gone();
+}
+
+#[test]
+fn members_come_and_go_while_another_one_is_off() {
+    let steps = r"
+  - converge node1 node2
+  - kill node2
+  - create node3
+  - destroy node1
+  - {step: run, command: 'test $(docker ps -q -f network={{outputs.network}} | wc -l) = 1'}
+  - create node1
+  - start node2
+  - converge node1 node3
+  - wait node1 node2 node3
+  - {step: exec node3, command: curl -fsS node1:8080/copy node2:8080/copy}
+";
+    let Some(cluster) = Cluster::new("scale", Some(steps)) else {
+        return;
+    };
+    cluster
+        .project
+        .kitchen("test")
+        .succeeds()
+        .prints_no("also changed");
+    cluster.assert_gone();
+}
+
+#[test]
+fn members_follow_an_upgrade_that_replaces_their_machines() {
+    let steps = r"
+  - {step: exec node1 node2, command: touch /tmp/old}
+  - {step: converge node1 node2, provisioner: terraform, variables: {release: '2'}}
+  - {step: exec node1, command: 'test ! -e /tmp/old && grep node2 /etc/hosts && ping -c 1 node2'}
+  - destroy node2
+  - create node2
+  - {step: exec node1 node2, command: 'grep -x 2 /release'}
+";
+    let Some(cluster) = Cluster::new("upgrade", Some(steps)) else {
+        return;
+    };
+    cluster.project.write(
+        "machines/release.tf",
+        "variable \"release\" { default = \"1\" }\n",
+    );
+    let upload = "  upload {\n    file = \"/release\"\n    content = var.release\n  }\n  upload {";
+    cluster.edit("machines/main.tf", "  upload {", upload);
+    let ran = cluster.project.kitchen("test").succeeds();
+    assert_eq!(
+        ran.out.matches("Apply complete!").count(),
+        4,
+        "{}",
+        ran.transcript()
+    );
+    cluster.assert_gone();
+}
+
+#[test]
+fn hooks_of_all_members_see_their_machines_until_the_destroy() {
+    let Some(cluster) = Cluster::new("hooks", Some(" [converge node1 node2 node3]")) else {
+        return;
+    };
+    let hooks = "lifecycle:\n  pre_destroy:\n  - local: test $KITCHEN_SUITE_NAME != node3 || { sleep 3; test ! -e refuse; }\n  \
+                 - {remote: 'true', skippable: true}\nplatforms:";
+    cluster.edit("kitchen.yml", "platforms:", hooks);
+    cluster.project.kitchen("create").succeeds();
+    cluster.project.write("refuse", "");
+    assert_ne!(cluster.project.kitchen("destroy").code, Some(0));
+    assert_eq!(cluster.containers(), 1);
+    std::fs::remove_file(cluster.project.path().join("refuse")).unwrap();
+    cluster.project.kitchen("destroy").succeeds();
+    cluster.assert_gone();
+}
+
+#[test]
+fn a_module_that_ignores_the_suites_cannot_lose_a_member() {
+    let Some(cluster) = Cluster::new("fixed", Some(" [converge node1 node2, destroy node1]"))
+    else {
+        return;
+    };
+    cluster.edit(
+        "machines/main.tf",
+        "= var.kitchen_suites",
+        "= toset([\"node1\", \"node2\"])",
+    );
+    cluster
+        .project
+        .kitchen("test --destroy=always")
+        .exits(3)
+        .complains("still has `node1`");
+    cluster.assert_gone();
+}
+
+#[test]
+fn a_failed_apply_is_not_repeated_for_each_member() {
+    let Some(cluster) = Cluster::new("failed", None) else {
+        return;
+    };
+    cluster.edit("machines/main.tf", "CAP_NET_ADMIN", "CAP_UNKNOWN");
+    let ran = cluster
+        .project
+        .kitchen("create")
+        .exits(20)
+        .complains("CAP_UNKNOWN");
+    assert_eq!(ran.out.matches("Plan: ").count(), 1);
+    cluster.edit("machines/main.tf", "CAP_UNKNOWN", "CAP_NET_ADMIN");
+    cluster.project.kitchen("create").succeeds();
+    assert_eq!(cluster.containers(), 3);
+}
+
+#[test]
+fn destroy_finds_a_cluster_without_its_files() {
+    let Some(cluster) = Cluster::new("lost", None) else {
+        return;
+    };
+    cluster.project.kitchen("create").succeeds();
+    std::fs::remove_dir_all(cluster.project.path().join(".kitchen")).unwrap();
+    cluster.project.kitchen("destroy").succeeds();
+    cluster.assert_gone();
+}
+
+/// Kills the kitchen once in each phase, `delay` milliseconds after the line that begins it.
+fn kill_in_each_phase(test: &str, delay: u64) {
+    let steps = " [converge node1 node2 node3, destroy node2, create node2, converge node2]";
+    let Some(cluster) = Cluster::new(test, Some(steps)) else {
+        return;
+    };
+    for line in [
+        "Creating <node3",
+        "Plan: 4 to add",
+        "docker_network.cluster: Creating",
+        "docker_network.cluster: Creation complete",
+        "\"]: Creation complete",
+        "Step 2 of 4",
+        "Plan: 0 to add, 0 to change, 1 to destroy",
+        "Plan: 1 to add",
+        "Plan: 0 to add, 0 to change, 4 to destroy",
+        "docker_network.cluster: Destroying",
+    ] {
+        let running = cluster.project.start("test").until(line);
+        std::thread::sleep(Duration::from_millis(delay));
+        running.signal("KILL").wait();
+        cluster
+            .project
+            .kitchen("destroy")
+            .succeeds()
+            .prints_no("may remain");
+        cluster.assert_gone();
+    }
+}
+
+#[test]
+fn ten_kills_at_the_start_of_phases_leave_nothing() {
+    kill_in_each_phase("first", 0);
+}
+
+#[test]
+fn ten_kills_during_requests_leave_nothing() {
+    kill_in_each_phase("second", 120);
+}
+
+#[test]
+fn ten_kills_within_phases_leave_nothing() {
+    kill_in_each_phase("third", 700);
+}

@@ -1,0 +1,76 @@
+//! The verifier, with the real tool and a stand-in for InSpec that notes what it was given.
+
+use serde_json::{Value, json};
+
+use super::*;
+
+fn verified_project(keys: &str) -> Option<Project> {
+    let verifier = format!("verifier: {{name: terraform, inspec: ./stand-in, {keys}}}");
+    let project = project("variables: {text: hello}", &verifier).filter(|_| needs("python3"))?;
+    let project = project.file(
+        "module/hosts.tf",
+        "output \"hosts\" { value = [\"one\", \"two\"] }\n",
+    );
+    project.write_script(
+        "stand-in",
+        include_str!("../../../plugins/inspec/tests/stand-in"),
+    );
+    let profiles = ["test/integration/app", "bad"].into_iter();
+    Some(profiles.fold(project, |project, it| {
+        project.file(&format!("{it}/controls/a.rb"), "")
+    }))
+}
+
+#[test]
+fn outputs_are_inputs_and_hosts() {
+    let systems = "systems: [{name: web, backend: ssh, hosts_output: hosts, user: tester, password: hunter22, \
+                   attrs_outputs: {greeting: text}, controls: [only]}]";
+    let Some(project) = verified_project(systems) else {
+        return;
+    };
+    project
+        .kitchen("verify")
+        .succeeds()
+        .prints_in_order(&["ok: web on one: only", "ok: web on two: only"]);
+    let seen: Value = serde_json::from_str(&project.read("seen.json")).unwrap();
+    let options =
+        ["backend", "host", "user", "password", "controls"].map(|it| &seen["options"][it]);
+    assert_eq!(
+        json!(options),
+        json!(["ssh", "two", "tester", "hunter22", ["only"]])
+    );
+    let inputs = ["text", "output_text", "input_text", "greeting"].map(|it| &seen["inputs"][0][it]);
+    assert_eq!(json!(inputs), json!(vec!["hello"; 4]));
+}
+
+#[test]
+fn fail_fast_skips_the_later_systems() {
+    let systems =
+        "systems: [{name: a, backend: local, profile_locations: [bad]}, {name: b, backend: local}]";
+    let Some(project) = verified_project(systems) else {
+        return;
+    };
+    project.kitchen("verify").exits(10).prints_no("verifying b");
+    let slow = project
+        .read("kitchen.yml")
+        .replace("systems:", "fail_fast: false, systems:");
+    project.write("kitchen.yml", &slow);
+    project
+        .kitchen("verify")
+        .exits(10)
+        .prints("2 tests: 1 passed, 1 failed");
+}
+
+#[test]
+fn a_missing_output_is_a_mistake_in_the_files() {
+    let Some(project) = verified_project("systems: [{name: a, backend: ssh, hosts_output: host}]")
+    else {
+        return;
+    };
+    project
+        .kitchen("verify")
+        .exits(3)
+        .complains("`systems.0.hosts_output` (")
+        .complains("the module has no output `host`")
+        .complains("It has hosts, text.");
+}

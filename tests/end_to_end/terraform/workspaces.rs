@@ -1,0 +1,223 @@
+//! The life cycle of kitchen-terraform, and whose workspaces the kitchen touches.
+
+use super::*;
+
+const FIRST: &str = "module/made/kitchen-terraform-app-local-first";
+
+#[test]
+fn create_makes_the_workspace_and_converge_applies() {
+    let Some(project) = project("variables: {text: one}", "") else {
+        return;
+    };
+    project.kitchen("create").succeeds();
+    assert_eq!(list(&project, "module/terraform.tfstate.d"), [WORKSPACE]);
+    assert!(resources(&project).is_empty() && !project.has("module/.terraform"));
+    project.kitchen("converge").succeeds().prints_in_order(&[
+        "terraform_data.first: Creating...",
+        "terraform_data.first: Creation complete",
+    ]);
+    assert_eq!(project.read(FIRST), "one");
+    project.write("kitchen.yml", &configuration("variables: {text: two}", ""));
+    project.kitchen("converge").succeeds();
+    assert_eq!(project.read(FIRST), "two");
+    project.kitchen("destroy").succeeds();
+    assert_nothing_remains(&project);
+}
+
+#[test]
+fn the_transport_of_version_7_names_the_module_and_the_client() {
+    let Some(project) = project("", "") else {
+        return;
+    };
+    let text = "driver: terraform\nprovisioner: terraform\nplatforms: [{name: local}]\nsuites: [{name: app}]\n\
+                transport: {name: terraform, root_module_directory: module, client: ./my tool}\n";
+    let project = project.file("kitchen.yml", text).script(
+        "my tool",
+        "#!/bin/sh\necho \"$1\" >> ../calls\nexec tofu \"$@\"\n",
+    );
+    project.kitchen("converge").succeeds();
+    assert!(project.has(FIRST) && project.read("calls").contains("apply"));
+}
+
+#[test]
+fn values_of_variables_stay_text_and_keep_their_types() {
+    let driver = r#"variable_files: ["a b.tfvars"], variables: {text: "a\"b $(touch x) `id` ${y}", size: 2,
+        escaped: '[\"a\", \"b\"]', tags: {k: [1]}, file: overridden}"#;
+    let Some(project) = project(driver, "") else {
+        return;
+    };
+    let module = r#"
+variable "size" { type = number }
+variable "escaped" { type = list(string) }
+variable "tags" { type = map(list(number)) }
+variable "file" {}
+output "all" { value = "${var.size + 1} ${var.escaped[1]} ${var.tags.k[0]} ${var.file}" }
+"#;
+    let project = project
+        .file("module/more.tf", module)
+        .file("a b.tfvars", "file = \"wins\"\n");
+    project.kitchen("converge").succeeds();
+    assert_eq!(project.read(FIRST), "a\"b $(touch x) `id` ${y}");
+    assert!(
+        project
+            .read(".kitchen/app-local.yml")
+            .contains("3 b 1 wins")
+    );
+}
+
+#[test]
+fn a_backend_gets_its_settings_and_not_the_users_state() {
+    let Some(project) = project("backend_configurations: {workspace_dir: ../states}", "") else {
+        return;
+    };
+    by_hand(&project, "apply -auto-approve");
+    let own_state = project.read("module/terraform.tfstate");
+    project.write(
+        "module/backend.tf",
+        "terraform {\n  backend \"local\" { path = \"../other\" }\n}\n",
+    );
+    project
+        .kitchen("converge")
+        .exits(3)
+        .complains("does not copy to the backend");
+    assert_eq!(project.read("module/terraform.tfstate"), own_state);
+    std::fs::remove_file(project.path().join("module/terraform.tfstate")).unwrap();
+    project.kitchen("converge").succeeds();
+    assert!(project.has(&format!("states/{WORKSPACE}/terraform.tfstate")));
+    project.kitchen("destroy").succeeds();
+    assert_eq!(
+        (resources(&project), list(&project, "states")),
+        (vec!["default-first".into()], vec![])
+    );
+}
+
+#[test]
+fn a_foreign_workspace_with_the_same_name_stays() {
+    let Some(project) = project("", "") else {
+        return;
+    };
+    by_hand(&project, &format!("workspace new {WORKSPACE}"));
+    by_hand(&project, "apply -auto-approve -var text=foreign");
+    let project = project.env("TF_WORKSPACE", WORKSPACE);
+    project
+        .kitchen("destroy")
+        .succeeds()
+        .prints("this instance has not created it");
+    project
+        .kitchen("converge")
+        .succeeds()
+        .prints("It stays as it is");
+    assert_eq!(resources(&project).len(), 2);
+    project.kitchen("destroy").succeeds();
+    assert_eq!(list(&project, "module/terraform.tfstate.d"), [WORKSPACE]);
+    assert_eq!(
+        (resources(&project).len(), project.read(FIRST)),
+        (1, "foreign".into())
+    );
+}
+
+#[test]
+fn an_instance_of_the_gem_is_destroyed() {
+    let Some(project) = project("", "") else {
+        return;
+    };
+    by_hand(&project, &format!("workspace new {WORKSPACE}"));
+    by_hand(&project, "apply -auto-approve");
+    project.write(
+        ".kitchen/app-local.yml",
+        "kitchen_terraform_outputs: {}\nlast_action: converge\n",
+    );
+    project.kitchen("destroy").succeeds();
+    assert_nothing_remains(&project);
+}
+
+#[test]
+fn a_copy_of_the_project_does_not_destroy_the_original() {
+    let Some(original) = project("", "") else {
+        return;
+    };
+    original.kitchen("converge").succeeds();
+    let copy = offline(Project::new());
+    let mut command = Command::new("cp");
+    command
+        .args(["-a", "kitchen.yml", "module", ".kitchen"])
+        .arg(copy.path());
+    assert!(
+        command
+            .current_dir(original.path())
+            .status()
+            .unwrap()
+            .success()
+    );
+    copy.kitchen("destroy").succeeds();
+    assert!(copy.has(FIRST));
+}
+
+#[test]
+fn destroy_needs_no_configuration_of_the_instance() {
+    let Some(project) = project("variables: {needed: x}", "") else {
+        return;
+    };
+    project.write("module/more.tf", "variable \"needed\" {}\n");
+    project.kitchen("converge").succeeds();
+    project.write(
+        "kitchen.yml",
+        "platforms: [{name: local}]\nsuites: [{name: other}]\n",
+    );
+    project.kitchen("destroy").succeeds();
+    assert_nothing_remains(&project);
+}
+
+#[test]
+fn destroy_follows_a_renamed_variable_and_a_new_child_module() {
+    let Some(project) = project("variables: {old: x}", "") else {
+        return;
+    };
+    project.write("module/more.tf", "variable \"old\" {}\n");
+    project.kitchen("converge").succeeds();
+    project.write(
+        "module/more.tf",
+        "variable \"new\" {}\nmodule \"child\" { source = \"./child\" }\n",
+    );
+    project.write("module/child/main.tf", "");
+    project.write("kitchen.yml", &configuration("variables: {new: x}", ""));
+    project
+        .kitchen("destroy")
+        .succeeds()
+        .prints("trying the current ones");
+    assert_nothing_remains(&project);
+}
+
+#[test]
+fn gc_removes_a_workspace_whose_state_is_lost() {
+    let Some(project) = project("", "") else {
+        return;
+    };
+    project.kitchen("converge").succeeds();
+    project.kitchen("gc --yes").succeeds();
+    assert!(project.has(FIRST));
+    std::fs::remove_file(project.path().join(".kitchen/app-local.yml")).unwrap();
+    project.kitchen("gc --yes").succeeds().prints(WORKSPACE);
+    assert_nothing_remains(&project);
+}
+
+#[test]
+fn instances_of_one_module_run_side_by_side_with_one_cache() {
+    let Some(project) = project("", "").filter(|_| needs("providers")) else {
+        return;
+    };
+    let text =
+        configuration("", "").replace("{name: app}", "{name: a}, {name: b}, {name: c}, {name: d}");
+    let module = "resource \"local_file\" \"own\" {\n  filename = \"made/${terraform.workspace}\"\n  content = \"\"\n}\n";
+    let project = project
+        .file("kitchen.yml", &text)
+        .file("module/main.tf", module);
+    project.kitchen("converge -c 4").succeeds();
+    assert_eq!(resources(&project).len(), 4);
+    assert_eq!(
+        list(&project, "home/.cache/banquet/terraform/providers").len(),
+        1
+    );
+    project.kitchen("destroy -c 4").succeeds();
+    assert_nothing_remains(&project);
+}
