@@ -25,6 +25,7 @@ const LATER_NAMES: &[(Kind, &str)] = &[
     (Kind::Provisioner, "policyfile_zero"),
     (Kind::Provisioner, "terraform"),
     (Kind::Verifier, "ansible"),
+    (Kind::Verifier, "awspec"),
     (Kind::Verifier, "terraform"),
 ];
 
@@ -57,6 +58,8 @@ pub fn builtin() -> Registry {
     registry.add_verifier(banquet_bats::Bats);
     #[cfg(feature = "serverspec")]
     registry.add_verifier(banquet_serverspec::Serverspec::default());
+    #[cfg(feature = "serverspec")]
+    registry.add_verifier(banquet_serverspec::Awspec);
     #[cfg(feature = "testinfra")]
     registry.add_verifier(banquet_testinfra::Testinfra);
     #[cfg(feature = "goss")]

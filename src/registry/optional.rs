@@ -27,7 +27,7 @@ const FEATURES: &[(&str, bool, Kind, &str)] = features! {
     "qemu": Driver "qemu";
     "salt": Provisioner "salt_solo";
     "sandbox": Driver "sandbox", Transport "sandbox";
-    "serverspec": Verifier "serverspec";
+    "serverspec": Verifier "serverspec awspec";
     "ssh": Transport "ssh";
     "terraform": Driver "terraform", Transport "terraform", Provisioner "terraform", Verifier "terraform";
     "testinfra": Verifier "testinfra";

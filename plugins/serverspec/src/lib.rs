@@ -1,6 +1,7 @@
 //! Verifier `serverspec`: RSpec on the instance, or on the workstation over SSH; each example is a
 //! case. A `config` becomes a command line, the `report` that it writes becomes cases.
 
+mod awspec;
 mod config;
 mod local;
 mod remote;
@@ -17,6 +18,7 @@ use banquet_sdk_tools::on_machine::base;
 use banquet_sdk_tools::skeleton::{ToolVerifier, Verification, verifier_info};
 use banquet_sdk_tools::tool::{self, Base};
 
+pub use awspec::Awspec;
 pub use config::Config;
 use config::INSTALL;
 

@@ -12,6 +12,7 @@ pub fn technology(kind: Kind, name: &str) -> Option<&'static str> {
         (Kind::Transport, "sftp" | "rsync" | "speedy_ssh") => "ssh",
         (_, "localhost") => "exec",
         (Kind::Verifier, "cinc_auditor" | "cinc-auditor") => "inspec",
+        (Kind::Verifier, "awspec") => "serverspec",
         (Kind::Provisioner, name) if name.starts_with("cinc_") => "chef",
         (_, name) => name.split('_').next().unwrap_or(name),
     };

@@ -297,6 +297,24 @@ fn of_people() -> Option<Vec<Case>> {
 }
 
 #[test]
+fn files_of_kitchen_terraform_are_valid() {
+    let Some(cases) = of_people() else { return };
+    let names_it = |case: &&Case| {
+        let text = std::fs::read_to_string(&case.file).unwrap_or_default();
+        text.replace('"', "").contains("name: terraform")
+    };
+    let cases: Vec<_> = cases.iter().filter(names_it).collect();
+    assert!(!cases.is_empty());
+    for case in cases {
+        let text = std::fs::read_to_string(&case.file).unwrap();
+        Project::new()
+            .file("kitchen.yml", &text)
+            .kitchen("validate")
+            .succeeds();
+    }
+}
+
+#[test]
 fn most_files_that_people_wrote_find_all_their_plugins() {
     let Some(cases) = of_people() else { return };
     let built = kitchen::registry::builtin();

@@ -62,6 +62,20 @@ fn fail_fast_skips_the_later_systems() {
 }
 
 #[test]
+fn awspec_runs_rspec_on_the_workstation() {
+    let verifier = "verifier: {name: awspec, patterns: [test/basic.rb], additional_awspec_command: touch prepared}";
+    let Some(project) = project("", verifier).filter(|_| needs("serverspec")) else {
+        return;
+    };
+    let test = "describe('module') { it('is applied') { expect(Dir['module/made/*', 'prepared'].size).to eq 2 } }";
+    project.write("test/basic.rb", test);
+    project
+        .kitchen("test")
+        .succeeds()
+        .prints("ok: module is applied");
+}
+
+#[test]
 fn a_missing_output_is_a_mistake_in_the_files() {
     let Some(project) = verified_project("systems: [{name: a, backend: ssh, hosts_output: host}]")
     else {
