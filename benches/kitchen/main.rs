@@ -26,6 +26,7 @@ mod reuse;
 mod sandbox;
 mod serve;
 mod simulated;
+mod terraform;
 #[cfg(feature = "winrm")]
 mod winrm;
 mod workload;
@@ -129,6 +130,9 @@ fn main() {
     }
     if has_docker && wanted("compose") {
         compose::measure(&mut table, runs.min(7));
+    }
+    if wanted("terraform") {
+        terraform::measure(&mut table, runs.min(7));
     }
     if cfg!(target_os = "linux") && has_docker && wanted("no-route") {
         no_route::measure(&mut table, runs.min(7));

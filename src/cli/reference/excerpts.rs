@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub const PATH: &str = "src/cli/reference/excerpts.json";
 
 /// The technologies of the built-in plugins. Each has a [page](readme_path).
-pub const TECHNOLOGIES: [&str; 27] = [
+pub const TECHNOLOGIES: [&str; 28] = [
     "ansible",
     "bats",
     "busser",
@@ -38,6 +38,7 @@ pub const TECHNOLOGIES: [&str; 27] = [
     "serverspec",
     "shell",
     "ssh",
+    "terraform",
     "testinfra",
     "vagrant",
     "winrm",

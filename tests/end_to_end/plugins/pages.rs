@@ -68,6 +68,18 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("winrm-1", "a host with Windows"),
     ("process-1", "etcd on the workstation"),
     ("proxy-3", "hosts that ipmitool can switch"),
+    (
+        "terraform-1",
+        "InSpec: terraform/verifier.rs has the same keys",
+    ),
+    (
+        "terraform-2",
+        "OpenTofu: fixtures/terraform-cluster has the same keys",
+    ),
+    (
+        "terraform-3",
+        "OpenTofu: terraform/outputs.rs has the same steps",
+    ),
     ("qemu-1", "the image of Debian, from the internet"),
     ("qemu-2", "QEMU: qemu/power.rs has the same key"),
     ("sandbox-2", "a workstation with the address 192.168.7.5"),

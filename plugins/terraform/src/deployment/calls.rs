@@ -56,9 +56,11 @@ impl Deployment<'_> {
                 "the module's directory {} is missing",
                 module.name()
             ));
-            return Err(
-                error.hint("Restore it: the tool needs the module to destroy its resources.")
-            );
+            let hint = match self.record.workspace {
+                Some(_) => "Restore it: the tool needs the module to destroy its resources.",
+                None => "`root_module_directory` counts from the directory of the configuration.",
+            };
+            return Err(error.hint(hint));
         }
         let mut environment = vec![
             (WORKSPACE_VARIABLE.into(), None),
