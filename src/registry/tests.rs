@@ -37,6 +37,28 @@ fn an_unknown_name_gives_the_nearest_and_the_list() {
     ));
 }
 
+#[cfg(all(unix, feature = "terraform"))]
+#[test]
+fn executables_replace_the_plugins_terraform() {
+    let root = tempfile::tempdir().unwrap();
+    let plugins = root.path().join("kitchen-plugins");
+    std::fs::create_dir(&plugins).unwrap();
+    for kind in Kind::ALL {
+        let is_builtin = || {
+            super::of_project(root.path())
+                .builtin_names(kind)
+                .contains(&"terraform".into())
+        };
+        assert!(is_builtin());
+        std::fs::write(
+            plugins.join(format!("kitchen-{}-terraform", kind.key())),
+            "",
+        )
+        .unwrap();
+        assert!(!is_builtin());
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn an_executable_replaces_only_a_later_built_in_plugin_of_its_kind() {

@@ -221,6 +221,11 @@ impl Modules for TerraformDriver {
             .iter()
             .map(|it| it.identity.suite.clone())
             .collect();
+        if initial.is_none() && cx.identity.cluster.is_none() {
+            // Once the workspace is deleted, another checkout may use its name.
+            state.set(members::WORKSPACE, Value::Null);
+            state.checkpoint()?;
+        }
         let request = json!(["destroy", suites]).to_string();
         let work = async |deployment: &mut Deployment<'_>| {
             let removed = deployment

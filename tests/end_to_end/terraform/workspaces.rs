@@ -189,6 +189,17 @@ fn destroy_follows_a_renamed_variable_and_a_new_child_module() {
 }
 
 #[test]
+fn destroy_finds_an_instance_without_its_files() {
+    let Some(project) = project("", "") else {
+        return;
+    };
+    project.kitchen("converge").succeeds();
+    std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
+    project.kitchen("destroy").succeeds();
+    assert_nothing_remains(&project);
+}
+
+#[test]
 fn gc_removes_a_workspace_whose_state_is_lost() {
     let Some(project) = project("", "") else {
         return;

@@ -100,3 +100,22 @@ fn a_mistake_in_powershell_is_no_expected_failure() {
         .exits(code);
     }
 }
+
+#[test]
+fn a_module_gives_the_login_of_a_windows_member() {
+    let Some(machine) = StandIn::start("").filter(|_| needs("opentofu")) else {
+        return;
+    };
+    let settings = machine.settings();
+    let login = serde_json::json!({
+        "address": "127.0.0.1", "port": settings["port"], "password": settings["password"],
+    });
+    let module = serde_json::json!({"output": {"kitchen_members": {"value": {"a": login}, "sensitive": true}}});
+    let config = "driver: terraform\nplatforms: [{name: windows}]\nsuites: [{name: a}]\n\
+                  multisuites: [{name: m, steps: [{step: exec a, command: 'Write-Output (6 * 7)', expect: {contains: '42'}}]}]\n";
+    let project = banquet_test_kit::opentofu::offline(Project::new())
+        .file("kitchen.yml", config)
+        .file("main.tf.json", &module.to_string())
+        .env("no_proxy", "127.0.0.1");
+    project.kitchen("test").succeeds();
+}

@@ -376,3 +376,15 @@ fn the_variable_of_a_session_is_a_secret_and_the_name_of_a_desktop_is_none() {
         assert_eq!(says(name), Says::Nothing, "{name}");
     }
 }
+
+#[test]
+fn only_sensitive_outputs_are_masked_whatever_their_name() {
+    let outputs = serde_json::json!({
+        "phrase": {"sensitive": true, "type": "object", "value": {"words": ["$open"], "pin": 4711, "n": 1}},
+        "url": {"sensitive": false, "type": "string", "value": "http://example"},
+        "password": {"sensitive": false, "type": "string", "value": "hunter22"},
+    });
+    let mut found = Vec::new();
+    Secrets::collect(&outputs, &mut found);
+    assert_eq!(found, ["$open", "4711", "hunter22"]);
+}

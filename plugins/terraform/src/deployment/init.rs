@@ -4,8 +4,9 @@ use banquet_sdk::{Error, ErrorKind, Result};
 use banquet_sdk_tools::{files, private};
 
 use super::Deployment;
-use super::calls::show_nothing;
+use super::calls::{WORKSPACE_VARIABLE, show_nothing};
 use super::record::{Installation, Running};
+use super::recovery::label_workspace;
 use crate::tool::cache::{Cache, without_cache};
 use crate::tool::client::{self, Version};
 use crate::tool::supervisor::Call;
@@ -79,6 +80,8 @@ impl Deployment<'_> {
             // This keeps the backend of the first `init`.
             call.words.push("-backend=false".into());
         } else {
+            // A recovered workspace may be gone, and `init` would refuse its name.
+            call.environment.push((WORKSPACE_VARIABLE.into(), None));
             call.words.extend(backend_arguments(
                 cx,
                 &module.backend,
@@ -135,7 +138,7 @@ impl Deployment<'_> {
         let (usual, own) = (self.place.usual_workspace(), self.place.own_workspace());
         if self.cx.identity.cluster.is_none() {
             if self.try_new_workspace(&usual).await? {
-                return Ok(());
+                return label_workspace(self.cx, self.place, &self.record.module);
             }
             let warning = format!(
                 "warning: the workspace {usual} exists, and this instance has not created it. It stays as it is, and the instance uses {own}"

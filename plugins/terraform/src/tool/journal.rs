@@ -134,7 +134,7 @@ impl Journal {
         self.has_begun |= message.kind == "apply_start" && action != "read";
         match (message.kind.as_str(), action.as_str()) {
             ("diagnostic", _) if message.diagnostic.is_error() => {
-                self.errors.push(message.diagnostic)
+                self.errors.push(message.diagnostic);
             }
             ("planned_change", "noop" | "read") => {}
             ("planned_change", _) => self.changes.push(format!("{address} ({action})")),

@@ -73,7 +73,7 @@ fn short_forms_without_a_value_or_outside_of_steps_are_passed_on() {
     let text = "{{cluster}} {{instance}} {{suite}} {{platform}}";
     assert_eq!(expressions().setting(text, None).as_deref(), Ok(text));
     let mut workstation = expressions();
-    workstation.names.of_member = false;
+    workstation.vocabulary.names.of_member = false;
     assert_eq!(
         workstation.text(text, None).as_deref(),
         Ok("app-host {{instance}} {{suite}} {{platform}}")
