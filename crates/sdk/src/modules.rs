@@ -14,6 +14,9 @@ pub trait Modules: Send + Sync {
     /// The values of `{{outputs.NAME}}`, by name.
     fn outputs(&self, state: &State) -> Map<String, Value>;
 
+    /// The values of the module's variables that must be masked.
+    fn secrets(&self, cx: &Context) -> Vec<String>;
+
     /// Variables for the instance's verifier.
     fn test_variables(&self, cx: &Context, state: &State) -> Vec<(String, String)>;
 

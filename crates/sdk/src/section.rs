@@ -288,12 +288,14 @@ impl PluginInfo {
         self.fits.push(|section| section.parse::<T>().map(drop));
         self.edit_schema(|schema| {
             let more = schemars::schema_for!(T);
-            let more = more.get("properties").and_then(Value::as_object);
-            let all = schema
-                .entry("properties")
-                .or_insert_with(|| Map::new().into());
-            if let (Some(all), Some(more)) = (all.as_object_mut(), more) {
-                all.extend(more.clone());
+            for part in ["properties", "$defs"] {
+                let Some(more) = more.get(part).and_then(Value::as_object) else {
+                    continue;
+                };
+                let all = schema.entry(part).or_insert_with(|| Map::new().into());
+                if let Some(all) = all.as_object_mut() {
+                    all.extend(more.clone());
+                }
             }
         })
     }

@@ -4,10 +4,9 @@ use banquet_sdk::{
     Capabilities, Changes, Context, Driver, Error, Finding, InsideFault, LinkFault, LocalPath,
     Modules, Orphan, PluginInfo, Power, Result, Section, State, Status, async_trait,
 };
-use banquet_sdk_tools::power_commands;
+use banquet_sdk_tools::{power_commands, settings};
 use serde_json::{Map, Value, json};
 
-use crate::NAME;
 use crate::deployment::place::Place;
 use crate::deployment::record::Record;
 use crate::deployment::{Current, Deployment, recovery, work_on};
@@ -16,6 +15,7 @@ use crate::provisioner::ProvisionerSettings;
 use crate::settings::{ClientSettings, Module, Settings};
 use crate::tool::client;
 use crate::variables::{Layer, VariableSettings, Variables};
+use crate::{NAME, secrets};
 
 /// Creates resources and machines by applying a module.
 #[derive(Clone, Copy, Debug, Default)]
@@ -135,7 +135,12 @@ impl Driver for TerraformDriver {
         let missing = client::find(client.as_deref(), None, &cx.root).err();
         // The transport checks its own `client`.
         let missing = missing.filter(|_| cx.plugins.transport != NAME || client.is_some());
-        Ok(missing.into_iter().map(Finding::from).collect())
+        let wrong = settings::check(&self.info(), cx).err();
+        Ok(missing
+            .into_iter()
+            .chain(wrong)
+            .map(Finding::from)
+            .collect())
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {
@@ -168,6 +173,10 @@ impl Modules for TerraformDriver {
         members::output_values(state)
     }
 
+    fn secrets(&self, cx: &Context) -> Vec<String> {
+        secrets::find(cx)
+    }
+
     fn test_variables(&self, cx: &Context, _state: &State) -> Vec<(String, String)> {
         let place = Place::of_instance(cx);
         let record = Record::read(&place).ok().flatten();
@@ -185,6 +194,13 @@ impl Modules for TerraformDriver {
         if needs_machine && cx.plugins.transport == NAME {
             return Err(Error::unsupported("the transport terraform cannot reach a machine")
                 .hint("Use the transport ssh or winrm, and move `root_module_directory` and `client` to the driver."));
+        }
+        if place.is_shared && Place::of_instance(cx).exists() {
+            let name = &cx.identity.instance;
+            return Err(
+                Error::unsupported(format!("{name} was created without a machine"))
+                    .hint(format!("Run `kitchen destroy {name}` first.")),
+            );
         }
         let suites = list_suites(cx, &place, together)?;
         let recovered = recovery::of_instance(cx, state).filter(|(found, _)| *found == place);

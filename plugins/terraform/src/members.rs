@@ -3,8 +3,8 @@
 use std::sync::LazyLock;
 
 use banquet_sdk::{Context, Error, Result, State, lenient};
+use banquet_sdk_tools::files;
 use banquet_sdk_tools::power_commands::{MACHINE_ID, POWER};
-use banquet_sdk_tools::{files, text};
 use regex::Regex;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -13,6 +13,7 @@ use crate::NAME;
 use crate::deployment::place::Place;
 use crate::deployment::record::Record;
 use crate::settings::Module;
+use crate::sources;
 
 pub(crate) const WORKSPACE: &str = "terraform_workspace";
 /// The keys of kitchen-terraform, which its users' tests read from the state file.
@@ -21,8 +22,6 @@ pub(crate) const VARIABLES: &str = "kitchen_terraform_variables";
 
 const MEMBERS: &str = "kitchen_members";
 const EXAMPLE: &str = "`kitchen help terraform` has an example of the output `kitchen_members`.";
-/// Larger files are not searched for the output.
-const LARGEST_FILE: u64 = 4 << 20;
 
 /// An entry of the output.
 #[derive(Debug, Deserialize)]
@@ -44,26 +43,15 @@ pub(crate) fn creates_machines(cx: &Context) -> bool {
     cx.plugins.provisioner != NAME || (cx.identity.cluster.is_some() && declares_members())
 }
 
-/// The plan needs the answer before any `init`, so this reads the files.
+/// The plan needs the answer before any `init`, so this reads the files. It also works
+/// if they have a syntax error.
 fn declares_members(cx: &Context, module: &Module) -> bool {
     static DECLARATION: LazyLock<Regex> = LazyLock::new(|| {
         let pattern = format!(r#"(?m)^\s*output\s+"?{MEMBERS}"?\s*\{{|"{MEMBERS}"\s*:"#);
         Regex::new(&pattern).expect("a valid pattern")
     });
-    let entries = module
-        .path(&cx.root)
-        .read_dir()
-        .into_iter()
-        .flatten()
-        .flatten();
-    let is_source = |name: &str| {
-        [".tf", ".tofu", ".tf.json", ".tofu.json"]
-            .iter()
-            .any(|it| name.ends_with(it))
-    };
-    entries
-        .filter(|entry| is_source(&entry.file_name().to_string_lossy()))
-        .filter_map(|entry| text::read(&entry.path(), LARGEST_FILE).ok())
+    sources::configuration_files(&module.path(&cx.root))
+        .filter_map(|path| sources::read(&path))
         .any(|source| DECLARATION.is_match(&source))
 }
 
@@ -73,36 +61,46 @@ fn entry<'a>(record: &'a Record, suite: &str) -> Option<&'a Value> {
 }
 
 fn login(record: &Record, suite: &str) -> Result<Login> {
-    let has_output = record
-        .outputs
-        .as_ref()
-        .is_some_and(|it| it.contains_key(MEMBERS));
     let wrong = |problem: String| Error::unsupported(problem).hint(EXAMPLE);
-    let Some(entry) = entry(record, suite) else {
-        return Err(if has_output {
-            wrong(format!(
-                "the output `{MEMBERS}` is not a map with the key `{suite}`"
-            ))
-        } else {
-            wrong(format!(
-                "the module in {} has no output `{MEMBERS}`",
-                record.module.name()
-            ))
-            .hint("To test a module that creates no machine, set `provisioner: terraform`.")
-        });
+    let Some(members) = record.outputs.as_ref().and_then(|it| it.get(MEMBERS)) else {
+        let problem = format!(
+            "the module in {} has no output `{MEMBERS}`",
+            record.module.name()
+        );
+        let hint = "To test a module that creates no machine, set `provisioner: terraform`.";
+        return Err(wrong(problem).hint(hint));
     };
-    let login = lenient::from_value::<Login>(entry.clone()).map_err(|error| {
-        // The text of the error can quote a password.
-        let known = ["missing field", "unknown field"];
-        let text =
-            Some(error.to_string()).filter(|text| known.iter().any(|it| text.starts_with(it)));
-        text.unwrap_or_else(|| "it is not a map, or a value has the wrong type".into())
-    });
-    let login = login.and_then(|it| match it.address.as_str() {
-        "" => Err("`address` is empty".into()),
-        _ => Ok(it),
-    });
-    login.map_err(|problem| wrong(format!("`{suite}` in the output `{MEMBERS}`: {problem}")))
+    let Some(entry) = entry(record, suite) else {
+        let keys = members["value"]
+            .as_object()
+            .map(|it| Vec::from_iter(it.keys().cloned()));
+        let keys = keys.map_or("it is not a map".into(), |it| {
+            format!("it has [{}]", it.join(", "))
+        });
+        return Err(wrong(format!(
+            "the output `{MEMBERS}` has no key `{suite}`: {keys}"
+        )));
+    };
+    parse_login(entry).map_err(|it| wrong(format!("`{suite}` in the output `{MEMBERS}`: {it}")))
+}
+
+/// The error quotes no value, which could be a password.
+fn parse_login(entry: &Value) -> Result<Login, String> {
+    let entry = entry.as_object().ok_or("it is not a map")?;
+    if entry
+        .get("address")
+        .and_then(Value::as_str)
+        .is_none_or(str::is_empty)
+    {
+        return Err("`address` must be a text that is not empty".into());
+    }
+    let is_wrong = |(key, value): &(&String, &Value)| {
+        lenient::from_value::<Login>(json!({"address": "", *key: value})).is_err()
+    };
+    lenient::from_value(entry.clone().into()).map_err(|_| {
+        let key = entry.iter().find(is_wrong).map_or("", |it| it.0);
+        format!("`{key}` is unknown or has the wrong type. The keys are address, host, port, username, password, ssh_key and id")
+    })
 }
 
 /// Whether the output has a valid entry for each suite of the last apply.
@@ -254,16 +252,17 @@ mod tests {
     #[test]
     fn a_wrong_entry_is_named_without_its_values() {
         for (members, problem) in [
-            (json!(["s"]), "is not a map with the key `s`"),
-            (json!({"s": {"host": "h"}}), "missing field `address`"),
-            (json!({"s": {"address": ""}}), "`address` is empty"),
+            (json!(["s"]), "has no key `s`: it is not a map"),
+            (json!({"t": {}}), "has no key `s`: it has [t]"),
+            (json!({"s": {"host": "h"}}), "`address` must be"),
+            (json!({"s": {"address": ""}}), "`address` must be"),
             (
                 json!({"s": {"address": "a", "user": "u"}}),
-                "unknown field `user`",
+                "`user` is unknown",
             ),
             (
                 json!({"s": {"address": "a", "port": "hunter22"}}),
-                "wrong type",
+                "`port` is unknown or has the wrong type",
             ),
         ] {
             let message = update(&members).unwrap_err().message;

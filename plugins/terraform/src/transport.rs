@@ -6,7 +6,7 @@ use banquet_sdk::{
     Connection, Context, Error, Finding, LoginCommand, PluginInfo, Result, State, Target,
     Transport, async_trait,
 };
-use banquet_sdk_tools::os;
+use banquet_sdk_tools::{os, settings};
 
 use crate::NAME;
 use crate::deployment::place::Place;
@@ -61,6 +61,11 @@ impl Transport for TerraformTransport {
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let client = Module::of(cx)?.options.client;
         let missing = client::find(client.as_deref(), None, &cx.root).err();
-        Ok(missing.into_iter().map(Finding::from).collect())
+        let wrong = settings::check(&self.info(), cx).err();
+        Ok(missing
+            .into_iter()
+            .chain(wrong)
+            .map(Finding::from)
+            .collect())
     }
 }

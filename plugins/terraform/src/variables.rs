@@ -110,6 +110,10 @@ impl Variables {
         values
     }
 
+    pub fn files(&self) -> impl Iterator<Item = &String> {
+        self.driver.files.iter().chain(&self.provisioner.files)
+    }
+
     /// Takes the credentials from `current`, because those of an earlier apply may have expired.
     pub fn renew_credentials(&mut self, current: &Self) {
         for (name, value) in current.values() {
@@ -131,7 +135,7 @@ impl Variables {
             &self.driver.values,
             &directory.join("driver.tfvars.json"),
         )?;
-        for file in self.driver.files.iter().chain(&self.provisioner.files) {
+        for file in self.files() {
             let file = files::locate(file, &cx.root);
             arguments
                 .words

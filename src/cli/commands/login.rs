@@ -26,7 +26,7 @@ pub fn login(login: &args::Named) -> Result<Exit, CliError> {
     let transport = loaded
         .session
         .registry()
-        .transport(&instance.transport.name)?;
+        .transport(machine.login_transport())?;
     let context = machine.context(Kind::Transport);
     let mut command = runtime()?
         .block_on(transport.login(&context, &machine.state))

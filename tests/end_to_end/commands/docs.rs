@@ -331,7 +331,7 @@ fn no_line_of_prose_stands_twice_on_a_page() {
 /// (`.ci/readme-commands`); code that is not run says what it is.
 #[test]
 fn every_block_says_what_it_is() {
-    const KNOWN: [&str; 23] = [
+    const KNOWN: [&str; 24] = [
         "diff",
         "text output",
         "clojure",
@@ -345,6 +345,7 @@ fn every_block_says_what_it_is() {
         "yaml serve",
         "json",
         "groovy",
+        "hcl",
         "powershell",
         "puppet",
         "jinja",

@@ -73,12 +73,16 @@ const NOT_RUN: &[(&str, &str)] = &[
         "InSpec: terraform/verifier.rs has the same keys",
     ),
     (
-        "terraform-2",
+        "terraform-3",
         "OpenTofu: fixtures/terraform-cluster has the same keys",
     ),
     (
-        "terraform-3",
+        "terraform-4",
         "OpenTofu: terraform/outputs.rs has the same steps",
+    ),
+    (
+        "terraform-2",
+        "OpenTofu: terraform/workspaces.rs has the same keys",
     ),
     ("qemu-1", "the image of Debian, from the internet"),
     ("qemu-2", "QEMU: qemu/power.rs has the same key"),

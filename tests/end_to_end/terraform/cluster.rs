@@ -69,6 +69,25 @@ fn one_apply_creates_three_members_that_pass_a_partition_test() {
 }
 
 #[test]
+fn explore_breaks_the_members_and_finds_no_bug() {
+    let Some(cluster) = Cluster::new("explore", None) else {
+        return;
+    };
+    let ran = cluster
+        .project
+        .kitchen("explore --budget 30s --format json")
+        .succeeds();
+    let result: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
+    assert_ne!(
+        result["experiments"],
+        serde_json::json!([]),
+        "{}",
+        ran.transcript()
+    );
+    cluster.assert_gone();
+}
+
+#[test]
 fn members_come_and_go_while_another_one_is_off() {
     let steps = r"
   - converge node1 node2
@@ -96,9 +115,11 @@ fn members_come_and_go_while_another_one_is_off() {
 #[test]
 fn members_follow_an_upgrade_that_replaces_their_machines() {
     let steps = r"
+  - converge node1 node2 node3
+  - wait node1 node2 node3
   - {step: exec node1 node2, command: touch /tmp/old}
   - {step: converge node1 node2, provisioner: terraform, variables: {release: '2'}}
-  - {step: exec node1, command: 'test ! -e /tmp/old && grep node2 /etc/hosts && ping -c 1 node2'}
+  - {step: exec node1 node2 node3, command: 'test ! -e /tmp/old && hostname | grep -x {{suite}} && ping -c 1 node2'}
   - destroy node2
   - create node2
   - {step: exec node1 node2, command: 'grep -x 2 /release'}

@@ -110,6 +110,36 @@ fn sensitive_outputs_are_masked_in_this_and_later_commands() {
 }
 
 #[test]
+fn secrets_in_the_modules_own_terms_are_masked_and_no_arguments() {
+    let Some(project) = project(
+        "variable_files: [s.tfvars], variables: {licence: sesame-1}",
+        "",
+    ) else {
+        return;
+    };
+    let module = r#"
+variable "licence" { sensitive = true }
+variable "db_password" {}
+resource "terraform_data" "talker" {
+  provisioner "local-exec" { command = "echo say ${var.db_password}; ps -o args= -p $PPID > arguments" }
+}
+"#;
+    let project = project
+        .file("module/more.tf", module)
+        .file("s.tfvars", "db_password = \"sesame-2\"\n");
+    project
+        .kitchen("test -l debug")
+        .succeeds()
+        .prints("say ******")
+        .prints_no("sesame");
+    let arguments = project.read("module/arguments");
+    assert!(
+        arguments.contains("-var-file") && !arguments.contains("sesame"),
+        "{arguments}"
+    );
+}
+
+#[test]
 fn the_tool_in_a_test_sees_the_instances_workspace() {
     let verifier =
         "verifier: {name: shell, command: 'tofu -chdir=module output -raw text | grep -x mine'}";

@@ -200,6 +200,43 @@ fn destroy_finds_an_instance_without_its_files() {
 }
 
 #[test]
+fn destroy_warns_of_a_lost_state() {
+    let Some(project) = project("", "") else {
+        return;
+    };
+    project
+        .kitchen("test")
+        .succeeds()
+        .prints_no("state was lost");
+    project.kitchen("converge").succeeds();
+    std::fs::remove_dir_all(project.path().join("module/terraform.tfstate.d")).unwrap();
+    project
+        .kitchen("destroy")
+        .succeeds()
+        .prints("the state was lost");
+}
+
+#[test]
+fn login_opens_a_shell_in_the_workspace() {
+    let Some(project) = project("", "") else {
+        return;
+    };
+    let shell = project.path().join("shell").display().to_string();
+    let project = project
+        .script("shell", "#!/bin/sh\nexec tofu state list\n")
+        .env("SHELL", &shell);
+    project.kitchen("converge").succeeds();
+    project
+        .kitchen("login")
+        .succeeds()
+        .prints("terraform_data.first");
+    project
+        .kitchen("exec -c true")
+        .exits(3)
+        .complains("has no machine to run this on");
+}
+
+#[test]
 fn gc_removes_a_workspace_whose_state_is_lost() {
     let Some(project) = project("", "") else {
         return;

@@ -66,7 +66,35 @@ impl Machine<'_> {
         context
     }
 
+    /// Whether it is a module without a machine, and its transport is not the workstation's.
+    fn lacks_machine(&self) -> bool {
+        let driver = self
+            .session
+            .registry()
+            .builtin_driver(&self.instance.driver.name);
+        driver.is_some_and(|driver| {
+            driver
+                .as_modules()
+                .is_some_and(|it| !it.has_machine(&self.state))
+                && !self.instance.is_workstation(&**driver)
+        })
+    }
+
+    /// The transport for `kitchen login`. A module without a machine has that of its driver's name.
+    #[doc(hidden)]
+    pub fn login_transport(&self) -> &str {
+        let kind = if self.lacks_machine() {
+            Kind::Driver
+        } else {
+            Kind::Transport
+        };
+        &self.instance.plugin(kind).name
+    }
+
     pub async fn connect(&self) -> Result<Box<dyn Connection>> {
+        if self.lacks_machine() {
+            return Err(self.name_in(plan::module_without_machine()));
+        }
         let transport = self
             .session
             .registry()

@@ -38,7 +38,7 @@ pub use facts::Facts;
 pub use inputs::inputs;
 pub use lookup::Sought;
 pub use obstacle::Obstacle;
-pub(crate) use obstacle::no_machine;
+pub(crate) use obstacle::{module_without_machine, no_machine};
 pub(crate) use ports::{
     MemberPort, NamedPorts, owners, port_variable, probed_suite, section_texts, suite_variable,
 };

@@ -79,3 +79,9 @@ pub(crate) fn no_machine() -> Error {
         "Add `driver: sandbox`, `driver: docker` or another one. `driver: dummy` only pretends.",
     )
 }
+
+pub(crate) fn module_without_machine() -> Error {
+    Error::unsupported("the instance is a module, and has no machine to run this on").hint(
+        "Use a step `run` or a local verifier. `kitchen help terraform` shows how a module names its machines.",
+    )
+}

@@ -172,6 +172,9 @@ impl Deployment<'_> {
                 .untracked
                 .extend(journal.unsaved(was_interrupted || was_killed));
         }
+        if has_succeeded || journal.has_begun {
+            record.has_resources = has_succeeded && journal.leaves_resources();
+        }
         match running {
             Running::NewWorkspace(name) => record.workspace = has_succeeded.then_some(name),
             // An apply that has refused its variables must not replace those that `destroy` needs.

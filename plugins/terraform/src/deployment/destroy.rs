@@ -106,10 +106,19 @@ impl Deployment<'_> {
         // Before 0.14, outputs of destroyed resources are errors without it.
         call.environment
             .push(("TF_WARN_OUTPUT_ERRORS".into(), Some("true".into())));
+        let had_resources = self.record.has_resources;
         let ended = self
             .run_installed(&call, Some(Running::Destroy), show_progress)
             .await?;
-        self.require_success(ended, ErrorKind::Machine).map(drop)
+        if !self
+            .require_success(ended, ErrorKind::Machine)?
+            .found_resources()
+            && had_resources
+        {
+            let warning = "warning: the state is empty, although the last apply has left resources. Unless somebody has destroyed them, the state was lost, and they remain";
+            self.cx.note(warning).await;
+        }
+        Ok(())
     }
 
     /// Without `-force`, the tool refuses a workspace that still has resources.

@@ -23,7 +23,9 @@ pub(crate) struct Record {
     pub workspace: Option<String>,
     /// Whether any apply may have changed something.
     pub is_applied: bool,
-    /// The arguments of the last such apply.
+    /// Whether the last call that has changed anything is known to have left resources.
+    pub has_resources: bool,
+    /// The arguments of the last apply that may have changed something.
     pub applied: Inputs,
     /// The outputs, if that apply has succeeded.
     pub outputs: Option<Map<String, Value>>,
@@ -104,6 +106,7 @@ impl Record {
             installation: None,
             workspace: None,
             is_applied: false,
+            has_resources: false,
             applied: Inputs::default(),
             outputs: None,
             running: None,

@@ -215,6 +215,10 @@ impl Failed {
                 "The module's directory has a local state, which the kitchen does not copy to the backend. Migrate or remove it.",
             ),
             (
+                "Required plugins are not installed",
+                "Terraform and OpenTofu overwrite each other's `.terraform.lock.hcl`. Do not run both on one module at a time.",
+            ),
+            (
                 "Backend initialization required",
                 "The backend has changed since `kitchen create`. Restore it, and run `kitchen destroy` first.",
             ),

@@ -173,6 +173,16 @@ impl Journal {
         self.outputs = outputs.values().all(is_complete).then_some(outputs);
     }
 
+    /// Whether the state had any resource when this call began.
+    pub fn found_resources(&self) -> bool {
+        !self.tracked.is_empty()
+    }
+
+    /// Whether it is certain that the state has a resource after this call, if it has succeeded.
+    pub fn leaves_resources(&self) -> bool {
+        !self.creations.is_empty() || (self.found_resources() && !self.has_begun)
+    }
+
     /// Removes from `untracked` the resources that this call has found in the state.
     pub fn confirm(&self, untracked: &mut Vec<Untracked>) {
         untracked.retain(|it| {

@@ -176,6 +176,14 @@ impl Verifier for TerraformVerifier {
                 .cloned()
                 .unwrap_or_default(),
         };
+        for file in settings
+            .systems
+            .iter()
+            .flat_map(|it| it.missing_key_files(&cx.root))
+        {
+            cx.note(format!("warning: the key file {file} does not exist"))
+                .await;
+        }
         let (fail_fast, mut cases) = (settings.fail_fast.unwrap_or(true), Vec::new());
         for (label, inner) in list_runs(cx, &settings, &applied)? {
             match self.verify_host(&inner, connection, state, &label).await {

@@ -183,6 +183,14 @@ impl System {
         Ok(inputs)
     }
 
+    /// The entries of `key_files` that do not exist. InSpec does not name them.
+    pub fn missing_key_files(&self, root: &Path) -> impl Iterator<Item = &String> {
+        self.key_files
+            .0
+            .iter()
+            .filter(move |it| !files::locate(it, root).exists())
+    }
+
     /// InSpec's options that reach `host`.
     pub fn target_options(
         &self,

@@ -11,6 +11,8 @@ use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
 use crate::run::members::gathering::Gathering;
+use crate::run::members::member::Member;
+use crate::run::monitor::checkpoints;
 use crate::run::mutex::locked;
 
 /// Makes those of `instances` that have modules wait for each other. Returns their number.
@@ -46,16 +48,29 @@ pub(crate) async fn converge(
     if work.idempotent {
         return Ok(modules.plan(&cx, state, &provisioner.section).await);
     }
+    let applying = checkpoints::intervene(job, members_with_modules(job));
     let applied = modules.apply(&cx, state, &provisioner.section).await;
     if !matches!(applied, Ok(Changes::Unchanged)) {
-        // A machine may have been replaced by one with the same address.
-        let members = job.members.iter();
-        for member in members.filter(|it| job.modules(&it.instance).is_some()) {
-            member.connection.forget_unless_opening();
-        }
         refresh_members(job)?;
+        // A machine may have been replaced by one with the same address.
+        for member in members_with_modules(job) {
+            forget_connection(member);
+        }
     }
+    drop(applying);
     Ok(applied)
+}
+
+fn members_with_modules<'a>(job: &'a Job<'_>) -> impl Iterator<Item = &'a Member> {
+    job.members
+        .living()
+        .filter(|it| job.modules(&it.instance).is_some())
+}
+
+/// Also restarts the attempts to connect, such as those of the watcher of `ready`.
+fn forget_connection(member: &Member) {
+    member.replaced.notify_waiters();
+    member.connection.forget_unless_opening();
 }
 
 /// Gives each living member the login and the outputs of the last apply.
@@ -71,7 +86,7 @@ pub(crate) fn refresh_members(job: &Job<'_>) -> Result<(), Failure> {
             .and_then(|()| state.checkpoint())
             .map_err(|error| Failure::driver(error, &cx))?;
         if job.target(member) != target {
-            member.connection.forget_unless_opening();
+            forget_connection(member);
         }
     }
     Ok(())

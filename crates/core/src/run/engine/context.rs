@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use banquet_sdk::project_copy::AWAITED_EXIT;
 use banquet_sdk::{Context, Environment, Section, State};
+use banquet_sdk_tools::Gather;
 use banquet_sdk_tools::shell::GATE_VARIABLE;
 
 use super::expression::has_expressions;
@@ -78,6 +79,7 @@ pub(crate) async fn context(
     if kind == Kind::Driver {
         cx.environment.share(known.hosts_variable.clone());
         mark_awaited_exit(job, &mut cx);
+        learn_module_secrets(job, work, &cx);
         return Ok(cx);
     }
     if kind != Kind::Transport {
@@ -87,8 +89,10 @@ pub(crate) async fn context(
         if instance.is_workstation(&*driver) {
             keep_apart(job, &mut cx, kind, instance)?;
         }
-        let own = plan::plugin_context(&kitchen.project, instance, Kind::Driver, &job.run.id);
+        let mut own = plan::plugin_context(&kitchen.project, instance, Kind::Driver, &job.run.id);
         if let Some(modules) = driver.as_modules().filter(|_| kind == Kind::Verifier) {
+            own.transport.clone_from(&cx.transport);
+            learn_module_secrets(job, work, &own);
             for (name, value) in modules.test_variables(&own, state) {
                 cx.environment.insert(name, value);
             }
@@ -121,6 +125,19 @@ pub(crate) fn quiet_context(job: &Job<'_>, member: &Member) -> Context {
     cx.cancel = job.run.stop.now.clone();
     mark_awaited_exit(job, &mut cx);
     cx
+}
+
+/// Masks the secrets that a module gets. Each action reads the files again, because hooks write them.
+fn learn_module_secrets(job: &Job<'_>, work: &Work, driver: &Context) {
+    let is_action = work.action.form().doing.is_some();
+    if let Some(modules) = job.modules(&work.instance).filter(|_| is_action) {
+        let mut found = Gather::default();
+        modules
+            .secrets(driver)
+            .iter()
+            .for_each(|it| found.value(it));
+        job.run.sink.secrets.learn(found);
+    }
 }
 
 fn mark_awaited_exit(job: &Job<'_>, cx: &mut Context) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Error, Exec, State};
+use banquet_sdk::{Connection, Exec, State};
 use banquet_sdk_tools::no_proxy;
 
 use super::hypervisor::guest_is_off;
@@ -13,6 +13,7 @@ use super::no_machine::NoMachine;
 use super::rewriting::Rewriting;
 use crate::event::{Cause, Failure};
 use crate::matrix::{Instance, Kind};
+use crate::plan::module_without_machine;
 use crate::run::engine::context::context;
 use crate::run::engine::infrastructure::until_hypervisor_fails;
 use crate::run::engine::job::Job;
@@ -29,9 +30,29 @@ pub(crate) async fn connect(
     state: &State,
     scope: &Scope,
 ) -> Result<Arc<dyn Connection>, Failure> {
-    if lacks_machine(job, &work.instance, state) {
-        return Ok(Arc::new(NoMachine(module_without_machine)));
+    if job.modules(&work.instance).is_none() {
+        return connect_to_machine(job, member, work, state, scope).await;
     }
+    let mut state = state.clone();
+    while !lacks_machine(job, &work.instance, &state) {
+        // An attempt at the old address could reach the member that has it now.
+        tokio::select! {
+            biased;
+            () = member.replaced.notified() => {}
+            connected = Box::pin(connect_to_machine(job, member, work, &state, scope)) => return connected,
+        }
+        state = member.state();
+    }
+    Ok(Arc::new(NoMachine(module_without_machine)))
+}
+
+async fn connect_to_machine(
+    job: &Job<'_>,
+    member: &Member,
+    work: &Work,
+    state: &State,
+    scope: &Scope,
+) -> Result<Arc<dyn Connection>, Failure> {
     let (asked, usual) = (&work.instance.transport, &member.instance.transport);
     let opening = async {
         let opening = Box::pin(open(job, work, state, scope));
@@ -58,12 +79,6 @@ pub(crate) async fn connect(
 pub(crate) fn lacks_machine(job: &Job<'_>, instance: &Instance, state: &State) -> bool {
     let modules = job.modules(instance);
     modules.is_some_and(|it| !it.has_machine(state)) && !job.is_workstation(instance)
-}
-
-fn module_without_machine() -> Error {
-    Error::unsupported("the instance is a module, and has no machine to run this on").hint(
-        "Use a step `run` or a local verifier. `kitchen help terraform` shows how a module names its machines.",
-    )
 }
 
 /// The member's shared connection, outside of an action.

@@ -36,6 +36,8 @@ pub(crate) struct Member {
     /// Notified when it is back after a start or a reboot.
     pub restarted: tokio::sync::Notify,
     pub connection: SharedConnection,
+    /// Notified if a module may have replaced its machine.
+    pub replaced: tokio::sync::Notify,
     /// Set while it waits to be created or destroyed together with others.
     pub ticket: Mutex<Option<Ticket>>,
 }
@@ -165,6 +167,7 @@ impl Member {
             is_being_destroyed: AtomicBool::new(false),
             restarted: tokio::sync::Notify::new(),
             connection: SharedConnection::default(),
+            replaced: tokio::sync::Notify::new(),
             ticket: Mutex::default(),
         }
     }
