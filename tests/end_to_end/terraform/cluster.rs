@@ -69,21 +69,22 @@ fn one_apply_creates_three_members_that_pass_a_partition_test() {
 }
 
 #[test]
-fn explore_breaks_the_members_and_finds_no_bug() {
+fn explore_runs_experiments_and_cleans_up_after_an_interrupt() {
     let Some(cluster) = Cluster::new("explore", None) else {
         return;
     };
-    let ran = cluster
+    let running = cluster
         .project
-        .kitchen("explore --budget 30s --format json")
-        .succeeds();
-    let result: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
-    assert_ne!(
-        result["experiments"],
-        serde_json::json!([]),
-        "{}",
-        ran.transcript()
-    );
+        .start("explore --only node1")
+        .until("Experiments");
+    let running = running
+        .until("pause node1: outage")
+        .until("kill node1: outage");
+    running
+        .signal("INT")
+        .wait_while_it_prints()
+        .exits(130)
+        .prints_no("Finding");
     cluster.assert_gone();
 }
 

@@ -1,5 +1,7 @@
 //! The life cycle of kitchen-terraform, and whose workspaces the kitchen touches.
 
+use banquet_test_kit::opentofu;
+
 use super::*;
 
 const FIRST: &str = "module/made/kitchen-terraform-app-local-first";
@@ -249,19 +251,53 @@ fn gc_removes_a_workspace_whose_state_is_lost() {
     assert_nothing_remains(&project);
 }
 
+/// Only a packed provider is unpacked into the cache. The tool links to an unpacked one.
+const PACK_PROVIDERS: &str = r#"cd "$1" && for program in */hashicorp/local/*/*/*; do
+    version=$(echo "$program" | cut -d/ -f4) platform=$(echo "$program" | cut -d/ -f5)
+    packed=$2/${program%%/*}/hashicorp/local
+    mkdir -p "$packed"
+    python3 -m zipfile -c "$packed/terraform-provider-local_${version}_$platform.zip" "$program"
+done"#;
+
 #[test]
-fn instances_of_one_module_run_side_by_side_with_one_cache() {
-    let Some(project) = project("", "").filter(|_| needs("providers")) else {
+fn instances_run_side_by_side_with_one_cache() {
+    let Some(project) = project("", "").filter(|_| needs("providers") && needs("python3")) else {
         return;
     };
-    let text =
-        configuration("", "").replace("{name: app}", "{name: a}, {name: b}, {name: c}, {name: d}");
-    let module = "resource \"local_file\" \"own\" {\n  filename = \"made/${terraform.workspace}\"\n  content = \"\"\n}\n";
-    let project = project
-        .file("kitchen.yml", &text)
-        .file("module/main.tf", module);
+    let mirror = project.path().join("packed");
+    let mut pack = Command::new("sh");
+    pack.args(["-ec", PACK_PROVIDERS, "sh"])
+        .arg(opentofu::providers().unwrap())
+        .arg(&mirror);
+    assert!(pack.status().unwrap().success());
+    let settings = opentofu::configuration(&project);
+    let text = std::fs::read_to_string(&settings).unwrap();
+    let providers = opentofu::providers().unwrap();
+    std::fs::write(
+        settings,
+        text.replace(providers.to_str().unwrap(), mirror.to_str().unwrap()),
+    )
+    .unwrap();
+    let mut suites = Vec::new();
+    for (suite, module) in [
+        ("a", "one"),
+        ("b", "one"),
+        ("c", "two"),
+        ("d", "three"),
+        ("e", "four"),
+    ] {
+        let resource = "resource \"local_file\" \"own\" {\n  filename = \"../module/made/${terraform.workspace}\"\n  content = \"\"\n}\n";
+        project.write(&format!("{module}/main.tf"), resource);
+        suites.push(format!(
+            "{{name: {suite}, driver: {{root_module_directory: {module}}}}}"
+        ));
+    }
+    project.write(
+        "kitchen.yml",
+        &configuration("", "").replace("{name: app}", &suites.join(", ")),
+    );
     project.kitchen("converge -c 4").succeeds();
-    assert_eq!(resources(&project).len(), 4);
+    assert_eq!(resources(&project).len(), 5);
     assert_eq!(
         list(&project, "home/.cache/banquet/terraform/providers").len(),
         1

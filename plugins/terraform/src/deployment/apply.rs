@@ -132,7 +132,7 @@ impl Deployment<'_> {
 
     async fn read_outputs(&mut self) -> Result<Map<String, Value>> {
         let call = self.new_call(&["output", "-json", "-no-color"])?;
-        let ended = self.run(&call, None, show_nothing).await?;
+        let ended = self.run_installed(&call, None, show_nothing).await?;
         // Version 0.11 fails if there are none.
         if ended
             .failed

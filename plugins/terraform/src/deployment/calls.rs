@@ -112,7 +112,8 @@ impl Deployment<'_> {
         })
     }
 
-    /// Runs a call that needs providers or modules, and installs them if it finds some missing.
+    /// Runs a call that needs providers or modules, and installs them if it finds some missing. Even
+    /// `output` and `workspace` compare the providers with their checksums.
     pub(super) async fn run_installed(
         &mut self,
         call: &Call,

@@ -160,7 +160,7 @@ impl Deployment<'_> {
     async fn try_new_workspace(&mut self, name: &str) -> Result<bool> {
         let call = self.new_call(&["workspace", "new", "-no-color", name])?;
         let ended = self
-            .run(
+            .run_installed(
                 &call,
                 Some(Running::NewWorkspace(name.into())),
                 show_nothing,
