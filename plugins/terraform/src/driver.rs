@@ -344,14 +344,14 @@ fn list_suites(cx: &Context, place: &Place, together: &[Context]) -> Result<Vec<
     Ok(suites)
 }
 
-/// None for an instance that the configuration has lost, and for invalid settings.
+/// None for invalid settings, and if `cx` has those of another instance or none, as in `gc`.
 fn current_settings(cx: &Context) -> Option<Current> {
-    let of_transport = cx
-        .transport
-        .as_ref()
-        .filter(|_| cx.plugins.transport == NAME);
-    let is_configured =
-        !cx.section.values.is_empty() || of_transport.is_some() || cx.plugins.provisioner == NAME;
+    let instance = cx.environment.get("KITCHEN_INSTANCE_NAME");
+    let has_settings = !cx.section.values.is_empty()
+        || [&cx.plugins.transport, &cx.plugins.provisioner]
+            .iter()
+            .any(|it| *it == NAME);
+    let is_configured = has_settings && instance.is_some_and(|it| *it == cx.identity.instance);
     let current = Current {
         options: Module::of(cx).ok()?.options,
         variables: Variables::configured(cx).ok()?,

@@ -161,8 +161,9 @@ pub(crate) fn update_state(
     let suite = &cx.identity.suite;
     // A machine that is off may have no address.
     let is_on = state.get(POWER).is_none();
-    let is_offered = is_on && entry(record, suite).is_some() && cx.plugins.transport != NAME;
-    if needs_machine || is_offered {
+    let is_member = place.is_shared && record.applied.suites.contains(suite);
+    let is_offered = entry(record, suite).is_some() && cx.plugins.transport != NAME;
+    if needs_machine || (is_on && (is_member || is_offered)) {
         let login = login(record, suite)?;
         set_login(cx, (place, record), login, state);
     }

@@ -198,11 +198,13 @@ fn a_failed_apply_is_not_repeated_for_each_member() {
 }
 
 #[test]
-fn destroy_finds_a_cluster_without_its_files() {
+fn gc_spares_a_cluster_and_destroy_finds_it_without_its_files() {
     let Some(cluster) = Cluster::new("lost", None) else {
         return;
     };
     cluster.project.kitchen("create").succeeds();
+    cluster.project.kitchen("gc --yes").succeeds();
+    assert_eq!(cluster.containers(), 3);
     std::fs::remove_dir_all(cluster.project.path().join(".kitchen")).unwrap();
     cluster.project.kitchen("destroy").succeeds();
     cluster.assert_gone();

@@ -119,6 +119,42 @@ fn a_foreign_workspace_with_the_same_name_stays() {
 }
 
 #[test]
+fn a_foreign_workspace_of_a_backend_stays() {
+    let Some(project) = project("", "") else {
+        return;
+    };
+    project.write(
+        "module/backend.tf",
+        "terraform {\n  backend \"local\" { workspace_dir = \"../states\" }\n}\n",
+    );
+    for words in [
+        "init",
+        &format!("workspace new {WORKSPACE}"),
+        "apply -auto-approve",
+    ] {
+        by_hand(&project, words);
+    }
+    project
+        .kitchen("test")
+        .succeeds()
+        .prints("It stays as it is");
+    assert_eq!(list(&project, "states"), [WORKSPACE]);
+    assert_eq!(resources(&project), [format!("{WORKSPACE}-first")]);
+}
+
+#[test]
+fn resources_of_an_apply_by_hand_are_not_forgotten() {
+    let Some(project) = project("", "") else {
+        return;
+    };
+    project.kitchen("create").succeeds();
+    by_hand(&project, &format!("workspace select {WORKSPACE}"));
+    by_hand(&project, "apply -auto-approve");
+    project.kitchen("destroy").succeeds();
+    assert_nothing_remains(&project);
+}
+
+#[test]
 fn an_instance_of_the_gem_is_destroyed() {
     let Some(project) = project("", "") else {
         return;

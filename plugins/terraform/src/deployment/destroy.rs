@@ -52,8 +52,16 @@ impl Deployment<'_> {
             self.initialize(false).await?;
             if self.record.is_applied {
                 self.destroy_resources(variables, current).await?;
+                self.delete_workspace(&workspace).await?;
+            } else if let Err(error) = self.delete_workspace(&workspace).await {
+                // Somebody may have applied by hand.
+                if !error.message.contains("not empty") {
+                    return Err(error);
+                }
+                self.destroy_resources(current.map_or(variables, |it| it.variables), None)
+                    .await?;
+                self.delete_workspace(&workspace).await?;
             }
-            self.delete_workspace(&workspace).await?;
         }
         self.warn_of_untracked().await;
         files::remove_if_exists(&self.place.record_file())?;
@@ -123,23 +131,24 @@ impl Deployment<'_> {
 
     /// Without `-force`, the tool refuses a workspace that still has resources.
     async fn delete_workspace(&mut self, name: &str) -> Result<()> {
+        if let Some(workspaces) = self.local_workspaces()
+            && workspaces.delete_if_empty(name)?
+        {
+            return Ok(());
+        }
         let lock = format!("-lock={}", self.record.module.options.lock);
         let mut call = self.new_call(&["workspace", "delete", "-no-color", &lock, name])?;
         // The tool does not delete the current workspace. It does not open the one named here.
         call.environment
             .push((WORKSPACE_VARIABLE.into(), Some("default".into())));
         let ended = self.run_installed(&call, None, show_nothing).await?;
-        let says = |text| {
-            ended
-                .failed
-                .as_ref()
-                .is_some_and(|it| it.stderr.contains(text))
-        };
-        if says("doesn't exist") {
+        if ended
+            .failed
+            .as_ref()
+            .is_some_and(|it| it.stderr.contains("doesn't exist"))
+        {
             return Ok(());
         }
-        // Somebody has applied by hand, so the next attempt must destroy.
-        self.record.is_applied |= says("not empty");
         self.require_success(ended, ErrorKind::Machine).map(drop)
     }
 

@@ -5,8 +5,8 @@ use banquet_sdk_tools::{files, private};
 
 use super::Deployment;
 use super::calls::{WORKSPACE_VARIABLE, show_nothing};
+use super::local_workspaces::LocalWorkspaces;
 use super::record::{Installation, Running};
-use super::recovery::label_workspace;
 use crate::tool::cache::{Cache, without_cache};
 use crate::tool::client::{self, Version};
 use crate::tool::supervisor::Call;
@@ -138,7 +138,7 @@ impl Deployment<'_> {
         let (usual, own) = (self.place.usual_workspace(), self.place.own_workspace());
         if self.cx.identity.cluster.is_none() {
             if self.try_new_workspace(&usual).await? {
-                return label_workspace(self.cx, self.place, &self.record.module);
+                return Ok(());
             }
             let warning = format!(
                 "warning: the workspace {usual} exists, and this instance has not created it. It stays as it is, and the instance uses {own}"
@@ -156,8 +156,25 @@ impl Deployment<'_> {
         Ok(())
     }
 
+    /// None if `init` has found a backend, or if a wrapper such as Terragrunt may work elsewhere.
+    pub(super) fn local_workspaces(&self) -> Option<LocalWorkspaces> {
+        let has_backend = self
+            .place
+            .data_directory()
+            .join("terraform.tfstate")
+            .exists();
+        let program = &self.record.installation.as_ref()?.program;
+        let is_local = !has_backend && client::PROGRAMS.contains(&program.as_str());
+        is_local.then(|| LocalWorkspaces::of(self.cx, &self.record.module))
+    }
+
     /// Returns false if the workspace exists already.
     async fn try_new_workspace(&mut self, name: &str) -> Result<bool> {
+        if let Some(workspaces) = self.local_workspaces() {
+            let is_new = workspaces.create(name, self.place)?;
+            self.record.workspace = is_new.then(|| name.into());
+            return self.save().map(|()| is_new);
+        }
         let call = self.new_call(&["workspace", "new", "-no-color", name])?;
         let ended = self
             .run_installed(

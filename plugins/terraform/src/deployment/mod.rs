@@ -6,6 +6,7 @@ mod apply;
 mod calls;
 mod destroy;
 mod init;
+mod local_workspaces;
 pub(crate) mod place;
 pub(crate) mod record;
 pub(crate) mod recovery;

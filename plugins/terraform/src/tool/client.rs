@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 const INSTALL: &str = "Install OpenTofu (https://opentofu.org/docs/intro/install/) or Terraform, or \
                        name the program with `client`.";
-const PROGRAMS: [&str; 2] = ["terraform", "tofu"];
+pub(crate) const PROGRAMS: [&str; 2] = ["terraform", "tofu"];
 
 /// The path of the program. `client` is the setting, and `last` the program that has made the state.
 pub(crate) fn find(client: Option<&str>, last: Option<&str>, root: &Path) -> Result<PathBuf> {

@@ -26,6 +26,10 @@ use crate::state::{ClusterRecord, Maker, StateFile};
 /// For so long an engine may still make what a killed run has asked for.
 const LATE: Duration = Duration::from_secs(5);
 
+/// The default for a driver of modules. The user sets the limit of each of its calls, often to more
+/// than the usual default.
+const MODULE_LIMIT: Duration = Duration::from_secs(24 * 60 * 60);
+
 pub(crate) async fn destroy(
     job: &Job<'_>,
     member: &Member,
@@ -59,9 +63,11 @@ pub(crate) async fn destroy(
 }
 
 /// How long a driver may take to destroy, and where that was said.
-fn destroy_limit(job: &Job<'_>) -> (Duration, String) {
+fn destroy_limit(job: &Job<'_>, driver: &str) -> (Duration, String) {
+    let driver = job.registry().builtin_driver(driver);
     match &job.run.kitchen.destroy_limit {
         Some(limit) => (limit.length, format!(" ({})", limit.from)),
+        None if driver.is_some_and(|it| it.as_modules().is_some()) => (MODULE_LIMIT, String::new()),
         None => (limits::DESTROY, String::new()),
     }
 }
@@ -78,7 +84,7 @@ async fn removal(
     let found_empty = job.run.kitchen.found_empty;
     cx.after_crash |=
         job.run.command == Command::Destroy && found_empty.is_some_and(|at| at.elapsed() < LATE);
-    let end = Instant::now() + destroy_limit(job).0;
+    let end = Instant::now() + destroy_limit(job, &work.instance.driver.name).0;
     cx.deadline = Some(cx.deadline.map_or(end, |deadline| deadline.min(end)));
     Ok(cx)
 }
@@ -91,7 +97,7 @@ async fn destroying(
     driver: &str,
     work: impl Future<Output = banquet_sdk::Result<()>>,
 ) -> Result<(), Failure> {
-    let (limit, from) = destroy_limit(job);
+    let (limit, from) = destroy_limit(job, driver);
     let started = Instant::now();
     let why = match tokio::time::timeout(limit + limits::LAST_WORD, work).await {
         Err(_) => String::new(),
