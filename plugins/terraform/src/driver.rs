@@ -4,7 +4,7 @@ use banquet_sdk::{
     Capabilities, Changes, Context, Driver, Error, Finding, InsideFault, LinkFault, LocalPath,
     Modules, Orphan, PluginInfo, Power, Result, Section, State, Status, async_trait,
 };
-use banquet_sdk_tools::{power_commands, settings};
+use banquet_sdk_tools::power_commands;
 use serde_json::{Map, Value, json};
 
 use crate::deployment::place::Place;
@@ -12,8 +12,7 @@ use crate::deployment::record::Record;
 use crate::deployment::{Current, Deployment, recovery, work_on};
 use crate::members::{self, creates_machines};
 use crate::provisioner::ProvisionerSettings;
-use crate::settings::{ClientSettings, Module, Settings};
-use crate::tool::client;
+use crate::settings::{ClientSettings, Module, Settings, examine};
 use crate::variables::{Layer, VariableSettings, Variables};
 use crate::{NAME, secrets};
 
@@ -131,16 +130,8 @@ impl Driver for TerraformDriver {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let client = Module::of(cx)?.options.client;
-        let missing = client::find(client.as_deref(), None, &cx.root).err();
-        // The transport checks its own `client`.
-        let missing = missing.filter(|_| cx.plugins.transport != NAME || client.is_some());
-        let wrong = settings::check(&self.info(), cx).err();
-        Ok(missing
-            .into_iter()
-            .chain(wrong)
-            .map(Finding::from)
-            .collect())
+        // The transport reports a missing program, because it may name another one.
+        examine(&self.info(), cx, cx.plugins.transport != NAME)
     }
 
     async fn orphans(&self, cx: &Context) -> Result<Vec<Orphan>> {

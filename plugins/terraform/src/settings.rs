@@ -5,15 +5,16 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use banquet_sdk::lenient::{Seconds, Text};
-use banquet_sdk::{Context, LocalPath, Power, Result};
+use banquet_sdk::{Context, Finding, LocalPath, PluginInfo, Power, Result};
 use banquet_sdk_tools::cloud::key::KeyType;
-use banquet_sdk_tools::settings::seconds;
+use banquet_sdk_tools::settings::{check, seconds};
 use banquet_sdk_tools::{files, with_defaults};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::NAME;
+use crate::tool::client;
 use crate::variables::unescape;
 
 const COMMAND_TIMEOUT: Seconds = seconds(600);
@@ -158,4 +159,16 @@ impl Module {
             text => text.into(),
         }
     }
+}
+
+/// The findings of `doctor` for the driver or the transport: wrong settings, and a missing program.
+pub(crate) fn examine(
+    info: &PluginInfo,
+    cx: &Context,
+    needs_program: bool,
+) -> Result<Vec<Finding>> {
+    let client = Module::of(cx)?.options.client;
+    let missing = client::find(client.as_deref(), None, &cx.root).err();
+    let errors = [missing.filter(|_| needs_program), check(info, cx).err()];
+    Ok(errors.into_iter().flatten().map(Finding::from).collect())
 }

@@ -6,13 +6,12 @@ use banquet_sdk::{
     Connection, Context, Error, Finding, LoginCommand, PluginInfo, Result, State, Target,
     Transport, async_trait,
 };
-use banquet_sdk_tools::{os, settings};
+use banquet_sdk_tools::os;
 
 use crate::NAME;
 use crate::deployment::place::Place;
 use crate::deployment::record::Record;
-use crate::settings::{ClientSettings, Module};
-use crate::tool::client;
+use crate::settings::{ClientSettings, examine};
 
 /// Tells [`TerraformDriver`](crate::TerraformDriver) where the module and the tool are.
 #[derive(Clone, Copy, Debug, Default)]
@@ -59,13 +58,6 @@ impl Transport for TerraformTransport {
     }
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
-        let client = Module::of(cx)?.options.client;
-        let missing = client::find(client.as_deref(), None, &cx.root).err();
-        let wrong = settings::check(&self.info(), cx).err();
-        Ok(missing
-            .into_iter()
-            .chain(wrong)
-            .map(Finding::from)
-            .collect())
+        examine(&self.info(), cx, true)
     }
 }
