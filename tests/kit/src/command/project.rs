@@ -163,6 +163,7 @@ impl Project {
         let messages = problems.map(|it| it["message"].as_str().expect("a message").to_owned());
         let of_files = [
             "no such file",
+            "no such directory",
             "no such manifest",
             "no directory",
             "no playbook is set",
