@@ -16,7 +16,7 @@ kitchen:
 # compose: {mounts: private, shared: [./reports], ports: publish, restart: keep, health: direct}   # docs/compose-copy.md
 
 driver:
-  name: sandbox             # sandbox, docker, qemu, metal, vagrant, openstack, kubernetes, proxy, exec, dummy
+  name: sandbox             # sandbox, docker, qemu, metal, vagrant, openstack, terraform, kubernetes, proxy, exec, dummy
   # volumes: [/var/lib/db]  # directories that `recreate` keeps
 
 transport:

@@ -43,11 +43,7 @@ impl Transport for Exec {
     }
 
     async fn login(&self, cx: &Context, _state: &State) -> Result<LoginCommand> {
-        let shell = match std::env::var_os("SHELL") {
-            _ if os::IS_WINDOWS => "powershell".into(),
-            configured => configured.unwrap_or_else(|| "sh".into()),
-        };
-        let mut command = Command::new(shell);
+        let mut command = Command::new(os::login_shell());
         command.current_dir(&cx.root).envs(&cx.environment);
         Ok(LoginCommand(command))
     }

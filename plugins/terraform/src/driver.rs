@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 
 use crate::deployment::place::Place;
 use crate::deployment::record::Record;
-use crate::deployment::{Current, Deployment, recovery, work_on};
+use crate::deployment::{Current, Deployment, no_workspace, recovery, work_on};
 use crate::members::{self, creates_machines};
 use crate::provisioner::ProvisionerSettings;
 use crate::settings::{ClientSettings, Module, Settings, examine};
@@ -39,14 +39,16 @@ impl Driver for TerraformDriver {
     }
 
     fn check(&self, cx: &Context) -> Result<()> {
-        if Module::of(cx)?.options.parallelism == 0 {
+        if Module::from_context(cx)?.options.parallelism == 0 {
             return Err(Error::config("/parallelism", "it must be at least 1"));
         }
         Ok(())
     }
 
     fn warnings(&self, cx: &Context) -> Vec<Error> {
-        Layer::of(&cx.section).unwrap_or_default().warnings()
+        Layer::from_section(&cx.section)
+            .unwrap_or_default()
+            .warnings()
     }
 
     async fn create(&self, cx: &Context, state: &mut State) -> Result<()> {
@@ -180,7 +182,7 @@ impl Modules for TerraformDriver {
         state: &mut State,
         together: &[Context],
     ) -> Result<()> {
-        let (module, variables) = (Module::of(cx)?, Variables::configured(cx)?);
+        let (module, variables) = (Module::from_context(cx)?, Variables::configured(cx)?);
         let (place, needs_machine) = (choose_place(cx), creates_machines(cx));
         if needs_machine && cx.plugins.transport == NAME {
             return Err(Error::unsupported("the transport terraform cannot reach a machine")
@@ -281,10 +283,10 @@ async fn run_module(
     settings: &Section,
     action: Action,
 ) -> Result<Changes> {
-    let (module, (place, initial)) = (Module::of(cx)?, find_deployment(cx, state)?);
+    let (module, (place, initial)) = (Module::from_context(cx)?, find_deployment(cx, state)?);
     let variables = Variables {
-        driver: Layer::of(&cx.section)?,
-        provisioner: Layer::of(settings)?,
+        driver: Layer::from_section(&cx.section)?,
+        provisioner: Layer::from_section(settings)?,
     };
     let request = json!([action, variables]).to_string();
     let work = async |deployment: &mut Deployment<'_>| {
@@ -310,14 +312,14 @@ fn find_deployment(cx: &Context, state: &State) -> Result<(Place, Option<Record>
     let found = Place::find(cx)
         .map(|place| (place, None))
         .or_else(recovered);
-    found.ok_or_else(|| {
-        Error::unsupported("the instance has no workspace").hint("Run `kitchen create` first.")
-    })
+    found.ok_or_else(no_workspace)
 }
 
 /// The suites of `together` that share `place`. One apply creates them, so their settings must agree.
 fn list_suites(cx: &Context, place: &Place, together: &[Context]) -> Result<Vec<String>> {
-    let settings = |cx: &Context| Ok::<_, Error>((Module::of(cx)?, Layer::of(&cx.section)?));
+    let settings = |cx: &Context| {
+        Ok::<_, Error>((Module::from_context(cx)?, Layer::from_section(&cx.section)?))
+    };
     let (own, mut suites) = (settings(cx)?, Vec::new());
     for other in together
         .iter()
@@ -344,7 +346,7 @@ fn current_settings(cx: &Context) -> Option<Current> {
             .any(|it| *it == NAME);
     let is_configured = has_settings && instance.is_some_and(|it| *it == cx.identity.instance);
     let current = Current {
-        options: Module::of(cx).ok()?.options,
+        options: Module::from_context(cx).ok()?.options,
         variables: Variables::configured(cx).ok()?,
     };
     is_configured.then_some(current)

@@ -39,7 +39,7 @@ struct Login {
 
 /// Whether `create` applies the module to get a machine. Otherwise the module itself is under test.
 pub(crate) fn creates_machines(cx: &Context) -> bool {
-    let declares_members = || Module::of(cx).is_ok_and(|it| declares_members(cx, &it));
+    let declares_members = || Module::from_context(cx).is_ok_and(|it| declares_members(cx, &it));
     cx.plugins.provisioner != NAME || (cx.identity.cluster.is_some() && declares_members())
 }
 
@@ -229,7 +229,7 @@ mod tests {
     fn update(members: &Value) -> Result<State> {
         let cx = context("/project".as_ref());
         let place = Place::of_instance(&cx);
-        let mut record = Record::new(&cx, &place, Module::of(&cx).unwrap());
+        let mut record = Record::new(&cx, &place, Module::from_context(&cx).unwrap());
         let output = json!({"sensitive": true, "type": "object", "value": members});
         record.outputs = Some(Map::from_iter([(MEMBERS.into(), output)]));
         let mut state = State::in_memory();
@@ -283,7 +283,10 @@ mod tests {
             ("\noutput \"kitchen_members\" {\n}", true),
         ] {
             std::fs::write(root.path().join("main.tf"), source).unwrap();
-            assert_eq!(declares_members(&cx, &Module::of(&cx).unwrap()), expected);
+            assert_eq!(
+                declares_members(&cx, &Module::from_context(&cx).unwrap()),
+                expected
+            );
         }
     }
 }

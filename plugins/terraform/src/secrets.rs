@@ -13,7 +13,7 @@ use crate::variables::Variables;
 
 /// The secrets for the driver's context `cx`. The tool reports the files that cannot be read.
 pub(crate) fn find(cx: &Context) -> Vec<String> {
-    let (Ok(module), Ok(variables)) = (Module::of(cx), Variables::configured(cx)) else {
+    let (Ok(module), Ok(variables)) = (Module::from_context(cx), Variables::configured(cx)) else {
         return Vec::new();
     };
     let directory = module.path(&cx.root);

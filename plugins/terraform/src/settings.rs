@@ -37,7 +37,7 @@ impl ClientSettings {
     }
 
     /// The driver's keys, below those of the transport `terraform`.
-    fn of(cx: &Context) -> Result<Self> {
+    fn from_context(cx: &Context) -> Result<Self> {
         let driver: Self = cx.config()?;
         let transport: Self = match &cx.transport {
             Some((_, section)) if cx.plugins.transport == NAME => section.parse()?,
@@ -121,8 +121,8 @@ pub(crate) struct Options {
 
 impl Module {
     /// The module of the driver's context `cx`.
-    pub fn of(cx: &Context) -> Result<Self> {
-        let (client, settings) = (ClientSettings::of(cx)?, cx.config::<Settings>()?);
+    pub fn from_context(cx: &Context) -> Result<Self> {
+        let (client, settings) = (ClientSettings::from_context(cx)?, cx.config::<Settings>()?);
         let directory = client.root_module_directory.as_deref().unwrap_or(".");
         let directory: PathBuf = files::locate(directory, &cx.root).components().collect();
         let backend = settings.backend_configurations.into_iter();
@@ -167,7 +167,7 @@ pub(crate) fn examine(
     cx: &Context,
     needs_program: bool,
 ) -> Result<Vec<Finding>> {
-    let client = Module::of(cx)?.options.client;
+    let client = Module::from_context(cx)?.options.client;
     let missing = client::find(client.as_deref(), None, &cx.root).err();
     let errors = [missing.filter(|_| needs_program), check(info, cx).err()];
     Ok(errors.into_iter().flatten().map(Finding::from).collect())

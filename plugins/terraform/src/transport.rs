@@ -9,6 +9,7 @@ use banquet_sdk::{
 use banquet_sdk_tools::os;
 
 use crate::NAME;
+use crate::deployment::no_workspace;
 use crate::deployment::place::Place;
 use crate::deployment::record::Record;
 use crate::settings::{ClientSettings, examine};
@@ -38,15 +39,8 @@ impl Transport for TerraformTransport {
     async fn login(&self, cx: &Context, _state: &State) -> Result<LoginCommand> {
         let place = Place::of_instance(cx);
         let record = Record::read(&place)?.filter(|it| it.workspace.is_some());
-        let missing = || {
-            Error::unsupported("the instance has no workspace").hint("Run `kitchen create` first.")
-        };
-        let record = record.ok_or_else(missing)?;
-        let shell = match std::env::var_os("SHELL") {
-            _ if os::IS_WINDOWS => "powershell".into(),
-            configured => configured.unwrap_or_else(|| "sh".into()),
-        };
-        let mut command = Command::new(shell);
+        let record = record.ok_or_else(no_workspace)?;
+        let mut command = Command::new(os::login_shell());
         command
             .current_dir(record.module.path(&cx.root))
             .envs(record.environment(&place));

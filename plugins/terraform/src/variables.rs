@@ -38,7 +38,7 @@ pub(crate) struct Layer {
 }
 
 impl Layer {
-    pub fn of(section: &Section) -> Result<Self> {
+    pub fn from_section(section: &Section) -> Result<Self> {
         let settings: VariableSettings = section.parse()?;
         let values = settings
             .variables
@@ -91,12 +91,12 @@ impl Variables {
     pub fn configured(cx: &Context) -> Result<Self> {
         let mut provisioner = Layer::default();
         if cx.plugins.provisioner == NAME {
-            provisioner = Layer::of(&cx.provisioner).unwrap_or_default();
+            provisioner = Layer::from_section(&cx.provisioner).unwrap_or_default();
             provisioner
                 .values
                 .retain(|_, value| !unquoted(value).contains("{{"));
         }
-        let driver = Layer::of(&cx.section)?;
+        let driver = Layer::from_section(&cx.section)?;
         Ok(Self {
             driver,
             provisioner,
@@ -233,7 +233,7 @@ mod tests {
         let mut section = Section::default();
         section.values.insert("variables".into(), values.clone());
         section.values.insert("variable_files".into(), json!(files));
-        Layer::of(&section).unwrap()
+        Layer::from_section(&section).unwrap()
     }
 
     #[test]

@@ -9,7 +9,8 @@ const HANG: &str = "ps -o ppid= -p $PPID > tool.new; mv tool.new tool; sleep 600
 
 fn hanging_project(driver: &str) -> Option<Project> {
     Some(
-        project(driver, "")?
+        project(driver, "")
+            .filter(|_| needs("ps"))?
             .file("module/second.tf", SECOND)
             .file("module/second", HANG),
     )
@@ -111,7 +112,8 @@ fn a_tool_that_does_not_stop_gets_one_interrupt_and_is_then_killed() {
 
 #[test]
 fn a_tool_that_a_build_server_has_signalled_gets_no_second_signal() {
-    let Some(project) = project("client: ./deaf, interrupt_timeout: 2", "") else {
+    let Some(project) = project("client: ./deaf, interrupt_timeout: 2", "").filter(|_| needs("ps"))
+    else {
         return;
     };
     let project = project.script("deaf", DEAF);

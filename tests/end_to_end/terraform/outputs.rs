@@ -114,7 +114,8 @@ fn secrets_in_the_modules_own_terms_are_masked_and_no_arguments() {
     let Some(project) = project(
         "variable_files: [s.tfvars], variables: {licence: sesame-1}",
         "",
-    ) else {
+    )
+    .filter(|_| needs("ps")) else {
         return;
     };
     let module = r#"

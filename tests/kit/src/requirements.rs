@@ -46,6 +46,7 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "iptables" => check_command("sh", &["-c", "iptables -V && ip6tables -V && ip -V"]),
         "netem" => check_command(&repository().join("tests/kit/has-netem").to_string_lossy(), &[]),
         "pgrep" => check_command("pgrep", &["--version"]),
+        "ps" => check_command("ps", &["-o", "pid="]),
         "strace" => check_command("strace", &["-f", "-c", "-o", "/dev/null", "true"]),
         // A library of glibc that counts allocations.
         "memusage" => check_command(

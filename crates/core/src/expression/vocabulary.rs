@@ -26,7 +26,7 @@ impl From<Names> for Vocabulary {
 
 impl Vocabulary {
     /// The arguments are those of [`Names::of`].
-    pub fn of(cluster: Option<&Cluster>, member: Option<&Instance>, rolling: bool) -> Self {
+    pub fn at_place(cluster: Option<&Cluster>, member: Option<&Instance>, rolling: bool) -> Self {
         Self {
             names: Names::of(cluster, member, rolling),
             has_outputs: cluster.is_some_and(Cluster::has_outputs)

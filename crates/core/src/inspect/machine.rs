@@ -66,18 +66,12 @@ impl Machine<'_> {
         context
     }
 
-    /// Whether it is a module without a machine, and its transport is not the workstation's.
     fn lacks_machine(&self) -> bool {
         let driver = self
             .session
             .registry()
             .builtin_driver(&self.instance.driver.name);
-        driver.is_some_and(|driver| {
-            driver
-                .as_modules()
-                .is_some_and(|it| !it.has_machine(&self.state))
-                && !self.instance.is_workstation(&**driver)
-        })
+        driver.is_some_and(|it| self.instance.lacks_machine(&**it, &self.state))
     }
 
     /// The transport for `kitchen login`. A module without a machine has that of its driver's name.

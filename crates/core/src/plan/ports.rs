@@ -54,7 +54,7 @@ impl NamedPorts {
 
     /// The ports in `{{instance.ports.N}}` of an instance outside of clusters.
     pub fn of_instance(instance: &Instance) -> Self {
-        let names = Vocabulary::of(None, Some(instance), false);
+        let names = Vocabulary::at_place(None, Some(instance), false);
         let sections: [&Section; 2] = [&instance.provisioner.section, &instance.verifier.section];
         let mut ports = BTreeSet::new();
         for text in sections.into_iter().flat_map(section_texts) {
@@ -197,7 +197,8 @@ impl<'a> Search<'a> {
             return;
         }
         // The check of expressions reports the errors.
-        let Ok(Some(template)) = read_setting(text, &Vocabulary::of(Some(self.cluster), own, true))
+        let Ok(Some(template)) =
+            read_setting(text, &Vocabulary::at_place(Some(self.cluster), own, true))
         else {
             return;
         };

@@ -89,3 +89,11 @@ pub fn join(words: impl IntoIterator<Item = impl AsRef<str>>) -> String {
 pub fn is_same_file(first: &std::path::Path, second: &std::path::Path) -> bool {
     matches!((file_id(first), file_id(second)), (Ok(first), Ok(second)) if first == second)
 }
+
+/// The program of a person's shell on the workstation.
+pub fn login_shell() -> std::ffi::OsString {
+    if IS_WINDOWS {
+        return "powershell".into();
+    }
+    std::env::var_os("SHELL").unwrap_or_else(|| "sh".into())
+}

@@ -134,11 +134,7 @@ impl Deployment<'_> {
         let call = self.new_call(&["output", "-json", "-no-color"])?;
         let ended = self.run_installed(&call, None, show_nothing).await?;
         // Version 0.11 fails if there are none.
-        if ended
-            .failed
-            .as_ref()
-            .is_some_and(|it| it.stderr.contains("no outputs"))
-        {
+        if ended.has_failed_with("no outputs") {
             return Ok(Map::new());
         }
         self.require_success(ended, ErrorKind::Machine)?;

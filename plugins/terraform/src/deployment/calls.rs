@@ -24,6 +24,15 @@ pub(super) struct Ended {
     pub failed: Option<Failed>,
 }
 
+impl Ended {
+    /// Whether it has failed, and its error output contains `text`.
+    pub fn has_failed_with(&self, text: &str) -> bool {
+        self.failed
+            .as_ref()
+            .is_some_and(|it| it.stderr.contains(text))
+    }
+}
+
 pub(super) fn show_nothing(_: &str) -> Option<String> {
     None
 }

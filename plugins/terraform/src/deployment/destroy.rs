@@ -142,11 +142,7 @@ impl Deployment<'_> {
         call.environment
             .push((WORKSPACE_VARIABLE.into(), Some("default".into())));
         let ended = self.run_installed(&call, None, show_nothing).await?;
-        if ended
-            .failed
-            .as_ref()
-            .is_some_and(|it| it.stderr.contains("doesn't exist"))
-        {
+        if ended.has_failed_with("doesn't exist") {
             return Ok(());
         }
         self.require_success(ended, ErrorKind::Machine).map(drop)

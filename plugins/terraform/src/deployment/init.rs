@@ -40,7 +40,7 @@ impl Deployment<'_> {
             return Ok(());
         }
         self.record.installation = None;
-        let asking = Version::of(&call.program, &call.directory, call.timeout);
+        let asking = Version::query(&call.program, &call.directory, call.timeout);
         let (version, installed) = tokio::join!(asking, self.install(upgrade));
         let version = version.ok().flatten();
         if version.is_some() || installed.is_ok() {
@@ -165,7 +165,7 @@ impl Deployment<'_> {
             .exists();
         let program = &self.record.installation.as_ref()?.program;
         let is_local = !has_backend && client::PROGRAMS.contains(&program.as_str());
-        is_local.then(|| LocalWorkspaces::of(self.cx, &self.record.module))
+        is_local.then(|| LocalWorkspaces::in_module(self.cx, &self.record.module))
     }
 
     /// Returns false if the workspace exists already.
@@ -183,11 +183,7 @@ impl Deployment<'_> {
                 show_nothing,
             )
             .await?;
-        if ended
-            .failed
-            .as_ref()
-            .is_some_and(|it| it.stderr.contains("already exists"))
-        {
+        if ended.has_failed_with("already exists") {
             return Ok(false);
         }
         self.require_success(ended, ErrorKind::Machine)

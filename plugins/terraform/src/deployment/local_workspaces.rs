@@ -20,7 +20,7 @@ const OWNER_FILE: &str = "kitchen-owner";
 pub(super) struct LocalWorkspaces(PathBuf);
 
 impl LocalWorkspaces {
-    pub fn of(cx: &Context, module: &Module) -> Self {
+    pub fn in_module(cx: &Context, module: &Module) -> Self {
         Self(module.path(&cx.root).join("terraform.tfstate.d"))
     }
 

@@ -34,6 +34,10 @@ pub(crate) struct Deployment<'a> {
     transcript: Transcript,
 }
 
+pub(crate) fn no_workspace() -> Error {
+    Error::unsupported("the instance has no workspace").hint("Run `kitchen create` first.")
+}
+
 /// Does `work` on the deployment. Members that wait meanwhile with the same `request` get its result,
 /// and do not repeat it. A missing deployment starts from `initial`; without that, nothing is done.
 pub(crate) async fn work_on(
@@ -99,7 +103,9 @@ impl<'a> Deployment<'a> {
             files::if_exists(std::fs::remove_dir_all(place.data_directory()))?;
             deployment.save()?;
         }
-        deployment.record_result(true)?;
+        if deployment.record.running.is_some() {
+            deployment.record_result(true)?;
+        }
         Ok(Some(deployment))
     }
 

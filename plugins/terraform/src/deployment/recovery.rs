@@ -13,14 +13,14 @@ use crate::variables::Variables;
 
 /// The deployment that `state` or a workspace itself proves to be the instance's.
 pub(crate) fn of_instance(cx: &Context, state: &State) -> Option<(Place, Record)> {
-    let (place, module) = (Place::of_instance(cx), Module::of(cx).ok()?);
+    let (place, module) = (Place::of_instance(cx), Module::from_context(cx).ok()?);
     let is_from_gem = cx.identity.cluster.is_none()
         && state.str("last_action").is_some()
         && state.get("hostname").is_none();
     let workspace = match state.get(WORKSPACE) {
         Some(Value::String(name)) => name.clone(),
         None if is_from_gem => place.usual_workspace(),
-        _ => LocalWorkspaces::of(cx, &module).find_own(&place)?,
+        _ => LocalWorkspaces::in_module(cx, &module).find_own(&place)?,
     };
     let shared = Place::of_cluster(cx).filter(|it| it.own_workspace() == workspace);
     rebuild(cx, shared.unwrap_or(place), module, workspace)
@@ -28,8 +28,8 @@ pub(crate) fn of_instance(cx: &Context, state: &State) -> Option<(Place, Record)
 
 /// The deployment of a cluster whose members have no states.
 pub(crate) fn of_cluster(cx: &Context) -> Option<(Place, Record)> {
-    let (place, module) = (Place::of_cluster(cx)?, Module::of(cx).ok()?);
-    let workspace = LocalWorkspaces::of(cx, &module).find_own(&place)?;
+    let (place, module) = (Place::of_cluster(cx)?, Module::from_context(cx).ok()?);
+    let workspace = LocalWorkspaces::in_module(cx, &module).find_own(&place)?;
     rebuild(cx, place, module, workspace)
 }
 
@@ -58,10 +58,10 @@ fn rebuild(
 /// A warning if the instance's usual workspace exists, although nothing shows who has made it.
 pub(crate) fn describe_foreign_workspace(cx: &Context) -> Option<String> {
     let (module, workspace) = (
-        Module::of(cx).ok()?,
+        Module::from_context(cx).ok()?,
         Place::of_instance(cx).usual_workspace(),
     );
-    (cx.identity.cluster.is_none() && LocalWorkspaces::of(cx, &module).contains(&workspace)).then(|| {
+    (cx.identity.cluster.is_none() && LocalWorkspaces::in_module(cx, &module).contains(&workspace)).then(|| {
         format!(
             "warning: the workspace {workspace} in {} stays, because this instance has not created it. If it is yours, run `terraform destroy` or `tofu destroy` in it",
             module.name()

@@ -40,7 +40,7 @@ pub(crate) struct Version([u32; 3]);
 
 impl Version {
     /// Asks the program in `directory`, because version managers choose by directory.
-    pub async fn of(program: &Path, directory: &Path, limit: Duration) -> Result<Option<Self>> {
+    pub async fn query(program: &Path, directory: &Path, limit: Duration) -> Result<Option<Self>> {
         let mut command = os::command(program);
         // Terraform would wait for an answer about newer versions.
         command

@@ -93,11 +93,11 @@ impl Search {
         for instance in instances {
             for kind in USERS {
                 let rolling = only_rolling.get(&(instance.suite.clone(), kind)) == Some(&true);
-                let names = Vocabulary::of(cluster, Some(instance), rolling);
+                let names = Vocabulary::at_place(cluster, Some(instance), rolling);
                 self.section(&instance.plugin(kind).section, &names, |_| true);
             }
             if cluster.is_some() {
-                let names = Vocabulary::of(cluster, Some(instance), false);
+                let names = Vocabulary::at_place(cluster, Some(instance), false);
                 self.section(&instance.lifecycle, &names, mentions_port);
             }
         }
@@ -108,7 +108,7 @@ impl Search {
             .suite
             .as_deref()
             .and_then(|suite| cluster.member(suite));
-        let names = Vocabulary::of(Some(cluster), member.map(Arc::as_ref), step.rolling);
+        let names = Vocabulary::at_place(Some(cluster), member.map(Arc::as_ref), step.rolling);
         let reason = step
             .options
             .failure_reason

@@ -46,10 +46,14 @@ pub(crate) async fn destroy(
     member.connection.forget().await;
     let cx = removal(job, work, state, scope).await?;
     let mut fading = member.fading(state);
-    let together = gather(member.take_ticket(), &cx).boxed().await;
-    let removal = match driver.as_modules() {
-        Some(modules) => modules.destroy_together(&cx, &mut fading, &together),
-        None => driver.destroy(&cx, &mut fading),
+    let together;
+    let removal = if let Some(modules) = driver.as_modules() {
+        together = gather(member.take_ticket(), &cx).boxed().await;
+        modules.destroy_together(&cx, &mut fading, &together)
+    } else {
+        // It has a ticket if the configuration has named a driver of modules since it was made.
+        drop(member.take_ticket());
+        driver.destroy(&cx, &mut fading)
     };
     let ended = destroying(job, &cx, &work.instance.driver.name, removal).await;
     *state = member.kept(&fading);

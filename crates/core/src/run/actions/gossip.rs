@@ -15,7 +15,7 @@ use crate::run::engine::context::{context, driver_context};
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::engine::work::Work;
-use crate::run::members::connect::{connect_member, lacks_machine};
+use crate::run::members::connect::connect_member;
 use crate::run::members::member::Member;
 use crate::run::members::peer_files::{PeerFiles, is_host_name};
 
@@ -121,7 +121,7 @@ async fn inform(
         state.checkpoint().map_err(error)?;
         let capabilities = driver.capabilities();
         if instance.is_workstation(&*driver)
-            || lacks_machine(job, instance, &state)
+            || instance.lacks_machine(&*driver, &state)
             || files.offer_to(&*driver, &cx, &state).await.map_err(error)?
         {
             return Ok(());

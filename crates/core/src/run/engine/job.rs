@@ -307,7 +307,7 @@ impl<'a> Job<'a> {
             Own::of(instance, peer.unwrap_or_default())
         });
         let (cluster, peers) = (self.task.cluster.clone(), known.peers.clone());
-        let vocabulary = Vocabulary::of(cluster.as_deref(), instance, rolling);
+        let vocabulary = Vocabulary::at_place(cluster.as_deref(), instance, rolling);
         let members = self.members.living().take_while(|_| vocabulary.has_outputs);
         let outputs = members.filter_map(|member| {
             let outputs = self.modules(&member.instance)?.outputs(&member.state());

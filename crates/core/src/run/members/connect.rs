@@ -12,7 +12,7 @@ use super::member::Member;
 use super::no_machine::NoMachine;
 use super::rewriting::Rewriting;
 use crate::event::{Cause, Failure};
-use crate::matrix::{Instance, Kind};
+use crate::matrix::Kind;
 use crate::plan::module_without_machine;
 use crate::run::engine::context::context;
 use crate::run::engine::infrastructure::until_hypervisor_fails;
@@ -30,11 +30,12 @@ pub(crate) async fn connect(
     state: &State,
     scope: &Scope,
 ) -> Result<Arc<dyn Connection>, Failure> {
-    if job.modules(&work.instance).is_none() {
+    let driver = job.registry().builtin_driver(&work.instance.driver.name);
+    let Some(driver) = driver.filter(|it| it.as_modules().is_some()) else {
         return connect_to_machine(job, member, work, state, scope).await;
-    }
+    };
     let mut state = state.clone();
-    while !lacks_machine(job, &work.instance, &state) {
+    while !work.instance.lacks_machine(&**driver, &state) {
         // An attempt at the old address could reach the member that has it now.
         tokio::select! {
             biased;
@@ -73,12 +74,6 @@ async fn connect_to_machine(
     let place = job.place(&work.instance, scope);
     let log = Box::new(Printed::new(&job.run.sink, place, scope));
     Ok(Arc::new(Logged { connection, log }))
-}
-
-/// Whether the instance is a module without a machine, and its transport is not the workstation's.
-pub(crate) fn lacks_machine(job: &Job<'_>, instance: &Instance, state: &State) -> bool {
-    let modules = job.modules(instance);
-    modules.is_some_and(|it| !it.has_machine(state)) && !job.is_workstation(instance)
 }
 
 /// The member's shared connection, outside of an action.

@@ -26,7 +26,7 @@ fn expressions() -> Expressions {
     let own = cluster
         .member("web-1")
         .map(|it| (it, Own::of(it, peers.0[1].clone())));
-    let names = Vocabulary::of(Some(cluster), own.as_ref().map(|(it, _)| &***it), false);
+    let names = Vocabulary::at_place(Some(cluster), own.as_ref().map(|(it, _)| &***it), false);
     let own = own.map(|(_, own)| own);
     Expressions::new(names, Some(cluster.clone()), Arc::new(peers), own)
 }

@@ -87,7 +87,8 @@ fn add_expressions<'a>(
     text: &str,
     own: Option<&Instance>,
 ) {
-    let Ok(Some(template)) = read_setting(text, &Vocabulary::of(Some(cluster), own, true)) else {
+    let Ok(Some(template)) = read_setting(text, &Vocabulary::at_place(Some(cluster), own, true))
+    else {
         return;
     };
     let endpoints = template.endpoints().iter();
