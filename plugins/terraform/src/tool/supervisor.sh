@@ -4,16 +4,19 @@
 seconds_to_save=$1 output=$2 status_file=$3
 shift 3
 
-count_creations() {
-  grep -cE '"action":"(create|replace)".*"type":"(planned_change|apply_start)"|: Creating\.\.\.' "$output"
+count_beginnings() {
+  grep -cE '"type":"(planned_change|change_summary|apply_start)"|: Creating\.\.\.|^Plan: ' "$output"
 }
 
-# An interrupt cancels the requests of the providers. A resource whose request has no answer yet may
-# still appear, and is then in no state. So wait until no creation has begun for 5 seconds.
-wait_for_answers() {
+# An interrupt does harm at two moments. At the start of a creation, it cancels a request that may still
+# succeed, so the resource is in no state. Just after the plan, it kills a provider that is starting,
+# and OpenTofu 1.11 may then empty the state. So wait for 5 seconds without a plan or a new change.
+wait_for_quiet() {
   seen=0 quiet=0 waited=0
-  while count=$(count_creations) && [ "$quiet" -lt 5 ] && [ "$waited" -lt 30 ] && [ -z "$terminated" ]; do
+  while [ "$waited" -lt 30 ] && [ -z "$terminated" ]; do
+    count=$(count_beginnings)
     [ "$count" = "$seen" ] || seen=$count quiet=0
+    [ "$quiet" -lt 5 ] || break
     sleep 1
     quiet=$((quiet + 1)) waited=$((waited + 1))
   done
@@ -25,7 +28,7 @@ watch() {
   trap '' INT HUP
   trap 'terminated=1' TERM
   read -r _ <&3
-  wait_for_answers
+  wait_for_quiet
   [ -n "$terminated" ] || kill -s INT 0
   trap '' TERM
   sleep "$seconds_to_save"
