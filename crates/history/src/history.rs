@@ -5,21 +5,13 @@ use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 use std::sync::Arc;
 
-use crate::line::{Kind, Line, NOT_AN_OPERATION, has_result};
-use crate::syntax::is_nil;
+use crate::line::{DEFAULT_KEY, Kind, Line, NOT_AN_OPERATION, TRANSACTION, has_result};
+use crate::syntax::{brief, is_nil};
+use crate::unread::{Unread, embedded_lines};
 
 /// The limits of a history, which keep it below one GB of memory.
 const OPERATIONS: usize = 2_000_000;
 const BYTES: usize = 256 << 20;
-
-/// The key of operations that are printed as objects without one.
-const DEFAULT_KEY: &str = "-";
-
-/// How often `ok` is looked at in one line of output.
-const MAX_CANDIDATES: usize = 8;
-
-/// Messages leave out longer words, in bytes.
-const LONGEST_SHOWN_WORD: usize = 300;
 
 /// What the client knows about the effect of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +33,8 @@ pub struct Operation {
     starts: [u32; 3],
     /// The values in their plain spelling, one in each line, if `text` has another one.
     respelled: Option<Box<str>>,
+    /// The values of the line `invoke`, if it has some and `text` has those of `ok`.
+    request: Option<Box<str>>,
     pub outcome: Outcome,
     /// The times of its two lines, in the unit of [`History::add`].
     pub times: (u64, u64),
@@ -48,12 +42,66 @@ pub struct Operation {
     pub(crate) call: usize,
     /// The number of its line `ok`; `usize::MAX` without one.
     pub(crate) end: usize,
+    /// The number of its second line, of any type; `usize::MAX` without one.
+    pub(crate) closed: usize,
 }
 
 impl Operation {
+    fn begin(head: [&str; 3], values: &str, at: u64, number: usize) -> Self {
+        let (text, starts) = join(head, values);
+        Self {
+            text,
+            starts,
+            respelled: None,
+            request: None,
+            outcome: Outcome::Info,
+            times: (at, at),
+            call: number,
+            end: usize::MAX,
+            closed: usize::MAX,
+        }
+    }
+
+    fn complete(&mut self, line: &Line<'_>, at: u64, number: usize) {
+        (self.times.1, self.closed) = (at, number);
+        if line.kind == Some(Kind::Fail) {
+            self.outcome = Outcome::Fail;
+        }
+        if line.kind != Some(Kind::Ok) {
+            return;
+        }
+        (self.outcome, self.end) = (Outcome::Ok, number);
+        if line.has_values() || has_result(self.name()) {
+            let (head, request) = self.text.split_at(self.starts[2] as usize);
+            let is_needed = self.key() == DEFAULT_KEY || self.name() == TRANSACTION;
+            self.request =
+                (is_needed && !request.is_empty() && !is_nil(request)).then(|| request.into());
+            self.text = [head, &line.values].concat().into();
+        }
+    }
+
     /// Such as `read` or `add`.
     pub fn name(&self) -> &str {
         &self.text[self.starts[0] as usize..self.starts[1] as usize - 1]
+    }
+
+    pub(crate) fn process(&self) -> &str {
+        &self.text[..self.starts[0] as usize - 1]
+    }
+
+    /// The values of the line `invoke`, if the line `ok` has replaced them.
+    pub(crate) fn request(&self) -> Option<&str> {
+        self.request.as_deref()
+    }
+
+    /// A copy for another key, with other printed values.
+    pub(crate) fn with_key(&self, key: &str, values: &str) -> Self {
+        let (text, starts) = join([self.process(), self.name(), key], values);
+        Self {
+            text,
+            starts,
+            ..self.clone()
+        }
     }
 
     pub(crate) fn key(&self) -> &str {
@@ -94,6 +142,16 @@ impl Operation {
     }
 }
 
+/// The text of an operation, and the offsets after each word of `head`.
+fn join(head: [&str; 3], values: &str) -> (Arc<str>, [u32; 3]) {
+    let mut length = 0;
+    let starts = head.map(|word| {
+        length += word.len() as u32 + 1;
+        length
+    });
+    ([head[0], head[1], head[2], values].join(" ").into(), starts)
+}
+
 impl fmt::Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let outcome = match self.outcome {
@@ -101,19 +159,15 @@ impl fmt::Display for Operation {
             Outcome::Fail => "fail",
             Outcome::Info => "info",
         };
+        if (self.name(), self.key()) == (TRANSACTION, DEFAULT_KEY) {
+            let (process, steps) = (
+                brief(self.process()),
+                self.printed_values().replace(", ", ","),
+            );
+            return write!(f, "{outcome} {process} {TRANSACTION} {}", brief(&steps));
+        }
         write!(f, "{outcome} {}", brief(&self.text))
     }
-}
-
-/// The first words. A part of a word could be a part of a secret.
-fn brief(text: &str) -> String {
-    let mut words = text.split_whitespace();
-    let shorten = |word| match str::len(word) {
-        0..=LONGEST_SHOWN_WORD => word,
-        _ => "…",
-    };
-    let first: Vec<_> = words.by_ref().take(10).map(shorten).collect();
-    first.join(" ") + words.next().map_or("", |_| " …")
 }
 
 /// All operations of a workload, in the order of their start.
@@ -124,6 +178,7 @@ pub struct History {
     open: HashMap<String, usize>,
     /// For operations that are still open, by index: a line of output that looks like their `ok`.
     unread_results: BTreeMap<usize, String>,
+    pub(crate) unread: Unread,
     lines: usize,
     bytes: usize,
 }
@@ -138,9 +193,10 @@ impl History {
     /// Whether `line` is meant for this history, even if it is broken. Others are ordinary output,
     /// such as `ok`, `fail` and `info` of a process that has no open `invoke`.
     pub fn accepts(&self, line: &str) -> bool {
-        let Some(line) = Line::parse(line) else {
-            return false;
-        };
+        Line::parse(line).is_some_and(|line| self.accepts_parsed(&line))
+    }
+
+    pub(crate) fn accepts_parsed(&self, line: &Line<'_>) -> bool {
         if line.kind == Some(Kind::Invoke) {
             return true;
         }
@@ -152,32 +208,28 @@ impl History {
         })
     }
 
-    /// Looks at a line of ordinary output for the `ok` of an open operation, behind other text or
-    /// with another process. Unless a proper line follows, the check is then undecided.
+    /// Looks at a line of ordinary output for an operation, such as one behind other text or a result
+    /// without an `invoke`. Unless it is a copy of a proper line, the check is then undecided.
     pub fn note_output(&mut self, line: &str) {
-        let is_ok = |pair: &[u8]| pair.eq_ignore_ascii_case(b"ok ");
-        let windows = line.as_bytes().windows(3).enumerate();
-        let starts = windows.filter_map(|(at, window)| is_ok(window).then_some(at));
-        for start in starts.take(MAX_CANDIDATES) {
-            let Some(result) = Line::parse(&line[start..]) else {
-                continue;
-            };
-            for (process, index) in &self.open {
-                let operation = &self.operations[*index];
-                let has_same_values =
-                    !result.values.is_empty() && result.values == operation.printed_values();
-                if result.name.as_deref() == Some(operation.name())
-                    && result.key.as_deref() == Some(operation.key())
-                    && (has_same_values || result.process.as_deref() == Some(process))
-                {
-                    self.unread_results.insert(*index, brief(line));
-                }
-            }
+        self.unread.note_output(line);
+        // A result with an unknown type, such as `done 1 add k 5`.
+        let Some(result) = embedded_lines(line).next().filter(|it| it.kind.is_none()) else {
+            return;
+        };
+        if let Some(&index) = result.process.and_then(|it| self.open.get(&*it))
+            && result.name.as_deref() == Some(self.operations[index].name())
+            && result.key.as_deref().unwrap_or(DEFAULT_KEY) == self.operations[index].key()
+        {
+            self.unread_results.insert(index, brief(line));
         }
     }
 
-    /// Why no check can decide: an acknowledged write that was not read would hide its own loss.
-    pub(crate) fn find_unread_result(&self) -> Option<String> {
+    /// Why no check can decide, if some output looks like an operation that this history lacks.
+    pub fn find_unread_operation(&self) -> Option<String> {
+        self.unread.reason().or_else(|| self.find_unread_result())
+    }
+
+    fn find_unread_result(&self) -> Option<String> {
         let (index, line) = self.unread_results.first_key_value()?;
         Some(format!(
             "`invoke {}` has no result, and the line `{line}` cannot be read as one",
@@ -200,6 +252,18 @@ impl History {
     /// # Errors
     /// A sentence about a line that does not fit, or about a history over its limits.
     pub fn add(&mut self, line: &str, at: u64) -> Result<Option<&Operation>, String> {
+        let parsed = Line::parse(line).unwrap_or_default();
+        self.add_parsed(line, &parsed, at, None)
+    }
+
+    /// Messages name `file_line`, or else count only the lines of the history.
+    pub(crate) fn add_parsed(
+        &mut self,
+        line: &str,
+        parsed: &Line<'_>,
+        at: u64,
+        file_line: Option<usize>,
+    ) -> Result<Option<&Operation>, String> {
         self.lines += 1;
         self.bytes += line.len();
         if self.operations.len() > OPERATIONS || self.bytes > BYTES {
@@ -208,14 +272,23 @@ impl History {
                 BYTES >> 20
             ));
         }
-        let number = self.lines;
+        let number = file_line.unwrap_or(self.lines);
         let wrong = |why: &str| format!("line {number} of the history, `{}`, {why}", brief(line));
-        let parsed = Line::parse(line).unwrap_or_default();
         let (Some(kind), Some(process), None) = (parsed.kind, &parsed.process, parsed.problem)
         else {
             return Err(wrong(parsed.problem.unwrap_or(NOT_AN_OPERATION)));
         };
         let (name, key) = (parsed.name.as_deref(), parsed.key.as_deref());
+        let head = [
+            &**process,
+            name.unwrap_or_default(),
+            key.unwrap_or(DEFAULT_KEY),
+        ];
+        self.unread.note_used(parsed, head);
+        // No check reads these values, so the line of another thread could hide in them.
+        if !parsed.is_object && kind != Kind::Ok {
+            self.unread.search(&parsed.values, line);
+        }
         if kind == Kind::Invoke {
             if self.open.contains_key(&**process) {
                 return Err(wrong(
@@ -223,24 +296,8 @@ impl History {
                 ));
             }
             self.open.insert(process.to_string(), self.operations.len());
-            let head = [
-                &**process,
-                name.unwrap_or_default(),
-                key.unwrap_or(DEFAULT_KEY),
-            ];
-            let mut length = 0;
-            self.operations.push(Operation {
-                text: [head[0], head[1], head[2], parsed.values].join(" ").into(),
-                starts: head.map(|word| {
-                    length += word.len() as u32 + 1;
-                    length
-                }),
-                respelled: None,
-                outcome: Outcome::Info,
-                times: (at, at),
-                call: number,
-                end: usize::MAX,
-            });
+            self.operations
+                .push(Operation::begin(head, &parsed.values, at, self.lines));
             return Ok(None);
         }
         let begun = self
@@ -248,21 +305,15 @@ impl History {
             .remove(&**process)
             .inspect(|index| drop(self.unread_results.remove(index)))
             .map(|index| &mut self.operations[index]);
+        // In `fail 1 txn conflict`, the last word is a reason.
+        let has_reason = |it: &Operation| {
+            kind != Kind::Ok && (it.name(), it.key()) == (TRANSACTION, DEFAULT_KEY)
+        };
         let operation = begun
             .filter(|it| name.is_none_or(|name| it.name() == name))
-            .filter(|it| key.is_none_or(|key| it.key() == key))
+            .filter(|it| key.is_none_or(|key| it.key() == key) || has_reason(it))
             .ok_or_else(|| wrong("has no `invoke` of the same operation and key before it"))?;
-        operation.times.1 = at;
-        if kind == Kind::Ok {
-            (operation.outcome, operation.end) = (Outcome::Ok, number);
-            let has_values = !parsed.values.is_empty() && !is_nil(parsed.values);
-            if has_values || has_result(operation.name()) {
-                let head = &operation.text[..operation.starts[2] as usize];
-                operation.text = [head, parsed.values].concat().into();
-            }
-        } else if kind == Kind::Fail {
-            operation.outcome = Outcome::Fail;
-        }
+        operation.complete(parsed, at, self.lines);
         Ok(Some(operation))
     }
 }

@@ -14,9 +14,20 @@
 //! ```
 
 mod check;
+mod edn;
+mod export;
 mod history;
 mod line;
+mod model;
+mod reader;
+mod splitter;
 mod syntax;
+mod transactions;
+mod unread;
 
 pub use check::{Check, Verdict};
+pub use export::ExportFormat;
 pub use history::{History, Operation, Outcome};
+pub use model::Model;
+pub use reader::{Entry, Reader};
+pub use transactions::Isolation;

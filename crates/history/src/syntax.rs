@@ -24,7 +24,7 @@ const WRAPPERS: [&str; 13] = [
 
 const QUOTES: [char; 2] = ['"', '\''];
 
-fn is_separator(character: char) -> bool {
+pub(crate) fn is_separator(character: char) -> bool {
     character == ',' || character.is_whitespace()
 }
 
@@ -43,13 +43,24 @@ fn quoted_length(text: &str) -> Option<usize> {
     None
 }
 
+/// The apostrophe in `it's` opens nothing, but that in Python's `b'x'` does.
+pub(crate) fn can_open_quote(before: &str) -> bool {
+    let before = before.strip_suffix(['b', 'u']).unwrap_or(before);
+    !before.ends_with(char::is_alphanumeric)
+}
+
+/// The text from the opening brace, if `text` begins with a map. A tag of EDN may precede it.
+pub(crate) fn object_start(text: &str) -> Option<&str> {
+    let is_name = |it: char| it.is_alphanumeric() || "_-./".contains(it);
+    let rest = match text.strip_prefix('#').filter(|it| it.starts_with(is_name)) {
+        Some(tag) => tag.trim_start_matches(is_name).trim_start(),
+        None => text,
+    };
+    rest.starts_with('{').then_some(rest)
+}
+
 /// The length up to the first `is_end` outside of quotes and brackets. `None` if these do not match.
 fn item_length(text: &str, is_end: fn(char) -> bool) -> Option<usize> {
-    // The apostrophe in `it's` opens nothing, but that in Python's `b'x'` does.
-    let can_open_quote = |before: &str| {
-        let before = before.strip_suffix(['b', 'u']).unwrap_or(before);
-        !before.ends_with(char::is_alphanumeric)
-    };
     let (mut index, mut closers) = (0, Vec::new());
     while let Some(character) = text[index..].chars().next() {
         match character {
@@ -240,4 +251,18 @@ fn split_utf16_escape(text: &str) -> Option<(char, &str)> {
 /// Whether `word` is how some language prints the absence of a value.
 pub(crate) fn is_nil(word: &str) -> bool {
     ["nil", "None", "null", "NULL", "<nil>", "undefined"].contains(&word)
+}
+
+/// Messages leave out longer words, in bytes.
+const LONGEST_SHOWN_WORD: usize = 300;
+
+/// The first words. A part of a word could be a part of a secret.
+pub(crate) fn brief(text: &str) -> String {
+    let mut words = text.split_whitespace();
+    let shorten = |word| match str::len(word) {
+        0..=LONGEST_SHOWN_WORD => word,
+        _ => "…",
+    };
+    let first: Vec<_> = words.by_ref().take(10).map(shorten).collect();
+    first.join(" ") + words.next().map_or("", |_| " …")
 }

@@ -1,13 +1,14 @@
 //! `kitchen check`: checks the stored history of a workload again.
 
+use std::borrow::Cow;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use banquet_history::{Check, History, Operation, Verdict};
+use banquet_history::{ExportFormat, History, Isolation, Model, Operation, Reader, Verdict};
 use banquet_sdk::Stdin;
 use banquet_sdk_tools::process::{self, Collect};
-use banquet_sdk_tools::text;
+use banquet_sdk_tools::{escapes, text};
 use clap::{Args, ValueHint};
 
 use crate::cli::args::duration;
@@ -18,19 +19,23 @@ use crate::cli::runtime::runtime;
 use crate::cli::terminal::mask;
 use crate::report::safe;
 
-const CHECKS: &[Check] = &[Check::Set, Check::Counter, Check::Queue, Check::Register];
-
 /// The longest history, with a time before each line.
 const LONGEST_FILE: u64 = 512 << 20;
 
 #[derive(Args, Clone, Debug)]
 pub struct CheckArgs {
-    /// A history as a run stores it, or as a client prints it; `-` is standard input
+    /// A history as a run stores it, a client prints it, or Jepsen writes it in EDN or JSON; `-` is standard input
     #[arg(value_name = "FILE", value_hint = ValueHint::FilePath)]
     file: PathBuf,
-    /// The check [default: register or queue, if the operations tell]
-    #[arg(long, value_name = "NAME", value_parser = one_of(CHECKS, Check::name))]
-    checker: Option<Check>,
+    /// The check [default: register, queue or list-append, if the operations tell]
+    #[arg(long, value_name = "NAME", value_parser = one_of(Model::ALL, Model::name))]
+    checker: Option<Model>,
+    /// The level that list-append requires [default: strict-serializable]
+    #[arg(long, value_name = "LEVEL", value_parser = one_of(Isolation::ALL, Isolation::name), conflicts_with = "command")]
+    isolation: Option<Isolation>,
+    /// Print the history in Jepsen's format instead of checking it, for Elle or Knossos
+    #[arg(long, value_name = "FORMAT", value_parser = one_of(ExportFormat::ALL, ExportFormat::name), conflicts_with_all = ["command", "isolation"])]
+    export: Option<ExportFormat>,
     /// Your own check, which reads the lines from standard input, and exits with 1 if they are wrong
     #[arg(long, conflicts_with = "checker", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     command: Option<String>,
@@ -43,33 +48,40 @@ pub fn check(args: &CheckArgs) -> Result<Exit, CliError> {
     let unreadable =
         |error| CliError::failed(Exit::Usage, format!("read {}", args.file.display()), error);
     let content = read(&args.file).map_err(unreadable)?;
+    let problem = match args.export {
+        Some(_) => "the history cannot be exported",
+        None => "the check is undecided",
+    };
     let undecided = |why: &str| {
         CliError::new(
             Exit::Verify,
-            format!("the check is undecided: {}", safe(why, false)),
+            format!("{problem}: {}", safe(why, false)),
             None::<String>,
         )
     };
-    let (history, implied) = parse(&content).map_err(|why| undecided(&why))?;
+    let history = parse(&content).map_err(|why| undecided(&why))?;
     if history.is_empty() {
         return Err(undecided("the file has no line `invoke`"));
     }
     if let Some(command) = &args.command {
         return by_command(command, &content, args);
     }
-    let check = args.checker.or(implied).ok_or_else(|| {
-        CliError::usage(
-            "the operations do not tell the check",
-            ["Add `--checker set` or `--checker counter`."],
-        )
-    })?;
+    let (check, mut out) = (choose_model(args, &history)?, mask::out());
+    if let Some(format) = args.export {
+        let exported = check
+            .export(&history, format)
+            .map_err(|why| undecided(&why))?;
+        out.write_all(exported.as_bytes())?;
+        return Ok(Exit::Success);
+    }
     let (started, name) = (Instant::now(), check.name());
-    let mut out = mask::out();
     match check.run(&history, &|| started.elapsed() > args.timeout) {
         Verdict::Holds(count) => writeln!(out, "check {name} holds for {count} operations")?,
         Verdict::Undecided(why) => return Err(undecided(&why)),
         Verdict::Broken(why, witnesses) => {
-            writeln!(out, "check {name}: {}", safe(&why, false))?;
+            for line in format!("check {name}: {why}").lines() {
+                writeln!(out, "{}", safe(line, false))?;
+            }
             witnesses
                 .iter()
                 .try_for_each(|it| writeln!(out, "  {}", describe(it)))?;
@@ -80,6 +92,24 @@ pub fn check(args: &CheckArgs) -> Result<Exit, CliError> {
         mask::note(&format!("$$$$$$ {}", safe(&stale, false)));
     }
     Ok(Exit::Success)
+}
+
+fn choose_model(args: &CheckArgs, history: &History) -> Result<Model, CliError> {
+    match (
+        args.checker.or_else(|| Model::implied_by(history)),
+        args.isolation,
+    ) {
+        (Some(model), None) => Ok(model),
+        (Some(Model::ListAppend(_)), Some(level)) => Ok(Model::ListAppend(level)),
+        (_, Some(_)) => Err(CliError::usage(
+            "`--isolation` is only for transactions, which list-append checks",
+            ["Leave it out."],
+        )),
+        (None, None) => Err(CliError::usage(
+            "the operations do not tell the check",
+            ["Add `--checker set` or `--checker counter`."],
+        )),
+    }
 }
 
 fn read(path: &Path) -> io::Result<String> {
@@ -94,27 +124,20 @@ fn read(path: &Path) -> io::Result<String> {
 }
 
 /// Splits off the seconds that a run writes before each line, and returns them as microseconds.
-fn split_time(line: &str) -> (u64, &str) {
+fn split_time(line: &str) -> (Option<u64>, &str) {
     let timed = line.split_once(' ').filter(|(time, _)| time.contains('.'));
     let timed = timed.and_then(|(time, rest)| Some((time.parse::<f64>().ok()?, rest)));
-    timed.map_or((0, line), |(seconds, rest)| ((seconds * 1e6) as u64, rest))
+    timed.map_or((None, line), |(seconds, rest)| {
+        (Some((seconds * 1e6).round() as u64), rest)
+    })
 }
 
-/// Also returns the check that only its operations fit.
-fn parse(content: &str) -> Result<(History, Option<Check>), String> {
-    let (mut history, mut implied) = (History::default(), None);
-    for (at, line) in content.lines().map(split_time) {
-        if !history.accepts(line) {
-            history.note_output(line);
-            continue;
-        }
-        match history.add(line, at)?.map(Operation::name) {
-            Some("write" | "cas") => implied = Some(Check::Register),
-            Some("enqueue" | "dequeue") => implied = Some(Check::Queue),
-            _ => {}
-        }
-    }
-    Ok((history, implied))
+fn parse(content: &str) -> Result<History, String> {
+    let lines = content.lines().map(split_time);
+    Reader::read_all(lines.map(|(at, line)| {
+        let without_colours = line.contains('\x1b').then(|| escapes::shown(line));
+        (at, without_colours.map_or(Cow::Borrowed(line), Cow::Owned))
+    }))
 }
 
 fn describe(operation: &Operation) -> String {

@@ -39,3 +39,24 @@ fn redis_counts_on_after_sentinel_has_promoted_a_replica() {
 fn rabbitmq_delivers_what_it_has_confirmed() {
     holds("fixtures/rabbitmq", "queue");
 }
+
+#[test]
+fn postgres_has_no_anomaly_under_serializable() {
+    holds("fixtures/transactions", "list-append");
+}
+
+#[test]
+fn postgres_under_read_committed_keeps_only_that_level() {
+    if needs("docker-stores") {
+        let project = Project::copy_of("fixtures/transactions").env("ISOLATION", "read committed");
+        let ran = project
+            .kitchen(TEST)
+            .exits(10)
+            .complains("not serializable: ")
+            .complains("G-single-item");
+        let history = super::workloads::stored_history(&ran);
+        project
+            .kitchen(&format!("check --isolation read-committed {history}"))
+            .succeeds();
+    }
+}

@@ -111,3 +111,91 @@ fn a_command_checks_the_lines_of_the_client() {
         .kitchen("test")
         .exits(10);
 }
+
+pub(super) fn stored_history(ran: &banquet_test_kit::Ran) -> &str {
+    let mut words = ran.out.split_whitespace();
+    words
+        .find(|it| it.contains("/history-"))
+        .expect("the run names its history")
+}
+
+#[test]
+fn dropped_operation_makes_the_run_and_its_stored_history_undecided() {
+    for (lost, check) in [
+        (
+            "printf 'reconnecting... '; echo invoke 1 add k 2; echo ok 1 add k 2",
+            "set",
+        ),
+        ("echo invoke 2 add k 2; echo ok 2 add k 2 >&2", "set"),
+        (
+            r"echo invoke 2 add k 2; printf 'log: \033[32mok\033[0m 2 add k 2\n'",
+            "set",
+        ),
+        ("echo ok 1 add k 2", "{command: grep read}"),
+    ] {
+        let project = client(&format!("{ADD}; {lost}; cat; {READ} 1"), check);
+        let ran = project
+            .kitchen("test")
+            .exits(10)
+            .complains("undecided")
+            .complains("add k 2`");
+        let again = format!("check --checker set {}", stored_history(&ran));
+        project.kitchen(&again).exits(10).complains("undecided");
+    }
+}
+
+#[test]
+fn traces_and_copies_on_standard_error_are_harmless() {
+    let script = format!("{{ {ADD}; }} >&2; set -x; {ADD}; cat; {READ} 1");
+    client(&script, "set").kitchen("test").succeeds();
+}
+
+#[test]
+fn run_and_check_agree_on_a_history_in_brackets() {
+    let history = "[{:type :invoke, :f :add, :value 1, :process 0}\n {:type :ok, :f :add,\n  :value 1, :process 0}\n \
+                   {:type :invoke, :f :read, :process 1} {:type :ok, :f :read, :value RESULT, :process 1}\n]\n";
+    let project = trio(
+        "driver: dummy\ntransport: dummy",
+        "",
+        "{workload: {command: cat h}, check: set}",
+    );
+    for (result, code) in [("#{1}", 0), ("#{}", 10)] {
+        project.write("h", &history.replace("RESULT", result));
+        let ran = project.kitchen("test").exits(code);
+        project.write(
+            "h.json",
+            &project
+                .kitchen("check --checker set --export json h")
+                .succeeds()
+                .out,
+        );
+        for file in ["h", "h.json", stored_history(&ran)] {
+            let checked = project
+                .kitchen(&format!("check --checker set {file}"))
+                .exits(code);
+            checked.prints(if code == 0 { "holds" } else { "are lost: 1" });
+        }
+    }
+}
+
+#[test]
+fn list_append_applies_its_level_and_counts_no_conflict_as_an_outage() {
+    let script = "txn() { echo \"invoke 1 txn [$1]\"; echo \"ok 1 txn [$1]\"; }
+        txn '[r x []] [append y 1]'; txn '[r y []] [append x 1]'
+        echo 'invoke 1 txn [[append x 2]]'; echo fail 1 txn conflict
+        cat; txn '[r x [1]] [r y [1]]'";
+    let passed = client(script, "{list-append: snapshot-isolation}")
+        .kitchen("test")
+        .succeeds();
+    assert!(
+        !passed
+            .prints("check list-append holds for 3")
+            .out
+            .contains("Outage")
+    );
+    client(script, "{list-append: serializable}")
+        .kitchen("test")
+        .exits(10)
+        .complains("G2-item")
+        .complains("T0 comes before T1");
+}

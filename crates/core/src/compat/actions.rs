@@ -52,7 +52,7 @@ conversions! {
     run::Run { command, cwd, environment } + reports = [Action::Run { command, cwd, environment }];
     wait::Wait { condition, interval } + goal = [Action::Wait { condition, interval }];
     heartbeat::HeartbeatStep { beat } = [Action::Heartbeat(beat)];
-    workload::WorkloadStep { workload } + max_outage = [Action::Workload(workload)];
+    workload::WorkloadStep { workload } + added = [Action::Workload(workload)];
     heal::Heal = [Action::Heal];
     chaos::ChaosStep { chaos } = [Action::Chaos(chaos)];
 }

@@ -31,14 +31,16 @@ pub(super) fn queue(all: &[&Operation]) -> Verdict {
     let attempted: HashSet<_> = values.chain(["nil"]).collect();
     let count = lost.len();
     let mut taken: HashMap<&str, isize> = HashMap::new();
-    for dequeue in acknowledged(all, "dequeue") {
-        if !attempted.contains(dequeue.value()) {
-            return Verdict::broken(
-                format!("{} was dequeued, but nobody enqueued it", dequeue.value()),
-                [dequeue],
-            );
+    for dequeue in [acknowledged(all, "dequeue"), acknowledged(all, "drain")].concat() {
+        for value in dequeue.values() {
+            if !attempted.contains(value) {
+                return Verdict::broken(
+                    format!("{value} was dequeued, but nobody enqueued it"),
+                    [dequeue],
+                );
+            }
+            *taken.entry(value).or_default() += 1;
         }
-        *taken.entry(dequeue.value()).or_default() += 1;
     }
     lost.retain(|&it| {
         let left = taken.entry(it.value()).or_default();
@@ -51,6 +53,14 @@ pub(super) fn queue(all: &[&Operation]) -> Verdict {
         .count();
     match lost.len() {
         0 => Verdict::Holds(count),
+        _ if all
+            .iter()
+            .any(|it| it.name() == "drain" && it.outcome == Outcome::Info) =>
+        {
+            Verdict::Undecided(
+                "values are missing, and a `drain` without a result may have taken them".into(),
+            )
+        }
         many if many > unknown => Verdict::broken(loss(&lost, count), lost),
         few => Verdict::Undecided(format!(
             "{few} values are missing, and {unknown} `dequeue`s without a result may have taken them"

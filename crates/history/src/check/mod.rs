@@ -2,19 +2,18 @@
 
 mod collections;
 mod counter;
+mod pairs;
 mod register;
 mod set;
 mod values;
 mod verdict;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::borrow::Cow;
+use std::collections::{BTreeMap, HashSet};
 
 use crate::history::{History, Operation};
 use values::Shape;
 pub use verdict::Verdict;
-
-/// Operations with their values in plain spelling, by the number of their first line.
-type Respelled = HashMap<usize, Operation>;
 
 /// What a store promises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,6 +66,7 @@ impl Check {
             (Self::Counter, "add" | "read", 1) => operation.value().parse::<i64>().is_ok(),
             (Self::Set, "read", _)
             | (Self::Set, "add", 1)
+            | (Self::Queue, "drain", _)
             | (Self::Queue, "enqueue", 1)
             | (Self::Queue, "dequeue", 0 | 1)
             | (Self::Register, "read", 0 | 1)
@@ -79,13 +79,18 @@ impl Check {
     /// Whether each key was read at `moment` or later. Of registers one is enough: clients leave old
     /// keys behind, to keep the search small.
     pub fn reads_since(self, history: &History, moment: u64) -> bool {
-        let reads = history.operations.iter().filter(|it| {
-            it.times.0 >= moment && ["read", "cas", "dequeue"].iter().any(|name| it.is_ok(name))
+        let Ok(operations) = pairs::split_keys(&history.operations) else {
+            return false;
+        };
+        let reads = operations.iter().filter(|it| {
+            it.times.0 >= moment
+                && ["read", "cas", "dequeue", "drain"]
+                    .iter()
+                    .any(|name| it.is_ok(name))
         });
         let keys: HashSet<_> = reads.map(Operation::key).collect();
         !keys.is_empty()
-            && (self == Self::Register
-                || history.operations.iter().all(|it| keys.contains(it.key())))
+            && (self == Self::Register || operations.iter().all(|it| keys.contains(it.key())))
     }
 
     /// For a set that [holds](Verdict::Holds): describes the reads that lacked a known value, which a
@@ -95,7 +100,7 @@ impl Check {
             return None;
         }
         let respelled = self.respell(history).ok()?;
-        let keys = group_by_key(history, &respelled);
+        let keys = group_by_key(&respelled);
         keys.iter().find_map(|(key, operations)| {
             let stale = set::stale_values(operations);
             let more = if stale.len() > 10 { " …" } else { "" };
@@ -104,9 +109,12 @@ impl Check {
         })
     }
 
+    /// The operations, with their keys and values in plain spelling.
+    ///
     /// # Errors
     /// A sentence about an operation that this check cannot read.
-    fn respell(self, history: &History) -> Result<Respelled, String> {
+    pub(crate) fn respell(self, history: &History) -> Result<Cow<'_, [Operation]>, String> {
+        history.find_unread_operation().map_or(Ok(()), Err)?;
         let shape = match self {
             Self::Set => Shape::Elements,
             Self::Counter => Shape::Number,
@@ -119,15 +127,17 @@ impl Check {
             }
             format!("it knows {}, but not `{operation}`", self.usage())
         };
-        let mut respelled = Respelled::new();
-        for operations in group_by_key(history, &Respelled::new()).values() {
-            let changed = values::respell(shape, operations).map_err(unreadable)?;
-            respelled.extend(changed.into_iter().map(|it| (it.call, it)));
+        let (mut all, mut changed) = (pairs::split_keys(&history.operations)?, Vec::new());
+        for operations in group_by_key(&all).values() {
+            changed.extend(values::respell(shape, operations).map_err(unreadable)?);
         }
-        let mut operations = history.operations.iter();
-        match operations.find(|it| !self.knows(respelled.get(&it.call).unwrap_or(it))) {
+        for operation in changed {
+            let index = all.partition_point(|it| it.call < operation.call);
+            all.to_mut()[index] = operation;
+        }
+        match all.iter().find(|it| !self.knows(it)) {
             Some(operation) => Err(unreadable(operation)),
-            None => Ok(respelled),
+            None => Ok(all),
         }
     }
 
@@ -137,7 +147,7 @@ impl Check {
             Ok(respelled) => respelled,
             Err(why) => return Verdict::Undecided(why),
         };
-        let keys = group_by_key(history, &respelled);
+        let keys = group_by_key(&respelled);
         let (mut checked, mut doubt) = (0, None);
         for (key, operations) in keys {
             let verdict = match self {
@@ -156,7 +166,7 @@ impl Check {
                 }
             }
         }
-        match (doubt.or_else(|| history.find_unread_result()), checked) {
+        match (doubt, checked) {
             (Some(why), _) => Verdict::Undecided(why),
             (None, 0) => Verdict::Undecided("no key was both written and read with `ok`".into()),
             (None, _) => Verdict::Holds(checked),
@@ -164,13 +174,9 @@ impl Check {
     }
 }
 
-fn group_by_key<'a>(
-    history: &'a History,
-    respelled: &'a Respelled,
-) -> BTreeMap<&'a str, Vec<&'a Operation>> {
+fn group_by_key(operations: &[Operation]) -> BTreeMap<&str, Vec<&Operation>> {
     let mut keys: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for operation in &history.operations {
-        let operation = respelled.get(&operation.call).unwrap_or(operation);
+    for operation in operations {
         keys.entry(operation.key()).or_default().push(operation);
     }
     keys

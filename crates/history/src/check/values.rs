@@ -106,7 +106,7 @@ impl<'a> Written<'a> {
             return Some(Vec::new());
         }
         Some(match (shape, name) {
-            (Shape::Elements, "read") => self.parse_elements(text)?,
+            (Shape::Elements, "read") | (_, "drain") => self.parse_elements(text)?,
             (Shape::Number, "add" | "read") => vec![parse_number(text)?],
             (_, "read" | "dequeue") => vec![self.parse_result(text)?],
             (_, "cas") => {

@@ -15,7 +15,7 @@ pub enum Verdict {
 
 impl Verdict {
     /// Keeps the first eight of `witnesses`.
-    pub(super) fn broken<'a>(
+    pub(crate) fn broken<'a>(
         why: String,
         witnesses: impl IntoIterator<Item = &'a Operation>,
     ) -> Self {

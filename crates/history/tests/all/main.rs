@@ -1,6 +1,8 @@
 //! Histories that are known to be good or bad.
 
+mod files;
 mod spellings;
+mod transactions;
 mod unique;
 
 use banquet_history::{Check, History, Verdict};

@@ -1,6 +1,6 @@
 //! Histories as clients in several languages print them.
 
-use banquet_history::{Check, History, Verdict};
+use banquet_history::{Check, History, Reader, Verdict};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -10,14 +10,9 @@ const CHECKS: [Check; 4] = [Check::Set, Check::Counter, Check::Queue, Check::Reg
 
 /// Skips ordinary output, as the kitchen does.
 fn judge<T: AsRef<str>>(check: Check, lines: &[T]) -> String {
-    let mut history = History::default();
-    for line in lines.iter().map(AsRef::as_ref) {
-        if !history.accepts(line) {
-            history.note_output(line);
-        } else if history.add(line, 0).is_err() {
-            return "undecided".into();
-        }
-    }
+    let Ok(history) = Reader::read_all(lines.iter().map(|it| (None, it))) else {
+        return "undecided".into();
+    };
     match check.run(&history, &|| false) {
         Verdict::Holds(count) => format!("holds {count}"),
         Verdict::Broken(..) => "broken".into(),
@@ -213,7 +208,10 @@ fn lines_of_a_log_are_ordinary_output() {
     for line in [
         "info connecting to db",
         "ok",
-        "ok 2 add k 3",
+        "fail to read the settings",
+        "we invoke the read handler",
+        "12:00 INFO 1 read k took 3 ms",
+        "[main started",
         "FAIL to connect",
         "INFO 1 node is up",
         r#"{"level": "info", "process": 1, "message": "up"}"#,

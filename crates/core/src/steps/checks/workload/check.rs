@@ -3,7 +3,7 @@
 use std::time::Duration;
 use std::time::Instant;
 
-use banquet_history::{Check, Operation, Verdict};
+use banquet_history::{Model, Operation, Verdict};
 use banquet_sdk::{Exec, Shell};
 use banquet_sdk_tools::shell::stop_on_error_in_gate;
 use tokio_util::sync::CancellationToken;
@@ -62,11 +62,11 @@ fn report_witnesses(evidence: EvidenceService<'_>, witnesses: &[Operation]) -> S
 
 pub(super) async fn built_in(
     cx: StepContext<'_>,
-    check: Check,
+    check: Model,
     reader: Reader<'_>,
     timeout: Duration,
 ) -> Result<(), Failure> {
-    let (Reader { history, began, .. }, name) = (reader, check.name());
+    let (began, history, name) = (reader.began, reader.input.into_history(), check.name());
     let last_change = cx.evidence().last_change();
     let unseen = last_change.filter(|(at, _)| *at >= began && !check.reads_since(&history, *at));
     let (started, dropped) = (Instant::now(), CancellationToken::new());

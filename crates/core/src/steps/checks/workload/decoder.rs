@@ -45,7 +45,7 @@ impl Decoder {
         line.drain(..line.len() - line.trim_start_matches('\u{FEFF}').len());
         if line.contains('\x1b') {
             let without_colours = escapes::shown(line);
-            if History::takes(&without_colours) {
+            if History::takes(&without_colours) || has_operation_type(&without_colours) {
                 *line = without_colours;
             }
         }
@@ -86,6 +86,12 @@ impl Decoder {
         *line = decoded.trim_end_matches('\r').to_owned();
         Ok(())
     }
+}
+
+/// Colours must not hide an operation behind other text.
+fn has_operation_type(line: &str) -> bool {
+    let mut words = line.split(|it: char| !it.is_alphanumeric());
+    words.any(|it| it.eq_ignore_ascii_case("invoke") || it.eq_ignore_ascii_case("ok"))
 }
 
 #[cfg(test)]

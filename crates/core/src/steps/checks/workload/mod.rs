@@ -9,9 +9,10 @@ mod recovery;
 
 use std::time::Duration;
 
-use banquet_history::Check;
+use banquet_history::{Check, Isolation, Model};
 use banquet_sdk::{Shell, wording};
 use banquet_sdk_tools::os;
+use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
 use crate::matrix::{Checker, Workload};
@@ -22,23 +23,44 @@ use reader::{Reader, WAITING};
 
 pub(crate) struct WorkloadStep {
     pub workload: Workload,
-    pub max_outage: Option<Duration>,
+    pub added: AddedKeys,
 }
+
+/// The keys for which the released `Workload` has no place.
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct AddedKeys {
+    max_outage: Option<Duration>,
+    /// The level of `list-append`. `Workload::check` then has the [`equivalent_command`].
+    isolation: Option<Isolation>,
+}
+
+/// What judges the history.
+enum Judge<'a> {
+    BuiltIn(Model),
+    Command(&'a str),
+}
+
+const LIST_APPEND: Key = Key::new(
+    "list-append",
+    crate::config::key::Type::Text,
+    "The isolation level that transactions must keep, such as `serializable` or `snapshot-isolation`.",
+);
 
 impl Declare for WorkloadStep {
     const FORM: Form = Form {
         meaning: "Runs a client that prints its operations, and checks this history with `set`, \
-                  `counter`, `queue`, `register` or `{command: …}`. In `during`, it ends with the steps.",
+                  `counter`, `queue`, `register`, `{list-append: LEVEL}` or `{command: …}`. In `during`, it ends with the steps.",
         example: "- during:\n    workload: {command: ./writer, from: web1}\n    check: set\n  steps:\n  - reboot db",
         plugins: &[Kind::Transport],
         group: "heartbeat",
         block_keys: keys! {
             /// Runs a client that prints `invoke|ok|fail|info PROCESS OPERATION KEY VALUE…`.
             workload: Object(KEYS);
-            /// Checks the history of `workload`: `set`, `counter`, `queue`, `register`, or a command.
+            /// Checks the history of `workload`: `set`, `counter`, `queue`, `register`, `list-append`, or a command.
             check: Either(&[Text, Object(keys! {
                 /// A command of the workstation that reads the history, and exits with 1 if it is wrong.
-                command: Text, required;
+                command: Text;
+                LIST_APPEND;
             })]);
         },
         never_reused: Some("each run has its own history"),
@@ -49,12 +71,15 @@ impl Declare for WorkloadStep {
     };
 
     fn read(fields: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
-        let workload = read_workload(fields)?;
+        let (workload, isolation) = read_workload(fields)?;
         draft.from = fields.text("from");
         draft.remove_common_limit();
         Ok(Self {
             workload,
-            max_outage: fields.duration("max_outage"),
+            added: AddedKeys {
+                max_outage: fields.duration("max_outage"),
+                isolation,
+            },
         })
     }
 }
@@ -65,12 +90,14 @@ impl Describe for WorkloadStep {
     }
 
     fn plan_lines(&self, planned: &PlannedStep<'_>) -> Vec<String> {
-        let check = match &self.workload.check {
-            Checker::BuiltIn(check) => check.name(),
-            Checker::Command(command) => command,
+        let check = match self.judge() {
+            Judge::BuiltIn(Model::ListAppend(level)) => &format!("list-append: {}", level.name()),
+            Judge::BuiltIn(check) => check.name(),
+            Judge::Command(command) => command,
         };
         let from = planned.step.suite.as_deref().unwrap_or("the workstation");
         let limit = self
+            .added
             .max_outage
             .map(|it| format!(", no outage above {}", wording::time(it)));
         vec![format!(
@@ -81,9 +108,9 @@ impl Describe for WorkloadStep {
     }
 
     fn expression_texts(&self) -> Vec<&str> {
-        match &self.workload.check {
-            Checker::Command(check) => vec![&self.workload.command, check],
-            Checker::BuiltIn(_) => vec![&self.workload.command],
+        match self.judge() {
+            Judge::Command(check) => vec![&self.workload.command, check],
+            Judge::BuiltIn(_) => vec![&self.workload.command],
         }
     }
 
@@ -103,9 +130,9 @@ impl Describe for WorkloadStep {
     }
 
     fn deciding_command(&self) -> Option<&str> {
-        match &self.workload.check {
-            Checker::Command(command) => Some(command),
-            Checker::BuiltIn(_) => None,
+        match self.judge() {
+            Judge::Command(command) => Some(command),
+            Judge::BuiltIn(_) => None,
         }
     }
 
@@ -157,6 +184,16 @@ impl Execute for WorkloadStep {
 }
 
 impl WorkloadStep {
+    fn judge(&self) -> Judge<'_> {
+        match (&self.workload.check, self.added.isolation) {
+            (Checker::BuiltIn(check), _) => Judge::BuiltIn(Model::Keys(*check)),
+            (Checker::Command(command), Some(level)) if *command == equivalent_command(level) => {
+                Judge::BuiltIn(Model::ListAppend(level))
+            }
+            (Checker::Command(command), _) => Judge::Command(command),
+        }
+    }
+
     /// Runs the client to its end. Also returns whether it needed SIGTERM.
     async fn record_history<'a>(&self, cx: StepContext<'a>) -> Result<(Reader<'a>, bool), Failure> {
         let (workload, scope, clock) = (&self.workload, cx.scope, cx.evidence().clock());
@@ -166,7 +203,7 @@ impl WorkloadStep {
                 "Run it on a member, with `from`.",
             )?;
         }
-        if matches!(workload.check, Checker::Command(_)) {
+        if self.deciding_command().is_some() {
             os::needs_unix(
                 "a command as the check of a workload",
                 "Use a built-in check.",
@@ -176,8 +213,8 @@ impl WorkloadStep {
         let runner = cx.dialer().open_runner(cx.member(), scope).await?;
         let command = runner.prepare(&command)?;
         let operations = Operations::new(
-            self.max_outage.map(clock::micros),
-            matches!(workload.check, Checker::Command(_)),
+            self.added.max_outage.map(clock::micros),
+            self.deciding_command().is_some(),
         );
         let mut reader = Reader::new(cx, operations)?;
         let end = reader.recovery.end_of_input.clone();
@@ -193,9 +230,9 @@ impl WorkloadStep {
 
     async fn check_history(&self, cx: StepContext<'_>, reader: Reader<'_>) -> Result<(), Failure> {
         let timeout = self.workload.check_timeout;
-        let command = match &self.workload.check {
-            Checker::BuiltIn(check) => return check::built_in(cx, *check, reader, timeout).await,
-            Checker::Command(command) => command,
+        let command = match self.judge() {
+            Judge::BuiltIn(check) => return check::built_in(cx, check, reader, timeout).await,
+            Judge::Command(command) => command,
         };
         let run = |scope: Scope| async move {
             let cx = cx.within(&scope);
@@ -227,36 +264,72 @@ const KEYS: &[Key] = keys! {
     check_timeout: DURATION, default "60s";
 };
 
-fn read_workload(fields: &mut Fields<'_, '_>) -> Result<Workload, Incomplete> {
-    Ok(Workload {
-        command: fields.command("command").ok_or_else(|| {
-            incomplete(
-                "a workload without a `command`",
-                "write `workload: {command: COMMAND}`",
-            )
-        })?,
-        grace: fields.span("grace").unwrap_or(Duration::from_secs(10)),
-        check: read_check(fields).ok_or_else(|| {
-            incomplete(
-                "a workload without a `check`",
-                "write `check:` beside it: set, counter, queue, register, or `{command: COMMAND}`",
-            )
-        })?,
-        check_timeout: fields
-            .span("check_timeout")
-            .unwrap_or(Duration::from_secs(60)),
-    })
+fn equivalent_command(level: Isolation) -> String {
+    format!("kitchen check --isolation {} -", level.name())
 }
 
-fn read_check(fields: &mut Fields<'_, '_>) -> Option<Checker> {
-    if fields.take("check")?.as_map().is_none() {
-        return Check::named(fields.one_of("check", &["set", "counter", "queue", "register"])?)
-            .map(Checker::BuiltIn);
+fn read_workload(fields: &mut Fields<'_, '_>) -> Result<(Workload, Option<Isolation>), Incomplete> {
+    let command = fields.command("command").ok_or_else(|| {
+        incomplete(
+            "a workload without a `command`",
+            "write `workload: {command: COMMAND}`",
+        )
+    })?;
+    let grace = fields.span("grace").unwrap_or(Duration::from_secs(10));
+    let (check, isolation) = read_check(fields)?;
+    let check_timeout = fields
+        .span("check_timeout")
+        .unwrap_or(Duration::from_secs(60));
+    Ok((
+        Workload {
+            command,
+            grace,
+            check,
+            check_timeout,
+        },
+        isolation,
+    ))
+}
+
+fn read_check(fields: &mut Fields<'_, '_>) -> Result<(Checker, Option<Isolation>), Incomplete> {
+    let missing = || {
+        incomplete(
+            "a workload without a `check`",
+            "write `check:` beside it: set, counter, queue, register, `{list-append: LEVEL}` or `{command: COMMAND}`",
+        )
+    };
+    if fields.take("check").ok_or_else(missing)?.as_map().is_none() {
+        let name = fields.one_of(
+            "check",
+            &["set", "counter", "queue", "register", LIST_APPEND.name],
+        );
+        if name == Some(LIST_APPEND.name) {
+            return Err(incomplete(
+                "`list-append` without an isolation level",
+                "write `check: {list-append: serializable}`",
+            ));
+        }
+        return Ok((
+            Checker::BuiltIn(name.and_then(Check::named).ok_or_else(missing)?),
+            None,
+        ));
     }
-    let mut inner = fields.inner("check")?;
-    let command = inner.command("command");
+    let mut inner = fields.inner("check").ok_or_else(missing)?;
+    let (command, mut levels) = (inner.command("command"), Isolation::ALL.iter().copied());
+    let name = inner.one_of(
+        LIST_APPEND.name,
+        &Vec::from_iter(levels.clone().map(Isolation::name)),
+    );
     inner.finish("`check`");
-    command.map(Checker::Command)
+    match (command, levels.find(|it| Some(it.name()) == name)) {
+        (Some(command), None) => Ok((Checker::Command(command), None)),
+        (None, Some(level)) => Ok((Checker::Command(equivalent_command(level)), Some(level))),
+        (Some(_), Some(_)) => Err(incomplete(
+            "a `check` with both `command` and `list-append`",
+            "keep one of them",
+        )),
+        (None, None) => Err(missing()),
+    }
 }
 
 #[cfg(test)]
@@ -269,6 +342,18 @@ mod tests {
             "{workload: {command: ./w, from: a}, check: set}",
             "`./w` from a, checked by `set`",
         );
+    }
+
+    #[test]
+    fn list_append_needs_one_known_level() {
+        let step = |check: &str| format!("{{workload: {{command: ./w}}, check: {check}}}");
+        assert_planned(
+            &step("{list-append: serializable}"),
+            "checked by `list-append: serializable`",
+        );
+        assert_refused(&step("list-append"), "without an isolation level");
+        assert_refused(&step("{list-append: serial}"), "one of read-uncommitted");
+        assert_refused(&step("{list-append: serializable, command: x}"), "both");
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::io::{BufWriter, Write};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use banquet_history::{History, Outcome};
+use banquet_history::{Entry, History, Operation, Outcome};
 use banquet_sdk::{Line, Output, Stream};
 use banquet_sdk_tools::private;
 use banquet_sdk_tools::process::LineSplitter;
@@ -33,7 +33,7 @@ pub(super) const WAITING: usize = 2048;
 const GATHER: Duration = Duration::from_millis(20);
 
 pub(super) struct Reader<'a> {
-    pub history: History,
+    pub input: banquet_history::Reader,
     /// The history with the seconds since `began` before each line, and with secrets masked.
     pub path: PathBuf,
     /// Microseconds since 1970.
@@ -61,7 +61,8 @@ fn undecided(why: impl std::fmt::Display) -> Failure {
 /// Passes on a line in pieces of the size that transports make.
 async fn show_in_pieces(line: &str, output: &dyn Output) {
     let mut splitter = LineSplitter::default();
-    let pieces = splitter.push(line.as_bytes());
+    let mut pieces = splitter.push(line.as_bytes());
+    pieces.extend(line.is_empty().then(String::new));
     for text in pieces.into_iter().chain(splitter.finish()) {
         let stream = Stream::Out;
         output.line(Line { stream, text }).await;
@@ -74,7 +75,7 @@ impl<'a> Reader<'a> {
         let file = BufWriter::new(private::create(&path).map_err(unwritten)?);
         let began = cx.evidence().clock().now();
         Ok(Self {
-            history: History::default(),
+            input: banquet_history::Reader::default(),
             path,
             began,
             is_masked: false,
@@ -97,7 +98,7 @@ impl<'a> Reader<'a> {
         let others = self.record.events.output();
         let (started, mut often) = (Instant::now(), tokio::time::interval(OFTEN));
         let (mut begun, mut batch, mut next_read) = (String::new(), Vec::new(), started);
-        while !self.history.is_empty() || started.elapsed() < FIRST {
+        while !self.input.history().is_empty() || started.elapsed() < FIRST {
             let gather = async {
                 if Instant::now() < next_read {
                     sleep_until(next_read).await;
@@ -116,7 +117,11 @@ impl<'a> Reader<'a> {
                 count = gather => match count {
                     0 => {
                         let now = self.record.evidence.clock().now();
-                        return self.take(&mut begun, now, &others, scope).await;
+                        if !begun.is_empty() {
+                            self.input.push(&begun, Some(now));
+                        }
+                        self.input.finish();
+                        return self.take_entries(now, &others, scope).await;
                     }
                     _ if count < WAITING / 2 => next_read = Instant::now() + GATHER,
                     _ => {}
@@ -129,7 +134,8 @@ impl<'a> Reader<'a> {
                 self.add_piece(piece, &mut begun, &others, scope).await?;
             }
             if is_check_due {
-                self.recovery.check(&mut self.operations, &self.history);
+                self.recovery
+                    .check(&mut self.operations, self.input.history());
             }
         }
         Err(silent())
@@ -150,86 +156,93 @@ impl<'a> Reader<'a> {
         scope: &Scope,
     ) -> Result<(), Failure> {
         if line.stream != Stream::Out {
+            self.input.note_error_output(&line.text);
             others.line(line).await;
             return Ok(());
         }
         let is_last_piece = line.text.len() < PIECE;
         self.decoder.decode(&mut line.text).map_err(undecided)?;
-        let begins = History::takes(&line.text);
-        // The type of an object may be in a later piece.
-        let is_long_object = !is_last_piece && line.text.trim_start().starts_with('{');
-        if begun.is_empty() && !begins && !is_long_object {
-            self.history.note_output(&line.text);
-            others.line(line).await;
-            return Ok(());
-        }
-        if begins {
-            self.take(begun, at, others, scope).await?;
+        // The last line had exactly the length of a piece.
+        if !begun.is_empty() && History::takes(&line.text) {
+            self.input.push(&std::mem::take(begun), Some(at));
         }
         *begun += &line.text;
-        if begun.len() > LONGEST && self.history.accepts(begun) {
+        if begun.len() > LONGEST
+            && self
+                .input
+                .history()
+                .accepts(begun.trim_start_matches(['[', '(', ' ']))
+        {
             return Err(undecided("a line of the history is longer than 64 MiB"));
         }
         if is_last_piece || begun.len() > LONGEST {
-            self.take(begun, at, others, scope).await?;
+            self.input.push(begun, Some(at));
+            begun.clear();
         }
-        Ok(())
+        self.take_entries(at, others, scope).await
     }
 
-    /// Adds `line` to the history or shows it as output, and empties it.
-    async fn take(
+    /// Stores and counts the new lines of the history, and shows the others as output.
+    async fn take_entries(
         &mut self,
-        line: &mut String,
         at: u64,
         others: &dyn Output,
         scope: &Scope,
     ) -> Result<(), Failure> {
-        if line.is_empty() {
-            return Ok(());
+        let mut is_first = self.input.history().is_empty();
+        while let Some(Entry { text, added, .. }) = self.input.next_entry() {
+            let Some(added) = added.map(|it| it.map(Option::<&_>::cloned)) else {
+                show_in_pieces(&text, others).await;
+                continue;
+            };
+            if std::mem::take(&mut is_first) {
+                self.start_deadline = Some(Instant::now() + FIRST_OK);
+            }
+            self.store(&text, at)?;
+            if let Some(operation) = added.map_err(undecided)? {
+                if operation.outcome == Outcome::Ok {
+                    self.start_steps(scope);
+                }
+                self.count(&operation, &text).await;
+            }
         }
-        if !self.history.accepts(line) {
-            self.history.note_output(line);
-            show_in_pieces(line, others).await;
-            line.clear();
-            return Ok(());
-        }
-        if self.history.is_empty() {
-            self.start_deadline = Some(Instant::now() + FIRST_OK);
-        }
+        Ok(())
+    }
+
+    fn store(&mut self, line: &str, at: u64) -> Result<(), Failure> {
         let masked = self.record.events.mask(line);
         self.is_masked |= masked != *line;
         let since = at.saturating_sub(self.began);
         writeln!(
             self.file,
-            "{}.{:06} {}",
+            "{}.{:06} {masked}",
             since / 1_000_000,
-            since % 1_000_000,
-            masked
+            since % 1_000_000
         )
-        .map_err(unwritten)?;
-        if let Some(it) = self.history.add(line, at).map_err(undecided)? {
-            // A `cas` that fails is an ordinary answer.
-            let is_answer =
-                it.outcome == Outcome::Ok || (it.outcome, it.name()) == (Outcome::Fail, "cas");
-            let sample = Sample {
-                number: self.completed,
-                planned: it.times.0,
-                late: 0,
-                took: at.saturating_sub(it.times.0),
-                error: (!is_answer).then(|| it.to_string()),
-            };
-            // Clients print `fail` for an empty queue too.
-            let is_available = is_answer || (it.outcome, it.name()) == (Outcome::Fail, "dequeue");
-            self.operations
-                .add(it.name(), Period::new(it.times.0, at), is_available);
-            if it.outcome == Outcome::Ok {
-                self.start_steps(scope);
-            }
-            self.completed += 1;
-            self.record.add(sample).await;
-        }
-        line.clear();
-        Ok(())
+        .map_err(unwritten)
+    }
+
+    /// Adds an operation that `line` has completed to the plots and to the availability.
+    async fn count(&mut self, operation: &Operation, line: &str) {
+        let (name, (began, ended)) = (operation.name(), operation.times);
+        let has_failed = operation.outcome == Outcome::Fail;
+        // A store that works refuses these too.
+        let is_conflict =
+            has_failed && (name == "cas" || (name == "txn" && line.contains("conflict")));
+        let is_answer = operation.outcome == Outcome::Ok || is_conflict;
+        let sample = Sample {
+            number: self.completed,
+            planned: began,
+            late: 0,
+            took: ended.saturating_sub(began),
+            error: (!is_answer).then(|| operation.to_string()),
+        };
+        // Clients print `fail` for an empty queue too.
+        let is_available = is_answer || (has_failed && name == "dequeue");
+        self.operations
+            .add(name, Period::new(began, ended), is_available);
+        self.completed += 1;
+        self.record.add(sample).await;
     }
 
     /// The indices of the faults that were in force during an operation.
@@ -239,13 +252,18 @@ impl<'a> Reader<'a> {
 
     /// Reports the counts and the file.
     pub async fn finish(&mut self) -> Result<(), Failure> {
-        if self.history.is_empty() {
-            return Err(silent());
+        let unread = self.input.history().find_unread_operation().map(undecided);
+        if self.input.history().is_empty() {
+            return Err(unread.unwrap_or_else(silent));
+        }
+        if let Some(line) = self.input.closing_line() {
+            self.store(&line, self.record.evidence.clock().now())?;
         }
         self.record.report().await;
         self.record.report_summary().await;
+        self.file.flush().map_err(unwritten)?;
         self.record.events.link_file(&self.path).await;
-        self.file.flush().map_err(unwritten)
+        unread.map_or(Ok(()), Err)
     }
 }
 
