@@ -157,6 +157,9 @@ pub struct Pace {
     /// For `kitchen serve`: the directory for the record, whose name is the id of the run
     #[arg(long, hide = true, value_name = "DIR")]
     pub served: Option<PathBuf>,
+    /// For `kitchen serve`: `--gate` for `converge`, `setup` and `verify`
+    #[arg(long, hide = true, requires = "served")]
+    pub served_gate: bool,
     #[command(flatten)]
     pub split: Split,
     /// How it is reported.
@@ -300,19 +303,19 @@ impl Part {
         }
     }
 
-    /// The first option that leaves out a part of the test.
-    pub fn partial_option(&self) -> Option<&'static str> {
-        let options = [
+    /// The options that leave out a part of the test, with their values.
+    pub fn partial_options(&self) -> Vec<String> {
+        let flags = [
             (self.reuse, "--reuse"),
             (self.resume, "--resume"),
             (self.failed, "--failed"),
             (self.no_recreate, "--no-recreate"),
-            (self.from.is_some(), "--from"),
-            (self.until.is_some(), "--until"),
         ];
-        options
-            .into_iter()
-            .find_map(|(is_given, name)| is_given.then_some(name))
+        let flags = flags.into_iter().filter(|it| it.0).map(|it| it.1.into());
+        let steps = [("--from", &self.from), ("--until", &self.until)].into_iter();
+        flags
+            .chain(steps.filter_map(|(name, step)| Some(format!("{name} {}", step.as_ref()?))))
+            .collect()
     }
 }
 

@@ -40,7 +40,7 @@ impl Loaded {
         if !loaded.is_gate {
             return Ok(loaded.with_warnings_printed());
         }
-        if let Some(option) = part.partial_option() {
+        if let Some(option) = part.partial_options().first() {
             let hint = if part.gate {
                 "Leave out one of them."
             } else {
@@ -56,6 +56,17 @@ impl Loaded {
         }
         .finish(true)?;
         Ok(loaded)
+    }
+
+    /// For another command than `test` that runs as a gate.
+    pub fn read_for_gate(common: &Common) -> Result<Self, CliError> {
+        Self::read_for_test(
+            common,
+            &Part {
+                gate: true,
+                ..Part::default()
+            },
+        )
     }
 
     /// For `destroy` and `gc`, which work whatever is wrong with the steps.

@@ -13,6 +13,7 @@ mod faults;
 mod loaded;
 mod partition;
 mod prefixes;
+mod provenance;
 mod records;
 mod reference;
 mod run;

@@ -14,14 +14,15 @@ use banquet_core::run::{Cause, Control, Options, RunHandle, Stop, SubjectSummary
 use banquet_core::state::unique_id;
 use banquet_sdk::names::RunId;
 
-use crate::cli::approval;
 use crate::cli::args::{self, Act, Common, Pace, Test};
 use crate::cli::error::{CliError, refuse};
 use crate::cli::exit::Exit;
 use crate::cli::loaded::Loaded;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::{places, show};
+use crate::cli::{approval, provenance, records};
 use crate::report::compose::ComposeScreen;
+use crate::report::merge::Attempt;
 use crate::report::{self, Format, Level, Style};
 
 /// A plan that can run, with the options of the run and of its reports.
@@ -32,6 +33,8 @@ pub struct Run {
     pub report: report::Options,
     /// Errors go to standard error instead.
     pub out: Box<dyn Write + Send>,
+    /// The options that leave out a part of the test, for the record.
+    partial: Vec<String>,
 }
 
 /// Runs `command` with the default options of a plan.
@@ -46,9 +49,17 @@ pub fn perform_with(
     require_tests: bool,
 ) -> Result<Exit, CliError> {
     forget_reports(&act.pace.reporting);
+    if command == Command::Verify {
+        note_attempt(act.pace.split.partition);
+    }
     let loaded = match command {
         Command::Destroy => Loaded::read_for_removal(&act.common)?,
+        _ if act.pace.served_gate => Loaded::read_for_gate(&act.common)?,
         _ => Loaded::read(&act.common)?,
+    };
+    let plan_options = &plan::Options {
+        gate: loaded.is_gate,
+        ..plan_options.clone()
     };
     let run = Run::prepare(&loaded, command, act, plan_options, require_tests)?;
     Ok(run.execute(&loaded.session)?.0)
@@ -57,6 +68,7 @@ pub fn perform_with(
 /// Opens the project and prepares the run of `kitchen test`.
 pub fn prepare_test(test: &Test) -> Result<(Loaded, Run), CliError> {
     forget_reports(&test.pace.reporting);
+    note_attempt(test.pace.split.partition);
     let loaded = Loaded::read_for_test(&test.common, &test.part)?;
     let act = Act {
         names: test.names.clone(),
@@ -68,13 +80,14 @@ pub fn prepare_test(test: &Test) -> Result<(Loaded, Run), CliError> {
     if test.mutate {
         plan_options.reuse = Some(false);
     }
-    let run = Run::prepare(
+    let mut run = Run::prepare(
         &loaded,
         Command::Test,
         &act,
         &plan_options,
         test.require_tests,
     )?;
+    run.partial = test.part.partial_options();
     Ok((loaded, run))
 }
 
@@ -87,6 +100,7 @@ impl Run {
             control: Control::default(),
             report: show::options(common, concurrency, &session.project().kitchen()),
             out: Box::new(io::stdout()),
+            partial: Vec::new(),
         }
     }
 
@@ -107,7 +121,8 @@ impl Run {
         refuse(session.preflight(command, &selection))?;
         let plan = session.plan(&selection, command, plan_options)?;
         let mut run = Self::configured(session, plan, pace, &act.common)?;
-        run.options.require_tests = require_tests || plan_options.gate;
+        let has_tests = matches!(command, Command::Test | Command::Verify);
+        run.options.require_tests = require_tests || (plan_options.gate && has_tests);
         run.options.gate = plan_options.gate;
         run.control.shard = shard;
         Ok(run)
@@ -158,6 +173,7 @@ impl Run {
             seed: pace.seed.unwrap_or(run.options.seed),
         };
         run.control.id = Some(RunId::parse(id).map_err(|it| CliError::invalid(it.to_string()))?);
+        run.control.record_directory.clone_from(&pace.served);
         run.control.is_stopped_by_signals = true;
         run.control.is_signalled_last = super::runtime::is_signalled_last();
         let is_live = run.report.style == Style::Live;
@@ -170,8 +186,31 @@ impl Run {
         Some(Inbox::new(&runs.directory().join(id.as_str())))
     }
 
+    fn record_provenance(&mut self, session: &Session) {
+        let Some((runs, keep)) = self.report.runs.take() else {
+            return;
+        };
+        let configuration = session.configuration();
+        let mut tested = provenance::observe(
+            &configuration.root,
+            Some(configuration),
+            self.plan.command.word(),
+        );
+        tested.gate = self.options.gate;
+        tested.partial = self
+            .partial
+            .iter()
+            .map(|it| provenance::for_header(it))
+            .collect();
+        if tested.partial.is_empty() && self.plan.tasks.iter().any(|it| it.reuse) {
+            tested.partial.push("--reuse".into());
+        }
+        self.report.runs = Some((runs.with_provenance(tested), keep));
+    }
+
     /// Runs the plan until it ends or signals stop it. Also returns how each subject ended.
-    pub fn execute(self, session: &Session) -> Result<(Exit, Vec<SubjectSummary>), CliError> {
+    pub fn execute(mut self, session: &Session) -> Result<(Exit, Vec<SubjectSummary>), CliError> {
+        self.record_provenance(session);
         let runtime = runtime()?;
         let (inbox, compose) = (self.inbox(), compose_screen(&self.plan, session));
         let RunHandle { events, stop, run } =
@@ -226,6 +265,14 @@ pub fn forget_reports(reporting: &args::Reporting) {
     for path in [&reporting.junit, &reporting.html].into_iter().flatten() {
         // Whether the file can be written is reported when it is.
         let _ = std::fs::remove_file(path);
+    }
+}
+
+/// If this shard is refused, `report --merge` must not take an earlier record for it.
+pub fn note_attempt(part: Option<super::partition::Part>) {
+    if let Some((part, runs)) = part.zip(records::open().ok()) {
+        // Without the directory, there is no earlier record.
+        let _ = Attempt::note(runs.directory(), part.number, part.of);
     }
 }
 

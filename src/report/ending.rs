@@ -166,9 +166,22 @@ fn counted(verdict: &Verdict) -> Option<String> {
 
 /// What failed without a failed test, so that the counts do not contradict the exit code.
 fn besides(verdict: &Verdict) -> String {
-    let cases = verdict.subjects.iter().flat_map(|subject| &subject.cases);
-    let failed = cases.filter(|case| case.result == Ended::Failed);
-    let failed: Vec<&str> = failed.map(|case| case.name.as_str()).collect();
+    let mut failed: Vec<&str> = Vec::new();
+    for subject in &verdict.subjects {
+        let cases = subject
+            .cases
+            .iter()
+            .filter(|case| case.result == Ended::Failed);
+        let is_absent = is_absent_shard(verdict, subject);
+        failed.extend(cases.map(|case| {
+            if is_absent {
+                &*subject.name
+            } else {
+                &case.name
+            }
+        }));
+    }
+    failed.dedup();
     if failed.is_empty() || verdict.tests.failed > 0 {
         String::new()
     } else if is_refused_by_gate(verdict) {
@@ -176,6 +189,11 @@ fn besides(verdict: &Verdict) -> String {
     } else {
         format!("; also failed: {}", failed.join(", "))
     }
+}
+
+/// Whether `subject` stands for a record that `--merge` has not found. Its name may be a path.
+fn is_absent_shard(verdict: &Verdict, subject: &verdict::Subject) -> bool {
+    verdict.run == MERGED && subject.members.is_empty()
 }
 
 fn words(counts: Counts) -> String {
@@ -231,7 +249,7 @@ fn slowest(verdict: &Verdict) -> Option<String> {
 fn again(verdict: &Verdict, program: &str) -> Option<String> {
     let bad = verdict.subjects.iter();
     let bad: Vec<&verdict::Subject> = bad
-        .filter(|subject| subject.result >= Ended::Unfinished)
+        .filter(|subject| subject.result >= Ended::Unfinished && !is_absent_shard(verdict, subject))
         .collect();
     // These also need the name of a snapshot, the step, or a check.
     let first = bad

@@ -83,7 +83,13 @@ impl Replay {
         match format {
             Format::Terminal => {
                 let program = &self.program;
-                Ok(super::ending::whole(&self.progress, &self.verdict, program))
+                let text = super::ending::whole(&self.progress, &self.verdict, program);
+                Ok(
+                    match &*super::text::safe(&self.describe_provenance(), false) {
+                        "" => text,
+                        tested => text.replacen('\n', &format!("\nTested: {tested}\n"), 1),
+                    },
+                )
             }
             Format::Junit => junit(&self.verdict, &self.outputs, &self.link_base),
             Format::Json => Ok(format!(

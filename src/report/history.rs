@@ -1,8 +1,8 @@
-//! How each test has ended over several runs.
+//! How each test and step has ended over several runs.
 
 use std::collections::BTreeMap;
 
-use banquet_core::verdict::{Ended, Kind, Verdict};
+use banquet_core::verdict::{Case, Ended, Kind, OTHERS, Subject, Verdict};
 use serde::Serialize;
 
 /// The results of all tests, by class and name.
@@ -11,6 +11,7 @@ pub struct History(BTreeMap<(String, String), Results>);
 
 #[derive(Default)]
 struct Results {
+    is_test: bool,
     seconds: Vec<f64>,
     failed: usize,
     retried: usize,
@@ -31,6 +32,8 @@ pub enum Stability {
 pub struct TestHistory {
     pub class: String,
     pub name: String,
+    /// False for other steps, such as a converge or a fault.
+    pub is_test: bool,
     pub stability: Stability,
     /// The runs in which it passed or failed.
     pub runs: usize,
@@ -49,7 +52,7 @@ impl History {
     /// Adds a run. Add the newest first.
     pub fn add(&mut self, verdict: &Verdict) {
         for subject in &verdict.subjects {
-            for case in subject.cases.iter().filter(|it| it.kind == Kind::Test) {
+            for case in subject.cases.iter().flat_map(|it| split_steps(subject, it)) {
                 let has_failed = case.result == Ended::Failed;
                 // A step that `--reuse` skipped has the result of an earlier run, and a reason.
                 let mut parts = case.parts.iter().filter_map(|number| subject.part(*number));
@@ -62,6 +65,7 @@ impl History {
                     .0
                     .entry((case.class.clone(), case.name.clone()))
                     .or_default();
+                results.is_test |= case.kind == Kind::Test;
                 results.seconds.push(case.seconds);
                 results.failed += usize::from(has_failed);
                 results.retried += usize::from(has_passed && case.flaky);
@@ -79,10 +83,42 @@ impl History {
         let mut tests: Vec<TestHistory> = self.0.into_iter().map(summarize).collect();
         tests.sort_by(|a, b| {
             let by_rate = b.failure_rate.total_cmp(&a.failure_rate);
-            a.stability.cmp(&b.stability).then(by_rate)
+            a.stability
+                .cmp(&b.stability)
+                .then(by_rate)
+                .then(b.is_test.cmp(&a.is_test))
         });
         tests
     }
+}
+
+/// Reports have one case for all faults and pauses. Here each of them has its own.
+fn split_steps(subject: &Subject, case: &Case) -> Vec<Case> {
+    if case.kind != Kind::Phase || case.name != OTHERS {
+        return vec![case.clone()];
+    }
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    let parts = case.parts.iter().filter_map(|number| subject.part(*number));
+    let steps = parts
+        .filter(|it| !it.block || it.attempts > 1)
+        .map(|part| Case {
+            class: case.class.clone(),
+            name: match counts
+                .entry(&part.title)
+                .and_modify(|it| *it += 1)
+                .or_insert(1)
+            {
+                1 => part.title.clone(),
+                count => format!("{} ({count})", part.title),
+            },
+            kind: Kind::Phase,
+            result: part.result,
+            seconds: part.seconds,
+            flaky: part.flaky,
+            parts: vec![part.number],
+            test: None,
+        });
+    steps.collect()
 }
 
 fn summarize(((class, name), mut results): ((String, String), Results)) -> TestHistory {
@@ -91,6 +127,7 @@ fn summarize(((class, name), mut results): ((String, String), Results)) -> TestH
     TestHistory {
         class,
         name,
+        is_test: results.is_test,
         stability: match failures {
             0 => Stability::Stable,
             _ if results.failed == runs => Stability::Failing,

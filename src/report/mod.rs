@@ -56,6 +56,7 @@ use logs::Logs;
 use printer::Printer;
 use renderer::Renderer;
 pub use replay::Replay;
+pub(crate) use text::pass_label;
 pub use text::{capital, minutes, safe};
 use verdict::Verdict;
 use verdict::progress::Progress;
@@ -453,6 +454,8 @@ impl Report {
             ending: record::Ending::default(),
             program: self.options.program.clone(),
             link_base: PathBuf::new(),
+            file_url: None,
+            tested: None,
         });
         for (format, path) in std::mem::take(&mut self.options.files) {
             reported.link_from(format, Some(&path));

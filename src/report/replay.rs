@@ -4,7 +4,7 @@ use std::io::{self};
 use std::path::{Path, PathBuf};
 
 use banquet_core::event::EventKind;
-use banquet_core::record::{self, Ending};
+use banquet_core::record::{self, Ending, Provenance};
 use banquet_core::verdict::progress::Progress;
 use banquet_core::verdict::{Ended, Verdict};
 
@@ -25,6 +25,9 @@ pub struct Replay {
     pub program: String,
     /// The directory from which the report links to collected files.
     pub(super) link_base: PathBuf,
+    /// On a server, what precedes the name of a collected file in its URL.
+    pub(crate) file_url: Option<String>,
+    pub(crate) tested: Option<Provenance>,
 }
 
 impl Replay {
@@ -61,7 +64,23 @@ impl Replay {
             ending,
             program: "kitchen".into(),
             link_base: std::env::current_dir().unwrap_or_default(),
+            file_url: None,
+            tested: Provenance::read(path),
         })
+    }
+
+    /// `gate, commit 1a2b3c4, build 17`: what is known of the test besides its command.
+    pub(super) fn describe_provenance(&self) -> String {
+        let Some(tested) = &self.tested else {
+            return String::new();
+        };
+        let facts = [
+            tested.gate.then(|| "gate".into()),
+            (!tested.partial.is_empty()).then(|| format!("partial ({})", tested.partial.join(" "))),
+            tested.commit.as_ref().map(|it| format!("commit {it:.12}")),
+            tested.build.as_ref().map(|it| format!("build {it}")),
+        ];
+        Vec::from_iter(facts.into_iter().flatten()).join(", ")
     }
 }
 

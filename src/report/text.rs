@@ -94,6 +94,16 @@ fn is_colour(sequence: &str) -> bool {
         .is_some_and(|codes| codes.chars().all(|c| c.is_ascii_digit() || c == ';'))
 }
 
+/// How lists of runs and commit statuses name a pass.
+pub(crate) fn pass_label(warnings: usize, is_flaky: bool) -> &'static str {
+    match (warnings, is_flaky) {
+        (0, false) => "passed",
+        (0, true) => "passed, flaky",
+        (_, false) => "passed, weak",
+        (_, true) => "passed, flaky, weak",
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

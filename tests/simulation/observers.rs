@@ -73,7 +73,7 @@ fn heartbeat_may_lose_as_many_requests_as_allow_failures() {
     sim.edit("allow_failures: 3", "allow_failures: 2");
     sim.kitchen("test")
         .exits(10)
-        .complains("were lost, 2 may be");
+        .complains("were lost, but the limit is 2");
     assert_snapshot!(sim);
 }
 

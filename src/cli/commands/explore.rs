@@ -9,7 +9,7 @@ use banquet_core::config::Problems;
 use banquet_core::explore::{self, Exploration, Options, Settings, Stack, Update};
 use banquet_core::matrix::Cluster;
 use banquet_core::plan::Command;
-use banquet_core::record::{EVENTS, Inbox, Runs};
+use banquet_core::record::{EVENTS, Inbox, Provenance, Runs};
 use banquet_core::run::{Control, Failure, Stop};
 use banquet_core::state::{Lock, unique_id};
 use banquet_sdk::names::RunId;
@@ -24,7 +24,7 @@ use crate::cli::loaded::{self, Loaded};
 use crate::cli::partition::Part;
 use crate::cli::runtime::runtime;
 use crate::cli::terminal::{mask, show, streams};
-use crate::cli::{approval, completion, run};
+use crate::cli::{approval, completion, provenance, run};
 use crate::report::exploration::text;
 use crate::report::{Format, Replay, put};
 
@@ -118,7 +118,8 @@ pub fn explore(args: &Explore) -> Result<Exit, CliError> {
     };
     run::forget_reports(&pace.reporting);
     let _lock = lock_project()?;
-    let (stack, is_gate) = open_stack(args)?;
+    run::note_attempt(args.partition);
+    let (stack, tested) = open_stack(args)?;
     let files = run::report_files(&pace, &stack.report, stack.root())?;
     let mut control = Control::default();
     control.approver =
@@ -133,10 +134,13 @@ pub fn explore(args: &Explore) -> Result<Exit, CliError> {
         .map_or(stack.root().join(".kitchen"), |it| it.path().into());
     let options = Options {
         id: RunId::parse(unique_id()).map_err(|it| CliError::invalid(it.to_string()))?,
-        records: (Runs::new(&store), run::keep(&stack.report)),
+        gate: tested.gate,
+        records: (
+            Runs::new(&store).with_provenance(tested),
+            run::keep(&stack.report),
+        ),
         resume: args.resume,
         part: args.partition.map(|it| (it.number, it.of)),
-        gate: args.gate || is_gate,
         stop: Stop::default(),
         control,
     };
@@ -153,8 +157,8 @@ fn lock_project() -> Result<Lock, CliError> {
         .map_err(|it| CliError::new(Exit::Infrastructure, it.to_string(), [hint]))
 }
 
-/// Also returns whether the file demands a gate.
-fn open_stack(args: &Explore) -> Result<(Stack, bool), CliError> {
+/// Also returns what it tests, and whether as a gate.
+fn open_stack(args: &Explore) -> Result<(Stack, Provenance), CliError> {
     let options = loaded::options(&args.common)?;
     let files = &options.configuration;
     let has_file = files.project.is_some()
@@ -180,7 +184,16 @@ fn open_stack(args: &Explore) -> Result<(Stack, bool), CliError> {
     override_settings(&mut settings, args.clone());
     let session = loaded.as_ref().map(|it| &it.session);
     let stack = Stack::open(options, session, cluster.as_deref(), settings)?;
-    Ok((stack, session.is_some_and(|it| it.matrix().gate)))
+    let configuration = session.map(banquet_core::Session::configuration);
+    let mut tested = provenance::observe(stack.root(), configuration, "explore");
+    tested.gate = args.gate || session.is_some_and(|it| it.matrix().gate);
+    let only = (!args.only.is_empty())
+        .then(|| provenance::for_header(&format!("--only {}", args.only.join(","))));
+    tested.partial.extend(
+        only.into_iter()
+            .chain(args.resume.then(|| "--resume".into())),
+    );
+    Ok((stack, tested))
 }
 
 fn choose_cluster(loaded: &Loaded, name: Option<&str>) -> Result<Option<Arc<Cluster>>, CliError> {

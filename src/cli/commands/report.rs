@@ -11,7 +11,7 @@ use crate::cli::error::CliError;
 use crate::cli::exit::Exit;
 use crate::cli::terminal::show::program;
 use crate::cli::terminal::{mask, streams};
-use crate::cli::{completion, records};
+use crate::cli::{completion, provenance, records};
 use crate::report::merge::Merge;
 use crate::report::{Format, Replay, put, safe};
 
@@ -55,17 +55,18 @@ pub fn report(report: &Report) -> Result<Exit, CliError> {
 }
 
 fn merge(report: &Report) -> Result<Exit, CliError> {
-    let merge = Merge::read(&report.merge).map_err(|message| {
+    let merge = Merge::read(&report.merge, &provenance::current_build()).map_err(|message| {
         CliError::usage(
             message,
-            ["Name one record for each shard of the same test."],
+            ["Run each shard in the same build, with the same files and options."],
         )
     })?;
     let failed = |error| CliError::failed(Exit::Infrastructure, "join the records", error);
     let directory = tempfile::tempdir().map_err(failed)?;
     let path = directory.path().join(EVENTS);
     merge.write(&path).map_err(failed)?;
-    let replay = Replay::read(&path).map_err(failed)?;
+    let mut replay = Replay::read(&path).map_err(failed)?;
+    replay.tested = merge.provenance();
     let cause = replay.verdict.cause;
     for (name, reason) in &merge.missing {
         mask::note(&safe(
@@ -73,16 +74,8 @@ fn merge(report: &Report) -> Result<Exit, CliError> {
             false,
         ));
     }
-    for name in merge.partial_clusters() {
-        mask::note(&safe(
-            &format!("$$$$$$ The shard of {name} has left out some of its steps."),
-            false,
-        ));
-    }
-    if !merge.knows_all_shards() {
-        mask::note(
-            "$$$$$$ No record is from `--partition`, so a missing shard would not be noticed.",
-        );
+    for warning in &merge.warnings {
+        mask::note(&safe(&format!("$$$$$$ {warning}"), false));
     }
     write(report, replay)?;
     Ok(cause.map_or(Exit::Success, Exit::from))

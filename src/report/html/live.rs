@@ -50,6 +50,8 @@ impl LiveRun {
                 ending: Ending::default(),
                 program: "kitchen".into(),
                 link_base: PathBuf::new(),
+                file_url: None,
+                tested: None,
             },
             plots: Plots::default(),
             observations: Observations::default(),

@@ -77,7 +77,7 @@ fn page(
         html lang="en" {
             (document::head(&format!("{title}: {}", verdict.result.word()), ""))
             body data-seconds=(format!("{:.3}", clock.seconds)) {
-                (page_header(verdict, &title, traffic.is_some()))
+                (page_header(replay, &title, traffic.is_some()))
                 main {
                     (section("failures", "Failures", failures::render(replay, log, clock)))
                     @if verdict.warning_count() > 0 {
@@ -121,14 +121,15 @@ fn headline(verdict: &Verdict) -> String {
     }
 }
 
-fn page_header(verdict: &Verdict, title: &str, has_traffic: bool) -> Markup {
+fn page_header(replay: &Replay, title: &str, has_traffic: bool) -> Markup {
+    let verdict = &replay.verdict;
     let class = result_class(verdict.result, verdict.flaky());
     html! {
         header class=(class) {
             p class={ "badge " (class) } { (class) }
             h1 { (Text(title)) }
             dl.facts {
-                @for (name, value) in facts(verdict) {
+                @for (name, value) in facts(verdict).into_iter().chain([("Tested", replay.describe_provenance())]) {
                     @if !value.is_empty() && value != "0" {
                         div { dt { (name) } dd { (Text(&value)) } }
                     }

@@ -34,7 +34,7 @@ fn a_careless_balancer_fails_the_test_with_the_outage_and_its_fault() {
     let ran = fixture("heartbeat").kitchen("test careless --destroy=always");
     ran.exits(10)
         .prints("Heartbeat: 200 sent")
-        .complains("of 200 were lost, 0 may be; longest outage")
+        .complains("of 200 were lost, but the limit is 0; longest outage")
         .complains("after `kill web1-careless`");
 }
 
@@ -142,7 +142,7 @@ fn commands_are_asked_at_fixed_moments_too() {
     sandboxes(&beat("exec: 'echo broken; exit 3', allow_failures: 9"))
         .kitchen("test --destroy=always")
         .exits(10)
-        .complains("10 of 10 were lost, 9 may be")
+        .complains("10 of 10 were lost, but the limit is 9")
         .complains("exit code 3: broken");
 }
 

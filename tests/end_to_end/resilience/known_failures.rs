@@ -139,7 +139,7 @@ fn empty_redis_master_wipes_its_replica() {
 #[test]
 fn patroni_demotes_the_primary_without_etcd() {
     assert_recipe("demoted-primary", |project, ran| {
-        ran.complains("were lost, 0 may be");
+        ran.complains("were lost, but the limit is 0");
         assert_logged(
             project,
             "without-etcd-pg1",

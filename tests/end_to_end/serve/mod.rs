@@ -28,3 +28,21 @@ fn with_fault() -> Project {
     project.write("kitchen.yml", &(project.read("kitchen.yml") + fault));
     project
 }
+
+/// Commits all files of `directory`, which becomes a repository if it is none. Returns the hash.
+pub fn commit_all(directory: &std::path::Path) -> String {
+    let line = "git init -qb main && git add . && \
+                git -c user.name=t -c user.email=t@example.com commit --allow-empty -qm next && git rev-parse HEAD";
+    run_in(directory, line)
+}
+
+fn run_in(directory: &std::path::Path, line: &str) -> String {
+    let mut command = std::process::Command::new("sh");
+    let output = command
+        .args(["-c", line])
+        .current_dir(directory)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap().trim().into()
+}

@@ -29,8 +29,37 @@ fn tests_are_listed_with_their_failure_rate_and_the_flaky_ones_first() {
     assert!(tests[0]["median_seconds"].is_number());
 }
 
+#[test]
+fn every_kind_of_step_can_be_flaky() {
+    let project = shop("converge db, outage db, heal, {step: run, command: echo}");
+    let config = project.read("kitchen.yml")
+        + "faults: {outage: {local: true, set: test ! -e broken, undo: echo}}\n";
+    project.write("kitchen.yml", &config);
+    project.kitchen("test").succeeds();
+    project.write("broken", "");
+    project.kitchen("test").exits(10);
+    project.write(
+        "kitchen.yml",
+        &config.replace(
+            "provisioner: dummy",
+            "provisioner: {name: dummy, fail: true}",
+        ),
+    );
+    project.kitchen("test").exits(11);
+    let tests: Vec<Value> =
+        serde_json::from_str(&project.kitchen("runs --flaky --json").out).unwrap();
+    for name in ["converge db", "outage db"] {
+        assert!(
+            tests
+                .iter()
+                .any(|it| it["name"] == name && it["stability"] == "flaky"),
+            "{name}: {tests:#?}"
+        );
+    }
+}
+
 /// A project with one cluster on each of four platforms, after `commands`.
-fn shard(commands: &[&str]) -> Project {
+pub(super) fn shard(commands: &[&str]) -> Project {
     let project = shop("{step: run, command: test ! -e broken}");
     let platforms = "[{name: a}, {name: b}, {name: c}, {name: d}]";
     project.write(
@@ -45,7 +74,7 @@ fn shard(commands: &[&str]) -> Project {
     project
 }
 
-fn merge(shards: &[&Project], format: &str) -> banquet_test_kit::Ran {
+pub(super) fn merge(shards: &[&Project], format: &str) -> banquet_test_kit::Ran {
     let paths: Vec<_> = shards
         .iter()
         .map(|it| it.path().display().to_string())
@@ -80,7 +109,7 @@ fn shards_make_one_report_and_a_missing_one_fails_it() {
         .prints("not ok");
     merge(&[&first, &first], "json")
         .exits(2)
-        .complains("is in two records");
+        .complains("is named twice");
     let other = shard(&["test --partition 2/2 shop-a"]);
     merge(&[&first, &other], "json").exits(2);
 

@@ -10,6 +10,7 @@ pub(crate) mod identities;
 mod observed;
 pub(crate) mod one_check;
 mod pairs;
+mod provenance;
 pub(crate) mod report;
 mod run_reports;
 pub(crate) mod stalls;

@@ -7,8 +7,10 @@ pub mod growing;
 mod inbox;
 mod joined;
 mod legacy;
+mod masked;
 pub mod parts;
 mod printed;
+mod provenance;
 mod reader;
 mod store;
 mod writer;
@@ -25,6 +27,8 @@ use crate::state::Format;
 
 pub use follower::Follower;
 pub use inbox::{Inbox, StopRequest};
+pub use masked::MaskedCopy;
+pub use provenance::Provenance;
 pub use reader::{Ending, check_format, read};
 pub use store::{Entry, Keep, NoRun, Runs};
 pub use writer::{Writer, line};
@@ -52,13 +56,24 @@ pub struct Header {
     pub version: String,
 }
 
+/// The first line of a record.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Header")]
+struct FullHeader<'a> {
+    #[serde(flatten)]
+    header: Header,
+    /// Records of earlier releases lack it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tested: Option<&'a Provenance>,
+}
+
 /// One line of a record, for its JSON Schema.
 #[derive(JsonSchema)]
 #[serde(untagged)]
 #[allow(dead_code, reason = "only its schema is used")]
 pub enum Line {
     /// The first line.
-    Header(Header),
+    Header(#[schemars(with = "FullHeader<'static>")] Header),
     /// Any other line. Kinds of events that are not listed here are to be passed over.
     Event(crate::event::Event),
 }

@@ -12,6 +12,7 @@ use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 
 use super::parts;
+use super::provenance::Provenance;
 use super::reader::{check_format, files, first, is_legacy};
 use super::{EVENTS, Header, VERDICT, Writer};
 use crate::state::{Error, Format};
@@ -29,6 +30,7 @@ const BEGINS: Duration = Duration::from_secs(60);
 #[derive(Clone, Debug)]
 pub struct Runs {
     dir: PathBuf,
+    tested: Option<Provenance>,
 }
 
 #[derive(Clone, Debug)]
@@ -69,6 +71,15 @@ impl Runs {
     pub fn new(kitchen: &Path) -> Self {
         Self {
             dir: kitchen.join("runs"),
+            tested: None,
+        }
+    }
+
+    /// The records that [`Self::begin`] writes then say what was tested.
+    pub fn with_provenance(self, tested: Provenance) -> Self {
+        Self {
+            tested: Some(tested),
+            ..self
         }
     }
 
@@ -81,7 +92,8 @@ impl Runs {
         keep: &Keep,
     ) -> io::Result<Writer> {
         private::directory(&self.dir)?;
-        let writer = Writer::begin(&self.dir.join(run.as_str()), run, version, at, keep.bytes)?;
+        let (dir, tested) = (self.dir.join(run.as_str()), self.tested.as_ref());
+        let writer = Writer::begin_with(&dir, run, version, at, keep.bytes, tested)?;
         self.prune(keep, SystemTime::now());
         Ok(writer)
     }

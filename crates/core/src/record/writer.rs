@@ -11,7 +11,8 @@ use jiff::{SignedDuration, Timestamp};
 use super::joined::Joined;
 use super::parts;
 use super::printed::Printed;
-use super::{EVENTS, Header, VERDICT, VERSION};
+use super::provenance::Provenance;
+use super::{EVENTS, FullHeader, Header, VERDICT, VERSION};
 use crate::event::{Event, EventKind};
 
 /// Bytes that wait to be written.
@@ -50,6 +51,17 @@ impl Writer {
         at: Timestamp,
         room: u64,
     ) -> io::Result<Self> {
+        Self::begin_with(dir, run, version, at, room, None)
+    }
+
+    pub(super) fn begin_with(
+        dir: &Path,
+        run: &RunId,
+        version: &str,
+        at: Timestamp,
+        room: u64,
+        tested: Option<&Provenance>,
+    ) -> io::Result<Self> {
         private::directory(dir)?;
         let file = private::create(&dir.join(EVENTS))?;
         match banquet_sdk_tools::os::try_lock(&file) {
@@ -78,7 +90,7 @@ impl Writer {
             at,
             version: version.into(),
         };
-        serde_json::to_writer(&mut writer.file, &header)?;
+        serde_json::to_writer(&mut writer.file, &FullHeader { header, tested })?;
         writer.file.write_all(b"\n")?;
         writer.file.flush()?;
         Ok(writer)

@@ -14,6 +14,8 @@ use crate::event::{Decision, Shard};
 pub struct Control {
     /// The id of the run. The default is a new one.
     pub id: Option<RunId>,
+    /// Where the timeline and the collected files go. The default is `.kitchen/runs/ID`.
+    pub record_directory: Option<std::path::PathBuf>,
     /// Answers the steps `approve`. Without one they fail.
     pub approver: Option<Arc<dyn Approver>>,
     /// Set if the run is one of several that share a selection.

@@ -49,10 +49,16 @@ pub struct Kitchen {
 
 impl Kitchen {
     /// The directory of the record of a run, if its caller keeps one.
-    pub(super) fn record_directory(&self, id: &RunId, options: &Options) -> Option<PathBuf> {
+    pub(super) fn record_directory(
+        &self,
+        id: &RunId,
+        options: &Options,
+        control: &Control,
+    ) -> Option<PathBuf> {
+        let usual = || self.project.kitchen().join("runs").join(id.as_str());
         options
             .is_recorded
-            .then(|| self.project.kitchen().join("runs").join(id.as_str()))
+            .then(|| control.record_directory.clone().unwrap_or_else(usual))
     }
 
     pub(crate) fn snapshots(&self) -> Store<'_> {

@@ -5,7 +5,7 @@ mod flaky;
 use std::io::{self, Write};
 
 use banquet_core::plan::and_more;
-use banquet_core::record::Entry;
+use banquet_core::record::{Entry, Provenance};
 use banquet_core::run::Cause;
 use banquet_core::verdict::progress::Progress;
 use clap::Args;
@@ -17,14 +17,14 @@ use crate::cli::records;
 use crate::cli::terminal::table::{self, Cell, GREEN, RED, WHITE};
 use crate::cli::terminal::{mask, streams};
 use crate::report::verdict::{Ended, Verdict, duration};
-use crate::report::{SHORT, minutes};
+use crate::report::{SHORT, minutes, pass_label};
 
 #[derive(Args, Clone, Debug)]
 pub struct Runs {
     /// Print JSON, for programs
     #[arg(short, long)]
     pub json: bool,
-    /// List the tests instead, with their failure rate and duration over these runs
+    /// List the tests and steps instead, with their failure rate and duration over these runs
     #[arg(long)]
     pub flaky: bool,
 }
@@ -73,11 +73,22 @@ fn row(entry: &Entry, verdict: &Verdict, running: bool) -> Vec<Cell> {
     let took = duration(verdict.seconds);
     let (result, colour) = match (running, verdict.result) {
         (true, _) => ("running".into(), WHITE),
-        (_, Ended::Passed) if verdict.flaky() => ("passed, flaky".into(), GREEN),
-        (_, Ended::Passed) => ("passed".into(), GREEN),
+        (_, Ended::Passed) => {
+            let (text, is_weak) = (
+                pass_label(verdict.warning_count(), verdict.flaky()),
+                verdict.warning_count() > 0,
+            );
+            (text.into(), if is_weak { WHITE } else { GREEN })
+        }
         (_, result) => (failed(verdict, result), RED),
     };
-    let details = [command(verdict), &cut(&what, NAMES), &minutes(took)];
+    let tested = Provenance::read(&entry.events());
+    let mode = tested
+        .as_ref()
+        .and_then(Provenance::mode)
+        .map(|it| format!(", {it}"));
+    let command = command(verdict, tested.as_ref()).to_owned() + &mode.unwrap_or_default();
+    let details = [&*command, &cut(&what, NAMES), &minutes(took)];
     cells(entry, details, (cut(&result, RESULT), colour))
 }
 
@@ -125,21 +136,29 @@ fn value(entry: &Entry, verdict: &Verdict, running: bool) -> Value {
             json!({"subject": subject.name, "step": part.step, "title": part.title, "instance": part.instance})
         })
         .collect();
+    let tested = Provenance::read(&entry.events());
     json!({
         "run": entry.run,
         "started": entry.at,
-        "command": command(verdict),
+        "command": command(verdict, tested.as_ref()),
         "running": running,
         "result": verdict.result,
         "cause": verdict.cause,
         "failed": failed,
         "flaky": verdict.flaky(),
+        "weak": verdict.result == Ended::Passed && verdict.warning_count() > 0,
+        "warnings": verdict.warning_count(),
+        "gate": tested.as_ref().map(|it| it.gate),
+        "tested": tested,
         "seconds": verdict.seconds,
         "subjects": subjects,
         "record": entry.events(),
     })
 }
 
-fn command(verdict: &Verdict) -> &str {
-    verdict.subjects.first().map_or("", |it| &it.command)
+fn command<'a>(verdict: &'a Verdict, tested: Option<&'a Provenance>) -> &'a str {
+    let command = verdict.subjects.first().map(|it| &it.command);
+    command
+        .or(tested.map(|it| &it.command))
+        .map_or("", String::as_str)
 }

@@ -10,6 +10,7 @@ use futures::FutureExt;
 
 use crate::event::{Cause, EventKind, Failure, Place};
 use crate::matrix::TimeLimit;
+use crate::record::MaskedCopy;
 use crate::run::engine::job::Job;
 use crate::run::engine::scope::Scope;
 use crate::run::members::connect::connect_member;
@@ -18,12 +19,16 @@ use crate::run::members::member::Member;
 /// Reports link so many files of one path. For more, they link the directory.
 const LINKED: usize = 20;
 
+fn record_directory(job: &Job<'_>) -> Option<PathBuf> {
+    let run = job.run;
+    run.kitchen
+        .record_directory(&run.id, run.options, run.control)
+}
+
 /// Makes the directory `below` in the files of this run.
 pub(crate) fn directory(job: &Job<'_>, below: impl AsRef<Path>) -> Result<PathBuf, Failure> {
-    let kitchen = job.run.kitchen;
-    let run = kitchen
-        .record_directory(&job.run.id, job.run.options)
-        .unwrap_or_else(|| kitchen.project.kitchen().join("logs"));
+    let run =
+        record_directory(job).unwrap_or_else(|| job.run.kitchen.project.kitchen().join("logs"));
     let directory = run.join("files").join(below);
     private::directory(&directory).map_err(|error| {
         Failure::new(
@@ -35,6 +40,17 @@ pub(crate) fn directory(job: &Job<'_>, below: impl AsRef<Path>) -> Result<PathBu
 }
 
 pub(crate) async fn report(job: &Job<'_>, place: &Place, path: &Path) {
+    if let Some(run) = record_directory(job) {
+        let (source, secrets) = (path.to_owned(), job.run.kitchen.secrets.clone());
+        let copy = tokio::task::spawn_blocking(move || MaskedCopy::store(&run, &source, &secrets));
+        if let Ok(Err(error)) = copy.await {
+            job.warn(&format!(
+                "make a masked copy of {}: {error}",
+                path.display()
+            ))
+            .await;
+        }
+    }
     job.send(EventKind::Collected {
         place: place.clone(),
         path: path.display().to_string(),

@@ -104,8 +104,11 @@ async fn run(
     );
     let dispatcher = Dispatcher {
         run: Run {
-            timeline: Timeline::new(kitchen.record_directory(&id, options), secrets.clone())
-                .with_listener(control.timeline_listener.clone()),
+            timeline: Timeline::new(
+                kitchen.record_directory(&id, options, control),
+                secrets.clone(),
+            )
+            .with_listener(control.timeline_listener.clone()),
             id,
             started: Instant::now(),
             command: plan.command,

@@ -72,7 +72,7 @@ fn find_misses(
     };
     if lost > allowed {
         add(
-            format!("{lost} of {sent} were lost, {allowed} may be"),
+            format!("{lost} of {sent} were lost, but the limit is {allowed}"),
             undisturbed.lost > allowed,
         );
     }
@@ -97,7 +97,7 @@ fn find_misses(
     if let Some(most) = to_micros(beat.max_latency).filter(|it| summary.p99 > *it) {
         let (p99, limit) = (format_time(summary.p99), format_time(most));
         add(
-            format!("1 of 100 answers took longer than {p99}, {limit} may be"),
+            format!("1 of 100 answers took longer than {p99}, but the limit is {limit}"),
             undisturbed.p99() > most,
         );
     }

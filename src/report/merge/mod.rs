@@ -1,5 +1,8 @@
 //! Joins the records of several shards into one record, from which the usual reports are made.
 
+mod choice;
+mod search;
+
 use std::collections::{BTreeMap, HashSet};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -7,7 +10,7 @@ use std::time::Duration;
 
 use banquet_core::event::{Cause, Event, EventKind, Failure, Outcome, RunVerdict, Shard};
 use banquet_core::explore::Exploration;
-use banquet_core::record::{self, EVENTS, Entry, Follower, Runs};
+use banquet_core::record::{self, EVENTS, Provenance};
 use banquet_core::verdict::{Ended, Verdict, duration};
 use banquet_sdk::names::RunId;
 use jiff::Timestamp;
@@ -15,11 +18,15 @@ use jiff::Timestamp;
 use super::ending::MERGED;
 use super::html::observations::{TIMELINE, open_timeline};
 use super::replay::Replay;
+use choice::Choice;
+pub use search::Attempt;
+use search::{Candidate, TESTS, find_candidates};
 
 /// The record of one shard.
 struct Input {
     path: PathBuf,
     shard: Option<Shard>,
+    tested: Option<Provenance>,
     verdict: Verdict,
     /// The clusters of which only some steps were asked for.
     partial: Vec<String>,
@@ -30,41 +37,95 @@ pub struct Merge {
     inputs: Vec<Input>,
     /// The clusters, instances or shards without a result, each with the reason.
     pub missing: Vec<(String, String)>,
+    /// What the reader of the report should know.
+    pub warnings: Vec<String>,
 }
 
 impl Merge {
-    /// Reads the records at `paths`. Fails if they do not belong together.
-    pub fn read(paths: &[PathBuf]) -> Result<Self, String> {
-        let mut merge = Self {
-            inputs: Vec::new(),
-            missing: Vec::new(),
+    /// Reads the records at `paths`. Fails if they do not belong together, or to the `current` build.
+    pub fn read(paths: &[PathBuf], current: &Provenance) -> Result<Self, String> {
+        let unreadable = |path: &Path, error: io::Error| {
+            let name = path.display().to_string();
+            let reason = format!("no record can be read at {name}: {error}");
+            (name, reason)
         };
-        for path in paths {
-            match read_input(path) {
-                Ok(input) => merge.inputs.push(input),
-                Err(error) => {
-                    let name = path.display().to_string();
-                    merge.missing.push((
-                        name.clone(),
-                        format!("no record can be read at {name}: {error}"),
-                    ));
-                }
+        let (mut found, mut inputs, mut missing) = (Vec::new(), Vec::new(), Vec::new());
+        for (index, path) in paths.iter().enumerate() {
+            if paths[..index].contains(path) {
+                return Err(format!("{} is named twice", path.display()));
+            }
+            match find_candidates(path) {
+                Ok(candidates) => found.push(candidates),
+                Err(error) => missing.push(unreadable(path, error)),
             }
         }
+        let Choice { records, warnings } = Choice::make(&found, current)?;
+        for record in records {
+            match read_input(record) {
+                Ok(input) => inputs.push(input),
+                Err(error) => missing.push(unreadable(&record.path, error)),
+            }
+        }
+        let mut merge = Self {
+            inputs,
+            missing,
+            warnings: Vec::from_iter(warnings),
+        };
         merge.check_overlap()?;
+        merge.check_strictness()?;
         merge.find_unfinished();
-        merge.find_missing_shards()?;
+        match found.iter().find_map(|it| it[0].shard.as_ref()) {
+            Some(shard) => merge.find_missing_shards(shard),
+            None if found.is_empty() => {}
+            None => merge.warnings.push(
+                "No record is from `--partition`, so a missing shard would not be noticed.".into(),
+            ),
+        }
         Ok(merge)
     }
 
-    /// Whether the records say how many shards there are.
-    pub fn knows_all_shards(&self) -> bool {
-        self.inputs.iter().any(|it| it.shard.is_some())
+    /// What all shards have tested, if each of them says so.
+    pub fn provenance(&self) -> Option<Provenance> {
+        let all: Option<Vec<_>> = self.inputs.iter().map(|it| it.tested.as_ref()).collect();
+        all?.into_iter().max_by_key(|it| it.partial.len()).cloned()
     }
 
-    /// The clusters that were tested with `--until`, `--from` or a similar option.
-    pub fn partial_clusters(&self) -> impl Iterator<Item = &String> {
-        self.inputs.iter().flat_map(|it| &it.partial)
+    /// Uses the events too, because older records have nothing else.
+    fn check_strictness(&mut self) -> Result<(), String> {
+        let has_gate = self
+            .inputs
+            .iter()
+            .flat_map(|it| &it.tested)
+            .any(|it| it.gate);
+        for input in &self.inputs {
+            let begun = input
+                .verdict
+                .subjects
+                .iter()
+                .find(|it| !it.items.is_empty());
+            let command = input
+                .tested
+                .as_ref()
+                .map(|it| &it.command)
+                .or(begun.map(|it| &it.command));
+            let path = input.path.display();
+            if let Some(command) = command.filter(|it| !TESTS.contains(&it.as_str())) {
+                return Err(format!(
+                    "{path} is a record of `{command}`, and not of a test"
+                ));
+            }
+            for name in &input.partial {
+                if has_gate && input.tested.is_none() {
+                    return Err(format!(
+                        "one record is of a gate, but {path} has left out steps of {name}"
+                    ));
+                }
+                self.warnings.push(format!(
+                    "The shard of {name} has left out some of its steps."
+                ));
+            }
+        }
+        Ok(())
     }
 
     fn check_overlap(&self) -> Result<(), String> {
@@ -111,21 +172,13 @@ impl Merge {
         }
     }
 
-    fn find_missing_shards(&mut self) -> Result<(), String> {
+    /// `first` is any shard of the test.
+    fn find_missing_shards(&mut self, first: &Shard) {
         let shards: Vec<&Shard> = self
             .inputs
             .iter()
             .filter_map(|it| it.shard.as_ref())
             .collect();
-        let Some(first) = shards.first() else {
-            return Ok(());
-        };
-        if shards
-            .iter()
-            .any(|it| it.of != first.of || it.subjects != first.subjects)
-        {
-            return Err("the records are parts of different selections".into());
-        }
         let is_absent = |number: &usize| shards.iter().all(|it| it.number != *number);
         let absent = (1..=first.of).filter(is_absent).take(100);
         let absent: Vec<String> = absent
@@ -145,7 +198,6 @@ impl Merge {
         }
         self.missing
             .extend(names.into_iter().map(|name| (name, reason.clone())));
-        Ok(())
     }
 
     /// The verdict does not need the timelines, so one that cannot be opened is left out.
@@ -258,8 +310,8 @@ fn never_begun(name: &str) -> EventKind {
     }
 }
 
-fn read_input(path: &Path) -> io::Result<Input> {
-    let path = find_record(path)?;
+fn read_input(record: &Candidate) -> io::Result<Input> {
+    let path = record.path.clone();
     let replay = Replay::read(&path)?;
     if replay.ending.header.is_none() {
         return Err(io::Error::other(format!("it is not a file {EVENTS}")));
@@ -275,59 +327,9 @@ fn read_input(path: &Path) -> io::Result<Input> {
     });
     Ok(Input {
         partial: partial.map(|it| it.name.clone()).collect(),
-        shard: read_shard(&path)?,
+        shard: record.shard.clone(),
+        tested: record.tested.clone(),
         verdict: replay.verdict,
         path,
-    })
-}
-
-/// `path` is a record, the directory of a run, or a directory with runs. There the newest test of
-/// a shard counts, or else the newest test: a build job often runs other commands afterwards.
-fn find_record(path: &Path) -> io::Result<PathBuf> {
-    if std::fs::metadata(path)?.is_file() {
-        return Ok(path.into());
-    }
-    if let Some(entry) = Entry::of(path.into()) {
-        return Ok(entry.events());
-    }
-    let mut entries = Runs::new(&path.join(".kitchen")).list();
-    entries.extend(Runs::new(path).list());
-    entries.extend(
-        std::fs::read_dir(path)?
-            .flatten()
-            .filter_map(|it| Entry::of(it.path())),
-    );
-    entries.sort_by_key(|it| std::cmp::Reverse(it.at));
-    let is_test = |entry: &&Entry| {
-        let subjects = entry
-            .verdict::<Verdict>()
-            .map(|it| it.subjects)
-            .unwrap_or_default();
-        // A subject that was skipped has no plan, and no command.
-        let mut begun = subjects.iter().filter(|it| !it.items.is_empty());
-        begun.all(|it| ["test", "verify"].contains(&it.command.as_str()))
-    };
-    let is_shard = |entry: &&Entry| read_shard(&entry.events()).is_ok_and(|it| it.is_some());
-    let tests = || entries.iter().filter(is_test);
-    let mut explorations = entries
-        .iter()
-        .filter(|it| it.dir.join(Exploration::FILE).exists());
-    let shard = tests()
-        .find(is_shard)
-        .or_else(|| explorations.find(is_shard));
-    let newest = shard.or_else(|| tests().next());
-    newest
-        .map(Entry::events)
-        .ok_or_else(|| io::Error::other("it has no recorded test"))
-}
-
-fn read_shard(path: &Path) -> io::Result<Option<Shard>> {
-    let mut follower = Follower::open(path)?;
-    follower.next_line()?;
-    let second = follower.next_line()?;
-    let event = second.and_then(|(_, line)| serde_json::from_slice::<Event>(line).ok());
-    Ok(match event.map(|it| it.kind) {
-        Some(EventKind::Partitioned { shard }) => Some(shard),
-        _ => None,
     })
 }

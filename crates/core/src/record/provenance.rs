@@ -1,0 +1,47 @@
+//! What a run has tested, and how strictly. It is the key `tested` in the header of its record.
+
+use std::path::Path;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::reader::first_lines;
+
+/// What a run has tested, and how strictly.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Provenance {
+    /// Such as `test` or `explore`.
+    pub command: String,
+    /// Whether a weak or flaky pass would have failed.
+    pub gate: bool,
+    /// The options that leave out a part of the test, such as `--until 2`.
+    pub partial: Vec<String>,
+    /// The commit that was checked out. The files may have had further changes.
+    pub commit: Option<String>,
+    /// A hash of the project's kitchen files, before their templates were rendered.
+    pub digest: Option<String>,
+    /// The id that all jobs of a build share, also when one is repeated.
+    pub build: Option<String>,
+    /// The workflow or job of the build server, within which ids of builds can be compared.
+    pub pipeline: Option<String>,
+}
+
+impl Provenance {
+    /// That of the record at `path`. Records of earlier releases have none.
+    pub fn read(path: &Path) -> Option<Self> {
+        #[derive(Deserialize)]
+        struct FirstLine {
+            tested: Provenance,
+        }
+        let line = first_lines(path, 1).pop()?;
+        Some(serde_json::from_str::<FirstLine>(&line).ok()?.tested)
+    }
+
+    /// `gate` or `partial`, unless it is an ordinary run.
+    pub fn mode(&self) -> Option<&'static str> {
+        let partial = (!self.partial.is_empty()).then_some("partial");
+        self.gate.then_some("gate").or(partial)
+    }
+}

@@ -1,0 +1,210 @@
+//! Chooses one record for each shard, and decides whether they are of the same test.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use banquet_core::record::Provenance;
+use banquet_core::verdict::Ended;
+use jiff::SignedDuration;
+
+use super::search::{Attempt, Candidate};
+
+/// Without an id of the build, shards that began further apart get a warning.
+const USUAL_SPREAD: SignedDuration = SignedDuration::from_hours(6);
+
+/// With these options a run reaches the end of the test, so they may repeat a shard.
+const CONTINUATIONS: [&str; 3] = ["--resume", "--reuse", "--no-recreate"];
+
+#[derive(Default)]
+pub(super) struct Choice<'a> {
+    pub records: Vec<&'a Candidate>,
+    pub warnings: BTreeSet<String>,
+}
+
+impl<'a> Choice<'a> {
+    /// `found` has the records of each argument, the newest first. `current` is the build that merges.
+    pub fn make(found: &'a [Vec<Candidate>], current: &Provenance) -> Result<Self, String> {
+        let mut choice = Self::default();
+        choice.take_newest_shards(found)?;
+        choice
+            .records
+            .extend(found.iter().flatten().filter(|it| it.shard.is_none()));
+        let mut known = Vec::new();
+        for record in choice.records.clone() {
+            let path = record.path.display();
+            let Some(tested) = &record.tested else {
+                choice.warn(format!(
+                    "{path} is from an older kitchen, and does not say what it has tested."
+                ));
+                continue;
+            };
+            for (other_path, other) in &known {
+                if let Some(difference) = find_difference(other, tested) {
+                    return Err(format!(
+                        "the records are not of the same test: they have {difference}\n{other_path}\n{path}"
+                    ));
+                }
+                choice
+                    .warnings
+                    .extend(find_doubt(other, tested).map(Into::into));
+            }
+            known.push((path, tested.clone()));
+        }
+        for (path, tested) in known
+            .iter()
+            .filter(|it| it.1.build.is_some() && current.build.is_some())
+        {
+            let (build, own) = (shown(tested.build.as_ref()), shown(current.build.as_ref()));
+            if build != own && tested.pipeline == current.pipeline {
+                return Err(format!(
+                    "this is build {own}, but {path} is from build {build}; to merge it anyway, set KITCHEN_BUILD_ID={build}"
+                ));
+            }
+        }
+        choice.check_spread();
+        Ok(choice)
+    }
+
+    fn warn(&mut self, text: String) {
+        self.warnings.insert(text);
+    }
+
+    fn take_newest_shards(&mut self, found: &'a [Vec<Candidate>]) -> Result<(), String> {
+        let mut shards = Vec::from_iter(
+            found
+                .iter()
+                .flatten()
+                .filter_map(|it| Some((it, it.shard.as_ref()?))),
+        );
+        shards.sort_by_key(|(record, _)| std::cmp::Reverse(record.started));
+        let Some(&(_, newest)) = shards.first() else {
+            return Ok(());
+        };
+        let has_same_selection = |it: &Candidate| {
+            it.shard
+                .as_ref()
+                .is_none_or(|it| it.of == newest.of && it.subjects == newest.subjects)
+        };
+        // Each directory of runs belongs to an agent or a project, whose last result must not be left out.
+        let mut stores = BTreeSet::new();
+        let mut latest = shards
+            .iter()
+            .filter(|(it, _)| it.is_named || stores.insert(it.path.ancestors().nth(2)));
+        if let Some((other, _)) = latest.find(|(it, _)| !has_same_selection(it)) {
+            let (newest, other) = (shards[0].0.path.display(), other.path.display());
+            return Err(format!(
+                "the records are parts of different selections\n{newest}\n{other}"
+            ));
+        }
+        let mut attempts: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (record, shard) in shards.iter().filter(|(it, _)| has_same_selection(it)) {
+            attempts
+                .entry(shard.number)
+                .or_default()
+                .push((*record, *shard));
+        }
+        for (number, attempts) in attempts {
+            let ((last, shard), name) = (attempts[0], format!("{number}/{}", newest.of));
+            let mut starts = shards
+                .iter()
+                .filter_map(|(it, _)| Attempt::beside(&it.path, shard));
+            if !last.is_named && starts.any(|it| Some(it) > last.started) {
+                self.warn(format!(
+                    "The last job of shard {name} has left no record. Earlier ones do not count."
+                ));
+                continue;
+            }
+            let mut earlier = attempts
+                .iter()
+                .map(|it| it.0)
+                .filter(|it| it.started < last.started);
+            if earlier.any(|it| {
+                it.tested == last.tested
+                    && it.verdict().is_some_and(|it| it.result == Ended::Failed)
+            }) {
+                self.warn(format!(
+                    "Shard {name} was repeated after a failure. Its newest record counts."
+                ));
+            }
+            self.records.push(last);
+        }
+        Ok(())
+    }
+
+    fn check_spread(&mut self) {
+        let unidentified = self
+            .records
+            .iter()
+            .filter(|it| it.tested.as_ref().is_none_or(|it| it.build.is_none()));
+        let starts = unidentified.filter_map(|it| it.started);
+        let spread = starts
+            .clone()
+            .min()
+            .zip(starts.max())
+            .map(|(first, last)| last.duration_since(first));
+        if let Some(spread) = spread.filter(|it| *it > USUAL_SPREAD) {
+            let hours = spread.as_hours();
+            self.warn(format!("The shards began {hours} hours apart, and name no build. Set KITCHEN_BUILD_ID in each job."));
+        }
+    }
+}
+
+fn shown(value: Option<&String>) -> &str {
+    value.map_or("none", String::as_str)
+}
+
+fn find_difference(one: &Provenance, other: &Provenance) -> Option<String> {
+    let command = |it: &Provenance| {
+        let partial = it
+            .partial
+            .iter()
+            .map(String::as_str)
+            .filter(|it| !CONTINUATIONS.contains(it));
+        let words = [it.command.as_str()]
+            .into_iter()
+            .chain(it.gate.then_some("--gate"))
+            .chain(partial);
+        Some(format!("`{}`", Vec::from_iter(words).join(" ")))
+    };
+    let are_builds_comparable =
+        one.pipeline == other.pipeline || one.build.is_none() || other.build.is_none();
+    let properties = [
+        (
+            "the commits",
+            &one.commit,
+            &other.commit,
+            one.commit.is_some() && other.commit.is_some(),
+        ),
+        (
+            "kitchen files with the digests",
+            &one.digest,
+            &other.digest,
+            true,
+        ),
+        (
+            "the builds",
+            &one.build,
+            &other.build,
+            are_builds_comparable,
+        ),
+        ("the commands", &command(one), &command(other), true),
+    ];
+    let (name, one, other, _) = properties
+        .into_iter()
+        .find(|(_, one, other, counts)| *counts && one != other)?;
+    Some(format!(
+        "{name} {} and {}",
+        shown(one.as_ref()),
+        shown(other.as_ref())
+    ))
+}
+
+/// For records without a difference.
+fn find_doubt(one: &Provenance, other: &Provenance) -> Option<&'static str> {
+    if one.build != other.build {
+        Some(
+            "The shards are from several pipelines, whose builds cannot be compared. Give them one KITCHEN_BUILD_ID.",
+        )
+    } else {
+        (one.commit != other.commit).then_some("Only some of the shards name their commit.")
+    }
+}

@@ -1,0 +1,127 @@
+//! Finds the records that an argument of `--merge` stands for.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use banquet_core::event::{Event, EventKind, Shard};
+use banquet_core::explore::Exploration;
+use banquet_core::record::{Entry, Follower, Provenance, Runs};
+use banquet_core::verdict::Verdict;
+use banquet_sdk_tools::files;
+use jiff::Timestamp;
+
+/// The commands whose result is a verdict.
+pub(super) const TESTS: [&str; 3] = ["test", "verify", "explore"];
+
+/// Enough for `ARTIFACT/PATH/OF/THE/PROJECT/.kitchen/runs/RUN`.
+const MAX_DEPTH: usize = 10;
+const SKIPPED: [&str; 2] = [".git", "node_modules"];
+
+/// What the first lines of a record say.
+pub(super) struct Candidate {
+    pub path: PathBuf,
+    pub started: Option<Timestamp>,
+    pub shard: Option<Shard>,
+    pub tested: Option<Provenance>,
+    /// Whether the user has named this very record.
+    pub is_named: bool,
+}
+
+impl Candidate {
+    fn read(path: PathBuf, is_named: bool) -> io::Result<Self> {
+        let mut follower = Follower::open(&path)?;
+        let mut next = || serde_json::from_slice::<Event>(follower.next_line().ok()??.1).ok();
+        Ok(Self {
+            started: next().map(|it| it.at),
+            shard: match next().map(|it| it.kind) {
+                Some(EventKind::Partitioned { shard }) => Some(shard),
+                _ => None,
+            },
+            tested: Provenance::read(&path),
+            path,
+            is_named,
+        })
+    }
+
+    /// The stored verdict, which a run without an end lacks.
+    pub fn verdict(&self) -> Option<Verdict> {
+        Entry::of(self.path.parent()?.into())?.verdict()
+    }
+
+    fn is_exploration(&self) -> bool {
+        self.tested
+            .as_ref()
+            .is_some_and(|it| it.command == "explore")
+            || self.path.with_file_name(Exploration::FILE).exists()
+    }
+
+    fn is_test(&self) -> bool {
+        if let Some(tested) = &self.tested {
+            return TESTS.contains(&tested.command.as_str());
+        }
+        let subjects = self.verdict().map(|it| it.subjects).unwrap_or_default();
+        // A subject that was skipped has no plan, and no command.
+        let mut begun = subjects.iter().filter(|it| !it.items.is_empty());
+        self.is_exploration() || begun.all(|it| TESTS.contains(&it.command.as_str()))
+    }
+}
+
+/// The last start of a shard in one directory of runs. A run that is refused leaves only this.
+pub struct Attempt;
+
+impl Attempt {
+    fn path(runs: &Path, number: usize, of: usize) -> PathBuf {
+        runs.join(format!(".shard-{number}-of-{of}"))
+    }
+
+    /// Call it before the configuration is read.
+    pub fn note(runs: &Path, number: usize, of: usize) -> io::Result<()> {
+        banquet_sdk_tools::private::write(
+            &Self::path(runs, number, of),
+            Timestamp::now().to_string().as_bytes(),
+        )
+    }
+
+    /// When the last job for `shard` began in the directory of runs that has `record`.
+    pub(super) fn beside(record: &Path, shard: &Shard) -> Option<Timestamp> {
+        let path = Self::path(record.ancestors().nth(2)?, shard.number, shard.of);
+        std::fs::read_to_string(path).ok()?.parse().ok()
+    }
+}
+
+/// `path` is a record, the directory of a run, or a directory with runs at any depth. Of those, all shards
+/// of tests count, or else those of explorations, or else the newest test. The result is never empty.
+pub(super) fn find_candidates(path: &Path) -> io::Result<Vec<Candidate>> {
+    if std::fs::metadata(path)?.is_file() {
+        return Ok(vec![Candidate::read(path.into(), true)?]);
+    }
+    if let Some(entry) = Entry::of(path.into()) {
+        return Ok(vec![Candidate::read(entry.events(), true)?]);
+    }
+    let mut entries = Runs::new(&path.join(".kitchen")).list();
+    // The runs of other projects inside of a project are not its own.
+    if entries.is_empty() {
+        let directories = files::walk(path, |it| {
+            it.depth() <= MAX_DEPTH && !SKIPPED.iter().any(|name| it.file_name() == *name)
+        });
+        let directories = directories.flatten().filter(|it| !it.file_type().is_file());
+        entries.extend(directories.filter_map(|it| Entry::of(it.into_path())));
+        entries.extend(Runs::new(path).list());
+    }
+    entries.sort_by(|a, b| (b.at, &b.dir).cmp(&(a.at, &a.dir)));
+    let found = entries.iter().map(|it| Candidate::read(it.events(), false));
+    let mut found = found.collect::<io::Result<Vec<_>>>()?;
+    found.retain(|it| it.is_test() && (it.shard.is_some() || !it.is_exploration()));
+    let rank = |it: &Candidate| (it.shard.is_none(), it.is_exploration());
+    let best = found
+        .iter()
+        .map(rank)
+        .min()
+        .ok_or_else(|| io::Error::other("it has no recorded test"))?;
+    found.retain(|it| rank(it) == best);
+    if found[0].shard.is_none() {
+        let mut stores = std::collections::HashSet::new();
+        found.retain(|it| stores.insert(it.path.ancestors().nth(2).map(Path::to_owned)));
+    }
+    Ok(found)
+}
