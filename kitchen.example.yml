@@ -344,7 +344,7 @@ multisuites:
   - {step: fetch db, path: /etc/db}
   - during:                 # docs/workloads.md
       workload: {command: /srv/writer, from: web2, grace: 10s, check_timeout: 60s}
-      check: set            # counter, queue, register, or {command: …}
+      check: set            # counter, queue, register, {list-append: LEVEL}, or {command: …}
     steps:
     - reboot db
   - name: nothing is lost when a member dies

@@ -157,7 +157,7 @@ pub struct Pace {
     /// For `kitchen serve`: the directory for the record, whose name is the id of the run
     #[arg(long, hide = true, value_name = "DIR")]
     pub served: Option<PathBuf>,
-    /// For `kitchen serve`: `--gate` for `converge`, `setup` and `verify`
+    /// For `kitchen serve`: `--gate` for `converge` and `verify`
     #[arg(long, hide = true, requires = "served")]
     pub served_gate: bool,
     #[command(flatten)]

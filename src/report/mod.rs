@@ -56,8 +56,8 @@ use logs::Logs;
 use printer::Printer;
 use renderer::Renderer;
 pub use replay::Replay;
-pub(crate) use text::pass_label;
 pub use text::{capital, minutes, safe};
+pub(crate) use text::{pass_label, wrap};
 use verdict::Verdict;
 use verdict::progress::Progress;
 
@@ -381,8 +381,23 @@ impl Report {
             (None, None) => More::Nowhere,
         };
         for line in ending::failures(self.shown_progress(), more) {
-            // Where nobody reads, the log files and the exit code still have the result.
-            let _ = self.printer.print(&line, &mut self.err);
+            // A suggested command stays on one line, so that it can be copied.
+            let has_command = line.text.contains(&format!("{} ", self.options.program));
+            let columns = self
+                .options
+                .columns
+                .filter(|_| !self.has_separate_streams && !has_command);
+            let parts = columns.map(|it| wrap(&line.text, it.saturating_sub(MARGIN)));
+            for text in parts.unwrap_or_else(|| vec![line.text.clone()]) {
+                // Where nobody reads, the log files and the exit code still have the result.
+                let _ = self.printer.print(
+                    &Line {
+                        text,
+                        ..line.clone()
+                    },
+                    &mut self.err,
+                );
+            }
         }
         self.printer.names = named;
     }

@@ -94,6 +94,20 @@ fn is_colour(sequence: &str) -> bool {
         .is_some_and(|codes| codes.chars().all(|c| c.is_ascii_digit() || c == ';'))
 }
 
+/// Breaks a line at blanks, where a terminal would break it inside of words. The parts keep its indentation.
+pub(crate) fn wrap(line: &str, columns: usize) -> Vec<String> {
+    let options = textwrap::Options::new(columns)
+        .subsequent_indent(&line[..line.len() - line.trim_start().len()])
+        .word_separator(textwrap::WordSeparator::AsciiSpace)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation)
+        .break_words(false);
+    let mut parts = Vec::from_iter(textwrap::wrap(line, options).into_iter().map(String::from));
+    if parts.len() > 1 {
+        parts.retain(|it| !it.trim().is_empty());
+    }
+    parts
+}
+
 /// How lists of runs and commit statuses name a pass.
 pub(crate) fn pass_label(warnings: usize, is_flaky: bool) -> &'static str {
     match (warnings, is_flaky) {

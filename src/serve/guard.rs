@@ -13,7 +13,9 @@ use axum::response::{IntoResponse, Response};
 use banquet_sdk_tools::{Secrets, encoding};
 use futures::TryStreamExt;
 use http_body_util::BodyExt;
+use tokio::sync::SemaphorePermit;
 
+use super::connections::{Activity, Busy};
 use super::error::{ApiError, JSON};
 use super::listener::PATIENCE;
 use super::options::PublicUrl;
@@ -21,8 +23,11 @@ use super::server::Server;
 
 const LONGEST_BODY: usize = 1 << 20;
 
+/// GitHub sends up to 25 MB, which grow in the encoding of a form.
+const LONGEST_DELIVERY: usize = 48 << 20;
+
 /// A body that is too long is read this far. Many clients see no answer before they have sent it all.
-const LONGEST_DISCARDED: usize = 32 << 20;
+const LONGEST_DISCARDED: usize = 64 << 20;
 
 /// A load balancer sends these with a host of its own choice.
 const PROBES: [&str; 2] = ["/healthz", "/readyz"];
@@ -49,11 +54,14 @@ pub enum Access {
 
 /// The outermost layer.
 pub async fn protect(State(server): State<Arc<Server>>, request: Request, next: Next) -> Response {
-    let response = match admit(&server, request).await {
-        Ok(request) => next.run(request).await,
+    let activity = request.extensions().get::<Activity>().cloned();
+    let admitted = admit(&server, request).await;
+    let busy = activity.as_ref().map(Activity::begin_answer);
+    let response = match admitted {
+        Ok((request, _slot)) => next.run(request).await,
         Err(error) => error.into_response(),
     };
-    let finished = finish(&server.secrets, response).await;
+    let finished = finish(&server.secrets, response, busy).await;
     let mut response = finished.unwrap_or_else(|error| ApiError::internal(error).into_response());
     for (name, value) in HEADERS {
         let entry = response.headers_mut().entry(name);
@@ -96,10 +104,18 @@ fn bearer(headers: &HeaderMap) -> Option<&str> {
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
-async fn admit(server: &Server, request: Request) -> Result<Request, ApiError> {
+/// Held as long as a body above [`LONGEST_BODY`] is in memory.
+type Slot<'a> = Option<SemaphorePermit<'a>>;
+
+async fn admit(server: &Server, request: Request) -> Result<(Request, Slot<'_>), ApiError> {
     let (head, body) = request.into_parts();
-    let body = tokio::time::timeout(PATIENCE, read_body(body)).await;
-    let body =
+    let limit = if head.uri.path().ends_with("/webhook") {
+        LONGEST_DELIVERY
+    } else {
+        LONGEST_BODY
+    };
+    let body = tokio::time::timeout(PATIENCE, read_body(server, body, limit)).await;
+    let (body, slot) =
         body.map_err(|_| ApiError::new(StatusCode::REQUEST_TIMEOUT, "the body is incomplete"))??;
     if !PROBES.contains(&head.uri.path()) {
         let is_local = server.address.ip().is_loopback();
@@ -110,36 +126,43 @@ async fn admit(server: &Server, request: Request) -> Result<Request, ApiError> {
     if path.split(['/', '\\']).any(|it| it == "..") {
         return Err(ApiError::bad_request("a name cannot be `..`"));
     }
-    Ok(Request::from_parts(head, body.into()))
+    Ok((Request::from_parts(head, body.into()), slot))
 }
 
-async fn read_body(mut body: Body) -> Result<Vec<u8>, ApiError> {
+async fn read_body(
+    server: &Server,
+    mut body: Body,
+    limit: usize,
+) -> Result<(Vec<u8>, Slot<'_>), ApiError> {
     let too_long = || {
         ApiError::new(
             StatusCode::PAYLOAD_TOO_LARGE,
-            "the body is longer than 1 MiB",
+            format!("the body is longer than {} MiB", limit >> 20),
         )
     };
     if body.size_hint().lower() > LONGEST_DISCARDED as u64 {
         return Err(too_long());
     }
-    let (mut bytes, mut length) = (Vec::new(), 0);
+    let (mut bytes, mut length, mut slot) = (Vec::new(), 0, None);
     while let Some(frame) = body.frame().await {
         let data = frame
             .map_err(ApiError::bad_request)?
             .into_data()
             .unwrap_or_default();
         length += data.len();
-        if length <= LONGEST_BODY {
+        if length <= limit {
+            if length > LONGEST_BODY && slot.is_none() {
+                slot = server.large_body_slots.acquire().await.ok();
+            }
             bytes.extend(data);
         } else if length > LONGEST_DISCARDED {
             break;
         }
     }
-    if length > LONGEST_BODY {
+    if length > limit {
         Err(too_long())
     } else {
-        Ok(bytes)
+        Ok((bytes, slot))
     }
 }
 
@@ -176,15 +199,20 @@ fn check_sender(
 }
 
 /// Masks the body, and turns axum's own refusals into JSON.
-async fn finish(secrets: &Secrets, response: Response) -> Result<Response, axum::Error> {
+async fn finish(
+    secrets: &Secrets,
+    response: Response,
+    busy: Option<Busy>,
+) -> Result<Response, axum::Error> {
     let (mut head, body) = response.into_parts();
     head.headers.remove(header::CONTENT_LENGTH);
     if body.size_hint().exact().is_none() {
         let secrets = secrets.clone();
         // The streams of this server end their pieces with a line, so no secret is split.
-        let pieces = body
-            .into_data_stream()
-            .map_ok(move |piece| mask(&secrets, piece));
+        let pieces = body.into_data_stream().map_ok(move |piece| {
+            let _until_the_end = &busy;
+            mask(&secrets, piece)
+        });
         return Ok(Response::from_parts(head, Body::from_stream(pieces)));
     }
     let bytes = mask(secrets, body.collect().await?.to_bytes());

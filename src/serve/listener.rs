@@ -18,21 +18,17 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::task::JoinSet;
 use tokio::time::{Sleep, sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use tower::ServiceExt;
 
+use super::connections::{Activity, Connections};
 use super::error::StartError;
 
 const USUAL_PORT: u16 = 7780;
 
 /// The limit for a handshake, for the head or the body of a request, and for a blocked write.
 pub const PATIENCE: Duration = Duration::from_secs(30);
-
-/// Further clients wait in the kernel's backlog. An event stream also has its record open, and
-/// many systems allow 1,024 files.
-const MOST_CONNECTIONS: usize = 400;
 
 /// Bytes that may wait for one client.
 const BUFFER: usize = 128 << 10;
@@ -68,18 +64,18 @@ impl Listener {
 
     /// Dropping the future closes all connections.
     pub async fn serve(self, router: Router) -> Infallible {
-        let mut connections = JoinSet::new();
+        let mut connections = Connections::default();
         loop {
-            tokio::select! {
-                accepted = self.socket.accept(), if connections.len() < MOST_CONNECTIONS => match accepted {
-                    Ok((stream, _)) => {
-                        connections.spawn(serve_connection(stream, self.tls.clone(), router.clone()));
-                    }
-                    // Usually there is no free file descriptor, until a connection ends.
-                    Err(_) => sleep(Duration::from_millis(100)).await,
-                },
-                Some(_) = connections.join_next() => {}
-            }
+            let Ok((stream, _)) = self.socket.accept().await else {
+                // Usually there is no free file descriptor, until a connection ends.
+                connections.close_longest_idle();
+                sleep(Duration::from_millis(10)).await;
+                continue;
+            };
+            let (tls, router) = (self.tls.clone(), router.clone());
+            let serve =
+                |activity| async { drop(serve_connection(stream, tls, router, activity).await) };
+            connections.add(serve).await;
         }
     }
 }
@@ -105,6 +101,7 @@ async fn serve_connection(
     stream: TcpStream,
     tls: Option<TlsAcceptor>,
     router: Router,
+    activity: Activity,
 ) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let stream = WriteDeadline {
@@ -115,7 +112,10 @@ async fn serve_connection(
         Some(tls) => Box::new(timeout(PATIENCE, tls.accept(stream)).await??),
         None => Box::new(stream),
     };
-    let service = hyper::service::service_fn(|request| router.clone().oneshot(request));
+    let service = hyper::service::service_fn(|mut request: hyper::Request<_>| {
+        request.extensions_mut().insert(activity.clone());
+        router.clone().oneshot(request)
+    });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(PATIENCE)

@@ -3,8 +3,10 @@
 //! the command `kitchen` for every run. All that is shown of a run is read from its record.
 
 mod api;
+mod connections;
 mod error;
 mod guard;
+mod hosts;
 mod listener;
 mod metrics;
 pub mod model;
@@ -49,6 +51,9 @@ const LAST_EVENTS: Duration = Duration::from_millis(300);
 /// Reports need much memory, so only this many are made at once.
 const REPORTS_AT_ONCE: usize = 2;
 
+/// Anybody can send a large body to a webhook, and it must be read before its signature is known.
+const LARGE_BODIES_AT_ONCE: usize = 4;
+
 /// Serves until a signal comes and the runs have ended. A second signal ends them at once.
 pub async fn run(options: Options) -> Result<(), StartError> {
     let mut signals =
@@ -71,6 +76,7 @@ pub async fn run(options: Options) -> Result<(), StartError> {
         link_key: rand::random(),
         stopping: CancellationToken::new(),
         report_slots: Semaphore::new(REPORTS_AT_ONCE),
+        large_body_slots: Semaphore::new(LARGE_BODIES_AT_ONCE),
         metrics: Metrics::default(),
     });
     announce(&server);

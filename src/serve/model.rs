@@ -2,6 +2,7 @@
 
 use banquet_core::matrix::actions::Form;
 use banquet_core::plan::Command;
+use banquet_core::record::Provenance;
 use banquet_core::state::{Broken, Damage};
 use banquet_core::verdict::{Counts, Verdict};
 use clap::ValueEnum;
@@ -26,6 +27,11 @@ pub enum RunCommand {
 }
 
 impl RunCommand {
+    /// `converge` runs waits, and can require idempotence.
+    pub fn has_checks(self) -> bool {
+        matches!(self, Self::Test | Self::Converge | Self::Verify)
+    }
+
     pub fn word(self) -> &'static str {
         Command::from(self).word()
     }
@@ -69,7 +75,7 @@ pub struct NewRun {
     /// As `--destroy`. Only `test` uses it.
     #[serde(default)]
     pub destroy: Option<Destroy>,
-    /// As `--gate`. Only `test` uses it.
+    /// As `--gate`, for `test`, `verify` and `converge`. The other commands have no checks.
     #[serde(default)]
     pub gate: bool,
 }
@@ -223,9 +229,9 @@ pub enum Status {
     Passed,
     /// It has failed, or was refused before it began.
     Failed,
-    /// A person has stopped it.
+    /// A person has stopped it, or a newer push has replaced it.
     Cancelled,
-    /// Its process or the server was ended.
+    /// Its process or the server was ended, or its commit could not be fetched.
     Interrupted,
     /// Its record is damaged, or has a newer format.
     Unreadable,
@@ -249,12 +255,42 @@ impl Status {
     }
 }
 
+/// How much the result of a run proves.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Strength {
+    /// Whether a weak or flaky pass fails it. None if a record of an earlier release does not tell.
+    pub gate: Option<bool>,
+    /// The options that leave out a part of the test, such as `--until 2`.
+    pub partial: Vec<String>,
+    /// Whether it has passed with warnings.
+    pub weak: bool,
+    /// The number of weak passes. The verdict has their texts.
+    pub warnings: usize,
+    /// Whether something passed only after a retry.
+    pub flaky: bool,
+}
+
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct RunSummary {
     /// `kitchen report` takes it too.
     pub id: String,
     pub status: Status,
+    #[serde(flatten)]
+    pub strength: Strength,
+    /// From the header of its record.
+    pub tested: Option<Provenance>,
     pub command: String,
+    /// The fields of the request that its command does not use.
+    pub ignored: Vec<&'static str>,
+    /// The name of the token that has cancelled it.
+    pub cancelled_by: Option<String>,
+    /// The id of the run that it repeats.
+    pub repeats: Option<String>,
+    /// The id of the run of a newer push, for which it was cancelled.
+    pub replaced_by: Option<String>,
+    /// When the server tries again to fetch its commit.
+    pub next_attempt: Option<Timestamp>,
     /// Its clusters and instances. Before it begins, the names that were asked for.
     pub names: Vec<String>,
     /// The name of the token, or `webhook`. None for a run from the command line.

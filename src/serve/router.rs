@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::Router;
+use axum::extract::DefaultBodyLimit;
 use axum::middleware::from_fn_with_state;
 
 use super::api::{self, Route};
@@ -28,6 +29,8 @@ pub fn build(server: &Arc<Server>) -> Router {
     }
     router
         .fallback(async || ApiError::not_found("there is no such route; /openapi.json lists them"))
+        // The guard has the limits.
+        .layer(DefaultBodyLimit::disable())
         .layer(from_fn_with_state(server.clone(), guard::protect))
         .with_state(server.clone())
 }

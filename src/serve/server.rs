@@ -14,7 +14,7 @@ use super::error::ApiError;
 use super::metrics::Metrics;
 use super::options::Options;
 use super::project::Project;
-use super::project::queue::Request;
+use super::project::request::Request;
 use super::tokens::Tokens;
 
 pub struct Server {
@@ -28,6 +28,7 @@ pub struct Server {
     pub link_key: [u8; 32],
     pub stopping: CancellationToken,
     pub report_slots: Semaphore,
+    pub large_body_slots: Semaphore,
     pub metrics: Metrics,
 }
 
@@ -47,8 +48,8 @@ impl Server {
         Ok(())
     }
 
-    /// Returns false for a repeated delivery of a webhook.
-    pub fn submit(&self, project: &Project, request: &Request) -> Result<bool, ApiError> {
+    /// Returns the id of the run, or `None` for a delivery of a webhook that needs none.
+    pub fn submit(&self, project: &Project, request: &Request) -> Result<Option<String>, ApiError> {
         self.refuse_if_stopping()?;
         project.queue.submit(request, self.options.max_queued)
     }

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use axum::http::Uri;
 use banquet_sdk_tools::text;
 use banquet_yaml::{Dialect, Verbatim};
 use serde::Deserialize;
+
+use super::hosts::{Provider, http_origin};
 
 const LONGEST_FILE: u64 = 1 << 20;
 
@@ -23,13 +24,6 @@ pub struct ProjectSettings {
     /// Variables that only this project gets.
     pub environment: BTreeMap<String, Verbatim>,
     pub webhook: Option<Webhook>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Provider {
-    Github,
-    Gitlab,
 }
 
 #[derive(Deserialize)]
@@ -104,11 +98,6 @@ impl Webhook {
     fn check(&self) -> Result<(), &'static str> {
         let is_plain = |it: char| it.is_ascii_alphanumeric() || "/-_.".contains(it);
         let is_inside = |it| matches!(it, Component::Normal(_) | Component::CurDir);
-        let api = self
-            .api_url()
-            .parse::<Uri>()
-            .ok()
-            .filter(|it| it.host().is_some());
         if self.secret.is_empty() {
             Err("`secret` is empty")
         } else if !self.repository.contains('/') || !self.repository.chars().all(is_plain) {
@@ -117,7 +106,11 @@ impl Webhook {
             Err("`branch` must be the name of a branch, such as main")
         } else if !self.directory.components().all(is_inside) {
             Err("`directory` must be inside of the repository")
-        } else if !api.is_some_and(|it| matches!(it.scheme_str(), Some("http" | "https"))) {
+        } else if self
+            .api_url
+            .as_ref()
+            .is_some_and(|it| http_origin(it).is_none())
+        {
             Err("`api_url` must be a URL")
         } else {
             Ok(())
@@ -125,24 +118,21 @@ impl Webhook {
     }
 
     pub fn clone_url(&self) -> String {
-        let host = match self.provider {
-            Provider::Github => "github.com",
-            Provider::Gitlab => "gitlab.com",
-        };
-        let usual = || format!("https://{host}/{}.git", self.repository);
-        self.clone_url.clone().unwrap_or_else(usual)
+        let api = self
+            .api_url
+            .as_deref()
+            .unwrap_or(self.provider.public_api());
+        let derived = || self.provider.clone_url_of(api, &self.repository);
+        self.clone_url.clone().unwrap_or_else(derived)
     }
 
-    /// Without a slash at its end.
-    pub fn api_url(&self) -> &str {
-        let usual = match self.provider {
-            Provider::Github => "https://api.github.com",
-            Provider::Gitlab => "https://gitlab.com/api/v4",
-        };
-        self.api_url
-            .as_deref()
-            .unwrap_or(usual)
-            .trim_end_matches('/')
+    /// Without a slash at its end. `None` if the settings do not tell whose token it is.
+    pub fn api_url(&self) -> Option<String> {
+        let given = self
+            .api_url
+            .as_ref()
+            .map(|it| it.trim_end_matches('/').into());
+        given.or_else(|| self.provider.api_of(&self.clone_url(), &self.repository))
     }
 }
 

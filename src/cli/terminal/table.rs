@@ -2,6 +2,12 @@
 
 use std::io::{self, Write};
 
+use super::mask;
+use crate::report::wrap;
+
+/// No column is wrapped to less.
+const NARROWEST: usize = 16;
+
 pub const GREEN: u8 = 32;
 /// For errors and what is missing.
 pub const RED: u8 = 31;
@@ -31,7 +37,50 @@ pub fn print_titled(
         let titles = titles.iter().take(first.len());
         rows.insert(0, titles.map(|it| (it.to_string(), GREEN)).collect());
     }
+    if let Some((_, columns)) = console::Term::stdout().size_checked() {
+        rows = fit(&rows, columns.into());
+    }
     print(&rows, colours, out)
+}
+
+/// Continues the widest cells in further rows, so that the table fits a terminal if its words do.
+fn fit(rows: &[Vec<Cell>], columns: usize) -> Vec<Vec<Cell>> {
+    let cells = |column: usize| {
+        rows.iter()
+            .filter_map(move |row| Some(row.get(column)?.0.as_str()))
+    };
+    let count = rows.iter().map(Vec::len).max().unwrap_or(0);
+    // For each column, its width and the least that it needs.
+    let mut widths = Vec::from_iter((0..count).map(|column| {
+        let words = cells(column).flat_map(|it| it.split(' ')).map(columns_of);
+        (
+            cells(column).map(columns_of).max().unwrap_or(0),
+            words.fold(NARROWEST, usize::max),
+        )
+    }));
+    while widths.iter().map(|it| it.0 + 2).sum::<usize>() > columns + 2
+        && let Some(widest) = widths.iter_mut().filter(|it| it.0 > it.1).max()
+    {
+        widest.0 -= 1;
+    }
+    let mut fitted = Vec::new();
+    for row in rows {
+        // A secret could not be masked after a break.
+        let parts = row
+            .iter()
+            .zip(&widths)
+            .map(|(cell, width)| (wrap(&mask::secrets().mask(&cell.0), width.0), cell.1));
+        let parts = Vec::from_iter(parts);
+        for line in 0..parts.iter().map(|it| it.0.len()).max().unwrap_or(0) {
+            fitted.push(
+                parts
+                    .iter()
+                    .map(|(lines, colour)| (lines.get(line).cloned().unwrap_or_default(), *colour))
+                    .collect(),
+            );
+        }
+    }
+    fitted
 }
 
 /// A row without special colours.
@@ -63,4 +112,20 @@ pub fn print(rows: &[Vec<Cell>], colours: bool, out: &mut impl Write) -> io::Res
         writeln!(out)?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_cell_continues_below_itself_with_whole_words() {
+        let (rows, mut out) = (
+            [plain(["db", "the connection to db-host was refused"])],
+            Vec::new(),
+        );
+        print(&fit(&rows, 26), false, &mut out).unwrap();
+        assert_eq!(out, b"db  the connection to\n    db-host was refused\n");
+        assert_eq!(fit(&rows, 41), rows);
+    }
 }

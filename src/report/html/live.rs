@@ -94,12 +94,14 @@ impl LiveRun {
     }
 
     /// The failures, the warnings, the timeline, the traffic and the steps. `is_running` leaves room on the timeline.
-    pub fn sections(&mut self, is_running: bool) -> io::Result<Markup> {
+    pub fn sections(&mut self, is_running: bool, file_url: &str) -> io::Result<Markup> {
         self.fit_horizon(is_running)?;
+        self.replay.file_url = Some(file_url.into());
         self.observations.advance(&self.path);
         let (replay, gathered) = (&self.replay, Gathered::default());
         let (verdict, log) = (&replay.verdict, gathered.log());
-        let clock = Clock::new(verdict.started, self.horizon);
+        let mut clock = Clock::new(verdict.started, self.horizon);
+        clock.is_running = is_running;
         let has_failures = replay.progress.cause().is_some();
         Ok(html! {
             @if has_failures { (section("failures", "Failures", failures::render(replay, &log, clock))) }
@@ -107,7 +109,7 @@ impl LiveRun {
             (section("timeline", "Timeline", timeline::render(verdict, &self.plots, &self.observations, clock)))
             (traffic::render(verdict, &self.observations, clock).unwrap_or_default())
             div #step-table class=[is_running.then_some("in-progress")] {
-                (section("steps", "Steps", steps::render(replay, None, &log, clock)))
+                (section("steps", "Steps", steps::render(replay, &log, clock)))
             }
         })
     }

@@ -12,6 +12,8 @@ pub(super) struct Clock {
     start: Timestamp,
     /// Length of the run, more than none.
     pub(super) seconds: f64,
+    /// Whether the run goes on.
+    pub(super) is_running: bool,
 }
 
 impl Clock {
@@ -23,6 +25,7 @@ impl Clock {
         Self {
             start: start.unwrap_or_default(),
             seconds: seconds.max(0.001),
+            is_running: false,
         }
     }
 
@@ -103,7 +106,18 @@ pub(super) fn short_list(items: impl IntoIterator<Item = impl ToString>, limit: 
     }
 }
 
-/// The CSS class of a result, which is also its label.
+/// The words for a class of [`result_class`]. `is_running` says that the run goes on.
+pub(super) fn result_label(class: &'static str, is_running: bool) -> &'static str {
+    match (class, is_running) {
+        ("unfinished", true) => "running",
+        ("notrun", true) => "waiting",
+        ("notrun", false) => "not run",
+        ("partly", _) => "partly run",
+        _ => class,
+    }
+}
+
+/// The CSS class of a result.
 pub(super) fn result_class(result: Ended, flaky: bool) -> &'static str {
     match result {
         Ended::Passed if flaky => "flaky",

@@ -85,7 +85,7 @@ fn page(
                     }
                     (section("timeline", "Timeline", timeline::render(verdict, plots, observations, clock)))
                     (traffic.unwrap_or_default())
-                    (section("steps", "Steps", steps::render(replay, Some(&replay.link_base), log, clock)))
+                    (section("steps", "Steps", steps::render(replay, log, clock)))
                     (section("log", "Log", log))
                 }
                 script { "\n" (PreEscaped(SCRIPT)) }

@@ -1,13 +1,13 @@
 //! Every step and every test as a table, for those who search and for readers without scripts.
 
-use std::path::Path;
-
+use banquet_core::record::MaskedCopy;
 use banquet_core::verdict::{Ended, Part, Subject, Test};
+use banquet_sdk_tools::encoding::percent_encode;
 use maud::{Markup, html};
 
 use super::failures::{self, Card};
 use super::log::Log;
-use super::markup::{Clock, Text, moment, result_class, took};
+use super::markup::{Clock, Text, moment, result_class, result_label, took};
 use crate::report::details::{quotes_test, remainder};
 use crate::report::links::relative_path;
 use crate::report::replay::Replay;
@@ -15,15 +15,14 @@ use crate::report::text::{AS_EXPECTED, path};
 
 const COLUMNS: [&str; 6] = ["Step", "Member", "Began", "Took", "Result", "Remarks"];
 
-/// Without a `link_base`, collected files are only named: a server's page cannot reach the disk.
-pub fn render(replay: &Replay, link_base: Option<&Path>, log: &Log, clock: Clock) -> Markup {
+pub fn render(replay: &Replay, log: &Log, clock: Clock) -> Markup {
     let cards = failures::cards(replay);
     html! {
         @for (index, subject) in replay.verdict.subjects.iter().enumerate() {
             @let cards = Vec::from_iter(cards.iter().filter(|it| it.subject == index));
             @let class = result_class(subject.result, subject.flaky);
             h3 id={ "s" (index) } {
-                (Text(&subject.name)) " " span class={ "badge " (class) } { (class) }
+                (Text(&subject.name)) " " span class={ "badge " (class) } { (result_label(class, clock.is_running && subject.result == Ended::Unfinished)) }
             }
             @if let Some(reason) = &subject.reason { p { (Text(reason)) } }
             @let shown = cards.iter().map(|it| it.failed.failure.message.as_str());
@@ -31,7 +30,7 @@ pub fn render(replay: &Replay, link_base: Option<&Path>, log: &Log, clock: Clock
                 pre.message { (Text(&rest)) }
             }
             @for file in &subject.files {
-                p.file { "Stored " @if let Some(base) = link_base { (file_link(file, base)) } @else { (Text(file)) } }
+                p.file { "Stored " (file_link(replay, file)) }
             }
             @if !subject.parts.is_empty() { (Table { index, subject, cards, log, clock }.render()) }
         }
@@ -42,8 +41,16 @@ fn card_link(card: &Card<'_>) -> Markup {
     html! { a href={ "#" (card.id) } { "See the failure" } }
 }
 
-fn file_link(file: &str, base: &Path) -> Markup {
-    let file = relative_path(file, base);
+fn file_link(replay: &Replay, file: &str) -> Markup {
+    if let Some(url) = &replay.file_url {
+        return match MaskedCopy::name(file, &replay.verdict.run) {
+            Some(name) => {
+                html! { a href={ (url) (percent_encode(&name, b"/-._")) } { (Text(&name)) } }
+            }
+            None => html! { (Text(file)) },
+        };
+    }
+    let file = relative_path(file, &replay.link_base);
     let url = file
         .replace('%', "%25")
         .replace(':', "%3A")
@@ -62,6 +69,13 @@ struct Table<'a> {
 }
 
 impl Table<'_> {
+    fn label(&self, class: &'static str) -> &'static str {
+        result_label(
+            class,
+            self.clock.is_running && self.subject.result == Ended::Unfinished,
+        )
+    }
+
     fn render(&self) -> Markup {
         let of_phase = |part: &Part| part.step.is_empty() && part.instance.is_some();
         let together = |a: &Part, b: &Part| of_phase(a) && of_phase(b) && a.title == b.title;
@@ -100,7 +114,7 @@ impl Table<'_> {
                 td { (parts.len()) " members" }
                 td { (self.log.link(from, &self.subject.name, &moment(from))) }
                 td { (took((until - from).max(0.0))) }
-                td.result { (class) }
+                td.result { (self.label(class)) }
                 td { @if worst.is_none() { (self.folded_members(parts)) } }
             }
             @if worst.is_some() { @for part in parts { (self.part_rows(part, 1)) } }
@@ -138,7 +152,7 @@ impl Table<'_> {
                 td { (Text(member.unwrap_or_default())) }
                 td { @if let Some(at) = start { (self.log.link(at, who, &moment(at))) } }
                 td { @if start.is_some() { (took(part.seconds)) } }
-                td.result { @if part.expected_failure { (AS_EXPECTED) } @else { (class) } }
+                td.result { @if part.expected_failure { (AS_EXPECTED) } @else { (self.label(class)) } }
                 td {
                     @if part.attempts > 1 { (part.attempts) " attempts. " }
                     (self.part_remark(part))
@@ -198,7 +212,7 @@ impl Table<'_> {
                     td { (Text(test.instance.as_deref().unwrap_or_default())) }
                     td {}
                     td { (test.seconds.map(took).unwrap_or_default()) }
-                    td.result { @if test.expected_failure { (AS_EXPECTED) } @else { (class) } }
+                    td.result { @if test.expected_failure { (AS_EXPECTED) } @else { (self.label(class)) } }
                     td {
                         (self.test_remark(test, part))
                         @for earlier in &test.retried { br; "before: " (Text(earlier)) }

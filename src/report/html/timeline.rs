@@ -1,12 +1,13 @@
 //! What each member did when: a lane a member over one clock, faults as marks, heartbeats below.
 
+use banquet_core::matrix::ActionKind;
 use banquet_core::matrix::actions::Form;
 use banquet_core::verdict::{Ended, Fault, Part, Subject, Verdict};
 use maud::{Markup, html};
 
 use super::beats::{self, Plots};
 use super::health;
-use super::markup::{Clock, Text, moment, result_class, took};
+use super::markup::{Clock, Text, moment, result_class, result_label, took};
 use super::observations::{Observations, Tracks};
 
 /// What the colours mean, by the names of their styles.
@@ -173,12 +174,16 @@ fn bar(index: usize, part: &Part, row: usize, clock: Clock) -> Markup {
     let (place, _) = clock.place(at, at + part.seconds);
     let label = part.headline();
     let class = result_class(part.result, part.flaky);
-    let group = Form::named(&part.action).map_or("other", |form| form.group);
+    // Records give all faults one action, which is not the word of any step.
+    let fault = (part.action == ActionKind::Fault.word()).then(|| ActionKind::Fault.form());
+    let group = fault
+        .or_else(|| Form::named(&part.action))
+        .map_or("other", |form| form.group);
     html! {
         a href={ "#s" (index) "p" (part.number) }
             class={ "bar " (group) " " (class) @if part.block { " block" } }
             style={ (place) ";--row:" (row) }
-            title={ (Text(&label)) ": " (class) ", " (took(part.seconds)) " from " (moment(at)) }
+            title={ (Text(&label)) ": " (result_label(class, clock.is_running)) ", " (took(part.seconds)) " from " (moment(at)) }
         {
             span { (Text(&label)) }
         }

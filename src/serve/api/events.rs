@@ -8,10 +8,11 @@ use std::time::{Duration, Instant, SystemTime};
 
 use axum::body::Body;
 use axum::extract::{Path, State};
-use axum::http::{HeaderMap, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::IntoResponse;
 use banquet_core::record::{Entry, Follower};
 
+use crate::serve::connections::MOST_STREAMS;
 use crate::serve::error::ApiError;
 use crate::serve::model::Status;
 use crate::serve::project::Project;
@@ -39,7 +40,7 @@ pub async fn stream(
         .map_or(Some(0), |it| it.to_str().ok()?.parse().ok());
     let last_seen =
         last_seen.ok_or_else(|| ApiError::bad_request("Last-Event-ID must be a number"))?;
-    server.metrics.event_streams.fetch_add(1, Ordering::Relaxed);
+    let others = server.metrics.event_streams.fetch_add(1, Ordering::Relaxed);
     let subscription = Subscription {
         server,
         project,
@@ -49,6 +50,10 @@ pub async fn stream(
         final_status: None,
         has_ended: false,
     };
+    if others >= MOST_STREAMS {
+        let message = format!("{MOST_STREAMS} clients already follow runs");
+        return Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, message));
+    }
     if subscription.status().await? == Status::Unreadable {
         subscription.project.readable_record(&subscription.id)?;
     }

@@ -1,6 +1,7 @@
 //! The routes of the API, and their handlers.
 
 mod events;
+mod files;
 mod health;
 mod openapi;
 mod projects;
@@ -9,7 +10,7 @@ pub mod request;
 mod routes;
 mod runs;
 
-pub use reports::report_link;
+pub use reports::{file_link, report_link};
 pub use routes::Route;
 pub use runs::Paging;
 

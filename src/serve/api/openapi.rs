@@ -23,9 +23,12 @@ const ERRORS: [(u16, &str); 8] = [
         409,
         "The configuration is wrong, or the state of the run does not allow it",
     ),
-    (413, "The body is longer than 1 MiB"),
+    (
+        413,
+        "The body is longer than 1 MiB, or 48 MiB for a webhook",
+    ),
     (429, "The queue is full"),
-    (503, "The server is stopping"),
+    (503, "The server is stopping, or has too many event streams"),
 ];
 
 pub async fn describe() -> Json<&'static Value> {
@@ -40,7 +43,7 @@ fn document() -> Value {
     let mut paths = json!({});
     for route in documented_routes() {
         let method = route.method.as_str().to_lowercase();
-        paths[&route.path][method] = operation(&route, &mut generator);
+        paths[route.path.replace("{*", "{")][method] = operation(&route, &mut generator);
     }
     json!({
         "openapi": "3.1.0",
@@ -79,10 +82,11 @@ fn operation(route: &Route, generator: &mut SchemaGenerator) -> Value {
 }
 
 fn parameters(route: &Route, generator: &mut SchemaGenerator) -> Vec<Value> {
-    let names = route
-        .path
-        .split('/')
-        .filter_map(|it| it.strip_prefix('{')?.strip_suffix('}'));
+    let names = route.path.split('/').filter_map(|it| {
+        it.strip_prefix('{')?
+            .trim_start_matches('*')
+            .strip_suffix('}')
+    });
     let in_path = |name| {
         let schema = match name {
             "number" => json!({"type": "integer", "minimum": 0, "maximum": u32::MAX}),

@@ -44,6 +44,16 @@ pub async fn report(
     State(server): State<Arc<Server>>,
     Path((project, id, format)): Path<(String, String, String)>,
 ) -> Result<impl IntoResponse, ApiError> {
+    render(server, (project, id), format, "../files/".into()).await
+}
+
+/// The report puts `file_url` before the name of a collected file.
+async fn render(
+    server: Arc<Server>,
+    (project, id): (String, String),
+    format: String,
+    file_url: String,
+) -> Result<impl IntoResponse, ApiError> {
     let project = server.project(&project)?;
     let known = FORMATS.into_iter().find(|it| it.0 == format);
     let names = FORMATS.map(|it| it.0).join(", ");
@@ -54,6 +64,7 @@ pub async fn report(
         let events = project.readable_record(&id)?.events();
         let mut replay = Replay::read(&events).map_err(ApiError::conflict)?;
         replay.link_from(Format::Html, Some(&events));
+        replay.file_url = Some(file_url);
         Ok(replay.text(format)?)
     });
     let headers = [
@@ -79,6 +90,15 @@ pub fn report_link(server: &Server, project: &str, run: &str) -> String {
     format!("report?project={project}&run={run}&until={until}&signature={signature}")
 }
 
+/// With the name of a collected file at its end, a link to the page, which has the token.
+pub fn file_link(project: &str, run: &str) -> String {
+    format!(
+        "./?project={}&run={}&file=",
+        url_component(project),
+        url_component(run)
+    )
+}
+
 fn sign(server: &Server, project: &str, run: &str, until: i64) -> String {
     let message = serde_json::json!([project, run, until]).to_string();
     blake3::keyed_hash(&server.link_key, message.as_bytes()).to_string()
@@ -95,7 +115,8 @@ pub async fn linked_report(
     });
     let message = "this link is wrong or has expired; open the report from the page again";
     let link = link.ok_or_else(|| ApiError::new(StatusCode::UNAUTHORIZED, message))?;
-    report(State(server), Path((link.project, link.run, "html".into()))).await
+    let file_url = file_link(&link.project, &link.run);
+    render(server, (link.project, link.run), "html".into(), file_url).await
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -7,7 +7,7 @@ use axum::http::Method;
 use axum::routing::{MethodRouter, get, post};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
-use super::{events, health, projects, reports, runs};
+use super::{events, files, health, projects, reports, runs};
 use crate::serve::error::JSON;
 use crate::serve::guard::Access;
 use crate::serve::model::{
@@ -146,6 +146,24 @@ pub fn documented_routes() -> Vec<Route> {
             "End a run in order; a second request ends it at once",
         )
         .json::<RunSummary>(202),
+        Route::post(
+            "runs/{run}/repeat",
+            runs::repeat,
+            "Queue the same run again, with the same commit if a webhook has named one",
+        )
+        .json::<RunSummary>(202),
+        Route::get(
+            "runs/{run}/files",
+            files::list,
+            "List the collected files and histories",
+        )
+        .json::<Vec<String>>(200),
+        Route::get(
+            "runs/{run}/files/{*name}",
+            files::show,
+            "A collected file as masked text, or the names in a collected directory",
+        )
+        .media(&[TEXT]),
         Route::post(
             "runs/{run}/approvals/{number}",
             runs::decide,

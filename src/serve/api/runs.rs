@@ -8,13 +8,16 @@ use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri};
 use banquet_core::event::Decision;
 use banquet_core::record::{Inbox, StopRequest};
+use banquet_sdk_tools::private;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::request::{parse_body, parse_query};
 use crate::serve::error::{ApiError, Json};
 use crate::serve::model::{NewDecision, NewRun, RunDetail, RunPage, RunSummary, Status};
-use crate::serve::project::queue::Request;
+use crate::serve::project::Project;
+use crate::serve::project::request::Request;
+use crate::serve::project::runs::CANCELLED_BY;
 use crate::serve::server::Server;
 use crate::serve::threads::blocking;
 use crate::serve::tokens::Caller;
@@ -76,10 +79,31 @@ pub async fn create(
     let project = server.project(&project)?;
     let run: NewRun = parse_body(&body)?;
     check_names(&run.names).map_err(ApiError::bad_request)?;
-    let mut arguments = vec!["check", run.command.word(), "--"];
-    arguments.extend(run.names.iter().map(String::as_str));
-    project.run_helper(&arguments).await?;
-    let request = Request::new(run, &caller.name, None);
+    queue(&server, project, Request::new(run, &caller.name, None)).await
+}
+
+pub async fn repeat(
+    State(server): State<Arc<Server>>,
+    Extension(caller): Extension<Caller>,
+    Path((project, id)): Path<(String, String)>,
+) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
+    let project = server.project(&project)?;
+    let (request, project) =
+        blocking(move || Ok((project.repetition(&id, &caller.name)?, project))).await?;
+    queue(&server, project, request).await
+}
+
+async fn queue(
+    server: &Server,
+    project: Arc<Project>,
+    request: Request,
+) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
+    // A commit brings its own configuration.
+    if request.push.is_none() {
+        let mut arguments = vec!["check", request.run.command.word(), "--"];
+        arguments.extend(request.run.names.iter().map(String::as_str));
+        project.run_helper(&arguments).await?;
+    }
     server.submit(&project, &request)?;
     blocking(move || Ok((StatusCode::ACCEPTED, Json(project.summary(&request.id)?)))).await
 }
@@ -119,7 +143,13 @@ pub async fn cancel(
             Some(_) => project
                 .queue
                 .update(&id, |it| mark_cancelled(it, &caller))?,
-            None => inbox.request_stop(StopRequest::InOrder)?,
+            None => {
+                private::replace(
+                    &project.run_directory(&id).join(CANCELLED_BY),
+                    caller.name.as_bytes(),
+                )?;
+                inbox.request_stop(StopRequest::InOrder)?
+            }
         };
         if !is_first && project.record(&id).is_some() {
             inbox.request_stop(StopRequest::AtOnce)?;

@@ -1,6 +1,7 @@
 //! The live page. The shell has no data and needs no token. Its script fetches `/view`, whose
 //! markup is made here with the parts of the HTML report, and follows the events of a run.
 
+mod file;
 mod labels;
 mod network;
 mod project;
@@ -57,6 +58,15 @@ pub async fn shell() -> impl IntoResponse {
                     // The report's links to its log lead to this id.
                     section #l0 aria-labelledby="h-output" hidden {
                         h2 #h-output { "Output" }
+                        div.tools {
+                            select #output-who aria-label="Member" { option value="" { "All members" } }
+                            select #output-stream aria-label="Kind of lines" {
+                                option value="" { "All lines" }
+                                option value="problems" { "Errors and warnings" }
+                            }
+                            input #output-search type="search" placeholder="Search" aria-label="Search the output";
+                            output #output-count aria-live="off" {}
+                        }
                         pre #output .output tabindex="0" role="group" aria-labelledby="h-output" {}
                     }
                 }
@@ -72,7 +82,7 @@ pub async fn shell() -> impl IntoResponse {
 pub async fn script() -> impl IntoResponse {
     (
         [(header::CONTENT_TYPE, "text/javascript; charset=utf-8")],
-        include_str!("page.js"),
+        concat!(include_str!("output.js"), include_str!("page.js")),
     )
 }
 
@@ -87,6 +97,7 @@ pub async fn style() -> impl IntoResponse {
 struct Location {
     project: Option<String>,
     run: Option<String>,
+    file: Option<String>,
     #[serde(default)]
     offset: u32,
 }
@@ -105,9 +116,14 @@ pub async fn view(
     let project = server.project(name.map_or("", String::as_str))?;
     let navigation = navigation(&server, &project.name, &caller);
     let can_write = !caller.is_read_only;
-    let content = match location.run {
-        Some(id) => blocking(move || run::render(&server, &project, &id, can_write)).await?,
-        None => project::render(project, location.offset as usize, can_write).await?,
+    let content = match (location.run, location.file) {
+        (Some(id), Some(name)) => {
+            blocking(move || Ok(file::render(&server, &project, &id, &name))).await?
+        }
+        (Some(id), None) => {
+            blocking(move || run::render(&server, &project, &id, can_write)).await?
+        }
+        (None, _) => project::render(project, location.offset as usize, can_write).await?,
     };
     Ok(Html(navigation.into_string() + &content.into_string()))
 }

@@ -18,6 +18,7 @@ pub struct Node<'a> {
     pub name: &'a str,
     pub label: &'a str,
     pub state: &'a str,
+    pub has_failed: bool,
 }
 
 pub fn render(cluster: &str, mut nodes: Vec<Node<'_>>, faults: &[FaultView]) -> Markup {
@@ -51,7 +52,7 @@ pub fn render(cluster: &str, mut nodes: Vec<Node<'_>>, faults: &[FaultView]) -> 
                     g class={ "node " (node_class(node, fault.copied())) } {
                         title { (Text(node.name)) ": " (Text(&node.state.replace('_', " "))) }
                         circle cx=(x) cy=(y) r="14" {}
-                        @if fault.is_some() { text.mark x=(x) y=(y + 5.0) { "!" } }
+                        @if fault.is_some() || node.has_failed { text.mark x=(x) y=(y + 5.0) { "!" } }
                         text x=(x) y=(y + 31.0) { (Text(node.label)) }
                     }
                 }
@@ -85,6 +86,7 @@ fn node_class(node: &Node<'_>, fault: Option<FaultKind>) -> &'static str {
     match fault {
         Some(FaultKind::Power) => "off",
         Some(_) => "faulted",
+        None if node.has_failed => "failed",
         None if node.state == Member::NOT_CREATED => "absent",
         None => "up",
     }

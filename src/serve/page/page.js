@@ -1,18 +1,18 @@
 // The server makes all markup. This script fetches it, follows the events, and sends the buttons.
-"use strict";
 
-const KEPT_LINES = 2000;
 const KEPT_STEP_LINES = 8;
-const REPLAYED_EVENTS = 500;
+const REPLAYED_EVENTS = 5000;
 const REFRESH_MS = 2000;
 const SHORTEST_PAUSE_MS = 50;
 
 const byId = (id) => document.getElementById(id);
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const runId = new URLSearchParams(location.search).get("run");
+const fileName = runId && new URLSearchParams(location.search).get("file");
 const lastMarkup = new Map();
 const stepOutput = new Map();
-let outputLines = [];
+const tabs = new BroadcastChannel("token");
+let startedMs = NaN;
 let wake = () => {};
 let isFollowing = false;
 let isConnectionNotice = false;
@@ -24,6 +24,16 @@ function takeTokenFromLink() {
   sessionStorage.setItem("token", token);
   history.replaceState(null, "", location.pathname + location.search);
   wake();
+}
+
+// A new tab asks the others of this server, so the token is never stored beyond the last tab.
+function shareToken({ data }) {
+  const token = sessionStorage.getItem("token");
+  if (token && !data.token) tabs.postMessage({ token });
+  if (!token && data.token) {
+    sessionStorage.setItem("token", data.token);
+    wake();
+  }
 }
 
 function showNotice(text, isOfConnection = false) {
@@ -91,33 +101,32 @@ function showStepOutput() {
   }
 }
 
-function showOutput() {
-  const pre = byId("output");
-  const isAtEnd = pre.scrollHeight - pre.scrollTop - pre.clientHeight < 30;
-  outputLines = outputLines.slice(-KEPT_LINES);
-  pre.textContent = outputLines.join("\n");
-  byId("l0").hidden = outputLines.length === 0;
-  if (isAtEnd) pre.scrollTop = pre.scrollHeight;
-  showStepOutput();
-}
-
 function handleEvent(event) {
-  const who = event.instance ?? event.subject;
+  if (event.event === "run_started") startedMs = Date.parse(event.at);
+  const seconds = Math.max(0, Date.parse(event.at) - startedMs) / 1000;
+  const name = event.instance ?? event.subject ?? "kitchen";
+  const add = (all, isProblem = false) => {
+    const lines = all.replace(/\x1b\[[0-9;?]*[A-Za-z]/g, "").split("\n");
+    for (const text of lines) output.add({ seconds, name, text, isProblem });
+    return lines;
+  };
   if (event.event === "printed") {
-    const lines = event.text.replace(/\x1b\[[0-9;?]*[A-Za-z]/g, "").split("\n");
+    const lines = add(event.text, event.stream === "err");
     const place = `${event.subject} ${event.step?.join(".") ?? event.instance ?? ""}`;
     stepOutput.set(place, (stepOutput.get(place) ?? []).concat(lines).slice(-KEPT_STEP_LINES));
-    for (const line of lines) outputLines.push(`${who} | ${line}`);
     return;
   }
-  if (event.event === "step_started") outputLines.push(`-----> ${event.title}`);
-  if (event.event === "warned") outputLines.push(`$$$$$$ ${event.message}`);
+  if (event.event === "step_started") add(`-----> ${event.title}`);
+  if (event.event === "warned") add(`$$$$$$ ${event.message}`, true);
+  if (event.event === "step_finished" && event.outcome?.failed) add(`>>>>>> ${event.title} failed`, true);
   wake();
 }
 
 // EventSource cannot send the token, so the stream is read here.
 async function followEvents() {
   let lastId = Math.max(0, Number(byId("position")?.dataset.events ?? 0) - REPLAYED_EVENTS);
+  startedMs = Number(byId("position")?.dataset.started);
+  if (lastId > 0) output.noteMissingStart();
   for (;; await sleep(REFRESH_MS)) {
     try {
       const response = await request(`${runPath()}/events`, { headers: { "Last-Event-ID": lastId } });
@@ -132,7 +141,7 @@ async function followEvents() {
           lastId = id;
           handleEvent(JSON.parse(data));
         }
-        showOutput();
+        showStepOutput();
         if (messages.at(-1)?.startsWith("event: end")) return wake();
       }
     } catch {
@@ -145,10 +154,10 @@ async function refresh() {
   const hasToken = sessionStorage.getItem("token") !== null;
   byId("login").hidden = hasToken;
   byId("view").hidden = !hasToken;
-  if (!hasToken) return;
+  if (!hasToken || byId("file")) return;
   showView(await (await request(`view${location.search}`)).text());
   if (isConnectionNotice) showNotice("");
-  if (runId && !isFollowing) {
+  if (runId && !fileName && !isFollowing) {
     isFollowing = true;
     followEvents();
   }
@@ -170,13 +179,30 @@ async function keepRefreshing() {
   }
 }
 
+async function downloadFile() {
+  const response = await request(`${runPath()}/files/${fileName.split("/").map(encodeURIComponent).join("/")}`);
+  const href = URL.createObjectURL(await response.blob());
+  // With its own extension, a saved page or script would run when it is opened.
+  const download = fileName.split("/").at(-1).replace(/(\.txt)?$/, ".txt");
+  Object.assign(document.createElement("a"), { href, download }).click();
+}
+
+async function openRun(response) {
+  const run = (await response.json()).id;
+  location.assign(`?${new URLSearchParams({ project: byId("projects").dataset.project, run })}`);
+}
+
 async function press(button) {
   const post = (path, body) => request(path, { method: "POST", body: JSON.stringify(body) });
-  const { command, name, approval, approved } = button.dataset;
+  const { command, name, gate, repeats, approval, approved } = button.dataset;
   if (command) {
     if (command === "destroy" && !confirm(`Destroy ${name}?`)) return;
-    const run = await (await post(`${projectPath()}/runs`, { command, names: name ? [name] : [] })).json();
-    location.assign(`?${new URLSearchParams({ project: byId("projects").dataset.project, run: run.id })}`);
+    await openRun(await post(`${projectPath()}/runs`, { command, names: name ? [name] : [], gate: gate !== undefined }));
+  } else if (repeats) {
+    if (repeats === "destroy" && !confirm("Destroy these machines again?")) return;
+    await openRun(await post(`${runPath()}/repeat`));
+  } else if (button.id === "download") {
+    await downloadFile();
   } else if (approval) {
     const comment = byId(`comment-${approval}`).value;
     await post(`${runPath()}/approvals/${approval}`, { approved: approved === "true", comment });
@@ -187,6 +213,8 @@ async function press(button) {
 }
 
 byId("view").addEventListener("click", async ({ target }) => {
+  const jump = target.closest("a.jump")?.dataset;
+  if (jump) output.jumpTo(Number(jump.at), jump.who);
   const button = target.closest("button");
   if (!button || button.ariaBusy === "true") return;
   button.ariaBusy = "true";
@@ -203,5 +231,7 @@ byId("login").addEventListener("submit", (event) => {
 });
 document.addEventListener("visibilitychange", () => wake());
 addEventListener("hashchange", takeTokenFromLink);
+tabs.addEventListener("message", shareToken);
 takeTokenFromLink();
+if (sessionStorage.getItem("token") === null) tabs.postMessage({});
 keepRefreshing();

@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use maud::{Markup, html};
 
-use super::labels::{project_link, run_title, status_badge};
+use super::labels::{project_link, run_link, run_title, short, status_badge};
 use super::network::{self, Node};
-use crate::report::SHORT;
 use crate::report::html::markup::{Text, section, took};
 use crate::serve::api::Paging;
 use crate::serve::error::ApiError;
@@ -41,7 +40,13 @@ pub async fn render(
     Ok(html! {
         div #title data-title=(Text(&name)) {
             h1 { (Text(&name)) }
-            @if can_write && has_files { button.primary #test-all data-command="test" { "Test all" } }
+            @if can_write && has_files {
+                p.buttons {
+                    button.primary #test-all data-command="test" { "Test all" }
+                    button #gate-all data-command="test" data-gate title="A weak or flaky pass fails" { "Test all as a gate" }
+                    a href="#runs" { "Runs" }
+                }
+            }
         }
         (section("clusters", "Clusters", html! { div.cards { (clusters) } }))
         (section("runs", "Runs", run_table(&name, &runs, offset, limit)))
@@ -54,7 +59,15 @@ fn card(cluster: &ClusterView, can_write: bool) -> Markup {
         name: &it.name,
         label: &it.suite,
         state: &it.state,
+        has_failed: it.last_error.is_some(),
     });
+    let has_error =
+        cluster.last_error.is_some() || cluster.members.iter().any(|it| it.last_error.is_some());
+    let state = if has_error && cluster.state != "busy" {
+        "failed"
+    } else {
+        &cluster.state
+    };
     let mut commands = vec![
         ("test", "Test"),
         ("converge", "Converge"),
@@ -63,10 +76,10 @@ fn card(cluster: &ClusterView, can_write: bool) -> Markup {
     commands.extend((!cluster.faults.is_empty()).then_some(("heal", "Heal")));
     commands.extend((cluster.state != Member::NOT_CREATED).then_some(("destroy", "Destroy")));
     html! {
-        article.card {
-            h3 { (name) " " span class={ "badge " (cluster.state) } { (cluster.state.replace('_', " ")) } }
+        article.card.failed[state == "failed"] {
+            h3 { (name) " " span class={ "badge " (state) } { (state.replace('_', " ")) } }
             @if let Some(step) = &cluster.last_step { p.none { "Last step: " (Text(step)) } }
-            @if let Some(error) = &cluster.last_error { pre.message { (Text(error)) } }
+            @if let Some(error) = &cluster.last_error { (folded_error(error)) }
             @if cluster.kind == ClusterKind::Cluster {
                 (network::render(&cluster.name, nodes.collect(), &cluster.faults))
             }
@@ -76,6 +89,10 @@ fn card(cluster: &ClusterView, can_write: bool) -> Markup {
                     @for (command, label) in commands {
                         button id={ (command) ":" (name) } data-command=(command) data-name=(name)
                             aria-label={ (label) " " (name) } { (label) }
+                        @if command == "test" {
+                            button id={ "gate:" (name) } data-command="test" data-gate data-name=(name)
+                                aria-label={ "Test " (name) " as a gate" } { "Gate" }
+                        }
                     }
                 }
             }
@@ -83,20 +100,28 @@ fn card(cluster: &ClusterView, can_write: bool) -> Markup {
     }
 }
 
+/// One line, which opens to the whole text.
+fn folded_error(error: &str) -> Markup {
+    html! {
+        details.error {
+            summary { (Text(error.lines().next().unwrap_or_default())) }
+            pre.message { (Text(error)) }
+        }
+    }
+}
+
 fn member_table(members: &[Member]) -> Markup {
     html! {
-        table {
+        table.members {
             thead { tr { @for title in ["Member", "Driver", "State"] { th scope="col" { (title) } } } }
             tbody {
                 @for member in members.iter().take(MOST_MEMBERS) {
                     tr {
-                        th scope="row" {
-                            (Text(&member.name))
-                            @if let Some(error) = &member.last_error { pre.message { (Text(error)) } }
-                        }
+                        th scope="row" { (Text(&member.name)) }
                         td { (Text(&member.driver)) }
                         td { (Text(&member.state.replace('_', " "))) }
                     }
+                    @if let Some(error) = &member.last_error { tr { td colspan="3" { (folded_error(error)) } } }
                 }
             }
         }
@@ -117,14 +142,14 @@ fn run_table(project: &str, page: &RunPage, offset: usize, limit: usize) -> Mark
                     @for run in &page.runs {
                         tr {
                             th scope="row" {
-                                a href={ (link) "&run=" (run.id) } { (Text(&run_title(run))) }
-                                " " small { (run.id.chars().take(SHORT).collect::<String>()) }
+                                a href=(run_link(project, &run.id)) { (Text(&run_title(run))) }
+                                " " small { (short(&run.id)) }
                             }
                             td { (status_badge(run)) }
                             td { @if let Some(at) = run.started { (at.strftime("%Y-%m-%d %H:%M")) } }
                             td { @if let Some(seconds) = run.seconds { (took(seconds)) } }
                             td { (Text(run.by.as_deref().unwrap_or("command line")))
-                                @if let Some(commit) = &run.commit { " " small { (commit.chars().take(SHORT).collect::<String>()) } }
+                                @if let Some(commit) = &run.commit { " " small { (short(commit)) } }
                             }
                         }
                     }

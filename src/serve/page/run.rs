@@ -8,11 +8,11 @@ use banquet_core::verdict::text::path;
 use banquet_core::verdict::{Fault, Verdict};
 use maud::{Markup, html};
 
-use super::labels::{run_title, status_badge, status_label};
+use super::labels::{run_link, run_title, short, status_badge, status_label};
 use super::network::{self, Node};
 use crate::report::html::live::LiveRun;
 use crate::report::html::markup::{Text, section, took};
-use crate::serve::api::report_link;
+use crate::serve::api::{file_link, report_link};
 use crate::serve::error::ApiError;
 use crate::serve::model::{FaultKind, FaultView, Member, PendingApproval, RunSummary, Status};
 use crate::serve::project::Project;
@@ -37,7 +37,9 @@ pub fn render(
     let kitchen = project
         .working_directory(id, run.commit.is_some())
         .join(".kitchen");
-    let body = |live: &mut LiveRun| recorded(live, run.status == Status::Running, &kitchen);
+    let files = file_link(&project.name, id);
+    let can_repeat = can_write && run.status.is_final() && project.repetition(id, "").is_ok();
+    let body = |live: &mut LiveRun| recorded(live, run.status == Status::Running, &kitchen, &files);
     let body = entry
         .map(|entry| project.with_live(&entry, body))
         .transpose()?;
@@ -47,17 +49,49 @@ pub fn render(
             h1 { (Text(&title)) " " (status_badge(&run)) }
             p.buttons {
                 @if can_write && !run.status.is_final() { button #cancel { "Cancel" } }
+                @if can_repeat { button #repeat data-repeats=(Text(&run.command)) { "Run again" } }
                 @if let Some(link) = report { a #report href=(link) { "Open the report" } }
             }
         }
         (facts(&run))
+        (remarks(project, &run))
         @if let Some(error) = &run.error { pre #error .message { (Text(error)) } }
         @for approval in &run.pending_approvals { (question(approval, can_write)) }
         (body.unwrap_or_default())
     })
 }
 
+/// Its relation to other runs, and why it has no record.
+fn remarks(project: &Project, run: &RunSummary) -> Markup {
+    let link =
+        |id: &str| html! { a href=(run_link(&project.name, id)) { "run " (Text(&short(id))) } };
+    let had_record = project.queue.get(&run.id).is_some_and(|it| {
+        it.strength.is_some()
+            || it.status == Status::Passed
+            || (it.status == Status::Failed && it.error.is_none())
+    });
+    html! {
+        div #remarks {
+            @if let Some(id) = &run.repeats { p.none { "It repeats " (link(id)) "." } }
+            @if let Some(id) = &run.replaced_by {
+                p.remark { "This commit was not tested, because a newer push has replaced it: " (link(id)) "." }
+            } @else if let Some(at) = run.next_attempt {
+                p.remark { "Git cannot fetch the commit. The next attempt is at " (at.strftime("%H:%M:%S UTC")) "." }
+            } @else if run.started.is_none() && had_record {
+                p.remark {
+                    "The record of this run was removed, with its output and files. "
+                    code { "keep_runs" } ", " code { "keep_days" } " and " code { "keep_mb" } " below "
+                    code { "report" } " in kitchen.yml say how long records stay."
+                }
+            } @else if run.started.is_none() && run.status.is_final() {
+                p.remark { "This run has ended before its first step, so it has no record." }
+            }
+        }
+    }
+}
+
 fn facts(run: &RunSummary) -> Markup {
+    let tested = run.tested.clone().unwrap_or_default();
     let facts = [
         (
             "Began",
@@ -69,7 +103,13 @@ fn facts(run: &RunSummary) -> Markup {
             "By",
             Some(run.by.clone().unwrap_or_else(|| "command line".into())),
         ),
-        ("Commit", run.commit.clone()),
+        ("Cancelled by", run.cancelled_by.clone()),
+        ("Commit", run.commit.clone().or(tested.commit)),
+        ("Build", tested.build),
+        (
+            "Partial",
+            Some(tested.partial.join(" ")).filter(|it| !it.is_empty()),
+        ),
         (
             "Tests",
             run.tests
@@ -103,10 +143,15 @@ fn question(approval: &PendingApproval, can_write: bool) -> Markup {
     }
 }
 
-fn recorded(live: &mut LiveRun, is_running: bool, kitchen: &Path) -> Result<Markup, ApiError> {
-    let sections = live.sections(is_running)?;
+fn recorded(
+    live: &mut LiveRun,
+    is_running: bool,
+    kitchen: &Path,
+    files: &str,
+) -> Result<Markup, ApiError> {
+    let sections = live.sections(is_running, files)?;
     Ok(html! {
-        div #position hidden data-events=(live.event_count()) {}
+        div #position hidden data-events=(live.event_count()) data-started=[live.verdict().started.map(jiff::Timestamp::as_millisecond)] {}
         @if is_running { (section("now", "Now", now(live.progress(), live.verdict(), kitchen))) }
         (decisions(live.verdict()))
         (sections)
@@ -169,7 +214,15 @@ fn picture(subject: &Subject, faults: &[Fault], kitchen: &Path) -> Markup {
     };
     let states: Vec<String> = subject.members.iter().map(state).collect();
     let members = subject.members.iter().zip(&subject.suites).zip(&states);
-    let nodes = members.map(|((name, label), state)| Node { name, label, state });
+    let nodes = members.map(|((name, label), state)| Node {
+        name,
+        label,
+        state,
+        has_failed: subject
+            .failures
+            .iter()
+            .any(|it| it.place.instance.as_ref() == Some(name)),
+    });
     let stored = ClusterRecord::read(kitchen, &subject.name)
         .unwrap_or_default()
         .broken;

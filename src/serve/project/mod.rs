@@ -1,9 +1,11 @@
 //! One served project. `queue` stores the runs that were asked for, `runs` joins them with the
 //! records, and `process` starts the kitchen in the project.
 
+pub mod admission;
 mod cache;
 pub mod process;
 pub mod queue;
+pub mod request;
 pub mod runs;
 mod transitions;
 

@@ -7,64 +7,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use axum::http::StatusCode;
-use banquet_core::state::{Format, unique_id};
+use banquet_core::state::Format;
 use banquet_sdk::names::RunId;
 use banquet_sdk_tools::{files, private};
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+use super::admission::{Admission, admit};
+use super::request::{Request, Retry};
 use crate::serve::error::ApiError;
-use crate::serve::model::{NewRun, Status};
 use crate::serve::threads::locked;
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Request {
-    format: u32,
-    pub id: String,
-    pub run: NewRun,
-    pub by: String,
-    pub queued: Timestamp,
-    pub status: Status,
-    /// The name of the token that has cancelled it.
-    pub cancelled_by: Option<String>,
-    pub error: Option<String>,
-    /// Whether it may have left faults in force, or a checkout.
-    pub needs_cleanup: bool,
-    pub push: Option<Push>,
-}
-
-/// The delivery of a webhook that has asked for a run.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Push {
-    pub commit: String,
-    /// A delivery with one of these keys is a repetition.
-    pub keys: Vec<String>,
-    /// The last status that the provider has taken, or that was given up.
-    pub reported: Option<Status>,
-}
-
-impl Request {
-    pub fn new(run: NewRun, by: &str, push: Option<Push>) -> Self {
-        Self {
-            format: Format::REQUEST.version,
-            id: unique_id(),
-            run,
-            by: by.into(),
-            queued: Timestamp::now(),
-            status: Status::Queued,
-            cancelled_by: None,
-            error: None,
-            needs_cleanup: false,
-            push,
-        }
-    }
-
-    fn repeats(&self, other: &Self) -> bool {
-        let pushes = self.push.as_ref().zip(other.push.as_ref());
-        pushes.is_some_and(|(own, other)| own.keys.iter().any(|it| other.keys.contains(it)))
-    }
-}
 
 pub struct Queue {
     directory: PathBuf,
@@ -98,26 +50,43 @@ impl Queue {
         self.changes.subscribe()
     }
 
-    /// Queues `request`. Returns false if it repeats an earlier delivery.
-    pub fn submit(&self, request: &Request, max_queued: usize) -> Result<bool, ApiError> {
+    /// Returns the id of the run for `request`, or `None` if it is a delivery that needs none.
+    pub fn submit(&self, request: &Request, max_queued: usize) -> Result<Option<String>, ApiError> {
         let mut requests = locked(&self.requests);
-        if requests.values().any(|it| request.repeats(it)) {
-            return Ok(false);
-        }
-        if requests
-            .values()
-            .filter(|it| it.status == Status::Queued)
-            .count()
-            >= max_queued
-        {
-            let message = format!("the queue is full: {max_queued} runs wait");
-            return Err(ApiError::new(StatusCode::TOO_MANY_REQUESTS, message));
-        }
-        self.store(request)
-            .map_err(|error| ApiError::internal(format!("store the request: {error}")))?;
-        requests.insert(request.id.clone(), request.clone());
+        let mut known = Vec::from_iter(requests.values());
+        known.sort_by_key(|it| it.queued);
+        let changed = match admit(request, &known, max_queued) {
+            Admission::Ignore => return Ok(None),
+            Admission::Full => {
+                let message = format!("the queue is full: {max_queued} runs wait");
+                return Err(ApiError::new(StatusCode::TOO_MANY_REQUESTS, message));
+            }
+            Admission::Hasten(id) => {
+                let (mut waiting, now) = (requests[&id].clone(), Timestamp::now());
+                waiting.set_retry(waiting.retry().map(|_| Retry {
+                    since: now,
+                    next: now,
+                }));
+                vec![waiting]
+            }
+            Admission::Queue { repeats, replaces } => {
+                let mut changed = vec![request.clone()];
+                changed[0].repeats = repeats;
+                for mut outdated in replaces.iter().map(|id| requests[id].clone()) {
+                    outdated.replace_by(&request.id);
+                    changed.push(outdated);
+                }
+                changed
+            }
+        };
+        let id = changed[0].id.clone();
         self.changes.send_replace(());
-        Ok(true)
+        for request in changed {
+            self.store(&request)
+                .map_err(|error| ApiError::internal(format!("store the request: {error}")))?;
+            requests.insert(request.id.clone(), request);
+        }
+        Ok(Some(id))
     }
 
     pub fn get(&self, id: &str) -> Option<Request> {

@@ -3,21 +3,27 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
-use banquet_core::record::Entry;
+use banquet_core::record::{Entry, MaskedCopy, Provenance};
 use banquet_core::verdict::{Ended, Verdict};
 use banquet_sdk::names::RunId;
+use clap::ValueEnum;
 use jiff::Timestamp;
 
 use super::Project;
-use super::queue::Request;
+use super::request::Request;
 use crate::report::Replay;
 use crate::report::html::live::LiveRun;
 use crate::serve::error::ApiError;
-use crate::serve::model::{PendingApproval, RunDetail, RunPage, RunSummary, Status};
+use crate::serve::model::{
+    NewRun, PendingApproval, RunCommand, RunDetail, RunPage, RunSummary, Status, Strength,
+};
 use crate::serve::threads::locked;
 
 /// The number of runs whose events are kept folded in memory.
 const LIVE_RUNS: usize = 8;
+
+/// A run from the command line has no request, so this file in its directory says who cancelled it.
+pub const CANCELLED_BY: &str = "cancelled-by";
 
 fn is_id(text: &str) -> bool {
     RunId::parse(text).is_ok()
@@ -96,6 +102,39 @@ impl Project {
         }
     }
 
+    /// A request of `by` for the same work as the run `id`. A run from the command line is repeated
+    /// with its command, its clusters and its gate.
+    pub fn repetition(&self, id: &str, by: &str) -> Result<Request, ApiError> {
+        if let Some(request) = self.queue.get(id) {
+            return Ok(request.repetition(by));
+        }
+        let summary = self.summary(id)?;
+        let command = RunCommand::from_str(&summary.command, false)
+            .ok()
+            .filter(|_| !summary.names.is_empty());
+        let refusal =
+            "the server cannot run the command of this record; repeat it on the command line";
+        let run = NewRun {
+            command: command.ok_or_else(|| ApiError::conflict(refusal))?,
+            names: summary.names,
+            destroy: None,
+            gate: summary.strength.gate == Some(true),
+        };
+        let mut request = Request::new(run, by, None);
+        request.repeats = Some(id.into());
+        Ok(request)
+    }
+
+    /// The masked copy of a file or directory that the run `id` has collected.
+    pub fn collected(&self, id: &str, name: &str) -> Result<MaskedCopy, ApiError> {
+        let copy = MaskedCopy::read(&self.readable_record(id)?.dir, name.trim_end_matches('/'))?;
+        copy.ok_or_else(|| {
+            ApiError::not_found(format!(
+                "the run has no masked copy of this file; if it has collected one, that is in .kitchen/runs/{id}/files"
+            ))
+        })
+    }
+
     pub fn detail(&self, id: &str) -> Result<RunDetail, ApiError> {
         let summary = self.summary(id)?;
         let verdict = self
@@ -114,6 +153,8 @@ impl Project {
         let is_open = entry.is_open();
         let mut summary = empty_summary(id, Status::Unreadable);
         summary.started = Some(entry.at);
+        summary.tested = Provenance::read(&entry.events());
+        summary.cancelled_by = std::fs::read_to_string(entry.dir.join(CANCELLED_BY)).ok();
         match self.verdict(&entry, is_open) {
             Ok(verdict) => describe(&mut summary, &verdict, is_open),
             Err(error) => summary.error = Some(error.error),
@@ -164,7 +205,14 @@ fn empty_summary(id: &str, status: Status) -> RunSummary {
     RunSummary {
         id: id.into(),
         status,
+        strength: Strength::default(),
+        tested: None,
         command: String::new(),
+        ignored: Vec::new(),
+        cancelled_by: None,
+        repeats: None,
+        replaced_by: None,
+        next_attempt: None,
         names: Vec::new(),
         by: None,
         commit: None,
@@ -184,6 +232,14 @@ fn describe(summary: &mut RunSummary, verdict: &Verdict, is_open: bool) {
         Ended::Passed => Status::Passed,
         Ended::Stopped => Status::Cancelled,
         _ => Status::Failed,
+    };
+    let tested = summary.tested.as_ref();
+    summary.strength = Strength {
+        gate: tested.map(|it| it.gate),
+        partial: tested.map(|it| it.partial.clone()).unwrap_or_default(),
+        weak: summary.status == Status::Passed && verdict.warning_count() > 0,
+        warnings: verdict.warning_count(),
+        flaky: verdict.flaky(),
     };
     summary.command = verdict
         .subjects
@@ -226,15 +282,44 @@ fn with_request(recorded: Option<RunSummary>, request: Request) -> RunSummary {
     if summary.status != Status::Running {
         summary.pending_approvals.clear();
     }
+    let next_attempt = request
+        .retry()
+        .map(|it| it.next)
+        .filter(|_| request.status == Status::Queued);
+    let (run, push) = (request.run, request.push);
     if summary.names.is_empty() {
-        summary.names = request.run.names;
+        summary.names = run.names;
     }
+    let mut strength = request.strength.unwrap_or(summary.strength);
+    // An earlier release applied the gate only to `test`.
+    let is_applied = run.command == RunCommand::Test
+        || (run.command.has_checks()
+            && summary.started.is_none()
+            && summary.status != Status::Passed);
+    strength.gate.get_or_insert(run.gate && is_applied);
+    let ignored = [
+        (run.gate && !run.command.has_checks()).then_some("gate"),
+        (run.destroy.is_some() && run.command != RunCommand::Test).then_some("destroy"),
+    ];
+    let errors = [
+        request.error.or(summary.error),
+        push.as_ref().and_then(|it| it.report_error.clone()),
+    ];
     RunSummary {
-        command: request.run.command.word().into(),
+        strength,
+        next_attempt,
+        command: run.command.word().into(),
+        ignored: ignored.into_iter().flatten().collect(),
         by: Some(request.by),
-        commit: request.push.map(|it| it.commit),
+        cancelled_by: request.cancelled_by,
+        repeats: request.repeats,
+        replaced_by: request.replaced_by,
+        commit: push.map(|it| it.commit),
         queued: Some(request.queued),
-        error: request.error.or(summary.error),
+        error: errors
+            .into_iter()
+            .flatten()
+            .reduce(|first, second| format!("{first}\n{second}")),
         ..summary
     }
 }

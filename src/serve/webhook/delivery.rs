@@ -9,8 +9,9 @@ use hmac::{Hmac, KeyInit, Mac};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use crate::serve::project::queue::Push;
-use crate::serve::settings::{Provider, Webhook};
+use crate::serve::hosts::Provider;
+use crate::serve::project::request::Push;
+use crate::serve::settings::Webhook;
 use crate::serve::tokens::are_equal;
 
 pub enum Delivery {
@@ -84,7 +85,11 @@ pub fn read(webhook: &Webhook, headers: &HeaderMap, body: &[u8]) -> Result<Deliv
     Ok(Delivery::Push(Push {
         commit,
         keys: keys.map(|it| hex(&Sha256::digest(it))).collect(),
-        reported: None,
+        before: text("/before")
+            .ok()
+            .filter(|it| it.len() <= 64 && it.contains(|it| it != '0'))
+            .map(str::to_ascii_lowercase),
+        ..Push::default()
     }))
 }
 

@@ -1,8 +1,9 @@
 //! Runs that a push to GitHub or GitLab starts. `delivery` checks and reads the request, `checkout`
-//! fetches the commit, and `status` reports the result.
+//! fetches the commit, and `status` reports the result through the `provider`.
 
 pub mod checkout;
 mod delivery;
+mod provider;
 pub mod status;
 
 use std::sync::Arc;
@@ -13,8 +14,9 @@ use axum::http::{HeaderMap, StatusCode};
 
 use super::error::{ApiError, Json};
 use super::model::{Destroy, NewRun, Receipt, RunCommand};
-use super::project::queue::Request;
+use super::project::request::{Request, WEBHOOK};
 use super::server::Server;
+use super::threads::blocking;
 use delivery::Delivery;
 
 pub async fn receive(
@@ -23,18 +25,27 @@ pub async fn receive(
     headers: HeaderMap,
     body: Bytes,
 ) -> Result<(StatusCode, Json<Receipt>), ApiError> {
+    blocking(move || deliver(&server, &project, &headers, &body)).await
+}
+
+fn deliver(
+    server: &Server,
+    project: &str,
+    headers: &HeaderMap,
+    body: &[u8],
+) -> Result<(StatusCode, Json<Receipt>), ApiError> {
     // One answer for all of these keeps the names of the projects private.
     let refused = || {
         let message = "the signature is wrong, or there is no such project with a webhook";
         ApiError::new(StatusCode::UNAUTHORIZED, message)
     };
-    let project = server.project(&project).map_err(|_| refused())?;
+    let project = server.project(project).map_err(|_| refused())?;
     let webhook = project.settings.webhook.as_ref();
     let webhook = webhook
-        .filter(|it| delivery::is_authentic(it, &headers, &body))
+        .filter(|it| delivery::is_authentic(it, headers, body))
         .ok_or_else(refused)?;
     let ignored = |reason: &str| Ok((StatusCode::OK, Json(Receipt::Ignored(reason.into()))));
-    let push = match delivery::read(webhook, &headers, &body).map_err(ApiError::bad_request)? {
+    let push = match delivery::read(webhook, headers, body).map_err(ApiError::bad_request)? {
         Delivery::Push(push) => push,
         Delivery::Ignored(reason) => return ignored(reason),
     };
@@ -44,10 +55,8 @@ pub async fn receive(
         destroy: Some(Destroy::Always),
         gate: webhook.gate,
     };
-    let request = Request::new(run, "webhook", Some(push));
-    if server.submit(&project, &request)? {
-        Ok((StatusCode::ACCEPTED, Json(Receipt::Id(request.id))))
-    } else {
-        ignored("this delivery was received before")
+    match server.submit(&project, &Request::new(run, WEBHOOK, Some(push)))? {
+        Some(id) => Ok((StatusCode::ACCEPTED, Json(Receipt::Id(id)))),
+        None => ignored("this delivery was received before"),
     }
 }

@@ -2,7 +2,10 @@
 
 mod api;
 mod bad_input;
+mod evidence;
+mod hosting;
 mod page;
+mod pushes;
 mod restart;
 mod webhook;
 

@@ -66,6 +66,15 @@ fn a_person_starts_hello_db_watches_a_fault_approves_and_opens_the_report() {
     page.wait_for("document.querySelectorAll('.network .cut').length == 2");
     page.wait_for("document.querySelector('.beats .latency')");
     page.wait_for("document.getElementById('output').textContent.includes('db-host | ')");
+    let results = page
+        .eval("[...document.querySelectorAll('.steps .result')].map(it => it.textContent).join()")
+        .to_string();
+    assert!(
+        results.contains("running")
+            && results.contains("waiting")
+            && !results.contains("unfinished"),
+        "{results}"
+    );
     take_picture(&mut page, "serve.png");
     resize(&mut page, 360);
     let background = "getComputedStyle(document.body).backgroundColor";
@@ -109,5 +118,49 @@ fn markup_in_names_and_output_stays_text_and_a_run_can_be_cancelled() {
     );
     press(&mut page, "#cancel");
     page.wait_for("document.getElementById('title').dataset.status == 'cancelled'");
+    shows(&mut page, "Cancelled by");
+    assert_eq!(page.complaints, [""; 0]);
+}
+
+#[test]
+fn page_explains_a_failure_on_a_phone() {
+    if !chromium::needed() || !needs("sandbox") {
+        return;
+    }
+    let project = super::evidence::with_files();
+    let server = Server::start(&project, "");
+    server.await_end(&server.queue("test"));
+    let mut page = Chromium::visit(&server.link, true);
+    page.wait_for("document.querySelector('.card .badge.failed')");
+    resize(&mut page, 390);
+    press(&mut page, ".runs a");
+    page.wait_for("document.getElementById('output').textContent.includes('disk is full')");
+    resize(&mut page, 390);
+    page.wait_for("[...document.querySelectorAll('.result')].every(it => it.getBoundingClientRect().right <= innerWidth)");
+    page.wait_for("document.querySelector('.bar.disruption')");
+    shows(&mut page, "not run");
+
+    page.eval("document.getElementById('output-search').focus()");
+    for key in "is full".split_inclusive(|_| true) {
+        page.press(key);
+    }
+    page.wait_for(r"/^ *\d+\.\d{3} db-host \| the disk is full/.test(document.getElementById('output').textContent)");
+    press(&mut page, ".failure a.jump");
+    page.wait_for("document.querySelector('#output .on').textContent.includes('db-host')");
+
+    // As a new tab does, ask for the token.
+    page.eval("new BroadcastChannel('token').onmessage = (it) => { window.shared = it.data.token }; new BroadcastChannel('token').postMessage({})");
+    page.wait_for("window.shared === sessionStorage.token");
+
+    press(&mut page, "#report");
+    page.wait_for("document.title == 'shop-host: failed'");
+    press(&mut page, ".file a");
+    shows(&mut page, "<script>alert(1)</script> reason 42 ******");
+    press(&mut page, "#back");
+    press(&mut page, "#repeat");
+    shows(&mut page, "It repeats run");
+    press(&mut page, "#projects a");
+    press(&mut page, "#gate-all");
+    page.wait_for("document.querySelector('h1 .badge.mode') && document.getElementById('title').dataset.status == 'failed'");
     assert_eq!(page.complaints, [""; 0]);
 }

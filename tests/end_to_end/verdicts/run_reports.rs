@@ -52,3 +52,28 @@ fn file_that_is_not_a_report_is_kept() {
     project.kitchen("test").exits(3);
     assert_eq!(project.read("pom.xml"), "<project/>");
 }
+
+#[test]
+fn title_of_a_wait_names_no_port_if_its_members_have_different_ones() {
+    for (port, expected) in [(7000, true), (8080, false)] {
+        let project = crate::serve::shop("wait db web");
+        let suites =
+            format!("{{name: db, ready: {{port: 7000}}}}, {{name: web, ready: {{port: {port}}}}}");
+        project.write(
+            "kitchen.yml",
+            &project
+                .read("kitchen.yml")
+                .replace("{name: db}, {name: web}", &suites),
+        );
+        let summary = project
+            .kitchen("test --until 1")
+            .succeeds()
+            .prints("wait db web")
+            .out;
+        assert_eq!(
+            summary.contains("wait db web port 7000"),
+            expected,
+            "{summary}"
+        );
+    }
+}

@@ -7,7 +7,20 @@ use std::process::Command;
 /// User and group id that no machine has an account for.
 pub(crate) const ORDINARY: &str = "54321";
 
-const BUILD_SERVER_VARIABLES: [&str; 9] = [
+const BUILD_SERVER_VARIABLES: [&str; 22] = [
+    "BUILD_BUILDID",
+    "BUILD_ID",
+    "BUILD_SOURCEVERSION",
+    "BUILDKITE_BUILD_ID",
+    "BUILDKITE_COMMIT",
+    "CI_COMMIT_SHA",
+    "CI_PIPELINE_ID",
+    "CIRCLE_SHA1",
+    "CIRCLE_WORKFLOW_WORKSPACE_ID",
+    "GIT_COMMIT",
+    "GITHUB_RUN_ID",
+    "GITHUB_SHA",
+    "GITHUB_WORKFLOW",
     "CI",
     "GITHUB_ACTIONS",
     "GITHUB_STEP_SUMMARY",

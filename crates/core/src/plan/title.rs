@@ -25,12 +25,37 @@ impl TitleUse {
 /// What a person calls a step: its name, else its text with what it does, as reports and `--resume`
 /// know it again.
 pub fn title(node: &StepNode) -> String {
+    match node {
+        StepNode::Block(block) if block.options.name.is_none() && block.part.is_none() => {
+            match &block.options.group {
+                Some(group) if has_different_details(block) => group.text.clone(),
+                Some(_) => describe_group(block, TitleUse::Display),
+                None => describe_block(block, title),
+            }
+        }
+        _ => released_title(node),
+    }
+}
+
+/// In `wait db web`, each member may wait for another port.
+fn has_different_details(group: &Block) -> bool {
+    let mut details = group.shape.children().filter_map(|node| match node {
+        StepNode::Step(step) => Some(step.behavior().title_detail(step, TitleUse::Display)),
+        StepNode::Block(_) => None,
+    });
+    details
+        .next()
+        .is_some_and(|first| details.any(|it| it != first))
+}
+
+/// The title that release e52765d stored for `--resume`. A group has the detail of its first member.
+pub(super) fn released_title(node: &StepNode) -> String {
     node.options().name.clone().unwrap_or_else(|| match node {
         StepNode::Step(step) => described(step, TitleUse::Display),
         StepNode::Block(block) => match &block.part {
             Some(part) => part.title.clone(),
             None if block.options.group.is_some() => describe_group(block, TitleUse::Display),
-            None => describe_block(block, title),
+            None => describe_block(block, released_title),
         },
     })
 }

@@ -13,9 +13,9 @@ use clap::{Args, Subcommand};
 use crate::cli::args::{Common, Names};
 use crate::cli::error::{CliError, refuse};
 use crate::cli::exit::Exit;
-use crate::cli::faults;
 use crate::cli::loaded::Loaded;
 use crate::cli::terminal::mask;
+use crate::cli::{faults, snapshots};
 use crate::serve::model::{ClusterKind, ClusterView, FaultView, Member, PlanView, RunCommand};
 
 #[derive(Args, Clone, Debug)]
@@ -39,6 +39,8 @@ enum Question {
     },
     /// Undoes the faults that interrupted runs have left.
     Heal,
+    /// Removes all snapshots, before a checkout is removed.
+    RemoveSnapshots,
 }
 
 pub fn answer(helper: &Helper) -> Result<Exit, CliError> {
@@ -60,6 +62,13 @@ pub fn answer(helper: &Helper) -> Result<Exit, CliError> {
             if *command == RunCommand::Test {
                 let plan = session.plan(&selection, Command::Test, &plan::Options::default())?;
                 refuse(obstacle_problems(&plan, session.configuration()))?;
+            }
+        }
+        Question::RemoveSnapshots => {
+            let session = Loaded::quietly_for_removal(common)?.session;
+            let store = session.snapshots();
+            for subject in store.subjects() {
+                snapshots::remove(store, &subject, true, || store.of(&subject))?;
             }
         }
         Question::Heal => {

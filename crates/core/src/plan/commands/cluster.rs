@@ -12,7 +12,7 @@ use crate::plan::inputs::inputs;
 use crate::plan::planner::Planner;
 use crate::plan::request::{Command, DestroyPolicy, Error, Options};
 use crate::plan::task::{Item, Subject, Task};
-use crate::plan::title::{legacy_title, title};
+use crate::plan::title::{legacy_title, released_title, title};
 
 impl Planner<'_> {
     pub(in crate::plan) fn cluster(
@@ -250,7 +250,7 @@ impl Planner<'_> {
                 None => return Ok(number),
                 // Release 20f5c1f stored no inputs, and compared only its own titles.
                 Some(ended) if ended.inputs.is_empty() && ended.title == legacy_title(node) => {}
-                Some(ended) if ended.title != is => {
+                Some(ended) if ended.title != is && ended.title != released_title(node) => {
                     return Err(Error::Changed {
                         cluster: cluster.name.clone(),
                         number,

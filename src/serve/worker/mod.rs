@@ -1,5 +1,7 @@
 //! Executes the queue of one project, one run at a time, and cleans up after interrupted runs.
 
+mod cleanup;
+
 use std::io;
 use std::process::Stdio;
 use std::sync::Arc;
@@ -10,21 +12,29 @@ use jiff::{SignedDuration, Timestamp};
 use tokio::process::Command;
 use tokio_util::sync::CancellationToken;
 
-use super::model::{Destroy, RunCommand, Status};
+use super::model::{Destroy, RunCommand, RunSummary, Status};
 use super::project::Project;
-use super::project::process::{Child, capture};
-use super::project::queue::Request;
+use super::project::admission::find_successor;
+use super::project::process::Child;
+use super::project::request::{Request, Retry, WEBHOOK};
 use super::server::Server;
 use super::threads::blocking;
-use super::webhook::{checkout, status};
+use super::webhook::checkout::{self, NotFetched};
+use super::webhook::status;
 
 const POLL: Duration = Duration::from_millis(100);
 
 /// The time for a run to exit after it was asked to stop at once.
 const LAST_WARNING: Duration = Duration::from_secs(10);
 
-/// The limit for undoing faults, and for destroying the machines of a checkout.
-const CLEANUP_LIMIT: Duration = Duration::from_secs(30 * 60);
+/// The pause before another fetch is as long as git has failed, within these limits.
+const SHORTEST_PAUSE: SignedDuration = SignedDuration::from_secs(1);
+const LONGEST_PAUSE: SignedDuration = SignedDuration::from_mins(5);
+
+/// A commit may itself bring the server down, so it is not started more often than this.
+const MOST_INTERRUPTIONS: usize = 3;
+
+const CLEANUP_FAILED: &str = "the cleanup has failed: ";
 
 /// A request without a record is listed this long, and a delivery is recognised at least this long.
 const KEPT: SignedDuration = SignedDuration::from_hours(30 * 24);
@@ -59,15 +69,49 @@ impl Worker<'_> {
     async fn recover(&self) {
         for request in self.project.queue.select(|it| it.status == Status::Running) {
             self.await_closed_record(&request.id).await;
-            let recorded = self.recorded_status(&request.id).await;
+            let recorded = self.recorded_summary(&request.id).await.map(|it| it.status);
             let result = recorded.filter(|it| matches!(it, Status::Passed | Status::Failed));
             let error = result
                 .is_none()
                 .then(|| "the server ended during this run".into());
-            self.finish(&request.id, result.unwrap_or(Status::Interrupted), error);
+            if result.is_none() {
+                self.repeat_interrupted_push(&request);
+            }
+            self.finish(&request.id, result.unwrap_or(Status::Interrupted), error)
+                .await;
         }
         for request in self.project.queue.select(|it| it.needs_cleanup) {
             self.clean_up(&request).await;
+        }
+    }
+
+    /// The head of the branch needs a verdict, although the server has ended during its run.
+    fn repeat_interrupted_push(&self, request: &Request) {
+        if request.push.is_none() || request.cancelled_by.is_some() {
+            return;
+        }
+        let pushes = self
+            .project
+            .queue
+            .select(|it| it.push.is_some() && it.id != request.id);
+        let mut same = pushes.iter().filter(|it| it.commit() == request.commit());
+        let interruptions = same
+            .clone()
+            .filter(|it| it.status == Status::Interrupted)
+            .count()
+            + 1;
+        if interruptions < MOST_INTERRUPTIONS
+            && same.all(|it| it.status.is_final())
+            && find_successor(request, &pushes).is_none()
+            && let Err(error) = self
+                .project
+                .queue
+                .submit(&request.repetition(WEBHOOK), usize::MAX)
+        {
+            self.log(
+                &request.id,
+                &format!("it cannot be repeated: {}", error.error),
+            );
         }
     }
 
@@ -83,13 +127,20 @@ impl Worker<'_> {
         let mut changes = self.project.queue.subscribe();
         while !self.server.stopping.is_cancelled() {
             let queued = self.project.queue.select(|it| it.status == Status::Queued);
-            if let Some(request) = queued.first() {
+            let now = Timestamp::now();
+            let pause = |it: &Request| {
+                it.retry()
+                    .map_or(SignedDuration::ZERO, |it| it.next.duration_since(now))
+            };
+            if let Some(request) = queued.iter().find(|it| !pause(it).is_positive()) {
                 self.take(request).await;
                 self.prune();
                 continue;
             }
+            let pause = queued.iter().map(|it| pause(it).unsigned_abs()).min();
             tokio::select! {
                 _ = changes.changed() => {}
+                () = tokio::time::sleep(pause.unwrap_or_default()), if pause.is_some() => {}
                 () = self.server.stopping.cancelled() => {}
             }
         }
@@ -109,7 +160,10 @@ impl Worker<'_> {
             Err(error) => Err(io::Error::other(format!("store the request: {error}"))),
         };
         let (status, error) = result.unwrap_or_else(|it| (Status::Failed, Some(it.to_string())));
-        self.finish(&request.id, status, error);
+        if status == Status::Interrupted && self.server.stopping.is_cancelled() {
+            self.repeat_interrupted_push(request);
+        }
+        self.finish(&request.id, status, error).await;
         if let Some(request) = self.project.queue.get(&request.id) {
             self.clean_up(&request).await;
         }
@@ -127,10 +181,17 @@ impl Worker<'_> {
             let webhook =
                 webhook.ok_or_else(|| io::Error::other("the project no longer has a webhook"))?;
             let directory = project.checkout_directory(id);
-            tokio::select! {
-                result = checkout::create(webhook, &push.commit, &directory) => result?,
+            let fetched = tokio::select! {
+                result = checkout::create(webhook, &push.commit, &directory) => result,
                 () = self.await_stop(id) => return Ok((self.stopped_status(id), None)),
+            };
+            if let Err(failure) = fetched {
+                return Ok((self.plan_retry(id, &failure), Some(failure.message)));
             }
+            self.update(id, |it| {
+                it.error = None;
+                it.set_retry(None);
+            });
         }
         let mut child = Child::start(self.command(request)?, Stdio::null())?;
         let code = tokio::select! {
@@ -140,7 +201,7 @@ impl Worker<'_> {
         self.server
             .metrics
             .add_run_time(&project.name, started.elapsed());
-        let recorded = self.recorded_status(id).await;
+        let recorded = self.recorded_summary(id).await.map(|it| it.status);
         Ok(match (code, recorded) {
             (0, _) => (Status::Passed, None),
             (..INTERRUPTED_CODE, Some(Status::Failed)) => (Status::Failed, None),
@@ -151,6 +212,25 @@ impl Worker<'_> {
                 Some(format!("its process ended with exit code {code}")),
             ),
         })
+    }
+
+    /// Returns the status of a run whose commit could not be fetched. Other runs go on while it waits.
+    fn plan_retry(&self, id: &str, failure: &NotFetched) -> Status {
+        let (now, mut status) = (Timestamp::now(), Status::Queued);
+        let pushes = self.project.queue.select(Request::is_new_push);
+        self.update(id, |request| {
+            let since = request.retry().map_or(now, |it| it.since);
+            let trouble = now.duration_since(since);
+            let next = now + trouble.clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
+            request.set_retry(Some(Retry { since, next }));
+            if let Some(successor) = find_successor(request, &pushes) {
+                request.replace_by(&successor.id);
+                status = request.status;
+            } else if trouble >= failure.patience {
+                status = Status::Interrupted;
+            }
+        });
+        status
     }
 
     fn command(&self, request: &Request) -> io::Result<Command> {
@@ -178,6 +258,8 @@ impl Worker<'_> {
                 Destroy::Always => "--destroy=always",
                 Destroy::Never => "--destroy=never",
             }));
+        } else if run.gate && run.command.has_checks() {
+            command.arg("--served-gate");
         }
         command.arg("--").args(&run.names);
         Ok(command)
@@ -231,57 +313,51 @@ impl Worker<'_> {
         tokio::time::timeout(LAST_WARNING, child.wait()).await?
     }
 
-    async fn recorded_status(&self, id: &str) -> Option<Status> {
+    async fn recorded_summary(&self, id: &str) -> Option<RunSummary> {
         let (project, id) = (self.project.clone(), id.to_owned());
         let summary = blocking(move || Ok(project.recorded_summary(&id))).await;
-        Some(summary.ok()??.status)
+        summary.ok()?
     }
 
-    fn finish(&self, id: &str, status: Status, error: Option<String>) {
+    async fn finish(&self, id: &str, status: Status, error: Option<String>) {
         let error = error.map(|it| self.server.secrets.mask(&it).into_owned());
         let reason = error.iter().map(|it| format!(": {it}")).collect::<String>();
         self.log(id, &format!("{}{reason}", status.word()));
         if status.is_final() {
             self.server.metrics.count_run(&self.project.name, status);
         }
-        self.update(id, |it| (it.status, it.error) = (status, error));
+        let strength = self.recorded_summary(id).await.map(|it| it.strength);
+        self.update(id, |it| {
+            let is_cancelled = status == Status::Queued && it.cancelled_by.is_some();
+            it.status = if is_cancelled {
+                Status::Cancelled
+            } else {
+                status
+            };
+            (it.error, it.strength) = (error, strength);
+        });
     }
 
     /// After a failure, the next start of the server tries again.
     async fn clean_up(&self, request: &Request) {
-        let (project, id) = (self.project, &request.id);
-        let has_checkout = request.push.is_some();
-        let arguments: &[&str] = match request.status {
-            Status::Passed => &[],
-            _ if project.record(id).is_none() && request.status != Status::Interrupted => &[],
-            // Nobody else can reach these machines.
-            _ if has_checkout => &["destroy", "--quiet"],
-            Status::Failed => &[],
-            _ => &["__project", "heal"],
-        };
-        let directory = project.working_directory(id, has_checkout);
-        let cleanup = async {
-            if !arguments.is_empty() && directory.join(".kitchen").is_dir() {
-                let mut command = project.kitchen(&directory);
-                command.args(arguments);
-                capture(command, CLEANUP_LIMIT)
-                    .await
-                    .map_err(|it| io::Error::other(it.message))?;
-            }
-            if has_checkout {
-                checkout::remove(project, id).await
-            } else {
-                Ok(())
-            }
-        };
-        match cleanup.await {
-            Ok(()) => self.update(id, |it| it.needs_cleanup = false),
-            Err(error) => {
-                let message = format!("the cleanup has failed: {error}");
-                self.log(id, &message);
-                self.update(id, |it| it.error = Some(message));
-            }
+        let id = &request.id;
+        let result = cleanup::clean_up(self.project, request, |it| self.log(id, it)).await;
+        let failure = result
+            .err()
+            .map(|it| format!("{CLEANUP_FAILED}{}", self.server.secrets.mask(&it)));
+        if let Some(message) = &failure {
+            self.log(id, message);
         }
+        self.update(id, |it| {
+            it.needs_cleanup = failure.is_some();
+            let own = it
+                .error
+                .as_ref()
+                .and_then(|it| it.split(CLEANUP_FAILED).next())
+                .unwrap_or_default();
+            let both = format!("{}\n{}", own.trim_end(), failure.unwrap_or_default());
+            it.error = Some(both.trim().to_owned()).filter(|it| !it.is_empty());
+        });
     }
 
     fn prune(&self) {

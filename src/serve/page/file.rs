@@ -1,0 +1,45 @@
+//! The view of a collected file or directory.
+
+use banquet_sdk_tools::encoding::url_component;
+use maud::{Markup, html};
+
+use super::labels::{run_link, short};
+use crate::report::html::markup::Text;
+use crate::serve::api::file_link;
+use crate::serve::project::Project;
+use crate::serve::server::Server;
+
+/// Browsers become slow with more bytes. A download has the rest.
+const SHOWN: usize = 512 << 10;
+
+pub fn render(server: &Server, project: &Project, id: &str, name: &str) -> Markup {
+    let copy = project.collected(id, name);
+    html! {
+        div #title data-title=(Text(name)) {
+            h1.path { (Text(name)) }
+            p.buttons {
+                @if copy.as_ref().is_ok_and(|it| !it.is_directory) { button #download { "Download" } }
+                a #back href=(run_link(&project.name, id)) { "Back to run " (Text(&short(id))) }
+            }
+        }
+        @match copy {
+            Err(error) => pre #error .message { (Text(&error.error)) },
+            Ok(copy) if copy.is_directory => ul #file {
+                @for name in copy.text.lines() {
+                    li.file { a href={ (file_link(&project.name, id)) (url_component(name)) } { (Text(name)) } }
+                }
+            },
+            // The cut could split a secret, so this cannot wait for the mask of the answer.
+            Ok(copy) => (content(&server.secrets.mask(&copy.text))),
+        }
+    }
+}
+
+fn content(text: &str) -> Markup {
+    let start = text.ceil_char_boundary(text.len().saturating_sub(SHOWN));
+    html! {
+        @if start > 0 { p #cut .remark { "This is the end of the file. Download it to see more." } }
+        @if text.is_empty() { p #empty .none { "The file is empty." } }
+        pre #file .output { (Text(&text[start..])) }
+    }
+}
