@@ -95,7 +95,7 @@ mod tests {
                     (number < MOST_STREAMS).then(|| (activity.begin_answer(), streams.clone()));
                 async move {
                     let _held = held;
-                    std::future::pending().await
+                    std::future::pending::<()>().await;
                 }
             };
             connections.add(serve).await;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::line::{DEFAULT_KEY, Kind, Line, NOT_AN_OPERATION, TRANSACTION, has_result};
 use crate::syntax::{brief, is_nil};
-use crate::unread::{Unread, embedded_lines};
+use crate::unread::{Unread, begins_like_result, named_process};
 
 /// The limits of a history, which keep it below one GB of memory.
 const OPERATIONS: usize = 2_000_000;
@@ -178,6 +178,8 @@ pub struct History {
     open: HashMap<String, usize>,
     /// For operations that are still open, by index: a line of output that looks like their `ok`.
     unread_results: BTreeMap<usize, String>,
+    /// The last output that looks like an `ok` of an unknown process, and the number of lines before it.
+    nameless_result: Option<(usize, String)>,
     pub(crate) unread: Unread,
     lines: usize,
     bytes: usize,
@@ -212,15 +214,27 @@ impl History {
     /// without an `invoke`. Unless it is a copy of a proper line, the check is then undecided.
     pub fn note_output(&mut self, line: &str) {
         self.unread.note_output(line);
-        // A result with an unknown type, such as `done 1 add k 5`.
-        let Some(result) = embedded_lines(line).next().filter(|it| it.kind.is_none()) else {
-            return;
-        };
-        if let Some(&index) = result.process.and_then(|it| self.open.get(&*it))
-            && result.name.as_deref() == Some(self.operations[index].name())
-            && result.key.as_deref().unwrap_or(DEFAULT_KEY) == self.operations[index].key()
-        {
-            self.unread_results.insert(index, brief(line));
+        // These lines matter only if an operation never gets a proper result.
+        if begins_like_result(line) {
+            self.nameless_result = Some((self.lines, brief(line)));
+        }
+        let words = Vec::from_iter(line.split_whitespace().take(3));
+        let named = words.windows(2).find_map(|pair| {
+            self.open
+                .get(pair[0])
+                .filter(|index| self.operations[**index].name() == pair[1])
+        });
+        if let Some(index) = named.or_else(|| self.open.get(&*named_process(line)?)) {
+            self.unread_results.insert(*index, brief(line));
+        }
+    }
+
+    /// The end of a sentence about a pass: `; 2 more have no result`, or nothing.
+    pub fn describe_open_operations(&self) -> String {
+        match self.open.len() {
+            0 => String::new(),
+            1 => "; 1 more has no result".into(),
+            count => format!("; {count} more have no result"),
         }
     }
 
@@ -230,7 +244,13 @@ impl History {
     }
 
     fn find_unread_result(&self) -> Option<String> {
-        let (index, line) = self.unread_results.first_key_value()?;
+        let (index, line) = self.unread_results.first_key_value().or_else(|| {
+            let ((before, line), first) = self
+                .nameless_result
+                .as_ref()
+                .zip(self.open.values().min())?;
+            (self.operations[*first].call <= *before).then_some((first, line))
+        })?;
         Some(format!(
             "`invoke {}` has no result, and the line `{line}` cannot be read as one",
             brief(&self.operations[*index].text)

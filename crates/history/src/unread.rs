@@ -1,11 +1,12 @@
 //! Finds operations in the lines that a history did not take. One that is dropped could hide a lost
 //! write, or make a correct read look wrong.
 
+use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use crate::line::{DEFAULT_KEY, Kind, Line, OPERATIONS};
-use crate::syntax::brief;
+use crate::syntax::{brief, parse_map, unquote};
 
 /// So many different lines can be copies of operations: two for each operation of a full history.
 const MAX_SUSPECTS: usize = 4_000_000;
@@ -141,7 +142,7 @@ impl Unread {
 
 fn describe(line: &str) -> String {
     format!(
-        "`{line}` looks like an operation, but is not in the history: print each `invoke` and each result as a line of its own, on standard output"
+        "`{line}` looks like an operation, but is not in the history: each must be `TYPE PROCESS OPERATION KEY VALUE…` or an object, with nothing before it, on standard output"
     )
 }
 
@@ -161,8 +162,28 @@ fn fingerprint(line: &Line<'_>) -> u64 {
     hasher.finish()
 }
 
+/// Whether `text` could be an `ok` that was cut off, or that lacks its process.
+pub(crate) fn begins_like_result(text: &str) -> bool {
+    let first = text
+        .split(|it: char| !it.is_alphabetic())
+        .find(|it| !it.is_empty());
+    first.is_some_and(|it| it.eq_ignore_ascii_case("ok"))
+        || Line::parse(text).is_some_and(|it| it.kind == Some(Kind::Ok))
+        || parse_map(text.trim()).is_some_and(|it| !it.is_complete)
+}
+
+/// The field `process` of an object that is not a line of a log.
+pub(crate) fn named_process(text: &str) -> Option<Cow<'_, str>> {
+    let fields = parse_map(text.trim())?.entries;
+    let is_log = fields
+        .iter()
+        .any(|it| ["level", "message", "msg"].contains(&&*it.0));
+    let (_, process) = fields.into_iter().find(|it| it.0 == "process" && !is_log)?;
+    Some(unquote(process).unwrap_or(process.into()))
+}
+
 /// For each word of `text`, the rest read as an operation. It has a type if that word ends with one.
-pub(crate) fn embedded_lines(text: &str) -> impl Iterator<Item = Line<'_>> {
+fn embedded_lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     let mut rest = text;
     std::iter::from_fn(move || {
         let (word, after) = rest.trim_start().split_once(char::is_whitespace)?;

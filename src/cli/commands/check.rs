@@ -61,7 +61,9 @@ pub fn check(args: &CheckArgs) -> Result<Exit, CliError> {
     };
     let history = parse(&content).map_err(|why| undecided(&why))?;
     if history.is_empty() {
-        return Err(undecided("the file has no line `invoke`"));
+        return Err(undecided(
+            "the file has no line `invoke`; it must be uncompressed text",
+        ));
     }
     if let Some(command) = &args.command {
         return by_command(command, &content, args);
@@ -76,7 +78,11 @@ pub fn check(args: &CheckArgs) -> Result<Exit, CliError> {
     }
     let (started, name) = (Instant::now(), check.name());
     match check.run(&history, &|| started.elapsed() > args.timeout) {
-        Verdict::Holds(count) => writeln!(out, "check {name} holds for {count} operations")?,
+        Verdict::Holds(count) => writeln!(
+            out,
+            "check {name} holds for {count} operations{}",
+            history.describe_open_operations()
+        )?,
         Verdict::Undecided(why) => return Err(undecided(&why)),
         Verdict::Broken(why, witnesses) => {
             for line in format!("check {name}: {why}").lines() {

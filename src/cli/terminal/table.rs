@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use super::mask;
+use super::{mask, streams};
 use crate::report::wrap;
 
 /// No column is wrapped to less.
@@ -37,8 +37,8 @@ pub fn print_titled(
         let titles = titles.iter().take(first.len());
         rows.insert(0, titles.map(|it| (it.to_string(), GREEN)).collect());
     }
-    if let Some((_, columns)) = console::Term::stdout().size_checked() {
-        rows = fit(&rows, columns.into());
+    if let Some(columns) = streams::columns() {
+        rows = fit(&rows, columns);
     }
     print(&rows, colours, out)
 }

@@ -1,6 +1,7 @@
 //! Chooses one record for each shard, and decides whether they are of the same test.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 
 use banquet_core::record::Provenance;
 use banquet_core::verdict::Ended;
@@ -38,27 +39,24 @@ impl<'a> Choice<'a> {
                 continue;
             };
             for (other_path, other) in &known {
-                if let Some(difference) = find_difference(other, tested) {
-                    return Err(format!(
-                        "the records are not of the same test: they have {difference}\n{other_path}\n{path}"
-                    ));
-                }
+                refuse_difference((other_path, other), (&path, tested))?;
                 choice
                     .warnings
                     .extend(find_doubt(other, tested).map(Into::into));
             }
             known.push((path, tested.clone()));
         }
-        for (path, tested) in known
+        let foreign = known
             .iter()
-            .filter(|it| it.1.build.is_some() && current.build.is_some())
-        {
+            .filter(|it| current.build.is_some() && it.1.build != current.build);
+        for (path, tested) in foreign {
             let (build, own) = (shown(tested.build.as_ref()), shown(current.build.as_ref()));
-            if build != own && tested.pipeline == current.pipeline {
+            if tested.build.is_some() && tested.pipeline == current.pipeline {
                 return Err(format!(
                     "this is build {own}, but {path} is from build {build}; to merge it anyway, set KITCHEN_BUILD_ID={build}"
                 ));
             }
+            choice.warn(format!("This is build {own}, but shards are from another pipeline or from none (build: {build})."));
         }
         choice.check_spread();
         Ok(choice)
@@ -86,14 +84,20 @@ impl<'a> Choice<'a> {
         };
         // Each directory of runs belongs to an agent or a project, whose last result must not be left out.
         let mut stores = BTreeSet::new();
-        let mut latest = shards
+        for (record, _) in shards
             .iter()
-            .filter(|(it, _)| it.is_named || stores.insert(it.path.ancestors().nth(2)));
-        if let Some((other, _)) = latest.find(|(it, _)| !has_same_selection(it)) {
-            let (newest, other) = (shards[0].0.path.display(), other.path.display());
-            return Err(format!(
-                "the records are parts of different selections\n{newest}\n{other}"
-            ));
+            .filter(|(it, _)| it.is_named || stores.insert(it.path.ancestors().nth(2)))
+        {
+            let (first, second) = (record.path.display(), shards[0].0.path.display());
+            if !has_same_selection(record) {
+                return Err(format!(
+                    "the records are parts of different selections\n{first}\n{second}"
+                ));
+            }
+            let both = record.tested.as_ref().zip(shards[0].0.tested.as_ref());
+            if let Some((one, other)) = both.filter(|(one, other)| one.build == other.build) {
+                refuse_difference((&first, one), (&second, other))?;
+            }
         }
         let mut attempts: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (record, shard) in shards.iter().filter(|(it, _)| has_same_selection(it)) {
@@ -106,27 +110,47 @@ impl<'a> Choice<'a> {
             let ((last, shard), name) = (attempts[0], format!("{number}/{}", newest.of));
             let mut starts = shards
                 .iter()
-                .filter_map(|(it, _)| Attempt::beside(&it.path, shard));
-            if !last.is_named && starts.any(|it| Some(it) > last.started) {
+                .filter_map(|(it, _)| Some((it, Attempt::beside(&it.path, shard)?)));
+            if starts.any(|(it, start)| {
+                Some(start) > last.started && !Attempt::has_record(&it.path, shard, start)
+            }) {
                 self.warn(format!(
                     "The last job of shard {name} has left no record. Earlier ones do not count."
                 ));
                 continue;
             }
-            let mut earlier = attempts
-                .iter()
-                .map(|it| it.0)
-                .filter(|it| it.started < last.started);
-            if earlier.any(|it| {
-                it.tested == last.tested
-                    && it.verdict().is_some_and(|it| it.result == Ended::Failed)
-            }) {
-                self.warn(format!(
-                    "Shard {name} was repeated after a failure. Its newest record counts."
-                ));
+            for (earlier, _) in attempts.iter().filter(|it| it.0.started < last.started) {
+                self.check_repetition(earlier, last, &name)?;
             }
             self.records.push(last);
         }
+        Ok(())
+    }
+
+    /// A failure in the same build stays visible, and a weaker test cannot take its place.
+    fn check_repetition(
+        &mut self,
+        earlier: &Candidate,
+        last: &Candidate,
+        name: &str,
+    ) -> Result<(), String> {
+        let [one, other] = [earlier, last].map(|it| it.tested.clone().unwrap_or_default());
+        if one.build != other.build
+            || earlier
+                .verdict()
+                .is_none_or(|it| it.result != Ended::Failed)
+        {
+            return Ok(());
+        }
+        if one.build.is_some() {
+            refuse_difference(
+                (&earlier.path.display(), &one),
+                (&last.path.display(), &other),
+            )?;
+        }
+        self.warn(format!(
+            "Shard {name} was repeated after a failure. Its newest record counts."
+        ));
         Ok(())
     }
 
@@ -150,6 +174,19 @@ impl<'a> Choice<'a> {
 
 fn shown(value: Option<&String>) -> &str {
     value.map_or("none", String::as_str)
+}
+
+/// Each argument has the path of a record, and what that has tested.
+fn refuse_difference(
+    one: (&impl Display, &Provenance),
+    other: (&impl Display, &Provenance),
+) -> Result<(), String> {
+    find_difference(one.1, other.1).map_or(Ok(()), |difference| {
+        Err(format!(
+            "the records are not of the same test: they have {difference}\n{}\n{}",
+            one.0, other.0
+        ))
+    })
 }
 
 fn find_difference(one: &Provenance, other: &Provenance) -> Option<String> {

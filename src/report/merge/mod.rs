@@ -111,7 +111,7 @@ impl Merge {
             let path = input.path.display();
             if let Some(command) = command.filter(|it| !TESTS.contains(&it.as_str())) {
                 return Err(format!(
-                    "{path} is a record of `{command}`, and not of a test"
+                    "{path} is a record of `{command}`, and not of a test; name the directory with all runs instead"
                 ));
             }
             for name in &input.partial {

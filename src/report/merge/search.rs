@@ -82,6 +82,18 @@ impl Attempt {
         )
     }
 
+    /// Whether the job that began at `start` has a record beside `record`, which the user has not named.
+    pub(super) fn has_record(record: &Path, shard: &Shard, start: Timestamp) -> bool {
+        let others = record
+            .ancestors()
+            .nth(2)
+            .and_then(|runs| find_candidates(runs).ok());
+        others
+            .iter()
+            .flatten()
+            .any(|it| it.shard.as_ref() == Some(shard) && it.started >= Some(start))
+    }
+
     /// When the last job for `shard` began in the directory of runs that has `record`.
     pub(super) fn beside(record: &Path, shard: &Shard) -> Option<Timestamp> {
         let path = Self::path(record.ancestors().nth(2)?, shard.number, shard.of);
@@ -113,11 +125,10 @@ pub(super) fn find_candidates(path: &Path) -> io::Result<Vec<Candidate>> {
     let mut found = found.collect::<io::Result<Vec<_>>>()?;
     found.retain(|it| it.is_test() && (it.shard.is_some() || !it.is_exploration()));
     let rank = |it: &Candidate| (it.shard.is_none(), it.is_exploration());
-    let best = found
-        .iter()
-        .map(rank)
-        .min()
-        .ok_or_else(|| io::Error::other("it has no recorded test"))?;
+    let best =
+        found.iter().map(rank).min().ok_or_else(|| {
+            io::Error::other("it has no recorded test in a file RUN/events.ndjson")
+        })?;
     found.retain(|it| rank(it) == best);
     if found[0].shard.is_none() {
         let mut stores = std::collections::HashSet::new();

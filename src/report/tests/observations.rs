@@ -69,14 +69,14 @@ fn report(record: &Path) -> String {
 
 fn live_page(run: &mut LiveRun) -> String {
     run.advance().unwrap();
-    run.sections(true).unwrap().0
+    run.sections(true, "").unwrap().0
 }
 
 #[test]
 fn stored_merged_and_live_pages_show_each_kind_as_text() {
     let (directory, record) = with_timeline(&all_kinds("<x>"));
     let merged = directory.path().join(record::EVENTS);
-    let merge = merge::Merge::read(std::slice::from_ref(&record)).unwrap();
+    let merge = merge::Merge::read(std::slice::from_ref(&record), &Default::default()).unwrap();
     merge.write(&merged).unwrap();
     let live = live_page(&mut LiveRun::open(&record).unwrap());
     for page in [report(&record), report(&merged), live] {

@@ -86,7 +86,13 @@ pub async fn repeat(
     State(server): State<Arc<Server>>,
     Extension(caller): Extension<Caller>,
     Path((project, id)): Path<(String, String)>,
+    body: Bytes,
 ) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
+    if !matches!(body.trim_ascii(), b"" | b"{}") {
+        return Err(ApiError::bad_request(
+            "a repetition takes no options; queue a new run to change them",
+        ));
+    }
     let project = server.project(&project)?;
     let (request, project) =
         blocking(move || Ok((project.repetition(&id, &caller.name)?, project))).await?;

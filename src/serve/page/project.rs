@@ -31,7 +31,9 @@ pub async fn render(
     let (name, limit) = (project.name.clone(), Paging::default().limit as usize);
     let runs = blocking(move || Ok(project.run_page(offset, limit))).await?;
     let clusters = match clusters {
-        None => html! { p.none { "The commits of the webhook have the configuration." } },
+        None => {
+            html! { p.none { "This project only tests pushed commits. Each brings its own kitchen.yml." } }
+        }
         Some(Ok(clusters)) => {
             html! { @for cluster in clusters.iter() { (card(cluster, can_write)) } }
         }
@@ -146,7 +148,7 @@ fn run_table(project: &str, page: &RunPage, offset: usize, limit: usize) -> Mark
                                 " " small { (short(&run.id)) }
                             }
                             td { (status_badge(run)) }
-                            td { @if let Some(at) = run.started { (at.strftime("%Y-%m-%d %H:%M")) } }
+                            td { @if let Some(at) = run.started.or(run.queued) { (at.strftime("%Y-%m-%d %H:%M")) } }
                             td { @if let Some(seconds) = run.seconds { (took(seconds)) } }
                             td { (Text(run.by.as_deref().unwrap_or("command line")))
                                 @if let Some(commit) = &run.commit { " " small { (short(commit)) } }

@@ -115,6 +115,16 @@ impl Git<'_> {
         for name in ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"] {
             command.env_remove(name);
         }
+        // A server that stops answering would hold up the queue until `GIT_LIMIT`.
+        let limits = [
+            ("GIT_HTTP_LOW_SPEED_LIMIT", "1"),
+            ("GIT_HTTP_LOW_SPEED_TIME", "180"),
+        ];
+        command.envs(
+            limits
+                .into_iter()
+                .filter(|it| std::env::var_os(it.0).is_none()),
+        );
         if let Some((token, origin)) = self
             .webhook
             .token

@@ -94,6 +94,9 @@ fn weak_pass_stays_visible_after_its_record_is_removed() {
             (&json!("passed"), &json!(true), &json!(false))
         );
         let id = last["id"].as_str().unwrap().to_owned();
+        server
+            .post(&format!("runs/{id}/repeat"), &json!({"gate": true}))
+            .json(400);
         let repeated = run_path(&server.post(&format!("runs/{id}/repeat"), &json!({})));
         assert_eq!(server.await_end(&repeated)["repeats"], id);
         ids.push(id);

@@ -117,7 +117,8 @@ fn shard_of_another_build_is_refused() {
     later
         .env("GITHUB_WORKFLOW", "publish")
         .kitchen(&both)
-        .succeeds();
+        .succeeds()
+        .complains("another pipeline");
 }
 
 #[test]
@@ -158,6 +159,7 @@ fn shards_are_found_wherever_they_lie_and_a_repetition_counts() {
 fn refused_job_does_not_pass_with_its_earlier_record() {
     let project = shard(&[FIRST, SECOND]);
     project.kitchen("report --merge .").succeeds();
+    let named = format!("report --merge {}", newest_record(&project).display());
     project.write("kitchen.yml", "suites: [");
     for command in [FIRST, SECOND] {
         project.kitchen(command).exits(3);
@@ -166,6 +168,7 @@ fn refused_job_does_not_pass_with_its_earlier_record() {
             .exits(20)
             .complains("has left no record");
     }
+    project.kitchen(&named).complains("2/2 has left no record");
 }
 
 #[test]
@@ -186,4 +189,25 @@ fn record_without_provenance_merges_with_a_warning() {
     merge(&[&first, &second], "json")
         .succeeds()
         .complains("from an older kitchen");
+}
+
+#[test]
+fn shard_of_another_project_is_no_repetition() {
+    let broken = shard(&[])
+        .file("broken", "")
+        .file("kitchen.local.yml", "verifier: {sleep: 0}");
+    broken.kitchen(FIRST).exits(10);
+    merge(&[&broken, &shard(&[FIRST, SECOND])], "json")
+        .exits(2)
+        .complains("digests");
+}
+
+#[test]
+fn weaker_test_does_not_replace_a_failure_of_its_build() {
+    let project = shard(&[]).file("broken", "").env("KITCHEN_BUILD_ID", "1");
+    project.kitchen("test --partition 1/1").exits(10);
+    project.kitchen("test --partition 1/1 --until 1").succeeds();
+    merge(&[&project], "json")
+        .exits(2)
+        .complains("`test --until 1`");
 }

@@ -56,7 +56,7 @@ fn file_that_is_not_a_report_is_kept() {
 #[test]
 fn title_of_a_wait_names_no_port_if_its_members_have_different_ones() {
     for (port, expected) in [(7000, true), (8080, false)] {
-        let project = crate::serve::shop("wait db web");
+        let project = crate::serve::shop("{step: run, command: 'false'}, wait db web");
         let suites =
             format!("{{name: db, ready: {{port: 7000}}}}, {{name: web, ready: {{port: {port}}}}}");
         project.write(
@@ -65,11 +65,7 @@ fn title_of_a_wait_names_no_port_if_its_members_have_different_ones() {
                 .read("kitchen.yml")
                 .replace("{name: db}, {name: web}", &suites),
         );
-        let summary = project
-            .kitchen("test --until 1")
-            .succeeds()
-            .prints("wait db web")
-            .out;
+        let summary = project.kitchen("test").exits(10).prints("wait db web").out;
         assert_eq!(
             summary.contains("wait db web port 7000"),
             expected,

@@ -17,6 +17,9 @@ const LONGEST_COPY: u64 = 16 << 20;
 const MAX_FILES: usize = 1000;
 const MAX_BYTES: usize = 128 << 20;
 
+/// A short text in an old encoding can have so many.
+const FEW_ODD_CHARACTERS: usize = 8;
+
 const LIST_EXTENSION: &str = "list";
 const NOT_TEXT: &str = "[This file is not text, so its secrets cannot be masked. It is in the directory of the run.]\n";
 
@@ -101,7 +104,7 @@ fn read_end(path: &Path, limit: u64) -> io::Result<String> {
     let text = text::decode_lossy(&bytes).replace('\0', "");
     let is_odd =
         |it: &char| *it == '\u{FFFD}' || (it.is_control() && !"\t\n\r\x08\x1b".contains(*it));
-    if text.chars().filter(is_odd).count() > text.chars().count() / 10 {
+    if text.chars().filter(is_odd).count() > (text.chars().count() / 10).max(FEW_ODD_CHARACTERS) {
         return Ok(NOT_TEXT.into());
     }
     if skipped == 0 {

@@ -1,11 +1,7 @@
 //! What a run has tested, and how strictly. It is the key `tested` in the header of its record.
 
-use std::path::Path;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use super::reader::first_lines;
 
 /// What a run has tested, and how strictly.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -29,16 +25,6 @@ pub struct Provenance {
 }
 
 impl Provenance {
-    /// That of the record at `path`. Records of earlier releases have none.
-    pub fn read(path: &Path) -> Option<Self> {
-        #[derive(Deserialize)]
-        struct FirstLine {
-            tested: Provenance,
-        }
-        let line = first_lines(path, 1).pop()?;
-        Some(serde_json::from_str::<FirstLine>(&line).ok()?.tested)
-    }
-
     /// `gate` or `partial`, unless it is an ordinary run.
     pub fn mode(&self) -> Option<&'static str> {
         let partial = (!self.partial.is_empty()).then_some("partial");

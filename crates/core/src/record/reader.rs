@@ -8,6 +8,7 @@ use serde::Deserialize;
 use super::legacy::{self, Translator};
 use super::parts::{self, Joined};
 use super::printed::{MARK, Printed};
+use super::provenance::Provenance;
 use super::{Header, VERSION};
 use crate::event::{Event, EventKind};
 use crate::state::{Format, NewerFormat};
@@ -71,6 +72,18 @@ pub(super) fn first_lines(path: &Path, count: usize) -> Vec<String> {
     let file = parts::open(&first(path)).unwrap_or_else(|_| Box::new(io::empty()));
     let lines = BufReader::new(file.take(FIRST_LINES_LIMIT)).lines();
     lines.take(count).map_while(Result::ok).collect()
+}
+
+impl Provenance {
+    /// That of the record at `path`. Records of earlier releases have none.
+    pub fn read(path: &Path) -> Option<Self> {
+        #[derive(Deserialize)]
+        struct FirstLine {
+            tested: Provenance,
+        }
+        let line = first_lines(path, 1).pop()?;
+        Some(serde_json::from_str::<FirstLine>(&line).ok()?.tested)
+    }
 }
 
 /// Fails if the header of the record at `path` names a newer format.

@@ -179,6 +179,35 @@ fn operation_that_is_not_used_makes_the_check_undecided() {
 }
 
 #[test]
+fn damaged_last_result_makes_the_check_undecided() {
+    let with = |lines: &str| {
+        judge(
+            SET,
+            &SOUND.replace("MORE", &format!("invoke 2 add k 2\n{lines}")),
+        )
+    };
+    for damaged in [
+        "ok add k 2",
+        "ok2 add k 2",
+        "oretrying\nk 2 add k 2",
+        "ok retrying\n2 add k 2",
+        r#"{"type":"success","process":2}"#,
+        r#"{"status":"ok","process":2}"#,
+        r#"{"type":"ok","thread":2}"#,
+        r#"{"type":"ok","proc"#,
+        r#"{"ty"#,
+    ] {
+        assert!(with(damaged).starts_with("undecided"), "{damaged}");
+        assert_eq!(
+            with(&format!("{damaged}\nfail 2 add k 2")),
+            "holds 1",
+            "{damaged}"
+        );
+    }
+    assert_eq!(with("still waiting"), "holds 1");
+}
+
+#[test]
 fn copies_in_a_log_are_harmless() {
     let logged = String::from_iter(SOUND.lines().map(|it| format!("DEBUG {it}\n{it}\n")));
     assert_eq!(judge(SET, &logged), "holds 1");

@@ -67,6 +67,7 @@ pub(super) async fn built_in(
     timeout: Duration,
 ) -> Result<(), Failure> {
     let (began, history, name) = (reader.began, reader.input.into_history(), check.name());
+    let open = history.describe_open_operations();
     let last_change = cx.evidence().last_change();
     let unseen = last_change.filter(|(at, _)| *at >= began && !check.reads_since(&history, *at));
     let (started, dropped) = (Instant::now(), CancellationToken::new());
@@ -93,7 +94,7 @@ pub(super) async fn built_in(
                 cx.evidence().add_fact(Fact::StaleReads(description));
             }
             cx.report()
-                .note(format!("check {name} holds for {count} operations"))
+                .note(format!("check {name} holds for {count} operations{open}"))
                 .await;
             Ok(())
         }
