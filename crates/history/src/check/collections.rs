@@ -32,7 +32,11 @@ pub(super) fn queue(all: &[&Operation]) -> Verdict {
     let count = lost.len();
     let mut taken: HashMap<&str, isize> = HashMap::new();
     for dequeue in [acknowledged(all, "dequeue"), acknowledged(all, "drain")].concat() {
-        for value in dequeue.values() {
+        let values = match dequeue.name() {
+            "drain" => dequeue.values().collect(),
+            _ => vec![dequeue.value()],
+        };
+        for value in values {
             if !attempted.contains(value) {
                 return Verdict::broken(
                     format!("{value} was dequeued, but nobody enqueued it"),

@@ -134,6 +134,16 @@ fn keys_in_values_are_checked_apart() {
 }
 
 #[test]
+fn dequeue_without_a_value_takes_nil() {
+    for (name, expected) in [("dequeue", "holds"), ("drain", "broken")] {
+        let history =
+            format!("invoke 1 enqueue q nil\nok 1 enqueue q\ninvoke 1 {name} q\nok 1 {name} q");
+        let verdict = judge(Model::Keys(Check::Queue), &history);
+        assert!(verdict.starts_with(expected), "{name}: {verdict}");
+    }
+}
+
+#[test]
 fn drain_takes_several_values() {
     let start = "invoke 1 enqueue q 1\nok 1 enqueue q\ninvoke 1 enqueue q 2\nok 1 enqueue q\ninvoke 1 drain q\n";
     for (end, expected) in [
