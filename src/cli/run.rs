@@ -22,7 +22,7 @@ use crate::cli::runtime::runtime;
 use crate::cli::terminal::{places, show};
 use crate::cli::{approval, provenance, records};
 use crate::report::compose::ComposeScreen;
-use crate::report::merge::Attempt;
+use crate::report::merge::store_attempt;
 use crate::report::{self, Format, Level, Style};
 
 /// A plan that can run, with the options of the run and of its reports.
@@ -272,7 +272,7 @@ pub fn forget_reports(reporting: &args::Reporting) {
 pub fn note_attempt(part: Option<super::partition::Part>) {
     if let Some((part, runs)) = part.zip(records::open().ok()) {
         // Without the directory, there is no earlier record.
-        let _ = Attempt::note(runs.directory(), part.number, part.of);
+        let _ = store_attempt(runs.directory(), part.number, part.of);
     }
 }
 

@@ -461,16 +461,8 @@ impl Report {
             return;
         }
         // Without a record there is still the verdict, without output.
-        let mut reported = reported.unwrap_or_else(|| Replay {
-            path: None,
-            progress: self.progress.clone(),
-            verdict,
-            outputs: outputs::Outputs::default(),
-            ending: record::Ending::default(),
-            program: self.options.program.clone(),
-            link_base: PathBuf::new(),
-            file_url: None,
-            tested: None,
+        let mut reported = reported.unwrap_or_else(|| {
+            Replay::without_record(verdict, self.progress.clone(), &self.options.program)
         });
         for (format, path) in std::mem::take(&mut self.options.files) {
             reported.link_from(format, Some(&path));

@@ -31,6 +31,21 @@ pub struct Replay {
 }
 
 impl Replay {
+    /// Creates a replay that has no record and no output.
+    pub(super) fn without_record(verdict: Verdict, progress: Progress, program: &str) -> Self {
+        Self {
+            path: None,
+            progress,
+            verdict,
+            outputs: Outputs::default(),
+            ending: Ending::default(),
+            program: program.into(),
+            link_base: PathBuf::new(),
+            file_url: None,
+            tested: None,
+        }
+    }
+
     /// Reads the record at `path`. Fails if it has a newer format, or if it is damaged and the rest
     /// shows no failure: the failure may be in what was lost.
     pub fn read(path: &Path) -> io::Result<Self> {

@@ -7,6 +7,7 @@ mod connections;
 mod error;
 mod guard;
 mod hosts;
+mod links;
 mod listener;
 mod metrics;
 pub mod model;

@@ -36,6 +36,8 @@ pub struct Operation {
     /// The values of the line `invoke`, if it has some and `text` has those of `ok`.
     request: Option<Box<str>>,
     pub outcome: Outcome,
+    /// Whether it failed because of another operation.
+    is_conflict: bool,
     /// The times of its two lines, in the unit of [`History::add`].
     pub times: (u64, u64),
     /// The number of its first line.
@@ -55,6 +57,7 @@ impl Operation {
             respelled: None,
             request: None,
             outcome: Outcome::Info,
+            is_conflict: false,
             times: (at, at),
             call: number,
             end: usize::MAX,
@@ -62,10 +65,12 @@ impl Operation {
         }
     }
 
-    fn complete(&mut self, line: &Line<'_>, at: u64, number: usize) {
+    fn complete(&mut self, text: &str, line: &Line<'_>, at: u64, number: usize) {
         (self.times.1, self.closed) = (at, number);
         if line.kind == Some(Kind::Fail) {
             self.outcome = Outcome::Fail;
+            self.is_conflict =
+                self.name() == "cas" || (self.name() == TRANSACTION && text.contains("conflict"));
         }
         if line.kind != Some(Kind::Ok) {
             return;
@@ -83,6 +88,16 @@ impl Operation {
     /// Such as `read` or `add`.
     pub fn name(&self) -> &str {
         &self.text[self.starts[0] as usize..self.starts[1] as usize - 1]
+    }
+
+    /// Whether it succeeded or met a conflict, which a healthy store reports too.
+    pub fn is_answered(&self) -> bool {
+        self.outcome == Outcome::Ok || self.is_conflict
+    }
+
+    /// Whether the store counts as available. Clients print `fail` for an empty queue too.
+    pub fn shows_availability(&self) -> bool {
+        self.is_answered() || (self.outcome == Outcome::Fail && self.name() == "dequeue")
     }
 
     pub(crate) fn process(&self) -> &str {
@@ -333,7 +348,7 @@ impl History {
             .filter(|it| name.is_none_or(|name| it.name() == name))
             .filter(|it| key.is_none_or(|key| it.key() == key) || has_reason(it))
             .ok_or_else(|| wrong("has no `invoke` of the same operation and key before it"))?;
-        operation.complete(parsed, at, self.lines);
+        operation.complete(line, parsed, at, self.lines);
         Ok(Some(operation))
     }
 }

@@ -6,7 +6,7 @@ use crate::history::History;
 use crate::line::TRANSACTION;
 use crate::transactions::{self, Isolation};
 
-/// What a history is checked against.
+/// A consistency model that a history must satisfy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Model {
@@ -48,7 +48,7 @@ impl Model {
         }
     }
 
-    /// As [`Check::run`]. The reason of a broken history may have several lines.
+    /// Checks a history like [`Check::run`]. The reason of a broken history may have several lines.
     pub fn run(self, history: &History, give_up: &dyn Fn() -> bool) -> Verdict {
         match self {
             Self::Keys(check) => check.run(history, give_up),
@@ -58,7 +58,7 @@ impl Model {
         }
     }
 
-    /// As [`Check::reads_since`]. Of transactions, one read is enough.
+    /// Looks for final reads like [`Check::reads_since`]. Transactions need only one.
     pub fn reads_since(self, history: &History, moment: u64) -> bool {
         match self {
             Self::Keys(check) => check.reads_since(history, moment),

@@ -29,9 +29,8 @@ impl Splitter {
         if self.open.as_ref().is_some_and(|it| it.is_cut_off_by(line)) {
             self.finish();
         }
-        let has_bracket = self.has_open_bracket || !line.trim_start().starts_with('{');
         if self.open.is_none()
-            && !has_bracket
+            && !self.has_open_bracket
             && parse_map(line.trim()).is_some_and(|it| it.is_complete)
         {
             return self.pieces.push_back((self.line_count, line.into()));

@@ -182,21 +182,24 @@ pub(crate) fn named_process(text: &str) -> Option<Cow<'_, str>> {
     Some(unquote(process).unwrap_or(process.into()))
 }
 
-/// For each word of `text`, the rest read as an operation. It has a type if that word ends with one.
+/// Reads the rest of `text` as an operation after each word that ends with a type, such as `ok`.
 fn embedded_lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     let mut rest = text;
-    std::iter::from_fn(move || {
+    let words = std::iter::from_fn(move || {
         let (word, after) = rest.trim_start().split_once(char::is_whitespace)?;
         rest = after;
+        Some((word, after))
+    });
+    words.filter_map(|(word, after)| {
         let word = word.trim_end_matches(|it: char| it.is_ascii_punctuation());
         let kind = Kind::NAMES.into_iter().find_map(|(name, kind)| {
             let end = word.get(word.len().checked_sub(name.len())?..)?;
             let is_english = word.ends_with("ook");
             (end.eq_ignore_ascii_case(name) && !is_english).then_some(kind)
-        });
+        })?;
         Some(Line {
-            kind,
-            has_log_level: kind.is_none() || word.ends_with("INFO"),
+            kind: Some(kind),
+            has_log_level: word.ends_with("INFO"),
             ..Line::after_type(after)
         })
     })

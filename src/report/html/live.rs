@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use banquet_core::event::Event;
-use banquet_core::record::{Ending, Follower};
+use banquet_core::record::Follower;
 use banquet_core::verdict::Verdict;
 use banquet_core::verdict::progress::Progress;
 use maud::{Markup, html};
@@ -14,7 +14,6 @@ use super::log::Gathered;
 use super::markup::{Clock, section};
 use super::observations::Observations;
 use super::{failures, steps, timeline, traffic, warnings};
-use crate::report::outputs::Outputs;
 use crate::report::replay::Replay;
 
 /// The seconds on the timeline of a run that has just begun.
@@ -42,17 +41,7 @@ impl LiveRun {
         Ok(Self {
             path: path.into(),
             follower: Follower::open(path)?,
-            replay: Replay {
-                path: None,
-                verdict: Verdict::of(&progress),
-                progress,
-                outputs: Outputs::default(),
-                ending: Ending::default(),
-                program: "kitchen".into(),
-                link_base: PathBuf::new(),
-                file_url: None,
-                tested: None,
-            },
+            replay: Replay::without_record(Verdict::of(&progress), progress, "kitchen"),
             plots: Plots::default(),
             observations: Observations::default(),
             horizon,

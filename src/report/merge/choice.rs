@@ -7,7 +7,7 @@ use banquet_core::record::Provenance;
 use banquet_core::verdict::Ended;
 use jiff::SignedDuration;
 
-use super::search::{Attempt, Candidate};
+use super::search::Candidate;
 
 /// Without an id of the build, shards that began further apart get a warning.
 const USUAL_SPREAD: SignedDuration = SignedDuration::from_hours(6);
@@ -86,7 +86,7 @@ impl<'a> Choice<'a> {
         let mut stores = BTreeSet::new();
         for (record, _) in shards
             .iter()
-            .filter(|(it, _)| it.is_named || stores.insert(it.path.ancestors().nth(2)))
+            .filter(|(it, _)| it.is_named || stores.insert(it.runs_directory()))
         {
             let (first, second) = (record.path.display(), shards[0].0.path.display());
             if !has_same_selection(record) {
@@ -110,9 +110,9 @@ impl<'a> Choice<'a> {
             let ((last, shard), name) = (attempts[0], format!("{number}/{}", newest.of));
             let mut starts = shards
                 .iter()
-                .filter_map(|(it, _)| Some((it, Attempt::beside(&it.path, shard)?)));
+                .filter_map(|(it, _)| Some((it, it.last_attempt(shard)?)));
             if starts.any(|(it, start)| {
-                Some(start) > last.started && !Attempt::has_record(&it.path, shard, start)
+                Some(start) > last.started && !it.is_attempt_recorded(shard, start)
             }) {
                 self.warn(format!(
                     "The last job of shard {name} has left no record. Earlier ones do not count."

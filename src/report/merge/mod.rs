@@ -19,7 +19,7 @@ use super::ending::MERGED;
 use super::html::observations::{TIMELINE, open_timeline};
 use super::replay::Replay;
 use choice::Choice;
-pub use search::Attempt;
+pub use search::store_attempt;
 use search::{Candidate, TESTS, find_candidates};
 
 /// The record of one shard.
@@ -37,7 +37,7 @@ pub struct Merge {
     inputs: Vec<Input>,
     /// The clusters, instances or shards without a result, each with the reason.
     pub missing: Vec<(String, String)>,
-    /// What the reader of the report should know.
+    /// Messages for the reader of the report.
     pub warnings: Vec<String>,
 }
 
@@ -84,7 +84,7 @@ impl Merge {
         Ok(merge)
     }
 
-    /// What all shards have tested, if each of them says so.
+    /// The provenance of the shards, if each of them records one.
     pub fn provenance(&self) -> Option<Provenance> {
         let all: Option<Vec<_>> = self.inputs.iter().map(|it| it.tested.as_ref()).collect();
         all?.into_iter().max_by_key(|it| it.partial.len()).cloned()

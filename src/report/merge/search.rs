@@ -17,7 +17,7 @@ pub(super) const TESTS: [&str; 3] = ["test", "verify", "explore"];
 const MAX_DEPTH: usize = 10;
 const SKIPPED: [&str; 2] = [".git", "node_modules"];
 
-/// What the first lines of a record say.
+/// A record that may be merged, described by its first lines.
 pub(super) struct Candidate {
     pub path: PathBuf,
     pub started: Option<Timestamp>,
@@ -48,6 +48,28 @@ impl Candidate {
         Entry::of(self.path.parent()?.into())?.verdict()
     }
 
+    /// The directory of runs that holds this record.
+    pub fn runs_directory(&self) -> Option<&Path> {
+        self.path.ancestors().nth(2)
+    }
+
+    /// The start of the last job for `shard` in the same directory of runs.
+    pub fn last_attempt(&self, shard: &Shard) -> Option<Timestamp> {
+        let path = attempt_path(self.runs_directory()?, shard.number, shard.of);
+        std::fs::read_to_string(path).ok()?.parse().ok()
+    }
+
+    /// Whether the same directory has a record of the job that began at `start`, named or not.
+    pub fn is_attempt_recorded(&self, shard: &Shard, start: Timestamp) -> bool {
+        let others = self
+            .runs_directory()
+            .and_then(|runs| find_candidates(runs).ok());
+        others
+            .iter()
+            .flatten()
+            .any(|it| it.shard.as_ref() == Some(shard) && it.started >= Some(start))
+    }
+
     fn is_exploration(&self) -> bool {
         self.tested
             .as_ref()
@@ -66,42 +88,19 @@ impl Candidate {
     }
 }
 
-/// The last start of a shard in one directory of runs. A run that is refused leaves only this.
-pub struct Attempt;
-
-impl Attempt {
-    fn path(runs: &Path, number: usize, of: usize) -> PathBuf {
-        runs.join(format!(".shard-{number}-of-{of}"))
-    }
-
-    /// Call it before the configuration is read.
-    pub fn note(runs: &Path, number: usize, of: usize) -> io::Result<()> {
-        banquet_sdk_tools::private::write(
-            &Self::path(runs, number, of),
-            Timestamp::now().to_string().as_bytes(),
-        )
-    }
-
-    /// Whether the job that began at `start` has a record beside `record`, which the user has not named.
-    pub(super) fn has_record(record: &Path, shard: &Shard, start: Timestamp) -> bool {
-        let others = record
-            .ancestors()
-            .nth(2)
-            .and_then(|runs| find_candidates(runs).ok());
-        others
-            .iter()
-            .flatten()
-            .any(|it| it.shard.as_ref() == Some(shard) && it.started >= Some(start))
-    }
-
-    /// When the last job for `shard` began in the directory of runs that has `record`.
-    pub(super) fn beside(record: &Path, shard: &Shard) -> Option<Timestamp> {
-        let path = Self::path(record.ancestors().nth(2)?, shard.number, shard.of);
-        std::fs::read_to_string(path).ok()?.parse().ok()
-    }
+fn attempt_path(runs: &Path, number: usize, of: usize) -> PathBuf {
+    runs.join(format!(".shard-{number}-of-{of}"))
 }
 
-/// `path` is a record, the directory of a run, or a directory with runs at any depth. Of those, all shards
+/// Stores the start of a shard. Call it before the configuration is read: a refused run leaves only this.
+pub fn store_attempt(runs: &Path, number: usize, of: usize) -> io::Result<()> {
+    banquet_sdk_tools::private::write(
+        &attempt_path(runs, number, of),
+        Timestamp::now().to_string().as_bytes(),
+    )
+}
+
+/// `path` is a record, the directory of a run, or a directory with runs below it. Of those, all shards
 /// of tests count, or else those of explorations, or else the newest test. The result is never empty.
 pub(super) fn find_candidates(path: &Path) -> io::Result<Vec<Candidate>> {
     if std::fs::metadata(path)?.is_file() {
@@ -132,7 +131,7 @@ pub(super) fn find_candidates(path: &Path) -> io::Result<Vec<Candidate>> {
     found.retain(|it| rank(it) == best);
     if found[0].shard.is_none() {
         let mut stores = std::collections::HashSet::new();
-        found.retain(|it| stores.insert(it.path.ancestors().nth(2).map(Path::to_owned)));
+        found.retain(|it| stores.insert(it.runs_directory().map(Path::to_owned)));
     }
     Ok(found)
 }

@@ -10,7 +10,7 @@ pub mod request;
 mod routes;
 mod runs;
 
-pub use reports::{file_link, report_link};
+pub use reports::report_link;
 pub use routes::Route;
 pub use runs::Paging;
 

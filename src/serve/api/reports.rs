@@ -17,6 +17,7 @@ use super::request::parse_query;
 use crate::report::plain_log::PlainLog;
 use crate::report::{Format, Replay};
 use crate::serve::error::{ApiError, JSON};
+use crate::serve::links::file_link;
 use crate::serve::server::Server;
 use crate::serve::threads::blocking;
 use crate::serve::tokens::are_equal;
@@ -88,15 +89,6 @@ pub fn report_link(server: &Server, project: &str, run: &str) -> String {
     let signature = sign(server, project, run, until);
     let (project, run) = (url_component(project), url_component(run));
     format!("report?project={project}&run={run}&until={until}&signature={signature}")
-}
-
-/// With the name of a collected file at its end, a link to the page, which has the token.
-pub fn file_link(project: &str, run: &str) -> String {
-    format!(
-        "./?project={}&run={}&file=",
-        url_component(project),
-        url_component(run)
-    )
 }
 
 fn sign(server: &Server, project: &str, run: &str, until: i64) -> String {

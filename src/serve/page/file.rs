@@ -3,9 +3,9 @@
 use banquet_sdk_tools::encoding::url_component;
 use maud::{Markup, html};
 
-use super::labels::{run_link, short};
+use super::labels::short;
 use crate::report::html::markup::Text;
-use crate::serve::api::file_link;
+use crate::serve::links::{file_link, run_link};
 use crate::serve::project::Project;
 use crate::serve::server::Server;
 

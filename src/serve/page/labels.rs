@@ -1,18 +1,9 @@
 //! How the views name projects and runs.
 
-use banquet_sdk_tools::encoding::url_component;
 use maud::{Markup, html};
 
 use crate::report::{SHORT, pass_label};
 use crate::serve::model::{RunSummary, Status};
-
-pub fn project_link(project: &str) -> String {
-    format!("?project={}", url_component(project))
-}
-
-pub fn run_link(project: &str, id: &str) -> String {
-    format!("{}&run={}", project_link(project), url_component(id))
-}
 
 /// The beginning of an id or a commit.
 pub fn short(id: &str) -> String {

@@ -23,7 +23,7 @@ use super::threads::blocking;
 use super::tokens::Caller;
 use crate::report::html::STYLE;
 use crate::report::html::markup::Text;
-use labels::project_link;
+use crate::serve::links::project_link;
 
 /// The timeline of the report places its bars with `style` attributes.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; \

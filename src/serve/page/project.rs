@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use maud::{Markup, html};
 
-use super::labels::{project_link, run_link, run_title, short, status_badge};
+use super::labels::{run_title, short, status_badge};
 use super::network::{self, Node};
 use crate::report::html::markup::{Text, section, took};
 use crate::serve::api::Paging;
 use crate::serve::error::ApiError;
+use crate::serve::links::{project_link, run_link};
 use crate::serve::model::{ClusterKind, ClusterView, Member, RunPage};
 use crate::serve::project::Project;
 use crate::serve::threads::blocking;

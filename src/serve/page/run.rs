@@ -8,12 +8,13 @@ use banquet_core::verdict::text::path;
 use banquet_core::verdict::{Fault, Verdict};
 use maud::{Markup, html};
 
-use super::labels::{run_link, run_title, short, status_badge, status_label};
+use super::labels::{run_title, short, status_badge, status_label};
 use super::network::{self, Node};
 use crate::report::html::live::LiveRun;
 use crate::report::html::markup::{Text, section, took};
-use crate::serve::api::{file_link, report_link};
+use crate::serve::api::report_link;
 use crate::serve::error::ApiError;
+use crate::serve::links::{file_link, run_link};
 use crate::serve::model::{FaultKind, FaultView, Member, PendingApproval, RunSummary, Status};
 use crate::serve::project::Project;
 use crate::serve::server::Server;

@@ -4,13 +4,13 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use banquet_core::verdict::text::count_of;
-use banquet_sdk_tools::encoding::url_component;
 use banquet_sdk_tools::http::Tls;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::provider::{Client, CommitStatus};
 use crate::report::pass_label;
+use crate::serve::links::run_link;
 use crate::serve::model::Status;
 use crate::serve::project::Project;
 use crate::serve::project::request::Request;
@@ -172,10 +172,9 @@ impl Reporter<'_> {
             },
             description: describe(run),
             link: format!(
-                "{}?project={}&run={}",
+                "{}{}",
                 self.server.url(),
-                url_component(&self.project.name),
-                run.id
+                run_link(&self.project.name, &run.id)
             ),
         }
     }

@@ -1,4 +1,4 @@
-//! What the API says about a run: its strictness, its weak passes and its files.
+//! Tests the strictness, weak passes and files that the API reports for a run.
 
 use std::io::Write;
 use std::net::TcpStream;

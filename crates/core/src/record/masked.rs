@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use banquet_sdk_tools::files::{if_exists, walk};
 use banquet_sdk_tools::{Secrets, os, private, text};
 
-/// Of a longer file, only the end is copied.
+/// The size limit of a copy, in bytes. The copy of a longer file has its end.
 const LONGEST_COPY: u64 = 16 << 20;
 
 /// The limits for one collected directory.
@@ -23,7 +23,7 @@ const FEW_ODD_CHARACTERS: usize = 8;
 const LIST_EXTENSION: &str = "list";
 const NOT_TEXT: &str = "[This file is not text, so its secrets cannot be masked. It is in the directory of the run.]\n";
 
-/// What can be shown of a collected path.
+/// The content of a collected path that is safe to show.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct MaskedCopy {

@@ -1,9 +1,9 @@
-//! What a run has tested, and how strictly. It is the key `tested` in the header of its record.
+//! The inputs and the strictness of a run. They are the key `tested` in the header of its record.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What a run has tested, and how strictly.
+/// The inputs and the strictness of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[non_exhaustive]

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::history::Operation;
+use crate::history::{Operation, Outcome};
 use crate::line::{DEFAULT_KEY, has_result};
 use crate::syntax::{is_nil, list_items, unquote};
 
@@ -29,7 +29,7 @@ pub(crate) fn split_keys(operations: &[Operation]) -> Result<Cow<'_, [Operation]
 fn requested_values(operation: &Operation) -> &str {
     match operation.request() {
         Some(request) => request,
-        None if operation.is_ok(operation.name()) && has_result(operation.name()) => "",
+        None if operation.outcome == Outcome::Ok && has_result(operation.name()) => "",
         None => operation.printed_values(),
     }
 }

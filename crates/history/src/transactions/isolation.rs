@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What a database promises about concurrent transactions.
+/// The isolation level that a database promises for concurrent transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Isolation {

@@ -69,20 +69,21 @@ pub(super) async fn built_in(
     let (began, history, name) = (reader.began, reader.input.into_history(), check.name());
     let open = history.describe_open_operations();
     let last_change = cx.evidence().last_change();
-    let unseen = last_change.filter(|(at, _)| *at >= began && !check.reads_since(&history, *at));
     let (started, dropped) = (Instant::now(), CancellationToken::new());
     let _guard = dropped.clone().drop_guard();
     let verdict = tokio::task::spawn_blocking(move || {
         let verdict = check.run(&history, &|| {
             dropped.is_cancelled() || started.elapsed() > timeout
         });
-        (verdict, check.describe_stale_reads(&history))
+        let unseen =
+            last_change.filter(|(at, _)| *at >= began && !check.reads_since(&history, *at));
+        (verdict, unseen, check.describe_stale_reads(&history))
     });
     let undecided = |why: String| {
         Failure::new(Cause::Verify, format!("check {name} is undecided: {why}"))
             .hint("A workload should read everything once more when its input ends.")
     };
-    let (verdict, stale_reads) = verdict
+    let (verdict, unseen, stale_reads) = verdict
         .await
         .map_err(|error| Failure::new(Cause::Internal, error.to_string()))?;
     match verdict {

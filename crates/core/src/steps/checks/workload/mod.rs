@@ -34,7 +34,7 @@ pub(crate) struct AddedKeys {
     isolation: Option<Isolation>,
 }
 
-/// What judges the history.
+/// The check that is applied to the history.
 enum Judge<'a> {
     BuiltIn(Model),
     Command(&'a str),

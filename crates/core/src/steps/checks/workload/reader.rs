@@ -203,7 +203,7 @@ impl<'a> Reader<'a> {
                 if operation.outcome == Outcome::Ok {
                     self.start_steps(scope);
                 }
-                self.count(&operation, &text).await;
+                self.count(&operation).await;
             }
         }
         Ok(())
@@ -222,25 +222,21 @@ impl<'a> Reader<'a> {
         .map_err(unwritten)
     }
 
-    /// Adds an operation that `line` has completed to the plots and to the availability.
-    async fn count(&mut self, operation: &Operation, line: &str) {
+    /// Adds a completed operation to the plots and to the availability.
+    async fn count(&mut self, operation: &Operation) {
         let (name, (began, ended)) = (operation.name(), operation.times);
-        let has_failed = operation.outcome == Outcome::Fail;
-        // A store that works refuses these too.
-        let is_conflict =
-            has_failed && (name == "cas" || (name == "txn" && line.contains("conflict")));
-        let is_answer = operation.outcome == Outcome::Ok || is_conflict;
         let sample = Sample {
             number: self.completed,
             planned: began,
             late: 0,
             took: ended.saturating_sub(began),
-            error: (!is_answer).then(|| operation.to_string()),
+            error: (!operation.is_answered()).then(|| operation.to_string()),
         };
-        // Clients print `fail` for an empty queue too.
-        let is_available = is_answer || (has_failed && name == "dequeue");
-        self.operations
-            .add(name, Period::new(began, ended), is_available);
+        self.operations.add(
+            name,
+            Period::new(began, ended),
+            operation.shows_availability(),
+        );
         self.completed += 1;
         self.record.add(sample).await;
     }

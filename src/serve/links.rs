@@ -1,0 +1,16 @@
+//! Relative links to the server's page.
+
+use banquet_sdk_tools::encoding::url_component;
+
+pub fn project_link(project: &str) -> String {
+    format!("?project={}", url_component(project))
+}
+
+pub fn run_link(project: &str, id: &str) -> String {
+    format!("{}&run={}", project_link(project), url_component(id))
+}
+
+/// The link to a collected file, up to its name. It leads to the page, which has the token.
+pub fn file_link(project: &str, id: &str) -> String {
+    format!("./{}&file=", run_link(project, id))
+}
