@@ -160,6 +160,9 @@ pub struct Pace {
     /// For `kitchen serve`: `--gate` for `converge` and `verify`
     #[arg(long, hide = true, requires = "served")]
     pub served_gate: bool,
+    /// For `kitchen serve`: the user who asked for the run
+    #[arg(long, hide = true, requires = "served", value_name = "NAME")]
+    pub served_for: Option<String>,
     #[command(flatten)]
     pub split: Split,
     /// How it is reported.

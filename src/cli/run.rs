@@ -35,6 +35,8 @@ pub struct Run {
     pub out: Box<dyn Write + Send>,
     /// The options that leave out a part of the test, for the record.
     partial: Vec<String>,
+    /// The user who asked the server for it.
+    by: Option<String>,
 }
 
 /// Runs `command` with the default options of a plan.
@@ -101,6 +103,7 @@ impl Run {
             report: show::options(common, concurrency, &session.project().kitchen()),
             out: Box::new(io::stdout()),
             partial: Vec::new(),
+            by: None,
         }
     }
 
@@ -174,6 +177,7 @@ impl Run {
         };
         run.control.id = Some(RunId::parse(id).map_err(|it| CliError::invalid(it.to_string()))?);
         run.control.record_directory.clone_from(&pace.served);
+        run.by = pace.served_for.as_deref().map(provenance::for_header);
         run.control.is_stopped_by_signals = true;
         run.control.is_signalled_last = super::runtime::is_signalled_last();
         let is_live = run.report.style == Style::Live;
@@ -197,6 +201,7 @@ impl Run {
             self.plan.command.word(),
         );
         tested.gate = self.options.gate;
+        tested.by = self.by.take();
         tested.partial = self
             .partial
             .iter()

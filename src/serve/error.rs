@@ -5,7 +5,7 @@ use std::fmt::Display;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 pub enum StartError {
     /// An option, or a file that it names, is wrong.
@@ -13,7 +13,7 @@ pub enum StartError {
     System(String),
 }
 
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ApiError {
     #[serde(skip)]
     pub status: StatusCode,
@@ -38,6 +38,10 @@ impl ApiError {
     /// The request is right, but the state of the project or the run does not allow it.
     pub fn conflict(error: impl Display) -> Self {
         Self::new(StatusCode::CONFLICT, error)
+    }
+
+    pub fn unavailable(error: impl Display) -> Self {
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, error)
     }
 
     pub fn internal(error: impl Display) -> Self {
@@ -75,11 +79,13 @@ pub struct Json<T>(pub T);
 impl<T: Serialize> IntoResponse for Json<T> {
     fn into_response(self) -> Response {
         match serde_json::to_string(&self.0) {
-            // In JSON, `<` occurs only in strings. Escaped, it is harmless wherever an answer is pasted.
-            Ok(text) => {
-                ([(header::CONTENT_TYPE, JSON)], text.replace('<', "\\u003c")).into_response()
-            }
+            Ok(text) => json_response(&text),
             Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
         }
     }
+}
+
+/// In JSON, `<` occurs only in strings. Escaped, it is harmless wherever an answer is pasted.
+pub fn json_response(json: &str) -> Response {
+    ([(header::CONTENT_TYPE, JSON)], json.replace('<', "\\u003c")).into_response()
 }

@@ -17,6 +17,7 @@ use tokio::sync::SemaphorePermit;
 
 use super::connections::{Activity, Busy};
 use super::error::{ApiError, JSON};
+use super::headers::user_name;
 use super::listener::PATIENCE;
 use super::options::PublicUrl;
 use super::server::Server;
@@ -83,13 +84,14 @@ pub async fn authorize(
         let token =
             token.ok_or_else(|| refused("send the header `Authorization: Bearer TOKEN`"))?;
         let caller = server.tokens.find(token.as_bytes());
-        let caller = caller.ok_or_else(|| refused("the token is wrong"))?;
+        let mut caller = caller.ok_or_else(|| refused("the token is wrong"))?;
         if access == Access::Write && caller.is_read_only {
             return Err(ApiError::new(
                 StatusCode::FORBIDDEN,
                 "the token is read-only",
             ));
         }
+        caller.name = user_name(request.headers(), &caller.name)?;
         request.extensions_mut().insert(caller);
     }
     Ok(next.run(request).await)

@@ -1,6 +1,20 @@
 //! Relative links to the server's page.
 
 use banquet_sdk_tools::encoding::url_component;
+use serde::Deserialize;
+
+pub const SITES_LINK: &str = "?sites";
+
+/// The query of a link.
+#[derive(Deserialize)]
+pub struct Location {
+    pub sites: Option<String>,
+    pub project: Option<String>,
+    pub run: Option<String>,
+    pub file: Option<String>,
+    #[serde(default)]
+    pub offset: u32,
+}
 
 pub fn project_link(project: &str) -> String {
     format!("?project={}", url_component(project))

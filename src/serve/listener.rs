@@ -63,7 +63,7 @@ impl Listener {
     }
 
     /// Dropping the future closes all connections.
-    pub async fn serve(self, router: Router) -> Infallible {
+    pub async fn serve(&self, router: Router) -> Infallible {
         let mut connections = Connections::default();
         loop {
             let Ok((stream, _)) = self.socket.accept().await else {

@@ -61,7 +61,7 @@ pub enum Destroy {
 }
 
 /// A run to queue.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewRun {
     pub command: RunCommand,
@@ -92,12 +92,54 @@ pub struct NewDecision {
     pub comment: Option<String>,
 }
 
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct ProjectView {
-    /// The name of its directory.
+    /// The name of its directory. At a site, `NAME@SITE`.
     pub name: String,
-    /// Why its configuration cannot be read.
+    /// Why its configuration cannot be read, or why its site is out of reach.
     pub error: Option<String>,
+    /// Absent for a project of this server.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
+    /// Absent unless its site is out of reach.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unreachable_since: Option<Timestamp>,
+}
+
+/// A server, as the token of the request sees it.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ServerView {
+    pub version: String,
+    /// Whether the token is read-only.
+    pub read_only: bool,
+    /// The names of its own projects.
+    pub projects: Vec<String>,
+}
+
+/// Another server whose projects this one shows.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+pub struct SiteView {
+    pub name: String,
+    pub url: String,
+    /// None until it has answered, and for a release without support for sites.
+    pub version: Option<String>,
+    /// Why its runs can only be watched.
+    pub read_only_reason: Option<&'static str>,
+    /// The time of its last good answer, or else of the start of this server. None while it answers.
+    pub unreachable_since: Option<Timestamp>,
+    /// Why it is out of reach.
+    pub error: Option<String>,
+    /// The projects of its last good answer.
+    pub projects: Vec<ProjectView>,
+}
+
+/// Whole lines of the observations of a run, from `timeline.jsonl`.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TimelinePiece {
+    /// Empty if there are no more lines yet.
+    pub text: String,
+    /// The `offset` of the next piece.
+    pub next: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -271,7 +313,7 @@ pub struct Strength {
     pub flaky: bool,
 }
 
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RunSummary {
     /// `kitchen report` takes it too.
     pub id: String,
@@ -282,7 +324,8 @@ pub struct RunSummary {
     pub tested: Option<Provenance>,
     pub command: String,
     /// The fields of the request that its command does not use.
-    pub ignored: Vec<&'static str>,
+    #[serde(default)]
+    pub ignored: Vec<String>,
     /// The name of the token that has cancelled it.
     pub cancelled_by: Option<String>,
     /// The id of the run that it repeats.
@@ -293,7 +336,8 @@ pub struct RunSummary {
     pub next_attempt: Option<Timestamp>,
     /// Its clusters and instances. Before it begins, the names that were asked for.
     pub names: Vec<String>,
-    /// The name of the token, or `webhook`. None for a run from the command line.
+    /// The name of the token, `USER via TOKEN` from another server, or `webhook`. None for a run from the
+    /// command line.
     pub by: Option<String>,
     /// The commit that a webhook has named.
     pub commit: Option<String>,
@@ -308,7 +352,7 @@ pub struct RunSummary {
     pub error: Option<String>,
 }
 
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PendingApproval {
     pub number: u32,
     pub cluster: String,
@@ -324,7 +368,7 @@ pub struct RunDetail {
     pub verdict: Option<Verdict>,
 }
 
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RunPage {
     /// The newest first.
     pub runs: Vec<RunSummary>,

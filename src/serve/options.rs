@@ -9,6 +9,7 @@ use std::time::Duration;
 use axum::http::Uri;
 
 pub struct Options {
+    /// If it is empty, the working directory is the project.
     pub projects: Vec<PathBuf>,
     pub listen: Option<SocketAddr>,
     pub token_file: Option<PathBuf>,
@@ -18,6 +19,8 @@ pub struct Options {
     pub public_url: Option<PublicUrl>,
     pub max_queued: usize,
     pub grace: Duration,
+    /// The name of the Lease that chooses the active replica.
+    pub lease: Option<String>,
 }
 
 /// The value of `--public-url`.

@@ -21,9 +21,23 @@ fn page_routes() -> [Route; 4] {
     ]
 }
 
+/// The routes of a replica that waits for the Lease. It is alive, but not ready.
+pub fn standby() -> Router {
+    let refuse = async || ApiError::unavailable("this replica is the standby");
+    Router::new()
+        .route("/healthz", axum::routing::get(api::live))
+        .fallback(refuse)
+}
+
 pub fn build(server: &Arc<Server>) -> Router {
     let mut router = Router::new();
-    for route in api::all_routes().into_iter().chain(page_routes()) {
+    for mut route in api::all_routes().into_iter().chain(page_routes()) {
+        if route.is_relayed() {
+            let media = Vec::from_iter(route.answers.iter().map(|it| it.1));
+            route.handler = route
+                .handler
+                .route_layer(from_fn_with_state((server.clone(), media), api::relay));
+        }
         let authorize = from_fn_with_state((server.clone(), route.access), guard::authorize);
         router = router.route(&route.path, route.handler.route_layer(authorize));
     }

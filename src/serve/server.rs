@@ -5,7 +5,6 @@ use std::io::Write;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use axum::http::StatusCode;
 use banquet_sdk_tools::Secrets;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -15,10 +14,12 @@ use super::metrics::Metrics;
 use super::options::Options;
 use super::project::Project;
 use super::project::request::Request;
+use super::sites::Sites;
 use super::tokens::Tokens;
 
 pub struct Server {
     pub projects: BTreeMap<String, Arc<Project>>,
+    pub sites: Sites,
     pub tokens: Tokens,
     /// The server's own secrets. Those of a project are masked by its processes.
     pub secrets: Secrets,
@@ -40,10 +41,7 @@ impl Server {
 
     pub fn refuse_if_stopping(&self) -> Result<(), ApiError> {
         if self.stopping.is_cancelled() {
-            return Err(ApiError::new(
-                StatusCode::SERVICE_UNAVAILABLE,
-                "the server is stopping",
-            ));
+            return Err(ApiError::unavailable("the server is stopping"));
         }
         Ok(())
     }
@@ -72,12 +70,16 @@ impl Server {
 
     /// Prints a line on standard error.
     pub fn log(&self, text: &str) {
-        let text = self.secrets.mask(text);
-        let lines: Vec<_> = text
-            .lines()
-            .map(|it| crate::report::safe(it, false))
-            .collect();
-        // The server goes on without a reader.
-        let _ = writeln!(std::io::stderr(), "-----> {}", lines.join("\n       "));
+        log(&self.secrets.mask(text));
     }
+}
+
+/// Prints a line without secrets on standard error.
+pub fn log(text: &str) {
+    let lines: Vec<_> = text
+        .lines()
+        .map(|it| crate::report::safe(it, false))
+        .collect();
+    // The server goes on without a reader.
+    let _ = writeln!(std::io::stderr(), "-----> {}", lines.join("\n       "));
 }

@@ -8,6 +8,7 @@ use banquet_yaml::{Dialect, Verbatim};
 use serde::Deserialize;
 
 use super::hosts::{Provider, http_origin};
+use super::sites::settings::SiteSettings;
 
 const LONGEST_FILE: u64 = 1 << 20;
 
@@ -16,6 +17,8 @@ const LONGEST_FILE: u64 = 1 << 20;
 pub struct Settings {
     #[serde(default)]
     pub projects: BTreeMap<String, ProjectSettings>,
+    #[serde(default)]
+    pub sites: BTreeMap<String, SiteSettings>,
 }
 
 #[derive(Default, Deserialize)]
@@ -56,7 +59,11 @@ impl Settings {
         };
         let content = text::read(path, LONGEST_FILE).map_err(|it| it.to_string());
         let settings = content.and_then(|content| Self::parse(&content));
-        settings.map_err(|error| format!("read {}: {error}", path.display()))
+        let mut settings = settings.map_err(|error| format!("read {}: {error}", path.display()))?;
+        for ca in settings.sites.values_mut().filter_map(|it| it.ca.as_mut()) {
+            *ca = path.with_file_name(&ca);
+        }
+        Ok(settings)
     }
 
     fn parse(content: &str) -> Result<Self, String> {
@@ -74,6 +81,7 @@ impl Settings {
         let webhooks = self.projects.values().filter_map(|it| it.webhook.as_ref());
         webhooks
             .flat_map(|it| it.token.iter().chain([&it.secret]))
+            .chain(self.sites.values().map(|it| &it.token))
             .map(String::as_str)
     }
 }

@@ -12,6 +12,9 @@ pub const VARIABLE: &str = "KITCHEN_SERVE_TOKEN";
 /// The name of the token from [`VARIABLE`], and of a generated one.
 const OWNER: &str = "owner";
 
+/// A shorter token is probably a word, and masking it would damage the answers.
+pub const SHORTEST_MASKED: usize = 12;
+
 const LONGEST_FILE: u64 = 1 << 20;
 
 /// Who has sent a request.

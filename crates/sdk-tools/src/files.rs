@@ -91,6 +91,16 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     Ok(())
 }
 
+/// Like [`replace`], and returns when the file would survive the loss of this machine.
+pub fn replace_durably(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let file = write_beside(path, bytes)?;
+    file.as_file().sync_all()?;
+    file.persist(path)?;
+    // Windows and some network file systems cannot sync a directory.
+    let _ = std::fs::File::open(path.parent().unwrap_or(path)).and_then(|it| it.sync_all());
+    Ok(())
+}
+
 /// Creates a file atomically, with mode 0600, and syncs it. Returns false if it exists already.
 pub fn create_new(path: &Path, bytes: &[u8]) -> io::Result<bool> {
     let file = write_beside(path, bytes)?;

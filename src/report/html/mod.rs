@@ -9,7 +9,7 @@ mod health;
 pub(crate) mod live;
 mod log;
 pub(crate) mod markup;
-pub(super) mod observations;
+pub(crate) mod observations;
 mod rate;
 mod steps;
 mod timeline;

@@ -1,25 +1,25 @@
 //! The server-sent events of a run. Each client reads the record at its own pace, so a slow one
 //! holds up neither the run nor another client, and needs only its buffers.
 
-use std::io::{self, Write};
+use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
 use axum::body::Body;
 use axum::extract::{Path, State};
-use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::IntoResponse;
+use axum::http::{HeaderMap, header};
+use axum::response::{IntoResponse, Response};
 use banquet_core::record::{Entry, Follower};
 
 use crate::serve::connections::MOST_STREAMS;
 use crate::serve::error::ApiError;
+use crate::serve::headers::last_event_id;
 use crate::serve::model::Status;
 use crate::serve::project::Project;
 use crate::serve::server::Server;
+use crate::serve::sse::{COMMENT, MEDIA_TYPE, Message};
 use crate::serve::threads::blocking;
-
-pub const MEDIA_TYPE: &str = "text/event-stream";
 
 const POLL_MILLISECONDS: u32 = 50;
 
@@ -35,14 +35,9 @@ pub async fn stream(
     headers: HeaderMap,
 ) -> Result<impl IntoResponse, ApiError> {
     let project = server.project(&project)?;
-    let last_seen = headers
-        .get("last-event-id")
-        .map_or(Some(0), |it| it.to_str().ok()?.parse().ok());
-    let last_seen =
-        last_seen.ok_or_else(|| ApiError::bad_request("Last-Event-ID must be a number"))?;
-    let others = server.metrics.event_streams.fetch_add(1, Ordering::Relaxed);
+    let last_seen = last_event_id(&headers)?;
     let subscription = Subscription {
-        server,
+        _slot: StreamSlot::take(&server)?,
         project,
         id,
         last_seen,
@@ -50,10 +45,6 @@ pub async fn stream(
         final_status: None,
         has_ended: false,
     };
-    if others >= MOST_STREAMS {
-        let message = format!("{MOST_STREAMS} clients already follow runs");
-        return Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, message));
-    }
     if subscription.status().await? == Status::Unreadable {
         subscription.project.readable_record(&subscription.id)?;
     }
@@ -65,16 +56,20 @@ pub async fn stream(
                 .map(|it| (it, subscription)),
         )
     });
+    Ok(respond(Body::from_stream(pieces)))
+}
+
+pub fn respond(events: Body) -> Response {
     // The second header keeps nginx from holding events back.
     let headers = [
         (header::CONTENT_TYPE.as_str(), MEDIA_TYPE),
         ("x-accel-buffering", "no"),
     ];
-    Ok((headers, Body::from_stream(pieces)))
+    (headers, events).into_response()
 }
 
 struct Subscription {
-    server: Arc<Server>,
+    _slot: StreamSlot,
     project: Arc<Project>,
     id: String,
     last_seen: u64,
@@ -97,10 +92,11 @@ impl Subscription {
                 tokio::task::yield_now().await;
             } else if let Some(status) = self.final_status {
                 self.has_ended = true;
-                let end = format!("event: end\ndata: {{\"status\":\"{}\"}}\n\n", status.word());
-                return Ok(Some(end.into()));
+                let mut end = Vec::new();
+                Message::End(status).append_to(&mut end);
+                return Ok(Some(end));
             } else if since.elapsed() > KEEP_ALIVE {
-                return Ok(Some(b":\n\n".into()));
+                return Ok(Some(COMMENT.into()));
             } else {
                 self.wait(since).await?;
             }
@@ -122,9 +118,7 @@ impl Subscription {
             && let Some((number, line)) = follower.next_line()?
         {
             if number > self.last_seen {
-                write!(piece, "id: {number}\ndata: ")?;
-                piece.extend_from_slice(line);
-                piece.extend_from_slice(b"\n\n");
+                Message::Event(number, line).append_to(&mut piece);
             }
             length += line.len();
             if length >= PIECE {
@@ -167,11 +161,24 @@ impl Subscription {
     }
 }
 
-impl Drop for Subscription {
+/// Counts a client that follows a run, here or at a site.
+pub struct StreamSlot(Arc<Server>);
+
+impl StreamSlot {
+    pub fn take(server: &Arc<Server>) -> Result<Self, ApiError> {
+        let others = server.metrics.event_streams.fetch_add(1, Ordering::Relaxed);
+        let slot = Self(server.clone());
+        if others >= MOST_STREAMS {
+            return Err(ApiError::unavailable(format!(
+                "{MOST_STREAMS} clients already follow runs"
+            )));
+        }
+        Ok(slot)
+    }
+}
+
+impl Drop for StreamSlot {
     fn drop(&mut self) {
-        self.server
-            .metrics
-            .event_streams
-            .fetch_sub(1, Ordering::Relaxed);
+        self.0.metrics.event_streams.fetch_sub(1, Ordering::Relaxed);
     }
 }

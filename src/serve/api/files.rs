@@ -8,6 +8,7 @@ use axum::response::IntoResponse;
 use banquet_core::record::MaskedCopy;
 
 use crate::serve::error::{ApiError, Json};
+use crate::serve::headers::DIRECTORY;
 use crate::serve::server::Server;
 use crate::serve::threads::blocking;
 
@@ -36,5 +37,10 @@ pub async fn show(
     let project = server.project(&project)?;
     let _slot = server.report_slots.acquire().await;
     let copy = blocking(move || project.collected(&id, &name)).await?;
-    Ok(([(header::CONTENT_SECURITY_POLICY, POLICY)], copy.text))
+    let directory = copy.is_directory.then_some([(DIRECTORY, "true")]);
+    Ok((
+        [(header::CONTENT_SECURITY_POLICY, POLICY)],
+        directory,
+        copy.text,
+    ))
 }

@@ -39,6 +39,13 @@ pub async fn metrics(State(server): State<Arc<Server>>) -> impl IntoResponse {
         metrics.event_streams.load(Ordering::Relaxed) as f64,
     )]
     .into();
+    let sites = server.sites.views().into_iter();
+    let sites = sites.map(|it| {
+        (
+            labels(&[("site", &it.name)]),
+            it.unreachable_since.is_none().into(),
+        )
+    });
     let text = [
         family("kitchen_runs", "Runs that wait or go on.", &active),
         family(
@@ -60,6 +67,11 @@ pub async fn metrics(State(server): State<Arc<Server>>) -> impl IntoResponse {
             "kitchen_http_requests_total",
             "Answers by status.",
             &locked(&metrics.answers),
+        ),
+        family(
+            "kitchen_site_reachable",
+            "1 if the site answers, or else 0.",
+            &sites.collect(),
         ),
     ];
     (

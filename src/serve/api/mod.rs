@@ -5,11 +5,15 @@ mod files;
 mod health;
 mod openapi;
 mod projects;
+mod relay;
 mod reports;
 pub mod request;
 mod routes;
 mod runs;
+mod timeline;
 
+pub use health::live;
+pub use relay::relay;
 pub use reports::report_link;
 pub use routes::Route;
 pub use runs::Paging;

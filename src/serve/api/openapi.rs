@@ -11,12 +11,12 @@ use super::routes::{Route, documented_routes};
 use crate::serve::error::{ApiError, JSON, Json};
 use crate::serve::guard::Access;
 
-const ERRORS: [(u16, &str); 8] = [
+const ERRORS: [(u16, &str); 10] = [
     (400, "The request is malformed"),
     (401, "The token or the signature is missing or wrong"),
     (
         403,
-        "The token is read-only, or the Host or the Origin is foreign",
+        "The token or the site is read-only, or the Host or the Origin is foreign",
     ),
     (404, "Nothing has this name"),
     (
@@ -28,7 +28,15 @@ const ERRORS: [(u16, &str); 8] = [
         "The body is longer than 1 MiB, or 48 MiB for a webhook",
     ),
     (429, "The queue is full"),
-    (503, "The server is stopping, or has too many event streams"),
+    (502, "The answer of a site is malformed or too long"),
+    (
+        503,
+        "The server is stopping, is a standby or has too many event streams, or a site is out of reach",
+    ),
+    (
+        504,
+        "A site has not answered, and may have carried out the request",
+    ),
 ];
 
 pub async fn describe() -> Json<&'static Value> {
@@ -102,6 +110,10 @@ fn parameters(route: &Route, generator: &mut SchemaGenerator) -> Vec<Value> {
         .unwrap_or_default();
     for (name, schema) in query["properties"].as_object().into_iter().flatten() {
         parameters.push(json!({"name": name, "in": "query", "schema": schema}));
+    }
+    if route.access == Access::Write {
+        let description = "Any unique text. A request that is repeated with it takes effect once.";
+        parameters.push(json!({"name": "Idempotency-Key", "in": "header", "description": description, "schema": {"type": "string"}}));
     }
     parameters
 }

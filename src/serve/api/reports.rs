@@ -1,12 +1,15 @@
 //! The reports and the log of a run.
 
+use std::future::ready;
 use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
-use axum::response::IntoResponse;
+use axum::response::{IntoResponse, Response};
 use banquet_core::record::Follower;
 use banquet_sdk_tools::encoding::url_component;
 use jiff::Timestamp;
@@ -19,6 +22,8 @@ use crate::report::{Format, Replay};
 use crate::serve::error::{ApiError, JSON};
 use crate::serve::links::file_link;
 use crate::serve::server::Server;
+use crate::serve::sites::mirror::{Mirror, Progress};
+use crate::serve::sites::project::RemoteProject;
 use crate::serve::threads::blocking;
 use crate::serve::tokens::are_equal;
 
@@ -39,30 +44,51 @@ const POLICY: &str = "sandbox allow-scripts; frame-ancestors 'none'";
 /// A link to a report stays the same for this many seconds, and is valid for as many more.
 const LINK_PERIOD: i64 = 600;
 
+/// A report waits this long for the record of a site.
+const COPY_LIMIT: Duration = Duration::from_secs(20);
+
 const LOG_PIECE: usize = 64 << 10;
 
 pub async fn report(
     State(server): State<Arc<Server>>,
     Path((project, id, format)): Path<(String, String, String)>,
 ) -> Result<impl IntoResponse, ApiError> {
-    render(server, (project, id), format, "../files/".into()).await
+    let events = local_record(&server, &project, id);
+    render(&server, events, &format, "../files/".into()).await
+}
+
+async fn local_record(server: &Server, project: &str, id: String) -> Result<PathBuf, ApiError> {
+    let project = server.project(project)?;
+    blocking(move || Ok(project.readable_record(&id)?.events())).await
+}
+
+/// A report from a part of the record could hide a failure, so a run that has ended needs all of it.
+async fn remote_record(project: &RemoteProject<'_>, id: &str) -> Result<Arc<Mirror>, ApiError> {
+    let (run, mirror) = project.run(id).await?;
+    let mirror = mirror.ok_or_else(|| ApiError::conflict("the run has no readable record"))?;
+    let error = match mirror.settle(&run, COPY_LIMIT).await {
+        Progress::Complete => return Ok(mirror),
+        Progress::Growing if !run.status.is_final() => return Ok(mirror),
+        Progress::Failed(error, _) => error,
+        _ => ApiError::unavailable("the record is still being copied; try again"),
+    };
+    Err(project.site.label(error))
 }
 
 /// The report puts `file_url` before the name of a collected file.
 async fn render(
-    server: Arc<Server>,
-    (project, id): (String, String),
-    format: String,
+    server: &Server,
+    events: impl Future<Output = Result<PathBuf, ApiError>>,
+    format: &str,
     file_url: String,
-) -> Result<impl IntoResponse, ApiError> {
-    let project = server.project(&project)?;
+) -> Result<Response, ApiError> {
     let known = FORMATS.into_iter().find(|it| it.0 == format);
     let names = FORMATS.map(|it| it.0).join(", ");
     let (_, format, media) =
         known.ok_or_else(|| ApiError::not_found(format!("the formats are {names}")))?;
+    let events = events.await?;
     let _slot = server.report_slots.acquire().await;
     let text = blocking(move || {
-        let events = project.readable_record(&id)?.events();
         let mut replay = Replay::read(&events).map_err(ApiError::conflict)?;
         replay.link_from(Format::Html, Some(&events));
         replay.file_url = Some(file_url);
@@ -72,7 +98,7 @@ async fn render(
         (header::CONTENT_TYPE, media),
         (header::CONTENT_SECURITY_POLICY, POLICY),
     ];
-    Ok((headers, text.await?))
+    Ok((headers, text.await?).into_response())
 }
 
 #[derive(Deserialize)]
@@ -108,7 +134,17 @@ pub async fn linked_report(
     let message = "this link is wrong or has expired; open the report from the page again";
     let link = link.ok_or_else(|| ApiError::new(StatusCode::UNAUTHORIZED, message))?;
     let file_url = file_link(&link.project, &link.run);
-    render(server, (link.project, link.run), "html".into(), file_url).await
+    if let Some(project) = server.sites.project(&link.project) {
+        let mirror = remote_record(&project, &link.run).await?;
+        return render(&server, ready(Ok(mirror.events.clone())), "html", file_url).await;
+    }
+    render(
+        &server,
+        local_record(&server, &link.project, link.run),
+        "html",
+        file_url,
+    )
+    .await
 }
 
 #[derive(Deserialize, JsonSchema)]

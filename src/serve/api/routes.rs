@@ -7,17 +7,18 @@ use axum::http::Method;
 use axum::routing::{MethodRouter, get, post};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
-use super::{events, files, health, projects, reports, runs};
+use super::{events, files, health, projects, reports, runs, timeline};
 use crate::serve::error::JSON;
 use crate::serve::guard::Access;
 use crate::serve::model::{
     ClusterDetail, ClusterView, NewDecision, NewRun, PlanView, ProjectView, Receipt, RunDetail,
-    RunPage, RunSummary,
+    RunPage, RunSummary, ServerView, SiteView, TimelinePiece,
 };
 use crate::serve::server::Server;
-use crate::serve::webhook;
+use crate::serve::{sse, webhook};
 
 const TEXT: &str = "text/plain";
+const PROJECT: &str = "/api/v1/projects/{project}/";
 
 pub type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
 
@@ -41,11 +42,7 @@ impl Route {
         handler: MethodRouter<Arc<Server>>,
         summary: &'static str,
     ) -> Self {
-        let prefix = if path.starts_with('/') {
-            ""
-        } else {
-            "/api/v1/projects/{project}/"
-        };
+        let prefix = if path.starts_with('/') { "" } else { PROJECT };
         Self {
             access: if method == Method::GET {
                 Access::Read
@@ -76,6 +73,11 @@ impl Route {
         summary: &'static str,
     ) -> Self {
         Self::new(Method::POST, path, post(handler), summary)
+    }
+
+    /// Whether a request for a project of a site goes there. A site gets its webhooks itself.
+    pub fn is_relayed(&self) -> bool {
+        self.path.starts_with(PROJECT) && self.access != Access::Open
     }
 
     pub fn without_token(mut self) -> Self {
@@ -114,8 +116,15 @@ pub fn documented_routes() -> Vec<Route> {
             .without_token()
             .media(&[TEXT]),
         Route::get("/metrics", health::metrics, "Metrics for Prometheus").media(&[TEXT]),
-        Route::get("/api/v1/projects", projects::list, "List the projects")
-            .json::<Vec<ProjectView>>(200),
+        Route::get("/api/v1/server", projects::server, "Describe this server")
+            .json::<ServerView>(200),
+        Route::get("/api/v1/sites", projects::sites, "List the sites").json::<Vec<SiteView>>(200),
+        Route::get(
+            "/api/v1/projects",
+            projects::list,
+            "List the projects, also those of sites",
+        )
+        .json::<Vec<ProjectView>>(200),
         Route::get(
             "/api/v1/projects/{project}",
             projects::show,
@@ -176,7 +185,14 @@ pub fn documented_routes() -> Vec<Route> {
             events::stream,
             "Follow the events of a run, after `Last-Event-ID`",
         )
-        .media(&[events::MEDIA_TYPE]),
+        .media(&[sse::MEDIA_TYPE]),
+        Route::get(
+            "runs/{run}/timeline",
+            timeline::show,
+            "The observations of a run, up to now",
+        )
+        .query::<timeline::TimelineQuery>()
+        .json::<TimelinePiece>(200),
         Route::get(
             "runs/{run}/logs",
             reports::logs,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::Extension;
 use axum::body::Bytes;
 use axum::extract::{Path, State};
-use axum::http::{StatusCode, Uri};
+use axum::http::{HeaderMap, StatusCode, Uri};
 use banquet_core::event::Decision;
 use banquet_core::record::{Inbox, StopRequest};
 use banquet_sdk_tools::private;
@@ -14,12 +14,13 @@ use serde::Deserialize;
 
 use super::request::{parse_body, parse_query};
 use crate::serve::error::{ApiError, Json};
+use crate::serve::headers::request_key;
 use crate::serve::model::{NewDecision, NewRun, RunDetail, RunPage, RunSummary, Status};
 use crate::serve::project::Project;
 use crate::serve::project::request::Request;
 use crate::serve::project::runs::CANCELLED_BY;
 use crate::serve::server::Server;
-use crate::serve::threads::blocking;
+use crate::serve::threads::{blocking, locked};
 use crate::serve::tokens::Caller;
 
 // The schemas of `NewRun`, `NewDecision` and `Paging` repeat these limits.
@@ -27,6 +28,8 @@ const MOST_NAMES: usize = 1000;
 const LONGEST_NAME: usize = 255;
 const LONGEST_COMMENT: usize = 1000;
 const LONGEST_PAGE: u32 = 200;
+
+const KEPT_CANCEL_KEYS: usize = 1000;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(default)]
@@ -74,18 +77,26 @@ pub async fn create(
     State(server): State<Arc<Server>>,
     Extension(caller): Extension<Caller>,
     Path(project): Path<String>,
+    headers: HeaderMap,
     body: Bytes,
 ) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
     let project = server.project(&project)?;
     let run: NewRun = parse_body(&body)?;
     check_names(&run.names).map_err(ApiError::bad_request)?;
-    queue(&server, project, Request::new(run, &caller.name, None)).await
+    queue(
+        &server,
+        project,
+        Request::new(run, &caller.name, None),
+        &headers,
+    )
+    .await
 }
 
 pub async fn repeat(
     State(server): State<Arc<Server>>,
     Extension(caller): Extension<Caller>,
     Path((project, id)): Path<(String, String)>,
+    headers: HeaderMap,
     body: Bytes,
 ) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
     if !matches!(body.trim_ascii(), b"" | b"{}") {
@@ -96,22 +107,29 @@ pub async fn repeat(
     let project = server.project(&project)?;
     let (request, project) =
         blocking(move || Ok((project.repetition(&id, &caller.name)?, project))).await?;
-    queue(&server, project, request).await
+    queue(&server, project, request, &headers).await
 }
 
 async fn queue(
     server: &Server,
     project: Arc<Project>,
-    request: Request,
+    mut request: Request,
+    headers: &HeaderMap,
 ) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
-    // A commit brings its own configuration.
-    if request.push.is_none() {
-        let mut arguments = vec!["check", request.run.command.word(), "--"];
-        arguments.extend(request.run.names.iter().map(String::as_str));
-        project.run_helper(&arguments).await?;
+    request.key = request_key(headers, &request.by);
+    // A repeated request gets its run even if a new one would be refused by now.
+    let mut id = project.queue.find_original(&request)?;
+    if id.is_none() {
+        // A commit brings its own configuration.
+        if request.push.is_none() {
+            let mut arguments = vec!["check", request.run.command.word(), "--"];
+            arguments.extend(request.run.names.iter().map(String::as_str));
+            project.run_helper(&arguments).await?;
+        }
+        id = server.submit(&project, &request)?;
     }
-    server.submit(&project, &request)?;
-    blocking(move || Ok((StatusCode::ACCEPTED, Json(project.summary(&request.id)?)))).await
+    let id = id.unwrap_or(request.id);
+    blocking(move || Ok((StatusCode::ACCEPTED, Json(project.summary(&id)?)))).await
 }
 
 fn check_names(names: &[String]) -> Result<(), String> {
@@ -133,9 +151,15 @@ pub async fn cancel(
     State(server): State<Arc<Server>>,
     Extension(caller): Extension<Caller>,
     Path((project, id)): Path<(String, String)>,
+    headers: HeaderMap,
 ) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
     let project = server.project(&project)?;
+    let key = request_key(&headers, &caller.name).map(|key| (id.clone(), key));
     blocking(move || {
+        let mut known = locked(&project.cancel_keys);
+        if key.as_ref().is_some_and(|it| known.contains(it)) {
+            return Ok((StatusCode::ACCEPTED, Json(project.summary(&id)?)));
+        }
         let status = project.summary(&id)?.status;
         if status.is_final() {
             return Err(ApiError::conflict(format!(
@@ -160,6 +184,10 @@ pub async fn cancel(
         if !is_first && project.record(&id).is_some() {
             inbox.request_stop(StopRequest::AtOnce)?;
         }
+        if let Some(key) = key {
+            known.push_front(key);
+            known.truncate(KEPT_CANCEL_KEYS);
+        }
         server.log(&format!(
             "{}, run {id}: {} cancels it",
             project.name, caller.name
@@ -181,6 +209,7 @@ pub async fn decide(
     State(server): State<Arc<Server>>,
     Extension(caller): Extension<Caller>,
     Path((project, id, number)): Path<(String, String, u32)>,
+    headers: HeaderMap,
     body: Bytes,
 ) -> Result<Json<Decision>, ApiError> {
     let project = server.project(&project)?;
@@ -206,7 +235,12 @@ pub async fn decide(
             .pending_approvals
             .iter()
             .any(|it| it.number == number);
-        if is_pending && Inbox::new(&project.run_directory(&id)).decide(number, &decision)? {
+        let inbox = Inbox::new(&project.run_directory(&id));
+        let is_repeated = || {
+            request_key(&headers, &decision.by).is_some()
+                && inbox.decision(number).as_ref() == Some(&decision)
+        };
+        if (is_pending && inbox.decide(number, &decision)?) || is_repeated() {
             return Ok(Json(decision));
         }
         Err(ApiError::conflict(

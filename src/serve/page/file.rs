@@ -5,32 +5,38 @@ use maud::{Markup, html};
 
 use super::labels::short;
 use crate::report::html::markup::Text;
+use crate::serve::error::ApiError;
 use crate::serve::links::{file_link, run_link};
-use crate::serve::project::Project;
 use crate::serve::server::Server;
 
 /// Browsers become slow with more bytes. A download has the rest.
 const SHOWN: usize = 512 << 10;
 
-pub fn render(server: &Server, project: &Project, id: &str, name: &str) -> Markup {
-    let copy = project.collected(id, name);
+/// `copy` has the text, and whether it lists a directory.
+pub fn render(
+    server: &Server,
+    project: &str,
+    id: &str,
+    name: &str,
+    copy: Result<(String, bool), ApiError>,
+) -> Markup {
     html! {
         div #title data-title=(Text(name)) {
             h1.path { (Text(name)) }
             p.buttons {
-                @if copy.as_ref().is_ok_and(|it| !it.is_directory) { button #download { "Download" } }
-                a #back href=(run_link(&project.name, id)) { "Back to run " (Text(&short(id))) }
+                @if matches!(copy, Ok((_, false))) { button #download { "Download" } }
+                a #back href=(run_link(project, id)) { "Back to run " (Text(&short(id))) }
             }
         }
         @match copy {
             Err(error) => pre #error .message { (Text(&error.error)) },
-            Ok(copy) if copy.is_directory => ul #file {
-                @for name in copy.text.lines() {
-                    li.file { a href={ (file_link(&project.name, id)) (url_component(name)) } { (Text(name)) } }
+            Ok((names, true)) => ul #file {
+                @for name in names.lines() {
+                    li.file { a href={ (file_link(project, id)) (url_component(name)) } { (Text(name)) } }
                 }
             },
             // The cut could split a secret, so this cannot wait for the mask of the answer.
-            Ok(copy) => (content(&server.secrets.mask(&copy.text))),
+            Ok((text, false)) => (content(&server.secrets.mask(&text))),
         }
     }
 }

@@ -3,9 +3,12 @@
 
 mod file;
 mod labels;
+mod local;
 mod network;
 mod project;
+mod remote;
 mod run;
+mod sites;
 
 use std::sync::Arc;
 
@@ -14,21 +17,23 @@ use axum::extract::State;
 use axum::http::{Uri, header};
 use axum::response::{Html, IntoResponse};
 use maud::{DOCTYPE, Markup, html};
-use serde::Deserialize;
 
 use super::api::request::parse_query;
 use super::error::ApiError;
+use super::model::SiteView;
 use super::server::Server;
-use super::threads::blocking;
 use super::tokens::Caller;
 use crate::report::html::STYLE;
 use crate::report::html::markup::Text;
-use crate::serve::links::project_link;
+use crate::serve::links::{Location, SITES_LINK, project_link};
 
 /// The timeline of the report places its bars with `style` attributes.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; \
                       connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; \
                       frame-ancestors 'none'";
+
+/// If the sites have more projects, only their overview lists them.
+const MOST_REMOTE_LINKS: usize = 24;
 
 pub async fn shell() -> impl IntoResponse {
     let page = html! {
@@ -93,15 +98,6 @@ pub async fn style() -> impl IntoResponse {
     )
 }
 
-#[derive(Deserialize)]
-struct Location {
-    project: Option<String>,
-    run: Option<String>,
-    file: Option<String>,
-    #[serde(default)]
-    offset: u32,
-}
-
 /// Elements with ids. The script replaces those that have changed.
 pub async fn view(
     State(server): State<Arc<Server>>,
@@ -113,27 +109,34 @@ pub async fn view(
         .project
         .as_ref()
         .or_else(|| server.projects.keys().next());
-    let project = server.project(name.map_or("", String::as_str))?;
-    let navigation = navigation(&server, &project.name, &caller);
-    let can_write = !caller.is_read_only;
-    let content = match (location.run, location.file) {
-        (Some(id), Some(name)) => {
-            blocking(move || Ok(file::render(&server, &project, &id, &name))).await?
-        }
-        (Some(id), None) => {
-            blocking(move || run::render(&server, &project, &id, can_write)).await?
-        }
-        (None, _) => project::render(project, location.offset as usize, can_write).await?,
+    let Some(name) = name.filter(|_| location.sites.is_none()).cloned() else {
+        let all = server.sites.views();
+        return Ok(Html(
+            navigation(&server, &all, "", &caller).0 + &sites::overview(&all).0,
+        ));
     };
-    Ok(Html(navigation.into_string() + &content.into_string()))
+    let (remote, can_write) = (server.sites.project(&name), !caller.is_read_only);
+    let content = match &remote {
+        Some(project) => remote::render(&server, project, location, can_write).await?,
+        None => local::render(server.clone(), server.project(&name)?, location, can_write).await?,
+    };
+    let all = server.sites.views();
+    let notes = sites::notes(&all, remote.map(|it| it.site.name.as_str()));
+    Ok(Html(
+        navigation(&server, &all, &name, &caller).0 + &notes.0 + &content.0,
+    ))
 }
 
-fn navigation(server: &Server, current: &str, caller: &Caller) -> Markup {
+/// `current` is empty on the overview of the sites.
+fn navigation(server: &Server, sites: &[SiteView], current: &str, caller: &Caller) -> Markup {
+    let remote = sites.iter().flat_map(|it| &it.projects).map(|it| &it.name);
+    let has_room = remote.clone().count() <= MOST_REMOTE_LINKS;
     html! {
         nav #projects aria-label="Projects" data-project=(current) {
-            @for name in server.projects.keys() {
+            @for name in server.projects.keys().chain(remote.filter(|it| has_room || *it == current)) {
                 a href=(project_link(name)) aria-current=[(name == current).then_some("true")] { (Text(name)) }
             }
+            @if !sites.is_empty() { a href=(SITES_LINK) aria-current=[current.is_empty().then_some("true")] { "Sites" } }
             small { (Text(&caller.name)) @if caller.is_read_only { ", read-only" } }
         }
     }

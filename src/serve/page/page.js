@@ -48,7 +48,23 @@ async function request(path, options = {}) {
   if (response.ok) return response;
   if (response.status === 401) sessionStorage.removeItem("token");
   const body = await response.json().catch(() => ({}));
-  throw new Error(body.error ?? `The server answers ${response.status}.`);
+  throw new Error(body.error ?? `The server answers ${response.status}.`, { cause: response.status });
+}
+
+// A request keeps its key until its outcome is known, so that pressing again cannot start a second run.
+async function post(path, value) {
+  const body = JSON.stringify(value);
+  const item = `key ${path} ${body}`;
+  const key = sessionStorage.getItem(item) ?? crypto.getRandomValues(new Uint32Array(4)).join("-");
+  sessionStorage.setItem(item, key);
+  try {
+    const answer = await (await request(path, { method: "POST", body, headers: { "Idempotency-Key": key } })).json();
+    sessionStorage.removeItem(item);
+    return answer;
+  } catch (error) {
+    if (error.cause < 500) sessionStorage.removeItem(item);
+    throw error;
+  }
 }
 
 const projectPath = () => `api/v1/projects/${encodeURIComponent(byId("projects").dataset.project)}`;
@@ -157,7 +173,7 @@ async function refresh() {
   if (!hasToken || byId("file")) return;
   showView(await (await request(`view${location.search}`)).text());
   if (isConnectionNotice) showNotice("");
-  if (runId && !fileName && !isFollowing) {
+  if (runId && !fileName && !isFollowing && byId("title").dataset.status) {
     isFollowing = true;
     followEvents();
   }
@@ -187,20 +203,18 @@ async function downloadFile() {
   Object.assign(document.createElement("a"), { href, download }).click();
 }
 
-async function openRun(response) {
-  const run = (await response.json()).id;
+function openRun({ id: run }) {
   location.assign(`?${new URLSearchParams({ project: byId("projects").dataset.project, run })}`);
 }
 
 async function press(button) {
-  const post = (path, body) => request(path, { method: "POST", body: JSON.stringify(body) });
   const { command, name, gate, repeats, approval, approved } = button.dataset;
   if (command) {
     if (command === "destroy" && !confirm(`Destroy ${name}?`)) return;
-    await openRun(await post(`${projectPath()}/runs`, { command, names: name ? [name] : [], gate: gate !== undefined }));
+    openRun(await post(`${projectPath()}/runs`, { command, names: name ? [name] : [], gate: gate !== undefined }));
   } else if (repeats) {
     if (repeats === "destroy" && !confirm("Destroy these machines again?")) return;
-    await openRun(await post(`${runPath()}/repeat`));
+    openRun(await post(`${runPath()}/repeat`));
   } else if (button.id === "download") {
     await downloadFile();
   } else if (approval) {

@@ -1,7 +1,5 @@
 //! The view of a project: its clusters and its runs.
 
-use std::sync::Arc;
-
 use maud::{Markup, html};
 
 use super::labels::{run_title, short, status_badge};
@@ -11,38 +9,31 @@ use crate::serve::api::Paging;
 use crate::serve::error::ApiError;
 use crate::serve::links::{project_link, run_link};
 use crate::serve::model::{ClusterKind, ClusterView, Member, RunPage};
-use crate::serve::project::Project;
-use crate::serve::threads::blocking;
 
 /// Rows of the table of one cluster.
 const MOST_MEMBERS: usize = 50;
 
-pub async fn render(
-    project: Arc<Project>,
+/// A project that only tests pushed commits has no `clusters`.
+pub fn render(
+    name: &str,
+    clusters: Option<Result<&[ClusterView], &ApiError>>,
+    runs: &RunPage,
     offset: usize,
     can_write: bool,
-) -> Result<Markup, ApiError> {
-    // A project that only tests pushed commits has no files of its own.
-    let has_files = project.settings.webhook.is_none() || project.has_configuration();
-    let clusters = if has_files {
-        Some(project.clusters().await)
-    } else {
-        None
-    };
-    let (name, limit) = (project.name.clone(), Paging::default().limit as usize);
-    let runs = blocking(move || Ok(project.run_page(offset, limit))).await?;
+) -> Markup {
+    let (has_files, limit) = (clusters.is_some(), Paging::default().limit as usize);
     let clusters = match clusters {
         None => {
             html! { p.none { "This project only tests pushed commits. Each brings its own kitchen.yml." } }
         }
         Some(Ok(clusters)) => {
-            html! { @for cluster in clusters.iter() { (card(cluster, can_write)) } }
+            html! { @for cluster in clusters { (card(cluster, can_write)) } }
         }
         Some(Err(error)) => html! { pre.message { (Text(&error.error)) } },
     };
-    Ok(html! {
-        div #title data-title=(Text(&name)) {
-            h1 { (Text(&name)) }
+    html! {
+        div #title data-title=(Text(name)) {
+            h1 { (Text(name)) }
             @if can_write && has_files {
                 p.buttons {
                     button.primary #test-all data-command="test" { "Test all" }
@@ -52,8 +43,8 @@ pub async fn render(
             }
         }
         (section("clusters", "Clusters", html! { div.cards { (clusters) } }))
-        (section("runs", "Runs", run_table(&name, &runs, offset, limit)))
-    })
+        (section("runs", "Runs", run_table(name, runs, offset, limit)))
+    }
 }
 
 fn card(cluster: &ClusterView, can_write: bool) -> Markup {

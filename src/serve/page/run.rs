@@ -1,8 +1,5 @@
 //! The view of one run.
 
-use std::path::Path;
-
-use banquet_core::state::ClusterRecord;
 use banquet_core::verdict::progress::{Progress, Running, Subject};
 use banquet_core::verdict::text::path;
 use banquet_core::verdict::{Fault, Verdict};
@@ -14,63 +11,62 @@ use crate::report::html::live::LiveRun;
 use crate::report::html::markup::{Text, section, took};
 use crate::serve::api::report_link;
 use crate::serve::error::ApiError;
-use crate::serve::links::{file_link, run_link};
+use crate::serve::links::run_link;
 use crate::serve::model::{FaultKind, FaultView, Member, PendingApproval, RunSummary, Status};
-use crate::serve::project::Project;
+
 use crate::serve::server::Server;
 
 /// Steps that are shown as running.
 const MOST_STEPS: usize = 20;
 
-pub fn render(
-    server: &Server,
-    project: &Project,
-    id: &str,
-    can_write: bool,
-) -> Result<Markup, ApiError> {
-    let run = project.summary(id)?;
-    let entry = project
-        .record(id)
-        .filter(|_| run.status != Status::Unreadable);
-    let report = entry
-        .as_ref()
-        .map(|_| report_link(server, &project.name, id));
-    let kitchen = project
-        .working_directory(id, run.commit.is_some())
-        .join(".kitchen");
-    let files = file_link(&project.name, id);
-    let can_repeat = can_write && run.status.is_final() && project.repetition(id, "").is_ok();
-    let body = |live: &mut LiveRun| recorded(live, run.status == Status::Running, &kitchen, &files);
-    let body = entry
-        .map(|entry| project.with_live(&entry, body))
-        .transpose()?;
-    let title = run_title(&run);
-    Ok(html! {
-        div #title data-title={ (Text(&title)) ": " (status_label(&run)) } data-status=(run.status.word()) {
-            h1 { (Text(&title)) " " (status_badge(&run)) }
+/// Returns the faults in force of the cluster with this name.
+pub type StoredFaults<'a> = &'a dyn Fn(&str) -> Vec<FaultView>;
+
+pub struct RunView<'a> {
+    pub project: &'a str,
+    pub run: &'a RunSummary,
+    /// The sections of [`recorded`], if it has a readable record.
+    pub body: Option<Markup>,
+    pub can_write: bool,
+    pub is_repeatable: bool,
+    /// Whether its request tells of a record, which may have been removed since.
+    pub had_record: bool,
+}
+
+pub fn render(server: &Server, view: RunView<'_>) -> Markup {
+    let RunView {
+        project,
+        run,
+        body,
+        can_write,
+        ..
+    } = view;
+    let report = body.as_ref().map(|_| report_link(server, project, &run.id));
+    let can_repeat = can_write && run.status.is_final() && view.is_repeatable;
+    let title = run_title(run);
+    html! {
+        div #title data-title={ (Text(&title)) ": " (status_label(run)) } data-status=(run.status.word()) {
+            h1 { (Text(&title)) " " (status_badge(run)) }
             p.buttons {
                 @if can_write && !run.status.is_final() { button #cancel { "Cancel" } }
                 @if can_repeat { button #repeat data-repeats=(Text(&run.command)) { "Run again" } }
                 @if let Some(link) = report { a #report href=(link) { "Open the report" } }
             }
         }
-        (facts(&run))
-        (remarks(project, &run))
+        (facts(run))
+        (remarks(project, run, view.had_record))
         @if let Some(error) = &run.error { pre #error .message { (Text(error)) } }
         @for approval in &run.pending_approvals { (question(approval, can_write)) }
         (body.unwrap_or_default())
-    })
+    }
 }
 
 /// Its relation to other runs, and why it has no record.
-fn remarks(project: &Project, run: &RunSummary) -> Markup {
-    let link =
-        |id: &str| html! { a href=(run_link(&project.name, id)) { "run " (Text(&short(id))) } };
-    let had_record = project.queue.get(&run.id).is_some_and(|it| {
-        it.strength.is_some()
-            || it.status == Status::Passed
-            || (it.status == Status::Failed && it.error.is_none())
-    });
+fn remarks(project: &str, run: &RunSummary, had_record: bool) -> Markup {
+    let link = |id: &str| html! { a href=(run_link(project, id)) { "run " (Text(&short(id))) } };
+    let had_record = had_record
+        || run.status == Status::Passed
+        || (run.status == Status::Failed && run.error.is_none());
     html! {
         div #remarks {
             @if let Some(id) = &run.repeats { p.none { "It repeats " (link(id)) "." } }
@@ -144,16 +140,16 @@ fn question(approval: &PendingApproval, can_write: bool) -> Markup {
     }
 }
 
-fn recorded(
+pub fn recorded(
     live: &mut LiveRun,
     is_running: bool,
-    kitchen: &Path,
+    stored: StoredFaults<'_>,
     files: &str,
 ) -> Result<Markup, ApiError> {
     let sections = live.sections(is_running, files)?;
     Ok(html! {
         div #position hidden data-events=(live.event_count()) data-started=[live.verdict().started.map(jiff::Timestamp::as_millisecond)] {}
-        @if is_running { (section("now", "Now", now(live.progress(), live.verdict(), kitchen))) }
+        @if is_running { (section("now", "Now", now(live.progress(), live.verdict(), stored))) }
         (decisions(live.verdict()))
         (sections)
     })
@@ -177,12 +173,12 @@ fn decisions(verdict: &Verdict) -> Markup {
     html! { @if !decided.is_empty() { (section("decisions", "Approvals", list)) } }
 }
 
-fn now(progress: &Progress, verdict: &Verdict, kitchen: &Path) -> Markup {
+fn now(progress: &Progress, verdict: &Verdict, stored: StoredFaults<'_>) -> Markup {
     let subjects = progress.subjects.iter().zip(&verdict.subjects);
     html! {
         @for (subject, judged) in subjects.filter(|(it, _)| it.ended.is_none()) {
             div.cards {
-                @if subject.cluster { article.card { (picture(subject, &judged.faults, kitchen)) } }
+                @if subject.cluster { article.card { (picture(subject, &judged.faults, &stored(&subject.name))) } }
                 article.card.running {
                     @for running in subject.running.iter().filter(|it| it.step || it.place.step.is_empty()).take(MOST_STEPS) {
                         (running_step(running))
@@ -207,7 +203,7 @@ fn running_step(running: &Running) -> Markup {
     }
 }
 
-fn picture(subject: &Subject, faults: &[Fault], kitchen: &Path) -> Markup {
+fn picture(subject: &Subject, faults: &[Fault], stored: &[FaultView]) -> Markup {
     let state = |name: &String| {
         let reached = subject.reached.get(name).map(String::as_str);
         // Other commands than `test` may have found the machine.
@@ -224,18 +220,19 @@ fn picture(subject: &Subject, faults: &[Fault], kitchen: &Path) -> Markup {
             .iter()
             .any(|it| it.place.instance.as_ref() == Some(name)),
     });
-    let stored = ClusterRecord::read(kitchen, &subject.name)
-        .unwrap_or_default()
-        .broken;
     // Only the cluster's record has the groups, and only the run's record has masked text.
     let view = |fault: &Fault| {
-        let has_members =
-            |it: &&banquet_core::state::Broken| it.instances().all(|it| fault.members.contains(it));
+        let has_members = |it: &&FaultView| {
+            it.groups
+                .iter()
+                .flatten()
+                .all(|it| fault.members.contains(it))
+        };
         let same = stored
             .iter()
             .filter(has_members)
             .min_by_key(|it| it.since.duration_since(fault.set).abs());
-        let (kind, groups) = same.map(FaultView::from).map_or_else(
+        let (kind, groups) = same.cloned().map_or_else(
             || (FaultKind::Other, vec![fault.members.clone()]),
             |it| (it.kind, it.groups),
         );

@@ -3,33 +3,31 @@
 
 pub mod admission;
 mod cache;
+pub mod directory;
 pub mod process;
 pub mod queue;
 pub mod request;
 pub mod runs;
 mod transitions;
 
-use std::collections::BTreeMap;
-use std::fs::{File, TryLockError};
+use std::collections::VecDeque;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
 use banquet_core::record::Runs;
-use banquet_sdk_tools::{os, private};
+
 use tokio::sync::{Mutex, Semaphore};
 
-use super::error::{ApiError, StartError};
+use super::error::ApiError;
 use super::model::ClusterView;
-use super::settings::{ProjectSettings, Settings};
+use super::settings::ProjectSettings;
 use cache::Cache;
 use queue::Queue;
 
 /// Processes that may read one project at the same time.
 const HELPERS_AT_ONCE: usize = 4;
-
-/// The names under which Test Kitchen and this program look for a configuration.
-const CONFIGURATIONS: [&str; 2] = ["kitchen.yml", ".kitchen.yml"];
 
 type Clusters = Result<Arc<Vec<ClusterView>>, ApiError>;
 
@@ -38,6 +36,8 @@ pub struct Project {
     pub root: PathBuf,
     pub settings: ProjectSettings,
     pub queue: Queue,
+    /// The run and the key of recent cancels. A repeated one must not count as the second.
+    pub cancel_keys: std::sync::Mutex<VecDeque<(String, String)>>,
     records: Runs,
     cache: Cache,
     program: PathBuf,
@@ -48,83 +48,21 @@ pub struct Project {
     _lock: File,
 }
 
-/// Opens the projects by the names of their directories. Their configurations are not read.
-pub fn open_all(
-    directories: &[PathBuf],
-    mut settings: Settings,
-) -> Result<BTreeMap<String, Arc<Project>>, StartError> {
-    let mut roots = BTreeMap::new();
-    for directory in directories {
-        let root = os::real_path(directory).ok().filter(|it| it.is_dir());
-        let root = root.ok_or_else(|| {
-            StartError::Settings(format!("{} is not a directory", directory.display()))
-        })?;
-        // A link has the name that the user has written.
-        let written = std::path::absolute(directory).unwrap_or_default();
-        let name = written
-            .file_name()
-            .or(root.file_name())
-            .map_or("root".into(), |it| it.to_string_lossy().into_owned());
-        check_configuration(&root, settings.projects.get(&name))?;
-        if let Some(other) = roots
-            .insert(name.clone(), root.clone())
-            .filter(|it| *it != root)
-        {
-            let (other, root) = (other.display(), root.display());
-            return Err(StartError::Settings(format!(
-                "two projects have the name {name}: {other} and {root}"
-            )));
-        }
-    }
-    if let Some(name) = settings.projects.keys().find(|it| !roots.contains_key(*it)) {
-        return Err(StartError::Settings(format!(
-            "--config has the project {name}, and no directory has this name"
-        )));
-    }
-    let open = |(name, root): (String, PathBuf)| {
-        let settings = settings.projects.remove(&name).unwrap_or_default();
-        let failed = |error| StartError::System(format!("serve {}: {error}", root.display()));
-        let project = Project::open(&name, &root, settings).map_err(failed)?;
-        Ok((name, Arc::new(project)))
-    };
-    roots.into_iter().map(open).collect()
-}
-
-fn has_configuration(root: &Path) -> bool {
-    CONFIGURATIONS.iter().any(|it| root.join(it).exists())
-        || std::env::var_os("KITCHEN_YAML").is_some()
-}
-
-/// Catches a wrong directory before anything is written to it. A webhook brings its own files.
-fn check_configuration(root: &Path, settings: Option<&ProjectSettings>) -> Result<(), StartError> {
-    if has_configuration(root) || settings.is_some() {
-        return Ok(());
-    }
-    Err(StartError::Settings(format!(
-        "{} has no kitchen.yml",
-        root.display()
-    )))
-}
-
 impl Project {
-    fn open(name: &str, root: &Path, settings: ProjectSettings) -> std::io::Result<Self> {
+    /// `lock` is from [`directory::lock`].
+    pub fn open(
+        name: &str,
+        root: &Path,
+        settings: ProjectSettings,
+        lock: File,
+    ) -> std::io::Result<Self> {
         let kitchen = root.join(".kitchen");
-        let directory = kitchen.join("serve");
-        private::directory(&directory)?;
-        let lock = private::options()
-            .write(true)
-            .create(true)
-            .truncate(false)
-            .open(directory.join("lock"))?;
-        os::try_lock(&lock).map_err(|error| match error {
-            TryLockError::WouldBlock => std::io::Error::other("another server has this project"),
-            TryLockError::Error(error) => error,
-        })?;
         Ok(Self {
             name: name.into(),
             root: root.into(),
             settings,
-            queue: Queue::load(&directory)?,
+            queue: Queue::load(&kitchen.join("serve"))?,
+            cancel_keys: std::sync::Mutex::default(),
             records: Runs::new(&kitchen),
             cache: Cache::default(),
             program: std::env::current_exe()?,
@@ -134,8 +72,9 @@ impl Project {
         })
     }
 
-    pub fn has_configuration(&self) -> bool {
-        has_configuration(&self.root)
+    /// Whether it has a webhook, and no files of its own.
+    pub fn only_tests_pushes(&self) -> bool {
+        self.settings.webhook.is_some() && !directory::has_configuration(&self.root)
     }
 
     /// The directory for the record of the run `id`.

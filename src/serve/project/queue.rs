@@ -53,6 +53,9 @@ impl Queue {
     /// Returns the id of the run for `request`, or `None` if it is a delivery that needs none.
     pub fn submit(&self, request: &Request, max_queued: usize) -> Result<Option<String>, ApiError> {
         let mut requests = locked(&self.requests);
+        if let Some(id) = find_original(&requests, request)? {
+            return Ok(Some(id));
+        }
         let mut known = Vec::from_iter(requests.values());
         known.sort_by_key(|it| it.queued);
         let changed = match admit(request, &known, max_queued) {
@@ -87,6 +90,11 @@ impl Queue {
             requests.insert(request.id.clone(), request);
         }
         Ok(Some(id))
+    }
+
+    /// The id of the run that was queued with the key of `request`.
+    pub fn find_original(&self, request: &Request) -> Result<Option<String>, ApiError> {
+        find_original(&locked(&self.requests), request)
     }
 
     pub fn get(&self, id: &str) -> Option<Request> {
@@ -136,7 +144,25 @@ impl Queue {
     fn store(&self, request: &Request) -> io::Result<()> {
         // `git clean` may have removed it.
         private::directory(&self.directory)?;
-        private::replace(&self.path(&request.id), &serde_json::to_vec(request)?)
+        files::replace_durably(&self.path(&request.id), &serde_json::to_vec(request)?)
+    }
+}
+
+fn find_original(
+    known: &HashMap<String, Request>,
+    request: &Request,
+) -> Result<Option<String>, ApiError> {
+    match known
+        .values()
+        .find(|it| it.key.is_some() && it.key == request.key)
+    {
+        Some(it) if it.run != request.run || it.repeats != request.repeats => {
+            Err(ApiError::conflict(format!(
+                "this Idempotency-Key belongs to a different request, the run {}",
+                it.id
+            )))
+        }
+        found => Ok(found.map(|it| it.id.clone())),
     }
 }
 

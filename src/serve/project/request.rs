@@ -29,6 +29,8 @@ pub struct Request {
     pub replaced_by: Option<String>,
     /// From its record, which may be removed before the request is.
     pub strength: Option<Strength>,
+    /// A later request with this key gets this run, and starts none.
+    pub key: Option<String>,
 }
 
 /// The delivery of a webhook that has asked for a run.
@@ -70,6 +72,7 @@ impl Request {
             repeats: None,
             replaced_by: None,
             strength: None,
+            key: None,
         }
     }
 

@@ -309,7 +309,7 @@ fn with_request(recorded: Option<RunSummary>, request: Request) -> RunSummary {
         strength,
         next_attempt,
         command: run.command.word().into(),
-        ignored: ignored.into_iter().flatten().collect(),
+        ignored: ignored.into_iter().flatten().map(Into::into).collect(),
         by: Some(request.by),
         cancelled_by: request.cancelled_by,
         repeats: request.repeats,

@@ -251,6 +251,7 @@ impl Worker<'_> {
             "--served",
         ]);
         command.arg(project.run_directory(&request.id));
+        command.arg(format!("--served-for={}", request.by));
         if run.command == RunCommand::Test {
             command.args(run.gate.then_some("--gate"));
             command.args(run.destroy.map(|it| match it {

@@ -22,6 +22,9 @@ pub struct Provenance {
     pub build: Option<String>,
     /// The workflow or job of the build server, within which ids of builds can be compared.
     pub pipeline: Option<String>,
+    /// The user who asked a server for the run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub by: Option<String>,
 }
 
 impl Provenance {

@@ -139,7 +139,7 @@ impl Link {
     /// Requests `url` with `headers`, for a body of any length. `limit` applies to the head of the
     /// response, and to each pause in its body.
     pub async fn get(
-        mut self,
+        self,
         url: &Uri,
         headers: &[(&str, &str)],
         limit: Duration,
@@ -151,7 +151,18 @@ impl Link {
         for (name, value) in headers {
             head = head.header(*name, *value);
         }
-        let request = head.body(Full::default()).map_err(broken)?;
+        self.stream(head, Bytes::new(), limit).await
+    }
+
+    /// Sends a request whose URI is a path and which has the header `Host`, for a response of any
+    /// length. `limit` applies to the head of the response, and to each pause in its body.
+    pub async fn stream(
+        mut self,
+        head: hyper::http::request::Builder,
+        body: Bytes,
+        limit: Duration,
+    ) -> Result<Response<StreamedBody>> {
+        let request = head.body(Full::new(body)).map_err(broken)?;
         let response = timeout(limit, self.sender.send_request(request))
             .await
             .map_err(|_| Error::timeout(format!("the answer of {}", self.server), limit))?

@@ -25,7 +25,7 @@ pub struct Serve {
     /// A file with one token per line: `NAME TOKEN`, or `NAME TOKEN read-only`
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     token_file: Option<PathBuf>,
-    /// A YAML file with the variables and the webhook of each project
+    /// A YAML file with the variables and the webhook of each project, and the sites
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     config: Option<PathBuf>,
     /// The certificate chain for HTTPS, as PEM
@@ -46,6 +46,9 @@ pub struct Serve {
     /// How long a run may take to end in order after a cancel or SIGTERM
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration)]
     grace: Duration,
+    /// In a pod of Kubernetes: stand by until this replica holds the Lease of this name
+    #[arg(long, value_name = "NAME")]
+    lease: Option<String>,
 }
 
 pub fn serve(args: &Serve) -> Result<Exit, CliError> {
@@ -57,12 +60,8 @@ pub fn serve(args: &Serve) -> Result<Exit, CliError> {
             ["Add `--tls-cert` and `--tls-key`, or `--behind-proxy` if a proxy in front adds TLS."],
         ));
     }
-    let mut projects = args.projects.clone();
-    if projects.is_empty() {
-        projects.push(".".into());
-    }
     let options = Options {
-        projects,
+        projects: args.projects.clone(),
         listen: args.listen,
         token_file: args.token_file.clone(),
         config: args.config.clone(),
@@ -70,6 +69,7 @@ pub fn serve(args: &Serve) -> Result<Exit, CliError> {
         public_url: args.public_url.clone(),
         max_queued: args.max_queued as usize,
         grace: args.grace,
+        lease: args.lease.clone(),
     };
     let served = runtime()?.block_on(serve::run(options));
     served.map(|()| Exit::Success).map_err(|error| {

@@ -1,0 +1,180 @@
+//! A temporary copy of the record of a run at a site. The page and the linked report are made from
+//! it, so that they have no markup of the site, and still show the run during an outage.
+
+use std::convert::Infallible;
+use std::fs::File;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use banquet_core::record;
+use banquet_sdk_tools::private;
+use banquet_sdk_tools::scratch::Scratch;
+use serde_json::json;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::client::{Call, parse};
+use super::events::EventStream;
+use super::site::Site;
+use crate::report::html::live::LiveRun;
+use crate::report::html::observations::TIMELINE;
+use crate::serve::error::ApiError;
+use crate::serve::model::{RunSummary, TimelinePiece};
+use crate::serve::sse::Message;
+
+const LONGEST_FILE: u64 = 128 << 20;
+const TIMELINE_PAUSE: Duration = Duration::from_secs(2);
+
+/// A copy that has failed is begun again after this time.
+const RETRY_PAUSE: Duration = Duration::from_secs(10);
+
+#[derive(Clone)]
+pub enum Progress {
+    Empty,
+    Growing,
+    Complete,
+    Failed(ApiError, Instant),
+}
+
+pub struct Mirror {
+    pub events: PathBuf,
+    pub live: Mutex<LiveRun>,
+    progress: watch::Receiver<Progress>,
+    _task: AbortOnDropHandle<()>,
+    _directory: Scratch,
+}
+
+impl Mirror {
+    /// Begins to copy `run`, whose route is `path`, into a directory below `parent`.
+    pub fn start(
+        site: &Arc<Site>,
+        path: &str,
+        run: &RunSummary,
+        parent: &Path,
+    ) -> Result<Self, ApiError> {
+        let directory = Scratch::below(parent).map_err(|error| {
+            ApiError::internal(format!(
+                "copy the record: {error}. XDG_CACHE_HOME chooses another directory"
+            ))
+        })?;
+        let events = directory.path().join("events.ndjson");
+        let mut file = private::create(&events)?;
+        let version = site.state.borrow().version.clone().unwrap_or_default();
+        let header = json!({"record": record::VERSION, "run": run.id, "at": run.started, "version": version, "tested": run.tested});
+        append(&mut file, format!("{header}\n").as_bytes())?;
+        let stream = EventStream::new(site.clone(), format!("{path}/events"), 0)?;
+        let mut timeline = TimelineCopy {
+            site: site.clone(),
+            path: format!("{path}/timeline"),
+            file: private::create(&events.with_file_name(TIMELINE))?,
+            offset: 0,
+        };
+        let (sender, progress) = watch::channel(Progress::Empty);
+        let copy = async move {
+            let mut result = tokio::select! {
+                result = copy_events(stream, file, &sender) => result,
+                never = timeline.follow() => match never {},
+            };
+            if result.is_ok() {
+                result = timeline.catch_up().await;
+            }
+            sender.send_replace(result.map_or_else(
+                |it| Progress::Failed(it, Instant::now()),
+                |()| Progress::Complete,
+            ));
+        };
+        Ok(Self {
+            live: Mutex::new(LiveRun::open(&events)?),
+            events,
+            progress,
+            _task: AbortOnDropHandle::new(tokio::spawn(copy)),
+            _directory: directory,
+        })
+    }
+
+    /// Waits at most `limit` for the first events of `run`, or for all if it has ended.
+    pub async fn settle(&self, run: &RunSummary, limit: Duration) -> Progress {
+        let is_enough = |progress: &Progress| match progress {
+            Progress::Empty => false,
+            Progress::Growing => !run.status.is_final(),
+            Progress::Complete | Progress::Failed(..) => true,
+        };
+        drop(timeout(limit, self.progress.clone().wait_for(is_enough)).await);
+        self.progress.borrow().clone()
+    }
+
+    pub fn needs_restart(&self) -> bool {
+        matches!(&*self.progress.borrow(), Progress::Failed(error, at)
+            if error.status != StatusCode::PAYLOAD_TOO_LARGE && at.elapsed() > RETRY_PAUSE)
+    }
+}
+
+async fn copy_events(
+    mut stream: EventStream,
+    mut file: File,
+    progress: &watch::Sender<Progress>,
+) -> Result<(), ApiError> {
+    while !stream.has_ended() {
+        let mut lines = Vec::new();
+        let take = |message: Message<'_>| {
+            if let Message::Event(_, line) = message {
+                lines.extend_from_slice(line);
+                lines.push(b'\n');
+            }
+        };
+        stream.advance(take).await?;
+        if !lines.is_empty() {
+            append(&mut file, &lines)?;
+            progress.send_replace(Progress::Growing);
+        }
+    }
+    Ok(())
+}
+
+struct TimelineCopy {
+    site: Arc<Site>,
+    path: String,
+    file: File,
+    offset: u64,
+}
+
+impl TimelineCopy {
+    async fn follow(&mut self) -> Infallible {
+        loop {
+            // An error that lasts is reported by the last call, after the run.
+            let _ = self.catch_up().await;
+            sleep(TIMELINE_PAUSE).await;
+        }
+    }
+
+    async fn catch_up(&mut self) -> Result<(), ApiError> {
+        loop {
+            let call = Call::get(format!("{}?offset={}", self.path, self.offset));
+            let piece: TimelinePiece = match self.site.fetch(&call).await {
+                // Release e52765d has no timeline.
+                Err(error) if error.status == StatusCode::NOT_FOUND => return Ok(()),
+                result => parse(result?.body())?,
+            };
+            if piece.text.is_empty() || piece.next <= self.offset {
+                return Ok(());
+            }
+            append(&mut self.file, piece.text.as_bytes())?;
+            self.offset = piece.next;
+        }
+    }
+}
+
+fn append(file: &mut File, bytes: &[u8]) -> Result<(), ApiError> {
+    if file.metadata()?.len() + bytes.len() as u64 > LONGEST_FILE {
+        let message = format!(
+            "the record is longer than {} MiB; open the run on the site's own page",
+            LONGEST_FILE >> 20
+        );
+        return Err(ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, message));
+    }
+    Ok(file.write_all(bytes)?)
+}
