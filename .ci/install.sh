@@ -106,7 +106,7 @@ install_requirement() {
     case $1 in
     curl | git | ip | nextest | nftables | openssl | pgrep | ps | python3 | ssh-keygen) ;; # see install_common
     kitchen | released-kitchen | route) ;;
-    bats | chromium | csh | fish | librarian-puppet | make | nginx | r10k | rake | ruby | sshpass | strace | tcsh | uidmap)
+    bats | chromium | csh | fish | jq | librarian-puppet | make | nginx | r10k | rake | ruby | sshpass | strace | tcsh | uidmap)
         install_debian_packages "$1"
         ;;
     ansible) install_debian_packages ansible-core ;;

@@ -153,7 +153,7 @@ run_benches() {
     start_service BANQUET_KUBERNETES fixtures/kubernetes/cluster serve
     await_services
     stage "benches"
-    run_client cargo test --locked -p banquet -p banquet-kubernetes --bench kitchen --bench pods -- --smoke
+    run_client cargo test --locked -p banquet -p banquet-kubernetes --bench kitchen --bench pods --bench standby -- --smoke
 }
 
 run_ec2() {

@@ -69,6 +69,9 @@ fn main() {
         serve::latency(&mut table, size(100));
         serve::list(&mut table, runs, size(10_000));
     }
+    if wanted("sites") {
+        serve::sites(&mut table, runs);
+    }
     if wanted("dummy") {
         dummy::measure(&mut table, runs.min(5), size(1000));
     }

@@ -1,4 +1,4 @@
-//! `kitchen serve` with many clients, and with many stored runs.
+//! `kitchen serve` with many clients, stored runs and sites.
 
 use std::io::{self, BufRead};
 use std::time::{Duration, Instant};
@@ -7,7 +7,7 @@ use banquet_test_kit::Project;
 use banquet_test_kit::chromium::{Chromium, is_there};
 use banquet_test_kit::measure::{Table, median, millis, pair};
 use banquet_test_kit::memory::read_peak_kib;
-use banquet_test_kit::serve::Server;
+use banquet_test_kit::serve::{Server, eventually};
 
 use crate::project;
 
@@ -119,4 +119,54 @@ pub fn list(table: &mut Table, runs: usize, stored: usize) {
     let figure = format!("{}; {} right after the start", millis(usual), millis(first));
     table.plain(&format!("serve: a page of {stored} stored runs"), &figure);
     table.promise(50.0, "ms", usual.as_secs_f64() * 1000.0);
+}
+
+/// Two central servers share 15 sites. The other five of the first are frozen after they have answered.
+pub fn sites(table: &mut Table, runs: usize) {
+    let projects = Vec::from_iter((0..25).map(|_| running("")));
+    let sites = Vec::from_iter(projects.iter().map(|it| Server::start(it, "")));
+    let homes = [&sites[..20], &sites[5..]].map(|sites| {
+        let entries = sites.iter().enumerate().map(|(number, it)| {
+            format!(
+                "  s{number}: {{url: 'http://{}', token: {}}}\n",
+                it.address, it.token
+            )
+        });
+        Project::new().file(
+            "sites.yml",
+            &format!("sites:\n{}", String::from_iter(entries)),
+        )
+    });
+    let [hanging, healthy] = homes
+        .each_ref()
+        .map(|it| Server::start(it, "--config sites.yml"));
+    let count =
+        |central: &Server, text: &str| central.get("/api/v1/projects").body.matches(text).count();
+    for central in [&hanging, &healthy] {
+        eventually("all sites", || {
+            (count(central, "\"site\"") == 20).then_some(())
+        });
+    }
+    let list = |central: &Server| {
+        let started = Instant::now();
+        for _ in 0..100 {
+            assert_eq!(count(central, "\"site\""), 20);
+        }
+        started.elapsed()
+    };
+    for site in &sites[..5] {
+        site.signal("STOP");
+    }
+    for (moment, noticed) in [("before", 0), ("after", 5)] {
+        eventually("the outage", || {
+            (count(&hanging, "unreachable_since") >= noticed).then_some(())
+        });
+        let found = pair(runs, || list(&hanging), || list(&healthy));
+        table.compared(
+            &format!("serve: 100 lists of 20 sites, {moment} it notices that 5 hang"),
+            &found,
+            "none hangs",
+        );
+        table.promise(2.0, "", found.ratio);
+    }
 }

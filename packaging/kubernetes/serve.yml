@@ -31,7 +31,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: kitchen}
 spec:
-  # One server at a time can have a project.
+  # One server at a time can have a project. kustomization.yml adds a standby.
   replicas: 1
   strategy: {type: Recreate}
   selector: {matchLabels: {app: kitchen}}

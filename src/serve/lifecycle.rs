@@ -92,7 +92,10 @@ async fn run_replica(
     let result = tokio::select! {
         biased;
         // Dropping `active` kills the runs.
-        reason = lease.hold(stop) => return Err(StartError::System(reason)),
+        reason = lease.hold(stop) => {
+            stopping.cancel();
+            return Err(StartError::System(reason));
+        }
         result = active => result,
     };
     if let Err(error) = lease.release().await {

@@ -66,6 +66,11 @@ async fn watch_reachability(site: &Site, log: impl Fn(&str)) -> Infallible {
 
 /// Release e52765d lacks the route `server`, and is asked for its list instead.
 async fn probe(site: &Site) -> Result<(Option<ServerView>, Vec<ProjectView>), ApiError> {
+    // A proxy's error must not make a known site seem outdated.
+    let has_route = site.state.borrow().version.is_some();
+    let lacks_route = |status| {
+        status == StatusCode::NOT_FOUND || (status == StatusCode::BAD_GATEWAY && !has_route)
+    };
     let (server, projects) = match ask::<ServerView>(site, "server").await {
         Ok(mut server) => {
             let names = server.projects.drain(..);
@@ -75,14 +80,7 @@ async fn probe(site: &Site) -> Result<(Option<ServerView>, Vec<ProjectView>), Ap
             }));
             (Some(server), projects)
         }
-        Err(error)
-            if matches!(
-                error.status,
-                StatusCode::NOT_FOUND | StatusCode::BAD_GATEWAY
-            ) =>
-        {
-            (None, ask(site, "projects").await?)
-        }
+        Err(error) if lacks_route(error.status) => (None, ask(site, "projects").await?),
         Err(error) => return Err(error),
     };
     if projects.len() > MOST_PROJECTS || projects.iter().any(|it| it.name.len() > LONGEST_NAME) {

@@ -1,7 +1,7 @@
 //! A stand-in for GitHub and GitLab. It gives private repositories to the real git, and takes statuses.
 
-use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::io::{self, Write};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -12,6 +12,7 @@ use base64::Engine;
 use hmac::{Hmac, KeyInit, Mac};
 use serde_json::{Value, json};
 
+use super::wire::listen;
 use super::{commit_all, run_in, shop, shop_config};
 
 pub const SECRET: &str = "secret-of-the-webhook";
@@ -38,22 +39,10 @@ pub struct Forge {
 impl Forge {
     /// The repository `/OWNER/NAME.git` is the directory NAME in `root`.
     pub fn start(root: PathBuf) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let (url, script) = (
-            format!("http://{}", listener.local_addr().unwrap()),
-            Arc::default(),
-        );
-        let forge = Self {
-            url,
-            script: Arc::clone(&script),
-        };
-        std::thread::spawn(move || {
-            for stream in listener.incoming().flatten() {
-                let (root, script) = (root.clone(), script.clone());
-                std::thread::spawn(move || answer(stream, &root, &script));
-            }
-        });
-        forge
+        let script = Arc::default();
+        let shared = Arc::clone(&script);
+        let url = listen(move |head, body, stream| answer(head, body, stream, &root, &shared));
+        Self { url, script }
     }
 
     pub fn script(&self) -> MutexGuard<'_, Script> {
@@ -61,35 +50,30 @@ impl Forge {
     }
 }
 
-fn answer(stream: TcpStream, root: &Path, script: &Mutex<Script>) -> io::Result<()> {
-    let (mut stream, mut head) = (BufReader::new(stream), String::new());
-    while stream.read_line(&mut head)? > 2 {}
+fn answer(
+    head: &str,
+    body: &[u8],
+    mut stream: TcpStream,
+    root: &Path,
+    script: &Mutex<Script>,
+) -> io::Result<()> {
     let lower = head.to_lowercase();
-    let length = lower
-        .lines()
-        .find_map(|it| it.strip_prefix("content-length: "));
-    let mut body = vec![0; length.map_or(0, |it| it.parse().unwrap())];
-    stream.read_exact(&mut body)?;
     let mut script = script.lock().unwrap();
     script.has_seen_credentials |= lower.contains("authorization:");
     let (status, content) = if !head.starts_with("POST") {
-        answer_git(&head, root, &script)
+        answer_git(head, root, &script)
             .map_or_else(|it| (it, Vec::new()), |it| ("200 OK".into(), it))
     } else if let Some(refusal) = script.refusals.pop() {
         (refusal.into(), Vec::new())
     } else {
-        script
-            .statuses
-            .push((lower, serde_json::from_slice(&body)?));
+        script.statuses.push((lower, serde_json::from_slice(body)?));
         ("201 Created".into(), Vec::new())
     };
     let head = format!(
         "HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {}\r\n\r\n",
         content.len()
     );
-    stream
-        .get_mut()
-        .write_all(&[head.as_bytes(), &content].concat())
+    stream.write_all(&[head.as_bytes(), &content].concat())
 }
 
 fn answer_git(head: &str, root: &Path, script: &Script) -> Result<Vec<u8>, String> {

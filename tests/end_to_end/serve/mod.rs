@@ -7,7 +7,9 @@ mod hosting;
 mod page;
 mod pushes;
 mod restart;
+pub mod sites;
 mod webhook;
+mod wire;
 
 use banquet_test_kit::Project;
 

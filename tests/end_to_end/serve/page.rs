@@ -7,6 +7,7 @@ use base64::Engine;
 use serde_json::json;
 
 use super::shop;
+use super::sites::{Central, Mode, Wire};
 
 /// Reaches the element with the Tab key, and presses Enter.
 fn press(page: &mut Chromium, selector: &str) {
@@ -163,4 +164,48 @@ fn page_explains_a_failure_on_a_phone() {
     press(&mut page, "#gate-all");
     page.wait_for("document.querySelector('h1 .badge.mode') && document.getElementById('title').dataset.status == 'failed'");
     assert_eq!(page.complaints, [""; 0]);
+}
+
+#[test]
+fn run_at_a_site_is_started_once_and_followed_across_an_outage() {
+    if !chromium::needed() {
+        return;
+    }
+    let project = shop(
+        "approve go on?, {step: run, command: 'echo tick$((1)); until test -e go; do sleep 0.1; done; echo tick$((2))'}",
+    );
+    let site = Server::start(&project, "");
+    let wire = Wire::to(&site.address);
+    let central = Central::behind(&wire, &site);
+    let mut page = Chromium::visit(
+        &format!("{}#token={}", central.server.link, central.server.token),
+        true,
+    );
+    shows(&mut page, "reachable");
+    resize(&mut page, 360);
+    press(&mut page, "#sites a");
+    wire.set(Mode::LoseAnswers);
+    press(&mut page, "#test-all");
+    shows(&mut page, "safe to repeat");
+    wire.set(Mode::Whole);
+    press(&mut page, "#test-all");
+    press(&mut page, "#approve-1");
+    shows(&mut page, "tick1");
+
+    wire.set(Mode::Cut);
+    shows(&mut page, "Site lab is out of reach since");
+    resize(&mut page, 360);
+    resize(&mut page, 1100);
+    project.write("go", "");
+    wire.set(Mode::Whole);
+    page.wait_for("document.getElementById('output').textContent.includes('tick2')");
+    assert_eq!(
+        page.eval(r"document.getElementById('output').textContent.match(/tick\d/g).join()"),
+        "tick1,tick2"
+    );
+    page.wait_for("document.getElementById('title').dataset.status == 'passed'");
+    shows(&mut page, "approved by ada via owner");
+    press(&mut page, "#report");
+    page.wait_for("document.title.startsWith('shop-host: passed')");
+    assert_eq!(site.get("runs").json(200)["total"], 1);
 }

@@ -57,6 +57,7 @@ fn check_requirement(need: &str) -> Result<(), String> {
             ],
         ),
         "bash" => check_command("bash", &["--version"]),
+        "jq" => check_command("jq", &["--version"]),
         "curl" => check_command("curl", &["--version"]),
         "git" => check_command("git", &["--version"]),
         "openssl" => check_command("openssl", &["version"]),

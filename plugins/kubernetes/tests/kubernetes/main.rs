@@ -3,6 +3,7 @@
 
 mod access;
 mod conformance;
+mod deployment;
 mod faults;
 mod leftovers;
 mod outages;

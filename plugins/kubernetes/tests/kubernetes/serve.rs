@@ -1,28 +1,9 @@
-//! The Deployment of `kitchen serve`.
+//! The Deployment of `kitchen serve`, alone and with a standby.
 
-use serde_json::{Value, json};
+use banquet_chaos::Kubernetes;
 
-use crate::support::{Project, kitchen, shared};
-
-const TOKEN: &str = "token-of-the-deployment";
-
-/// Sends requests through a forwarded port, one for each list of arguments of curl. `$id` is the id
-/// in the last answer that had one.
-fn ask(project: &Project, requests: &[&str]) -> String {
-    let curl = format!("curl -sSf -m 200 -H 'Authorization: Bearer {TOKEN}'");
-    let requests = requests.iter().map(|arguments| {
-        format!(
-            r#"{curl} {arguments} > answer; id=${{id:-$(sed 's/^{{"id":"\([^"]*\).*/\1/' answer)}}"#
-        )
-    });
-    project.sh(&format!(
-        "kubectl rollout status deployment/kitchen --timeout 3m > /dev/null; : > forward; \
-         kubectl port-forward deployment/kitchen :7780 > forward 2>&1 & forwarder=$!; \
-         trap 'kill $forwarder' EXIT; timeout 60 sh -c 'until grep -q 127.0.0.1 forward; do sleep 0.2; done'; \
-         runs=http://$(grep -om1 '127.0.0.1:[0-9]*' forward)/api/v1/projects/shop/runs; {}; cat answer",
-        requests.collect::<Vec<_>>().join("; ")
-    ))
-}
+use crate::deployment::{Deployment, Replica};
+use crate::support::{Project, can_run, kitchen, shared, until};
 
 #[test]
 fn the_deployment_tests_pods_and_keeps_its_runs_after_a_restart() {
@@ -30,48 +11,121 @@ fn the_deployment_tests_pods_and_keeps_its_runs_after_a_restart() {
     let project = Project::new(kubernetes)
         .with("")
         .steps("create db, {step: exec web, command: ping -c 1 db}");
-    project.write(
-        "serve.yml",
-        include_str!("../../../../packaging/kubernetes/serve.yml"),
-    );
-    project.sh(&format!(
-        "mkdir shop volume; cp kitchen.yml shop; kubectl create secret generic kitchen --from-literal 'tokens=ada {TOKEN}'"
-    ));
-    let volume = json!({
-        "apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": project.namespace},
-        "spec": {
-            "capacity": {"storage": "10Gi"}, "accessModes": ["ReadWriteOnce"],
-            "hostPath": {"path": project.path("volume")},
-            "claimRef": {"namespace": project.namespace, "name": "kitchen"},
-        },
-    });
-    project.apply(&volume.to_string());
-    // The node lends the program and the project, which the user's image would have.
-    let lent = json!({"spec": {"template": {"spec": {
-        "containers": [{
-            "name": "kitchen",
-            "image": "banquet/debian-pod:1",
-            "volumeMounts": [{"name": "programs", "mountPath": "/usr/local/bin"}, {"name": "shop", "mountPath": "/shop"}],
-        }],
-        "volumes": [
-            {"name": "programs", "hostPath": {"path": kitchen().with_file_name("")}},
-            {"name": "shop", "hostPath": {"path": project.path("shop")}},
-        ],
-    }}}});
-    project.sh(&format!(
-        "kubectl apply -f serve.yml; kubectl patch deployment kitchen -p '{lent}'"
-    ));
-
-    let events = ask(
-        &project,
-        &[r#"-d '{"command": "test"}' $runs"#, "$runs/$id/events"],
-    );
+    let deployment = Deployment::single(&project);
+    let first = deployment.active();
+    let run = deployment.queue(&first, "first");
+    let events = deployment.ask(&first, &format!("{run}/events"));
     assert!(events.contains("1 packets received"), "{events}");
-    project.sh("kubectl rollout restart deployment/kitchen");
-    let page: Value = serde_json::from_str(&ask(&project, &["$runs"])).unwrap();
-    assert_eq!(
-        (&page["runs"][0]["status"], &page["runs"][0]["by"]),
-        (&json!("passed"), &json!("ada"))
+    project.sh("kubectl rollout restart deployment/kitchen; kubectl rollout status deployment/kitchen --timeout 3m");
+    let run = deployment.json(&deployment.active(), &run);
+    assert_eq!([&run["status"], &run["by"]], ["passed", "ada"]);
+}
+
+/// Its test stays under a fault if it finds the file `block`. It fails if another one still runs.
+fn blocking_project(kubernetes: &Kubernetes, driver: &str) -> Project {
+    let project = Project::new(kubernetes);
+    let config = format!(
+        "driver: {driver}\nplatforms: [{{name: pod}}]\nsuites: [{{name: db}}]\n\
+         faults: {{outage: {{local: true, set: mkdir broken, undo: rm -rf broken}}}}\n\
+         multisuites:\n- name: app\n  steps:\n  - create db\n  - outage db\n  \
+         - {{step: run, command: \"flock -n alone sh -c '! rm block || sleep 600'\"}}\n  - heal\n"
     );
-    project.sh("kubectl delete deployment kitchen");
+    project.write("kitchen.yml", &config);
+    project
+}
+
+/// One run that goes on, and two that wait, at the active replica.
+struct Backlog {
+    active: Replica,
+    standby: Replica,
+    keys: [String; 3],
+    runs: [String; 3],
+}
+
+impl Backlog {
+    fn start(project: &Project, deployment: &Deployment<'_>) -> Self {
+        let (active, standby) = (deployment.active(), deployment.standby());
+        project.write("shop/block", "");
+        let keys = [(); 3].map(|()| banquet_sdk_testing::unique());
+        let runs = keys.each_ref().map(|it| deployment.queue(&active, it));
+        until(|| !project.path("shop/block").exists());
+        Self {
+            active,
+            standby,
+            keys,
+            runs,
+        }
+    }
+
+    fn assert_taken_over(&self, deployment: &Deployment<'_>, by: &Replica) {
+        until(|| deployment.is_ready(by));
+        assert_eq!(
+            self.keys.each_ref().map(|it| deployment.queue(by, it)),
+            self.runs
+        );
+        deployment.ask(by, &format!("{}/events", self.runs[2]));
+        let runs = self.runs.each_ref().map(|it| deployment.json(by, it));
+        assert_eq!(
+            runs.each_ref().map(|it| &it["status"]),
+            ["interrupted", "passed", "passed"],
+            "{runs:?}"
+        );
+    }
+}
+
+#[test]
+fn no_queued_run_is_lost_when_the_active_pod_is_deleted() {
+    let Some(kubernetes) = shared() else { return };
+    let project = blocking_project(kubernetes, "{name: kubernetes, image: 'banquet/busybox:1'}");
+    let deployment = Deployment::with_standby(&project);
+    for options in ["", "--force --grace-period 0"] {
+        let backlog = Backlog::start(&project, &deployment);
+        project.sh(&format!(
+            "kubectl delete pod {} {options}",
+            backlog.active.pod
+        ));
+        backlog.assert_taken_over(&deployment, &deployment.active());
+    }
+    until(|| !project.objects().contains("pod/db-"));
+}
+
+#[test]
+fn standby_waits_for_the_runs_of_a_frozen_server() {
+    let Some(kubernetes) = shared() else { return };
+    let project = blocking_project(kubernetes, "dummy");
+    let deployment = Deployment::with_standby(&project);
+    let backlog = Backlog::start(&project, &deployment);
+    deployment.signal(&backlog.active, "STOP");
+    backlog.assert_taken_over(&deployment, &backlog.standby);
+    let log = deployment.log(&backlog.standby);
+    assert!(
+        log.contains("Waiting for the previous server to unlock shop"),
+        "{log}"
+    );
+}
+
+#[test]
+fn queue_survives_the_loss_of_the_api_server_and_of_a_node() {
+    if !can_run() {
+        return;
+    }
+    let mut kubernetes = Kubernetes::start(&kitchen(), &[]).unwrap();
+    let project = blocking_project(&kubernetes, "dummy");
+    let deployment = Deployment::with_standby(&project);
+
+    let backlog = Backlog::start(&project, &deployment);
+    kubernetes.order("stop api").unwrap();
+    until(|| !project.path("shop/broken").exists());
+    project.sh("flock -w 60 shop/alone true");
+    assert_ne!(deployment.readiness(&backlog.active), "200");
+    assert_eq!(deployment.readiness(&backlog.standby), "503");
+    kubernetes.order("start api").unwrap();
+    backlog.assert_taken_over(&deployment, &deployment.active());
+
+    let backlog = Backlog::start(&project, &deployment);
+    assert_ne!(backlog.active.node, backlog.standby.node);
+    kubernetes
+        .order(&format!("kill {}", backlog.active.node))
+        .unwrap();
+    backlog.assert_taken_over(&deployment, &backlog.standby);
 }
