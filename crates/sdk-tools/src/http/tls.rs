@@ -8,8 +8,16 @@ use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, Server
 use rustls::crypto::{self, WebPkiSupportedAlgorithms};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls::{
+    AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, OtherError,
+    RootCertStore, SignatureScheme,
+};
 use tokio_rustls::TlsConnector;
+
+use super::legacy_certificate;
+
+const INCOMPATIBLE: &str =
+    "the server has no TLS version or cipher suite in common with the kitchen";
 
 /// Settings of TLS. Files have the format PEM, and are read at the first connection that needs them.
 #[derive(Debug, Default)]
@@ -24,6 +32,12 @@ pub struct Tls {
 }
 
 impl Tls {
+    /// Whether a connection failed with `error` because the server accepts none of the offered
+    /// versions or cipher suites.
+    pub fn is_incompatible(error: &Error) -> bool {
+        error.message.contains(INCOMPATIBLE)
+    }
+
     /// The encrypted stream, and the certificate of the server.
     pub(super) async fn connect(
         &self,
@@ -38,14 +52,7 @@ impl Tls {
         let stream = TlsConnector::from(config)
             .connect(name, stream)
             .await
-            .map_err(
-                |error| match error.get_ref().and_then(|it| it.downcast_ref()) {
-                    Some(rustls::Error::InvalidCertificate(why)) => {
-                        wrong(format!("its certificate is not trusted: {why}"))
-                    }
-                    _ => Error::machine(format!("TLS: {error}")),
-                },
-            )?;
+            .map_err(|error| explain_handshake(&error))?;
         let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
         let certificate = chain.first().map(|it| it.to_vec());
         Ok((Box::new(stream), certificate))
@@ -80,6 +87,29 @@ impl Tls {
     }
 }
 
+fn explain_handshake(error: &std::io::Error) -> Error {
+    use AlertDescription::{HandshakeFailure, InsufficientSecurity, ProtocolVersion};
+    use rustls::Error::{AlertReceived, InvalidCertificate, PeerIncompatible};
+    let incompatible = format!(
+        "TLS: {error}: {INCOMPATIBLE}, which needs TLS 1.2 or 1.3 with ECDHE and AES-GCM or ChaCha20 \
+         (not RSA key exchange, DHE or CBC)"
+    );
+    match error.get_ref().and_then(|it| it.downcast_ref()) {
+        Some(InvalidCertificate(CertificateError::Other(why))) => {
+            wrong(format!("its certificate is not trusted: {why}"))
+        }
+        Some(InvalidCertificate(why)) => wrong(format!("its certificate is not trusted: {why}")),
+        // TLS 1.2 has one alert for both causes.
+        Some(AlertReceived(HandshakeFailure)) => Error::machine(format!(
+            "{incompatible}, or it requires a client certificate"
+        )),
+        Some(AlertReceived(InsufficientSecurity | ProtocolVersion) | PeerIncompatible(_)) => {
+            Error::machine(incompatible)
+        }
+        _ => Error::machine(format!("TLS: {error}")),
+    }
+}
+
 fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>> {
     let read = CertificateDer::pem_file_iter(file).and_then(Iterator::collect);
     read.map_err(|error| wrong(error).while_doing(file.display()))
@@ -92,6 +122,30 @@ fn wrong(error: impl std::fmt::Display) -> Error {
 /// Still checks that the server has the key of its certificate: channel binding relies on that.
 #[derive(Debug)]
 struct AnyCertificate(WebPkiSupportedAlgorithms);
+
+impl AnyCertificate {
+    /// Tries the first `max_algorithms` that rustls has for the scheme of `signed`.
+    fn verify_legacy(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+        max_algorithms: usize,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        let of_scheme = self.0.mapping.iter().filter(|it| it.0 == signed.scheme);
+        let algorithms =
+            Vec::from_iter(of_scheme.flat_map(|it| it.1).copied().take(max_algorithms));
+        legacy_certificate::verify_signature(
+            certificate,
+            &algorithms,
+            signed.scheme,
+            message,
+            signed.signature(),
+        )
+        .map_err(|why| CertificateError::Other(OtherError(Arc::new(std::io::Error::other(why)))))?;
+        Ok(HandshakeSignatureValid::assertion())
+    }
+}
 
 impl ServerCertVerifier for AnyCertificate {
     fn verify_server_cert(
@@ -111,7 +165,12 @@ impl ServerCertVerifier for AnyCertificate {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        crypto::verify_tls12_signature(message, certificate, signature, &self.0)
+        match crypto::verify_tls12_signature(message, certificate, signature, &self.0) {
+            Err(rustls::Error::InvalidCertificate(_)) => {
+                self.verify_legacy(message, certificate, signature, usize::MAX)
+            }
+            result => result,
+        }
     }
 
     fn verify_tls13_signature(
@@ -120,7 +179,13 @@ impl ServerCertVerifier for AnyCertificate {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        crypto::verify_tls13_signature(message, certificate, signature, &self.0)
+        match crypto::verify_tls13_signature(message, certificate, signature, &self.0) {
+            // In TLS 1.3 a scheme also fixes the curve, which is that of its first algorithm.
+            Err(rustls::Error::InvalidCertificate(_)) => {
+                self.verify_legacy(message, certificate, signature, 1)
+            }
+            result => result,
+        }
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
