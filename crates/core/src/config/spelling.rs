@@ -1,4 +1,5 @@
 //! Keeps or reports the spelling of variables, which YAML changes: `1.10` is 1.1, and `NO` is false.
+//! The logins of management controllers keep theirs too.
 
 use serde_json::Value as Json;
 
@@ -39,6 +40,14 @@ const STRUCTURE_KEYS: [&str; 19] = [
     "back",
     "wait",
     "ready",
+];
+
+/// Texts below `driver` that are taken as written. A plugin sees only the parsed value, and a
+/// controller locks the account after a few wrong passwords.
+const LITERAL_DRIVER_PATHS: [&[&str]; 3] = [
+    &["hosts", "bmc", "username"],
+    &["hosts", "bmc", "password"],
+    &["hosts", "bmc", "fingerprint"],
 ];
 
 /// In multisuites, turns the values of variables into the text that was written. Elsewhere the
@@ -83,6 +92,10 @@ impl Walker<'_> {
                         for (name, variable) in variables {
                             self.check_variable(name, &mut variable.node, in_multisuite);
                         }
+                    } else if matches!(key, "driver" | "driver_config") {
+                        for path in LITERAL_DRIVER_PATHS {
+                            self.restore_spelling(&mut entry.node, path);
+                        }
                     } else if is_hook || STRUCTURE_KEYS.contains(&key) {
                         let is_multisuites = matches!(key, "multisuites" | "supersuites");
                         self.visit(&mut entry.node, in_multisuite || is_multisuites);
@@ -92,17 +105,33 @@ impl Walker<'_> {
         }
     }
 
+    fn restore_spelling(&self, node: &mut Node, path: &[&str]) {
+        match (&mut node.value, path) {
+            (Value::List(list), _) => {
+                for item in list {
+                    self.restore_spelling(item, path);
+                }
+            }
+            (Value::Map(map), [key, rest @ ..]) => {
+                if let Some(entry) = map.get_mut(*key) {
+                    self.restore_spelling(&mut entry.node, rest);
+                }
+            }
+            (Value::Scalar(value), []) if !value.is_null() => {
+                if let Some(written) = find_spelling(self.source, node.span, value) {
+                    *value = written.into();
+                }
+            }
+            _ => {}
+        }
+    }
+
     fn check_variable(&mut self, name: &str, node: &mut Node, in_multisuite: bool) {
         let Value::Scalar(value @ (Json::Number(_) | Json::Bool(_) | Json::Null)) = &node.value
         else {
             return;
         };
-        let start = node.span.start as usize;
-        let written = self.source.text.get(start..start + node.span.len as usize);
-        let is_source_of_value = |text: &&str| {
-            !text.is_empty() && banquet_yaml::psych::resolve(text).is_ok_and(|it| it == *value)
-        };
-        let Some(written) = written.filter(is_source_of_value) else {
+        let Some(written) = find_spelling(self.source, node.span, value) else {
             return;
         };
         if in_multisuite {
@@ -119,4 +148,13 @@ impl Walker<'_> {
                 .push(problem.help("Put the value in quotes to keep its spelling."));
         }
     }
+}
+
+/// The text at `span`, if it is a plain scalar that YAML reads as `value`.
+fn find_spelling<'a>(source: &'a Source, span: Span, value: &Json) -> Option<&'a str> {
+    let start = span.start as usize;
+    let written = source.text.get(start..start + span.len as usize);
+    written.filter(|text| {
+        !text.is_empty() && banquet_yaml::psych::resolve(text).is_ok_and(|it| it == *value)
+    })
 }
