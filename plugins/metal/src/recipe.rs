@@ -21,6 +21,9 @@ const LONGEST_CONFIG: u64 = 4 << 20;
 /// The name of the kernel below the member's URL.
 pub const KERNEL: &str = "boot/kernel";
 
+/// A setting of iPXE that is never set, and so expands to nothing.
+const EMPTY_SETTING: &str = "${kitchen-empty}";
+
 static PLACEHOLDER: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{\{ *boot\.(\w+) *\}\}").expect("a valid pattern"));
 const PLACEHOLDERS: [&str; 7] = [
@@ -169,7 +172,7 @@ impl Recipe {
         let (names, initrds): (String, String) = (names.collect(), initrds.collect());
         format!(
             "#!ipxe\nkernel {url}/{KERNEL} {names}{}\n{initrds}boot\n",
-            self.fill(&self.append, url)
+            escape_for_ipxe(&self.fill(&self.append, url))
         )
     }
 
@@ -181,6 +184,23 @@ impl Recipe {
         };
         PLACEHOLDER.replace_all(text, value).into_owned()
     }
+}
+
+/// iPXE has no quoting. But it looks for operators, comments and continued lines before it expands
+/// settings, so an empty setting beside one turns it into text.
+fn escape_for_ipxe(arguments: &str) -> String {
+    let escape = |word: &str| {
+        let is_syntax = matches!(word, "||" | "&&" | ";") || word.starts_with('#');
+        let before = if is_syntax { EMPTY_SETTING } else { "" };
+        let after = if word.ends_with('\\') {
+            EMPTY_SETTING
+        } else {
+            ""
+        };
+        format!("{before}{word}{after}")
+    };
+    let words = arguments.split(|it: char| it.is_whitespace() || it.is_control());
+    Vec::from_iter(words.filter(|it| !it.is_empty()).map(escape)).join(" ")
 }
 
 /// Returns whether `texts` have a placeholder. Fails on an unknown one.
@@ -223,6 +243,36 @@ mod tests {
     use banquet_test_kit::releases::assert_read_whole;
 
     use super::*;
+
+    #[test]
+    fn append_stays_text_in_the_script() {
+        // `%` stands for the empty setting.
+        for (append, expected) in [
+            (
+                "ds=nocloud;s=x a#b a||b ip=${net0/ip}",
+                "ds=nocloud;s=x a#b a||b ip=${net0/ip}",
+            ),
+            ("a || b && c ; d #e", "a %|| b %&& c %; d %#e"),
+            ("a\r\nshell\0;\x0bb", "a shell %; b"),
+            ("a\\\n", "a\\%"),
+            ("{{boot.name}}", "web %; shell"),
+        ] {
+            let recipe = Recipe {
+                format: FORMAT,
+                files: BTreeMap::new(),
+                initrds: Vec::new(),
+                append: append.into(),
+                config: None,
+                is_installer: false,
+                values: [("name".into(), "web ;\nshell".into())].into(),
+            };
+            let expected = expected.replace('%', EMPTY_SETTING);
+            assert_eq!(
+                recipe.script("URL"),
+                format!("#!ipxe\nkernel URL/boot/kernel {expected}\nboot\n")
+            );
+        }
+    }
 
     #[test]
     fn recipes_of_releases_are_read_whole() {
