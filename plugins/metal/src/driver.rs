@@ -1,5 +1,6 @@
 //! The driver's calls.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{
@@ -13,7 +14,7 @@ use futures::future::join_all;
 use crate::bmc::{Controller, RefusedLogins};
 use crate::boot::{Boot, INSTALLED, OFF, READY, STAGE};
 use crate::host::Host;
-use crate::inventory;
+use crate::inventory::Inventory;
 use crate::netboot::{self, Servers};
 use crate::pool::{self, LEASE};
 use crate::recipe::{self, Recipe};
@@ -29,6 +30,7 @@ const USED: &str = "used";
 pub struct Metal {
     servers: Servers,
     refused: RefusedLogins,
+    inventory: Inventory,
 }
 
 impl Metal {
@@ -73,7 +75,8 @@ impl Metal {
     }
 
     async fn examine(&self, cx: &Context, settings: &Settings, host: &Host) -> Result<()> {
-        let is_on = self.boot(cx, settings, host)?.controller.is_on().await?;
+        let controller = Controller::new(cx, settings, host, &self.refused)?;
+        let is_on = controller.is_on().await?;
         let is_leased = settings.leases(cx)?.file(&host.mac).exists();
         cx.note(format!(
             "host {} is {}",
@@ -95,8 +98,8 @@ impl Metal {
     }
 }
 
-fn own_host(cx: &Context, settings: &Settings) -> Result<Host> {
-    let host = pool::leased_host(cx, settings)?;
+fn own_host(cx: &Context, settings: &Settings, inventory: &Inventory) -> Result<Arc<Host>> {
+    let host = pool::leased_host(cx, settings, inventory)?;
     host.ok_or_else(|| Error::machine(format!("{} has no lease of a host", cx.identity.instance)))
 }
 
@@ -123,7 +126,7 @@ impl Driver for Metal {
 
     fn check(&self, cx: &Context) -> Result<()> {
         let settings: Settings = cx.config()?;
-        pool::suitable(cx, &settings)?;
+        pool::suitable(cx, &settings, &self.inventory)?;
         recipe::check_placeholders(&[&settings.boot.append])?;
         settings.boot.check()
     }
@@ -134,7 +137,7 @@ impl Driver for Metal {
 
     async fn destroy(&self, cx: &Context, state: &mut State) -> Result<()> {
         let settings: Settings = cx.config()?;
-        if let Some(host) = pool::leased_host(cx, &settings)? {
+        if let Some(host) = pool::leased_host(cx, &settings, &self.inventory)? {
             let boot = self.boot(cx, &settings, &host)?;
             if let Some(command) = &settings.wipe_command {
                 self.wipe(&boot, command, state).await.map_err(|error| {
@@ -169,7 +172,8 @@ impl Driver for Metal {
 
     async fn status(&self, cx: &Context, state: &State) -> Result<Status> {
         let settings: Settings = cx.config()?;
-        let Some(host) = pool::leased_host(cx, &settings)?.filter(|_| state.get(STAGE).is_some())
+        let Some(host) = pool::leased_host(cx, &settings, &self.inventory)?
+            .filter(|_| state.get(STAGE).is_some())
         else {
             return Ok(Status::Absent);
         };
@@ -186,7 +190,7 @@ impl Driver for Metal {
             return Err(Error::unsupported("a controller cannot pause its host"));
         }
         let settings: Settings = cx.config()?;
-        let host = own_host(cx, &settings)?;
+        let host = own_host(cx, &settings, &self.inventory)?;
         let boot = self.boot(cx, &settings, &host)?;
         if power != Power::Start {
             state.set(STAGE, OFF);
@@ -209,7 +213,7 @@ impl Driver for Metal {
 
     async fn doctor(&self, cx: &Context) -> Result<Vec<Finding>> {
         let settings: Settings = cx.config()?;
-        let hosts = pool::suitable(cx, &settings)?;
+        let hosts = pool::suitable(cx, &settings, &self.inventory)?;
         let mut results = join_all(hosts.iter().map(|it| self.examine(cx, &settings, it))).await;
         results.push(self.check(cx));
         results.extend(
@@ -235,7 +239,7 @@ impl Driver for Metal {
         // Leases are listed even if the hosts cannot be read.
         let (leases, hosts) = (
             settings.leases(cx)?,
-            inventory::read(cx, &settings).unwrap_or_default(),
+            self.inventory.hosts(cx, &settings).unwrap_or_default(),
         );
         let name = |mac: &String| {
             hosts
@@ -264,7 +268,7 @@ impl Driver for Metal {
 #[async_trait]
 impl Installer for Metal {
     fn preview(&self, members: &[Context]) -> Result<Vec<String>> {
-        pool::preview(members)
+        pool::preview(members, &self.inventory)
     }
 
     async fn reserve(&self, members: &mut [(State, Context)]) -> Result<()> {
@@ -273,6 +277,7 @@ impl Installer for Metal {
                 .iter_mut()
                 .map(|(state, cx)| (state, &*cx))
                 .collect(),
+            &self.inventory,
             &self.refused,
         )
         .await
@@ -281,17 +286,18 @@ impl Installer for Metal {
     async fn install(&self, cx: &Context, state: &mut State, expand: Expand<'_>) -> Result<()> {
         self.check(cx)?;
         let settings: Settings = cx.config()?;
-        if let Some(host) = pool::leased_host(cx, &settings)?.filter(|_| state.get(USED).is_some())
+        if let Some(host) =
+            pool::leased_host(cx, &settings, &self.inventory)?.filter(|_| state.get(USED).is_some())
         {
             return start(&self.boot(cx, &settings, &host)?, state).await;
         }
-        pool::reserve(vec![(state, cx)], &self.refused).await?;
+        pool::reserve(vec![(state, cx)], &self.inventory, &self.refused).await?;
         self.reinstall(cx, state, expand).await
     }
 
     async fn reinstall(&self, cx: &Context, state: &mut State, expand: Expand<'_>) -> Result<()> {
         let settings: Settings = cx.config()?;
-        let host = own_host(cx, &settings)?;
+        let host = own_host(cx, &settings, &self.inventory)?;
         let prepared = Recipe::prepare(cx, &settings.boot, &host, state, expand).await;
         let recipe = prepared.map_err(|it| it.while_doing(format!("host {}", host.name)))?;
         for key in [INSTALLED, USED] {

@@ -1,6 +1,9 @@
 //! The hosts of the pool, from the configuration or from a file.
 
 use std::collections::HashMap;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::SystemTime;
 
 use banquet_erb::Environment;
 use banquet_sdk::{Context, Error, Result, lenient, wording};
@@ -13,8 +16,43 @@ use crate::settings::{Settings, is_plain_name};
 
 const LONGEST_FILE: u64 = 4 << 20;
 
-/// The checked hosts. Their MAC addresses are in lower case, with colons.
-pub fn read(cx: &Context, settings: &Settings) -> Result<Vec<Host>> {
+type Hosts = Arc<[Arc<Host>]>;
+
+/// Reads each list of hosts once for all members. A file is read again only if it has changed, for
+/// example by a hook.
+#[derive(Default)]
+pub struct Inventory(Mutex<HashMap<Source, Result<Hosts>>>);
+
+#[derive(PartialEq, Eq, Hash)]
+enum Source {
+    /// The list as JSON.
+    Inline(String),
+    /// With the length and the modification time, if the file exists.
+    File(PathBuf, Option<(u64, SystemTime)>),
+}
+
+impl Inventory {
+    /// The checked hosts. Their MAC addresses are in lower case, with colons.
+    pub fn hosts(&self, cx: &Context, settings: &Settings) -> Result<Hosts> {
+        let source = match &settings.hosts {
+            Value::String(path) => {
+                let path = files::locate(path, &cx.root);
+                let version = path
+                    .metadata()
+                    .and_then(|it| Ok((it.len(), it.modified()?)));
+                Source::File(path, version.ok())
+            }
+            list => Source::Inline(list.to_string()),
+        };
+        let mut lists = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        lists
+            .entry(source)
+            .or_insert_with(|| read(cx, settings))
+            .clone()
+    }
+}
+
+fn read(cx: &Context, settings: &Settings) -> Result<Hosts> {
     let wrong = |message: String| Error::config("/hosts", message);
     let list = match &settings.hosts {
         Value::String(path) => {
@@ -42,9 +80,9 @@ pub fn read(cx: &Context, settings: &Settings) -> Result<Vec<Host>> {
                 )));
             }
         }
-        hosts.push(host);
+        hosts.push(Arc::new(host));
     }
-    Ok(hosts)
+    Ok(hosts.into())
 }
 
 fn read_file(cx: &Context, path: &str) -> Result<Value, String> {
@@ -73,8 +111,18 @@ fn parse_file(text: &str) -> Result<Value, String> {
 }
 
 fn parse(value: &Value) -> Result<Host, String> {
-    if value["mac"].is_number() {
-        return Err("YAML has read `mac` as a number; put it in quotes".into());
+    for key in ["name", "mac", "bmc.username", "bmc.password"] {
+        // The value is not shown, because it may be a secret.
+        let kind = match key.split('.').try_fold(value, |map, key| map.get(key)) {
+            None | Some(Value::String(_)) => continue,
+            Some(Value::Number(_) | Value::Bool(_)) if key == "bmc.password" => continue,
+            Some(Value::Number(_)) => "a number",
+            Some(Value::Bool(_)) => "a boolean",
+            Some(Value::Null) => "empty",
+            Some(Value::Array(_)) => "a list",
+            Some(Value::Object(_)) => "a map",
+        };
+        return Err(format!("YAML has read `{key}` as {kind}; put it in quotes"));
     }
     let mut host: Host =
         lenient::from_value(value.clone()).map_err(|it| wording::serde_error(&it.to_string()))?;
@@ -93,7 +141,49 @@ fn parse(value: &Value) -> Result<Host, String> {
 
 #[cfg(test)]
 mod tests {
+    use banquet_sdk::{Identity, Section};
+    use serde_json::json;
+
     use super::*;
+
+    #[test]
+    fn a_file_is_read_again_only_after_a_change() {
+        let root = tempfile::tempdir().unwrap();
+        let cx = Context::for_tests(
+            Identity::for_tests(),
+            root.path().into(),
+            Section::default(),
+        );
+        let settings = Settings {
+            hosts: "hosts.yml".into(),
+            ..Settings::default()
+        };
+        let inventory = Inventory::default();
+        assert!(inventory.hosts(&cx, &settings).is_err());
+        for name in ["r1", "renamed"] {
+            let bmc = json!({"url": "ipmi://bmc", "username": "u", "password": "p"});
+            let list = json!([{"name": name, "mac": "52:54:00:00:00:11", "address": "192.0.2.11", "bmc": bmc}]);
+            std::fs::write(root.path().join("hosts.yml"), list.to_string()).unwrap();
+            let hosts = inventory.hosts(&cx, &settings).unwrap();
+            assert_eq!(hosts[0].name, name);
+            assert!(Arc::ptr_eq(
+                &hosts,
+                &inventory.hosts(&cx, &settings).unwrap()
+            ));
+        }
+    }
+
+    #[test]
+    fn a_password_that_is_not_text_is_named_and_not_shown() {
+        for written in ["[hush]", "{hush}", "#hush"] {
+            let hosts = parse_file(&format!("- bmc:\n    password: {written}")).unwrap();
+            let error = parse(&hosts[0]).err().unwrap();
+            assert!(
+                error.contains("`bmc.password`") && !error.contains("hush"),
+                "{error}"
+            );
+        }
+    }
 
     #[test]
     fn values_of_a_hosts_file_keep_their_spelling() {

@@ -1,6 +1,7 @@
 //! Gives each member a host that suits it and that nobody else has.
 
 use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, Result, State};
@@ -11,7 +12,7 @@ use tokio::time::Instant;
 
 use crate::bmc::{Controller, RefusedLogins};
 use crate::host::Host;
-use crate::inventory;
+use crate::inventory::Inventory;
 use crate::settings::Settings;
 
 const POLL: Duration = Duration::from_secs(2);
@@ -25,16 +26,16 @@ struct Wish<'a> {
     settings: Settings,
     leases: Leases,
     /// Those with few labels first, which leaves the special ones to other runs.
-    suitable: Vec<Host>,
+    suitable: Vec<Arc<Host>>,
 }
 
 /// Why a host cannot be taken now, by its MAC address.
 type Busy = HashMap<String, String>;
 
 impl<'a> Wish<'a> {
-    fn read(cx: &'a Context) -> Result<Self> {
+    fn read(cx: &'a Context, inventory: &Inventory) -> Result<Self> {
         let settings: Settings = cx.config()?;
-        let (suitable, leases) = (suitable(cx, &settings)?, settings.leases(cx)?);
+        let (suitable, leases) = (suitable(cx, &settings, inventory)?, settings.leases(cx)?);
         Ok(Self {
             cx,
             settings,
@@ -42,15 +43,15 @@ impl<'a> Wish<'a> {
             suitable,
         })
     }
-
-    fn own_host(&self) -> Result<Option<Host>> {
-        leased_host(self.cx, &self.settings)
-    }
 }
 
 /// The hosts with the name and the labels that `settings` ask for. Fails if there is none.
-pub fn suitable(cx: &Context, settings: &Settings) -> Result<Vec<Host>> {
-    let mut hosts = inventory::read(cx, settings)?;
+pub fn suitable(
+    cx: &Context,
+    settings: &Settings,
+    inventory: &Inventory,
+) -> Result<Vec<Arc<Host>>> {
+    let mut hosts = inventory.hosts(cx, settings)?.to_vec();
     if let Some(name) = &settings.host {
         hosts.retain(|it| it.name == *name);
         if hosts.is_empty() {
@@ -79,14 +80,17 @@ pub fn suitable(cx: &Context, settings: &Settings) -> Result<Vec<Host>> {
 }
 
 /// The host that the instance has. The lease says so, even if the state is lost.
-pub fn leased_host(cx: &Context, settings: &Settings) -> Result<Option<Host>> {
+pub fn leased_host(
+    cx: &Context,
+    settings: &Settings,
+    inventory: &Inventory,
+) -> Result<Option<Arc<Host>>> {
     let leases = settings.leases(cx)?;
     let Some(lease) = leases.of(&cx.identity)? else {
         return Ok(None);
     };
-    let host = inventory::read(cx, settings)?
-        .into_iter()
-        .find(|it| it.mac == lease.host);
+    let hosts = inventory.hosts(cx, settings)?;
+    let host = hosts.iter().find(|it| it.mac == lease.host).cloned();
     host.map(Some).ok_or_else(|| {
         let file = leases.file(&lease.host);
         Error::config(
@@ -136,10 +140,12 @@ fn choose<'a>(wishes: &'a [Wish<'_>], busy: &Busy) -> Option<Vec<&'a Host>> {
         macs.filter(|it| !busy.contains_key(*it)).collect()
     };
     let macs = assign(&wishes.iter().map(free).collect::<Vec<_>>())?;
-    let hosts = wishes
-        .iter()
-        .zip(macs)
-        .map(|(wish, mac)| wish.suitable.iter().find(|it| it.mac == mac));
+    let hosts = wishes.iter().zip(macs).map(|(wish, mac)| {
+        wish.suitable
+            .iter()
+            .map(Arc::as_ref)
+            .find(|it| it.mac == mac)
+    });
     hosts.collect()
 }
 
@@ -159,7 +165,7 @@ fn leased(wishes: &[Wish<'_>]) -> Result<Busy> {
 }
 
 fn shortage(wishes: &[Wish<'_>], busy: &Busy) -> Error {
-    let names = |hosts: &[Host]| {
+    let names = |hosts: &[Arc<Host>]| {
         hosts
             .iter()
             .map(|it| it.name.as_str())
@@ -181,8 +187,11 @@ fn shortage(wishes: &[Wish<'_>], busy: &Busy) -> Error {
     ))
 }
 
-pub fn preview(members: &[Context]) -> Result<Vec<String>> {
-    let wishes = members.iter().map(Wish::read).collect::<Result<Vec<_>>>()?;
+pub fn preview(members: &[Context], inventory: &Inventory) -> Result<Vec<String>> {
+    let wishes = members
+        .iter()
+        .map(|cx| Wish::read(cx, inventory))
+        .collect::<Result<Vec<_>>>()?;
     let possible = choose(&wishes, &Busy::new());
     let possible = possible.ok_or_else(|| {
         shortage(&wishes, &Busy::new()).hint("Add hosts, or ask for fewer labels.")
@@ -208,11 +217,15 @@ pub fn preview(members: &[Context]) -> Result<Vec<String>> {
 }
 
 /// Leases a host for each member that has none, and waits up to `lease_timeout` for them all.
-pub async fn reserve(members: Vec<(&mut State, &Context)>, refused: &RefusedLogins) -> Result<()> {
+pub async fn reserve(
+    members: Vec<(&mut State, &Context)>,
+    inventory: &Inventory,
+    refused: &RefusedLogins,
+) -> Result<()> {
     let (mut states, mut wishes) = (Vec::new(), Vec::new());
     for (state, cx) in members {
-        let wish = Wish::read(cx)?;
-        match wish.own_host()? {
+        let wish = Wish::read(cx, inventory)?;
+        match leased_host(cx, &wish.settings, inventory)? {
             Some(host) => note(state, &wish, &host)?,
             None => {
                 states.push(state);
