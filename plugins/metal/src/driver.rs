@@ -11,7 +11,7 @@ use banquet_sdk_tools::files::if_exists;
 use banquet_sdk_tools::settings::missing_of;
 use futures::future::join_all;
 
-use crate::bmc::{Controller, RefusedLogins};
+use crate::bmc::{Checkup, Controller, RefusedLogins};
 use crate::boot::{Boot, INSTALLED, OFF, READY, STAGE};
 use crate::host::Host;
 use crate::inventory::Inventory;
@@ -31,6 +31,7 @@ pub struct Metal {
     servers: Servers,
     refused: RefusedLogins,
     inventory: Inventory,
+    checkup: Checkup,
 }
 
 impl Metal {
@@ -76,7 +77,7 @@ impl Metal {
 
     async fn examine(&self, cx: &Context, settings: &Settings, host: &Host) -> Result<()> {
         let controller = Controller::new(cx, settings, host, &self.refused)?;
-        let is_on = controller.is_on().await?;
+        let is_on = self.checkup.is_on(&controller).await?;
         let is_leased = settings.leases(cx)?.file(&host.mac).exists();
         cx.note(format!(
             "host {} is {}",

@@ -41,7 +41,7 @@ pub struct Bmc {
     pub ca_file: Option<String>,
     /// The cipher suite of IPMI; default: ipmitool chooses.
     pub cipher: Option<u8>,
-    /// Whether the host boots with UEFI. Only IPMI needs to be told.
+    /// Whether the host boots with UEFI. Redfish needs this only if the controller reports no boot mode.
     #[serde(default)]
     pub uefi: bool,
 }

@@ -1,5 +1,6 @@
 //! The driver `metal` in the lab of `fixtures/metal`. `emulated` boots QEMU, and `light` stand-ins.
 
+mod doctor;
 mod emulated;
 mod light;
 mod settings;

@@ -1,9 +1,12 @@
 //! A host's management controller. `redfish` and `ipmi` send single requests. This module repeats
 //! those that get no answer, and reads back what it has asked for.
 
+mod checkup;
+mod connector;
 mod ipmi;
 mod protocol;
 mod redfish;
+mod refusal;
 #[cfg(test)]
 mod tests;
 
@@ -17,6 +20,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::host::Host;
 use crate::settings::Settings;
+pub use checkup::Checkup;
 pub use protocol::Device;
 use protocol::{PowerState, Protocol, Switch};
 
@@ -51,10 +55,7 @@ impl<'a> Controller<'a> {
             .parsed_url()
             .map_err(|it| Error::config("/hosts", it))?;
         let protocol: Box<dyn Protocol> = match url.scheme_str() {
-            Some("ipmi") => Box::new(ipmi::Ipmi {
-                url,
-                bmc: host.bmc.clone(),
-            }),
+            Some("ipmi") => Box::new(ipmi::Ipmi::new(url, &host.bmc)),
             _ => Box::new(redfish::Redfish::new(cx, url, &host.bmc, limit / 3)?),
         };
         Ok(Self {
@@ -176,7 +177,15 @@ impl<'a> Controller<'a> {
 
     /// Repeats a request while the controller is busy or silent.
     async fn call<T, F: Future<Output = Result<T>>>(&self, request: impl Fn() -> F) -> Result<T> {
-        let deadline = Instant::now() + self.limit;
+        self.retry_for(self.limit, request).await
+    }
+
+    async fn retry_for<T, F: Future<Output = Result<T>>>(
+        &self,
+        limit: Duration,
+        request: impl Fn() -> F,
+    ) -> Result<T> {
+        let deadline = Instant::now() + limit;
         let mut pause = POLL;
         loop {
             match self.attempt(request()).await {

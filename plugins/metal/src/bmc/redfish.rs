@@ -1,19 +1,19 @@
 //! Redfish with basic authentication. It needs no session, of which controllers have few and which a
 //! killed run would leave open.
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Error, ErrorKind, Result, async_trait};
-use banquet_sdk_tools::encoding::hex;
-use banquet_sdk_tools::files;
-use banquet_sdk_tools::http::{self, Bytes, Link, Method, Request, Response, Tls, Uri};
+use banquet_sdk_tools::http::{Bytes, Method, Request, Response, Uri, excerpt};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
-use sha2::{Digest, Sha256};
 use tokio::sync::OnceCell;
 
-use super::protocol::{Device, PowerState, Protocol, Switch, wrong_login};
+use super::connector::Connector;
+use super::protocol::{Device, PowerState, Protocol, Switch};
+use super::refusal;
 use crate::host::Bmc;
 
 const SYSTEMS: &str = "/redfish/v1/Systems";
@@ -25,11 +25,12 @@ const MOST_REDIRECTS: usize = 3;
 pub struct Redfish {
     url: Uri,
     bmc: Bmc,
-    fingerprint: Option<String>,
-    tls: Tls,
+    connector: Connector,
     /// The limit for one request.
     limit: Duration,
     system_path: OnceCell<String>,
+    /// The boot mode before the first change. A repeated attempt may already find another.
+    original_mode: OnceLock<Value>,
 }
 
 struct Resource {
@@ -40,53 +41,25 @@ struct Resource {
 
 impl Redfish {
     pub fn new(cx: &Context, url: Uri, bmc: &Bmc, limit: Duration) -> Result<Self> {
-        let fingerprint = bmc
-            .parsed_fingerprint()
-            .map_err(|it| Error::config("/hosts", it))?;
-        let mut tls = Tls::default();
-        // `connect` compares the fingerprint before anything is sent.
-        tls.insecure = fingerprint.is_some();
-        tls.authorities = bmc.ca_file.as_ref().map(|it| files::locate(it, &cx.root));
         Ok(Self {
+            connector: Connector::new(cx, url.clone(), bmc, limit)?,
             url,
             bmc: bmc.clone(),
-            fingerprint,
-            tls,
             limit,
             system_path: OnceCell::new(),
+            original_mode: OnceLock::new(),
         })
     }
 
-    async fn connect(&self) -> Result<Link> {
-        let link = match Link::open(&self.url, &self.tls, self.limit).await {
-            Err(error) if error.kind == ErrorKind::Config => {
-                return Err(self.advise_on_trust(error).await);
-            }
-            opened => opened.map_err(|error| Error::lost(error.message))?,
-        };
-        let seen = fingerprint_of(&link);
-        if self.fingerprint.is_some() && seen != self.fingerprint {
-            let message = format!(
-                "its certificate has another fingerprint: {}",
-                seen.unwrap_or("none".into())
-            );
-            return Err(Error::new(ErrorKind::Config, message));
+    fn require_success(&self, response: Response<Bytes>) -> Result<Response<Bytes>> {
+        if response.status().is_success() {
+            Ok(response)
+        } else {
+            Err(refusal::to_error(&response, &self.bmc.username))
         }
-        Ok(link)
     }
 
-    async fn advise_on_trust(&self, error: Error) -> Error {
-        let mut any = Tls::default();
-        any.insecure = true;
-        let link = Link::open(&self.url, &any, self.limit).await.ok();
-        let seen = link
-            .as_ref()
-            .and_then(fingerprint_of)
-            .unwrap_or("DIGITS".into());
-        error.hint(format!("Set `bmc.ca_file`, or if this is the controller's own certificate, `fingerprint: {seen}`."))
-    }
-
-    /// Returns every answer but those about the login and those that ask for patience.
+    /// Follows redirects, and returns the last response whatever its status is.
     async fn send(
         &self,
         method: Method,
@@ -111,15 +84,13 @@ impl Redfish {
                     .fold(head, |head, value| head.header(name, value));
             }
             let bytes = body.map(Value::to_string).unwrap_or_default().into();
-            let response = self.connect().await?.send(head, bytes, self.limit).await?;
+            let response = self
+                .connector
+                .connect()
+                .await?
+                .send(head, bytes, self.limit)
+                .await?;
             match response.status().as_u16() {
-                401 | 403 => {
-                    return Err(wrong_login(
-                        &self.bmc.username,
-                        &response.status().to_string(),
-                    ));
-                }
-                409 | 429 | 500 | 502..=504 => return Err(Error::lost(describe(&response))),
                 // Only the path counts, so the password goes to no other server.
                 301 | 302 | 307 | 308 => {
                     path = header(&response, "location")
@@ -135,8 +106,15 @@ impl Redfish {
     }
 
     async fn get(&self, path: &str) -> Result<Resource> {
-        let response = succeeded(self.send(Method::GET, path, None, None).await?)
-            .map_err(|it| it.while_doing(path))?;
+        let response = self
+            .require_success(self.send(Method::GET, path, None, None).await?)
+            .map_err(|it| {
+                if is_refusal(&it) {
+                    it.while_doing(path)
+                } else {
+                    it
+                }
+            })?;
         let json: Value = serde_json::from_slice(response.body()).map_err(|_| {
             Error::machine(format!(
                 "{path} is not JSON, so this is probably not Redfish"
@@ -169,7 +147,7 @@ impl Redfish {
             .filter_map(|it| it["@odata.id"].as_str())
             .collect::<Vec<_>>()[..]
         {
-            [only] => Ok(path_of(only)),
+            [only] if collection["Members@odata.nextLink"].is_null() => Ok(path_of(only)),
             [] => Err(Error::lost("it lists no system")),
             ref all => Err(
                 Error::machine(format!("it has several systems: {}", all.join(", ")))
@@ -196,10 +174,55 @@ impl Redfish {
                 .send(Method::PATCH, &resource.path, tag, Some(&body))
                 .await?;
             if ![412, 428].contains(&response.status().as_u16()) {
-                return succeeded(response).map(drop);
+                return self.require_success(response).map(drop);
             }
         }
         Err(Error::lost("it refuses the tag of its own resource"))
+    }
+
+    /// Tries the forms of the request that vendors need, the most common one first.
+    async fn override_boot(&self, resource: &Resource, target: &str, mode: &Value) -> Result<()> {
+        let boot = &resource.json["Boot"];
+        let mut result = self
+            .patch_boot(resource, &json!({TARGET: target, ENABLED: "Once"}))
+            .await;
+        // Some refuse a flag that has the value already.
+        let without_flag = (boot[ENABLED] == "Once").then(|| json!({TARGET: target}));
+        // AMI and ASRock Rack need the mode, which iLO can refuse.
+        let mode = mode
+            .as_str()
+            .or(boot[MODE].as_str())
+            .or(self.bmc.uefi.then_some("UEFI"));
+        let with_mode = mode.map(|mode| json!({TARGET: target, ENABLED: "Once", MODE: mode}));
+        for body in without_flag.iter().chain(&with_mode) {
+            let Some(earlier) = result.as_ref().err().filter(|it| is_refusal(it)) else {
+                break;
+            };
+            result = self.patch_boot(resource, body).await.map_err(|mut error| {
+                if is_refusal(&error) && error.message != earlier.message {
+                    error.message = format!(
+                        "{}; to another form of the request {}",
+                        earlier.message, error.message
+                    );
+                }
+                error
+            });
+        }
+        result
+    }
+
+    /// The values of `ResetType`, which are in the action or in a resource of their own. Null if unknown.
+    async fn reset_types(&self, action: &Value) -> Result<Value> {
+        let inline = &action["ResetType@Redfish.AllowableValues"];
+        let (Value::Null, Some(path)) = (inline, action["@Redfish.ActionInfo"].as_str()) else {
+            return Ok(inline.clone());
+        };
+        // The usual value is worth a try if that resource is broken or needs more privileges.
+        let response = self.send(Method::GET, &path_of(path), None, None).await?;
+        let info: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+        let mut parameters = info["Parameters"].as_array().into_iter().flatten();
+        let reset_type = parameters.find(|it| it["Name"] == "ResetType");
+        Ok(reset_type.map_or(Value::Null, |it| it["AllowableValues"].clone()))
     }
 }
 
@@ -224,17 +247,21 @@ impl Protocol for Redfish {
             )
         };
         let path = action["target"].as_str().map_or_else(usual, path_of);
+        // The names that begin with `Power` are not in the schema, but in one of DMTF's mockups.
         let choices: &[&str] = match switch {
-            Switch::On => &["On", "ForceOn"],
-            Switch::Cut => &["ForceOff"],
-            Switch::ShutDown => &["GracefulShutdown", "PushPowerButton"],
+            Switch::On => &["On", "ForceOn", "PowerOn"],
+            Switch::Cut => &["ForceOff", "PowerOffNonGraceful"],
+            Switch::ShutDown => &["GracefulShutdown", "PushPowerButton", "PowerOffGraceful"],
         };
-        let allowed = action["ResetType@Redfish.AllowableValues"].as_array();
-        let kind = choices
-            .iter()
-            .find(|it| allowed.is_some_and(|all| all.contains(&json!(it))));
+        let allowed = self.reset_types(action).await?;
+        let kind = choices.iter().find(|it| {
+            allowed
+                .as_array()
+                .is_some_and(|all| all.contains(&json!(it)))
+        });
         let body = json!({"ResetType": kind.unwrap_or(&choices[0])});
-        succeeded(self.send(Method::POST, &path, None, Some(&body)).await?).map(drop)
+        self.require_success(self.send(Method::POST, &path, None, Some(&body)).await?)
+            .map(drop)
     }
 
     async fn boot_device(&self) -> Result<Option<Device>> {
@@ -251,28 +278,19 @@ impl Protocol for Redfish {
         } else {
             "Hdd"
         };
-        let (system, once) = (
-            self.system().await?,
-            json!({TARGET: target, ENABLED: "Once"}),
-        );
-        let is_refused = |result: &Result<()>| {
-            result
-                .as_ref()
-                .is_err_and(|it| it.kind == ErrorKind::Machine && !it.lost)
-        };
-        let mut result = self.patch_boot(&system, &once).await;
-        // Some refuse a flag that has the value already.
-        if is_refused(&result) && system.json["Boot"][ENABLED] == "Once" {
-            result = self.patch_boot(&system, &json!({TARGET: target})).await;
-        }
-        if is_refused(&result)
+        let system = self.system().await?;
+        let mode = self
+            .original_mode
+            .get_or_init(|| system.json["Boot"][MODE].clone());
+        let result = self.override_boot(&system, target, mode).await;
+        if result.as_ref().is_err_and(is_refusal)
             && let Some(pending) = self.pending_settings(&system).await?
         {
-            return self.patch_boot(&pending, &once).await;
+            return self.override_boot(&pending, target, mode).await;
         }
-        result?;
+        result.map_err(|error| advise_on_boot(error, &system.json["Boot"], target))?;
         // Some fall back from UEFI to BIOS with every change of the device.
-        let (mode, changed) = (&system.json["Boot"][MODE], self.system().await?);
+        let changed = self.system().await?;
         if mode.is_string() && changed.json["Boot"][MODE] != *mode {
             self.patch_boot(
                 &changed,
@@ -297,8 +315,32 @@ fn device_of(resource: &Resource) -> Option<Device> {
     }
 }
 
-fn fingerprint_of(link: &Link) -> Option<String> {
-    link.certificate.as_ref().map(|it| hex(&Sha256::digest(it)))
+/// Whether the controller rejects this request for good, and might accept a different one.
+fn is_refusal(error: &Error) -> bool {
+    error.kind == ErrorKind::Machine && !error.lost
+}
+
+fn advise_on_boot(error: Error, boot: &Value, target: &str) -> Error {
+    let allowed = &boot["BootSourceOverrideTarget@Redfish.AllowableValues"];
+    if !is_refusal(&error) {
+        error
+    } else if boot.is_null() {
+        error.hint("This system has no boot override. Check the path in `bmc.url`.")
+    } else if allowed
+        .as_array()
+        .is_some_and(|all| !all.contains(&json!(target)))
+    {
+        let allowed = excerpt(allowed.to_string().as_bytes());
+        error.hint(format!(
+            "This system cannot boot from {target}, only from {allowed}."
+        ))
+    } else if boot[MODE].is_null() {
+        error.hint(
+            "The controller reports no boot mode. If it needs one, `bmc.uefi: true` sends UEFI.",
+        )
+    } else {
+        error
+    }
 }
 
 fn header(response: &Response<Bytes>, name: &str) -> Option<String> {
@@ -309,24 +351,4 @@ fn path_of(reference: &str) -> String {
     reference
         .parse::<Uri>()
         .map_or(reference.into(), |it| it.path().into())
-}
-
-fn succeeded(response: Response<Bytes>) -> Result<Response<Bytes>> {
-    if response.status().is_success() {
-        Ok(response)
-    } else {
-        Err(Error::machine(describe(&response)))
-    }
-}
-
-fn describe(response: &Response<Bytes>) -> String {
-    let error =
-        serde_json::from_slice::<Value>(response.body()).unwrap_or_default()["error"].clone();
-    let message = error["@Message.ExtendedInfo"][0]["Message"]
-        .as_str()
-        .or(error["message"].as_str());
-    let message = http::excerpt(message.map_or(response.body(), str::as_bytes));
-    format!("it answers {}: {message}", response.status())
-        .trim_end_matches([':', ' '])
-        .into()
 }

@@ -1,5 +1,8 @@
 //! The Redfish client against a scripted controller with the habits of different vendors.
 
+mod old_tls;
+mod shapes;
+
 use std::convert::Infallible;
 use std::sync::Arc;
 
@@ -16,6 +19,7 @@ use tokio::net::TcpListener;
 use super::*;
 
 const SYSTEM: &str = "/redfish/v1/Systems/System.Embedded.1";
+const MODE: &str = "BootSourceOverrideMode";
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Habit {
@@ -26,6 +30,8 @@ enum Habit {
     RefusesTags,
     RefusesUnchangedFlag,
     ResetsMode,
+    NeedsMode,
+    RefusesMode,
     PendingSettings,
     OnlyForceOn,
     /// Every third request gets 503.
@@ -45,6 +51,10 @@ struct Script {
     power: &'static str,
     boot: Value,
     pending: Value,
+    /// These replace properties of the system.
+    properties: Value,
+    /// The number of the request that gets iLO's "not ready".
+    not_ready_at: Option<usize>,
     requests: usize,
     switches: Vec<String>,
 }
@@ -63,6 +73,11 @@ impl Script {
                 json!({"error": {"@Message.ExtendedInfo": [{"Message": "iDRAC is not ready"}]}}),
             );
         }
+        if self.not_ready_at == Some(self.requests) {
+            let message = json!({"MessageId": "iLO.2.15.InvalidOperationForSystemState"});
+            return (400, json!({"error": {"@Message.ExtendedInfo": [message]}}));
+        }
+        let usual_reset = format!("{SYSTEM}/Actions/ComputerSystem.Reset");
         if habit == Habit::Redirects && !path.ends_with('/') {
             return (308, json!({}));
         }
@@ -81,7 +96,14 @@ impl Script {
                 (204, Value::Null)
             }
             ("PATCH", SYSTEM) => (self.patch(header("if-match"), &body["Boot"]), Value::Null),
-            ("POST", "/reset") => (
+            ("GET", "/info") => {
+                let types = ["ForceOn", "ForceOff", "PushPowerButton"];
+                (
+                    200,
+                    json!({"Parameters": [{"Name": "ResetType", "AllowableValues": types}]}),
+                )
+            }
+            ("POST", path) if path == "/reset" || path == usual_reset => (
                 self.switch(body["ResetType"].as_str().unwrap()),
                 Value::Null,
             ),
@@ -99,6 +121,9 @@ impl Script {
         if self.habit == Habit::PendingSettings {
             system["@Redfish.Settings"] = json!({"SettingsObject": {"@odata.id": "/pending"}});
         }
+        for (name, value) in self.properties.as_object().unwrap() {
+            system[name] = value.clone();
+        }
         system
     }
 
@@ -109,9 +134,11 @@ impl Script {
             Habit::NeedsStrongTag if tag != Some("\"1\"") => return 412,
             Habit::RefusesTags if tag.is_some() => return 412,
             Habit::RefusesUnchangedFlag if boot[flag] == self.boot[flag] => return 400,
+            Habit::NeedsMode if boot[MODE].is_null() => return 400,
+            Habit::RefusesMode if !boot[MODE].is_null() => return 400,
             Habit::PendingSettings => return 400,
             Habit::IgnoresBootDevice => return 200,
-            Habit::ResetsMode => self.boot["BootSourceOverrideMode"] = "Legacy".into(),
+            Habit::ResetsMode => self.boot[MODE] = "Legacy".into(),
             _ => {}
         }
         self.boot
@@ -127,7 +154,7 @@ impl Script {
             (Habit::OnlyForceOn, "On" | "GracefulShutdown") => return 400,
             (Habit::IgnoresShutdown, "GracefulShutdown") => {}
             (Habit::IgnoresFirstSwitch, _) if self.switches.len() == 1 => {}
-            (_, "On" | "ForceOn") => self.power = "On",
+            (_, "On" | "ForceOn" | "PowerOn") => self.power = "On",
             _ => self.power = "Off",
         }
         if self.habit == Habit::FailsAfterSwitching {
@@ -165,15 +192,27 @@ async fn respond(
     Ok(response.body(body.to_string().into()).unwrap())
 }
 
+async fn serve(listener: TcpListener, script: Arc<Mutex<Script>>) {
+    while let Ok((stream, _)) = listener.accept().await {
+        let script = script.clone();
+        let service = service_fn(move |request| respond(script.clone(), request));
+        tokio::spawn(
+            hyper::server::conn::http1::Builder::new()
+                .serve_connection(TokioIo::new(stream), service),
+        );
+    }
+}
+
 impl Bench {
     async fn new(habit: Habit, password: &str, seconds: u64) -> Self {
-        let boot =
-            json!({"BootSourceOverrideEnabled": "Disabled", "BootSourceOverrideMode": "UEFI"});
+        let boot = json!({"BootSourceOverrideEnabled": "Disabled", MODE: "UEFI"});
         let script = Script {
             habit,
             power: "Off",
             boot,
             pending: json!({}),
+            properties: json!({}),
+            not_ready_at: None,
             requests: 0,
             switches: Vec::new(),
         };
@@ -182,17 +221,7 @@ impl Bench {
             TcpListener::bind("127.0.0.1:0").await.unwrap(),
         );
         let bmc = json!({"url": format!("http://{}", listener.local_addr().unwrap()), "username": "lab", "password": password});
-        let served = script.clone();
-        tokio::spawn(async move {
-            while let Ok((stream, _)) = listener.accept().await {
-                let script = served.clone();
-                let service = service_fn(move |request| respond(script.clone(), request));
-                tokio::spawn(
-                    hyper::server::conn::http1::Builder::new()
-                        .serve_connection(TokioIo::new(stream), service),
-                );
-            }
-        });
+        tokio::spawn(serve(listener, script.clone()));
         Self {
             script,
             host: lenient::from_value(
@@ -224,6 +253,8 @@ async fn a_host_is_switched_and_keeps_its_boot_mode_with_every_vendor() {
         RefusesTags,
         RefusesUnchangedFlag,
         ResetsMode,
+        NeedsMode,
+        RefusesMode,
         PendingSettings,
         OnlyForceOn,
         FailsAfterSwitching,
@@ -249,7 +280,7 @@ async fn a_host_is_switched_and_keeps_its_boot_mode_with_every_vendor() {
         };
         assert_eq!(boot["BootSourceOverrideTarget"], "Hdd", "{habit:?}");
         assert_eq!(
-            (script.power, &script.boot["BootSourceOverrideMode"]),
+            (script.power, &script.boot[MODE]),
             ("Off", &json!("UEFI")),
             "{habit:?}"
         );
