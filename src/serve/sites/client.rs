@@ -31,7 +31,7 @@ const LONGEST_REFUSAL: usize = 64 << 10;
 const PASSED_ON: [u16; 7] = [400, 403, 404, 409, 413, 429, 503];
 
 const CERTIFICATE_ADVICE: &str =
-    "The certificate must name the host of `url`, have CA:FALSE, and be signed by `ca`";
+    "The certificate must name the host of `url`, and `ca` must contain it or its authority";
 
 #[derive(Default)]
 pub struct Call {

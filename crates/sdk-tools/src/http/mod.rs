@@ -1,5 +1,6 @@
 //! HTTP/1.1 for plugins that talk to a service. The caller owns each connection: there is no pool.
 
+mod authorities;
 mod legacy_certificate;
 mod tls;
 

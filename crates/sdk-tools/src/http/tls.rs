@@ -14,6 +14,7 @@ use rustls::{
 };
 use tokio_rustls::TlsConnector;
 
+use super::authorities::Authorities;
 use super::legacy_certificate;
 
 const INCOMPATIBLE: &str =
@@ -61,19 +62,22 @@ impl Tls {
     fn load(&self) -> Result<ClientConfig> {
         let provider = Arc::new(crypto::ring::default_provider());
         let any = AnyCertificate(provider.signature_verification_algorithms);
-        let builder = ClientConfig::builder_with_provider(provider)
+        let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()
             .map_err(wrong)?;
         let builder = if self.insecure {
             builder
                 .dangerous()
                 .with_custom_certificate_verifier(Arc::new(any))
+        } else if let Some(file) = &self.authorities {
+            let verifier = Authorities::new(certificates(file)?, provider)
+                .map_err(|error| wrong(error).while_doing(file.display()))?;
+            builder
+                .dangerous()
+                .with_custom_certificate_verifier(Arc::new(verifier))
         } else {
             let mut roots = RootCertStore::empty();
-            roots.add_parsable_certificates(match &self.authorities {
-                Some(file) => certificates(file)?,
-                None => rustls_native_certs::load_native_certs().certs,
-            });
+            roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
             builder.with_root_certificates(roots)
         };
         let Some((certificate, key)) = &self.client else {
