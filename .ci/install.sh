@@ -156,7 +156,7 @@ install_requirement() {
 install_for_kubernetes() {
     [ -x /usr/lib/cni/bridge ] || apt-get update -qq
     fixtures/kubernetes/cluster install
-    images+=(busybox busybox-pause debian-pod)
+    images+=(busybox busybox-pause debian debian-pod)
 }
 
 install_for_ec2() {

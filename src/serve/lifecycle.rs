@@ -141,9 +141,15 @@ impl Setup {
                 .filter(|it| it.len() >= SHORTEST_MASKED)
                 .map(Into::into),
         );
-        let roots = directory::locate(&options.projects, &settings)?;
         let sites =
             Sites::new(std::mem::take(&mut settings.sites)).map_err(StartError::Settings)?;
+        if let Some(remote) = settings.projects.keys().find_map(|it| sites.project(it)) {
+            return Err(StartError::Settings(format!(
+                "the settings of {} belong in the --config of that site",
+                remote.name
+            )));
+        }
+        let roots = directory::locate(&options.projects, &settings, sites.iter().next().is_some())?;
         if let Some(remote) = roots.keys().find_map(|it| sites.project(it)) {
             return Err(StartError::Settings(format!(
                 "the directory {} has the name of a project of the site {}; rename one of them",

@@ -62,15 +62,14 @@ async fn local_record(server: &Server, project: &str, id: String) -> Result<Path
     blocking(move || Ok(project.readable_record(&id)?.events())).await
 }
 
-/// A report from a part of the record could hide a failure, so a run that has ended needs all of it.
+/// A report from a part of the record could hide a failure, so it waits for the rest.
 async fn remote_record(project: &RemoteProject<'_>, id: &str) -> Result<Arc<Mirror>, ApiError> {
     let (run, mirror) = project.run(id).await?;
     let mirror = mirror.ok_or_else(|| ApiError::conflict("the run has no readable record"))?;
-    let error = match mirror.settle(&run, COPY_LIMIT).await {
-        Progress::Complete => return Ok(mirror),
-        Progress::Growing if !run.status.is_final() => return Ok(mirror),
+    let error = match mirror.catch_up(&run, COPY_LIMIT).await? {
+        Progress::Complete | Progress::Current => return Ok(mirror),
         Progress::Failed(error, _) => error,
-        _ => ApiError::unavailable("the record is still being copied; try again"),
+        Progress::Behind => ApiError::unavailable("the record is still being copied; try again"),
     };
     Err(project.site.label(error))
 }

@@ -83,11 +83,11 @@ impl<S: Store> Lease<S> {
         seen: &mut (Value, Instant),
     ) -> Result<Option<String>, StoreError> {
         let lease = self.store.read().await?;
-        // The holder of a deleted Lease still runs.
+        // The holder of a deleted Lease still runs, and has the usual time to create it again.
         if !lease.is_null() && lease["spec"] != seen.0["spec"] {
             *seen = (lease.clone(), Instant::now());
         }
-        let duration = seen.0["spec"]["leaseDurationSeconds"]
+        let duration = lease["spec"]["leaseDurationSeconds"]
             .as_u64()
             .map_or(DURATION, Duration::from_secs);
         match self.other_holder(&seen.0) {

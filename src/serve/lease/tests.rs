@@ -129,3 +129,18 @@ async fn only_the_holder_can_release_the_lease() {
         assert_eq!(live(replica(&lease, 0..0)).await[0], Some(wait));
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn long_lease_of_another_holder_counts_until_it_is_deleted() {
+    let lease = RefCell::new(
+        serde_json::json!({"spec": {"holderIdentity": "other", "leaseDurationSeconds": 3600}}),
+    );
+    let delete = async {
+        sleep(Duration::from_secs(50)).await;
+        lease.take()
+    };
+    assert_eq!(
+        tokio::join!(live(replica(&lease, 0..0)), delete).0[0],
+        Some(50)
+    );
+}

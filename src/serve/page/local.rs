@@ -79,8 +79,9 @@ fn render_run(
         record.broken.iter().map(FaultView::from).collect()
     };
     let files = file_link(&project.name, id);
-    let body =
-        |live: &mut LiveRun| run::recorded(live, run.status == Status::Running, &stored, &files);
+    let body = |live: &mut LiveRun| {
+        run::recorded(live, run.status == Status::Running, Some(&stored), &files)
+    };
     let view = RunView {
         project: &project.name,
         run: &run,

@@ -4,6 +4,7 @@ const KEPT_STEP_LINES = 8;
 const REPLAYED_EVENTS = 5000;
 const REFRESH_MS = 2000;
 const SHORTEST_PAUSE_MS = 50;
+const LONGEST_PAUSE_MS = 5000;
 
 const byId = (id) => document.getElementById(id);
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -63,6 +64,7 @@ async function post(path, value) {
     return answer;
   } catch (error) {
     if (error.cause < 500) sessionStorage.removeItem(item);
+    if (error.cause === 504) error.message = "The answer was lost. It is safe to press the button again: it takes effect once.";
     throw error;
   }
 }
@@ -190,7 +192,7 @@ async function keepRefreshing() {
       });
     }
     // A view that is slow to make is asked for less often.
-    await sleep(Math.max(SHORTEST_PAUSE_MS, performance.now() - began));
+    await sleep(Math.min(LONGEST_PAUSE_MS, Math.max(SHORTEST_PAUSE_MS, performance.now() - began)));
     await Promise.race([woken, sleep(REFRESH_MS)]);
   }
 }

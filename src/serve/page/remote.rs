@@ -6,19 +6,19 @@ use std::time::Duration;
 use clap::ValueEnum;
 use maud::{Markup, html};
 
-use super::run::{self, RunView};
+use super::run::{self, RunView, StoredFaults};
 use super::{file, project};
 use crate::report::html::markup::Text;
 use crate::serve::error::ApiError;
 use crate::serve::links::{Location, file_link};
-use crate::serve::model::{ClusterView, RunCommand, RunPage, RunSummary};
+use crate::serve::model::{ClusterView, RunCommand, RunPage};
 use crate::serve::server::Server;
-use crate::serve::sites::mirror::{Mirror, Progress};
+use crate::serve::sites::mirror::{Mirror, Progress, RemoteRun};
 use crate::serve::sites::project::RemoteProject;
 use crate::serve::threads::{blocking, locked};
 
 /// A view waits this long for the record, and then shows the part that has come.
-const COPY_LIMIT: Duration = Duration::from_secs(2);
+const COPY_LIMIT: Duration = Duration::from_secs(1);
 
 /// A failure of the site gives a view too, so that the links to the other projects stay.
 pub async fn render(
@@ -27,7 +27,6 @@ pub async fn render(
     location: Location,
     can_write: bool,
 ) -> Result<Markup, ApiError> {
-    let can_write = can_write && project.site.accepts_commands();
     let result = match (location.run, location.file) {
         (Some(id), Some(name)) => Ok(file::render(
             server,
@@ -58,6 +57,7 @@ async fn render_project(
         project.read::<Vec<ClusterView>>("clusters"),
         project.read::<RunPage>(&route)
     );
+    let can_write = can_write && project.site.accepts_commands();
     blocking(move || {
         Ok(project::render(
             &name,
@@ -83,10 +83,10 @@ async fn render_run(
     };
     let view = RunView {
         project: project.name,
-        run: &run,
+        run: &run.summary,
         body,
-        can_write,
-        is_repeatable: RunCommand::from_str(&run.command, false).is_ok(),
+        can_write: can_write && project.site.accepts_commands(),
+        is_repeatable: RunCommand::from_str(&run.summary.command, false).is_ok(),
         had_record: false,
     };
     Ok(run::render(server, view))
@@ -94,36 +94,34 @@ async fn render_run(
 
 async fn render_record(
     project: &RemoteProject<'_>,
-    run: &RunSummary,
+    run: &RemoteRun,
     mirror: Arc<Mirror>,
 ) -> Result<Markup, ApiError> {
-    let progress = mirror.settle(run, COPY_LIMIT).await;
+    let progress = mirror.catch_up(run, COPY_LIMIT).await?;
     let is_growing = !matches!(progress, Progress::Complete);
     let gap = match progress {
         Progress::Failed(error, _) => Some(project.site.label(error).error),
-        _ if is_growing && run.status.is_final() => {
-            Some("The rest is being copied from the site.".into())
-        }
-        _ => None,
+        Progress::Behind => Some("The rest has not come from the site yet.".into()),
+        Progress::Current | Progress::Complete => None,
     };
-    let advanced = mirror.clone();
+    let (is_current, shared) = (is_growing && gap.is_none(), mirror.clone());
     let has_faults = blocking(move || {
-        let mut live = locked(&advanced.live);
-        live.advance()?;
+        let live = locked(&shared.live);
         let mut faults = live.verdict().subjects.iter().flat_map(|it| &it.faults);
         Ok(faults.any(|it| it.healed.is_none()))
     });
     // The clusters only add the groups of faults to the picture. A commit has its own clusters.
     let mut clusters: Vec<ClusterView> = Vec::new();
-    if has_faults.await? && is_growing && run.commit.is_none() {
+    if is_current && run.summary.commit.is_none() && has_faults.await? {
         clusters = project.read("clusters").await.unwrap_or_default();
     }
-    let files = file_link(project.name, &run.id);
+    let files = file_link(project.name, &run.summary.id);
     blocking(move || {
         let stored = |name: &str| clusters.iter().filter(|it| it.name == name).flat_map(|it| it.faults.clone()).collect();
-        Ok(html! {
+        let stored = is_current.then_some(&stored as StoredFaults<'_>);
+Ok(html! {
             @if let Some(gap) = gap { p #gap .remark { "This is only the beginning of the run. " (Text(&gap)) } }
-            (run::recorded(&mut locked(&mirror.live), is_growing, &stored, &files)?)
+            (run::recorded(&mut locked(&mirror.live), is_growing, stored, &files)?)
         })
     })
     .await

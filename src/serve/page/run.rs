@@ -140,16 +140,17 @@ fn question(approval: &PendingApproval, can_write: bool) -> Markup {
     }
 }
 
+/// Without `stored` there is no section "Now".
 pub fn recorded(
     live: &mut LiveRun,
     is_running: bool,
-    stored: StoredFaults<'_>,
+    stored: Option<StoredFaults<'_>>,
     files: &str,
 ) -> Result<Markup, ApiError> {
     let sections = live.sections(is_running, files)?;
     Ok(html! {
         div #position hidden data-events=(live.event_count()) data-started=[live.verdict().started.map(jiff::Timestamp::as_millisecond)] {}
-        @if is_running { (section("now", "Now", now(live.progress(), live.verdict(), stored))) }
+        @if let Some(stored) = stored.filter(|_| is_running) { (section("now", "Now", now(live.progress(), live.verdict(), stored))) }
         (decisions(live.verdict()))
         (sections)
     })

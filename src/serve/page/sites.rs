@@ -21,7 +21,10 @@ pub fn overview(sites: &[SiteView]) -> Markup {
                     p.none { (Text(&site.url)) @if let Some(version) = &site.version { ", version " (Text(version)) } }
                     @if let Some(text) = restriction(site) { p { (Text(&text)) } }
                     p.buttons {
-                        @for project in &site.projects { a href=(project_link(&project.name)) { (Text(&project.name)) } }
+                        @for project in &site.projects {
+                            a href=(project_link(&project.name)) { (Text(&project.name)) }
+                            @if project.error.is_some() && site.error.is_none() { span.badge.failed { "unreadable" } }
+                        }
                     }
                 }
             }
@@ -47,7 +50,7 @@ pub fn notes(sites: &[SiteView], current: Option<&str>) -> Markup {
                 @for (site, text) in own.iter().filter_map(|it| Some((it, restriction(it)?))) {
                     p.remark {
                         (Text(&text))
-                        @if site.unreachable_since.is_some() { " This page shows the last known state, and catches up by itself." }
+                        @if site.unreachable_since.is_some() { " Anything below is from before that. The page catches up by itself." }
                     }
                 }
                 @if !lost.is_empty() { p.none { a href=(SITES_LINK) { "Out of reach" } ": " (Text(&lost.join(", "))) } }

@@ -20,10 +20,10 @@ const LOCK_PAUSE: Duration = Duration::from_millis(500);
 pub fn locate(
     directories: &[PathBuf],
     settings: &Settings,
+    has_sites: bool,
 ) -> Result<BTreeMap<String, PathBuf>, StartError> {
     let here = PathBuf::from(".");
-    let has_only_sites =
-        !settings.sites.is_empty() && settings.projects.is_empty() && !has_configuration(&here);
+    let has_only_sites = has_sites && settings.projects.is_empty() && !has_configuration(&here);
     let default = (directories.is_empty() && !has_only_sites).then_some(&here);
     let mut roots = BTreeMap::new();
     for directory in directories.iter().chain(default) {

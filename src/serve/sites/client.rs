@@ -250,7 +250,12 @@ pub async fn within<T>(
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
     let result = tokio::time::timeout(limit, work).await;
-    result.map_err(|_| no_answer(format!("it has not answered within {}", time(limit))))?
+    result.map_err(|_| {
+        no_answer(format!(
+            "it has sent no complete answer within {}",
+            time(limit)
+        ))
+    })?
 }
 
 pub fn foreign_answer() -> ApiError {

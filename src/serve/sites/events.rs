@@ -114,7 +114,7 @@ impl Position {
                 _ if self.has_ended => break,
                 Message::Event(number, _) if number <= self.last_seen => continue,
                 Message::Event(number, _) if number - 1 == self.last_seen => {
-                    self.last_seen = number
+                    self.last_seen = number;
                 }
                 Message::Event(..) => {
                     return Err(bad_answer(format!(

@@ -12,9 +12,10 @@ use axum::http::StatusCode;
 use banquet_core::record;
 use banquet_sdk_tools::private;
 use banquet_sdk_tools::scratch::Scratch;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::client::{Call, parse};
@@ -25,6 +26,7 @@ use crate::report::html::observations::TIMELINE;
 use crate::serve::error::ApiError;
 use crate::serve::model::{RunSummary, TimelinePiece};
 use crate::serve::sse::Message;
+use crate::serve::threads::{blocking, locked};
 
 const LONGEST_FILE: u64 = 128 << 20;
 const TIMELINE_PAUSE: Duration = Duration::from_secs(2);
@@ -32,10 +34,29 @@ const TIMELINE_PAUSE: Duration = Duration::from_secs(2);
 /// A copy that has failed is begun again after this time.
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
 
+/// Seconds by which JSON and other releases may round the time of an event.
+const ROUNDING: f64 = 0.001;
+
+/// The needed part of the site's answer about one run.
+#[derive(Serialize, Deserialize)]
+pub struct RemoteRun {
+    #[serde(flatten)]
+    pub summary: RunSummary,
+    verdict: Option<Extent>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Extent {
+    /// From the first event to the last.
+    seconds: f64,
+}
+
 #[derive(Clone)]
 pub enum Progress {
-    Empty,
-    Growing,
+    /// The site has events that the copy lacks.
+    Behind,
+    /// The run goes on, and the copy has all that the site had when it was asked.
+    Current,
     Complete,
     Failed(ApiError, Instant),
 }
@@ -73,7 +94,7 @@ impl Mirror {
             file: private::create(&events.with_file_name(TIMELINE))?,
             offset: 0,
         };
-        let (sender, progress) = watch::channel(Progress::Empty);
+        let (sender, progress) = watch::channel(Progress::Behind);
         let copy = async move {
             let mut result = tokio::select! {
                 result = copy_events(stream, file, &sender) => result,
@@ -96,15 +117,34 @@ impl Mirror {
         })
     }
 
-    /// Waits at most `limit` for the first events of `run`, or for all if it has ended.
-    pub async fn settle(&self, run: &RunSummary, limit: Duration) -> Progress {
-        let is_enough = |progress: &Progress| match progress {
-            Progress::Empty => false,
-            Progress::Growing => !run.status.is_final(),
-            Progress::Complete | Progress::Failed(..) => true,
-        };
-        drop(timeout(limit, self.progress.clone().wait_for(is_enough)).await);
-        self.progress.borrow().clone()
+    /// Reads new events into `live` until it has all that `run` tells of, but not after `limit`.
+    pub async fn catch_up(
+        self: &Arc<Self>,
+        run: &RemoteRun,
+        limit: Duration,
+    ) -> Result<Progress, ApiError> {
+        let (deadline, mut changes) = (Instant::now() + limit, self.progress.clone());
+        let wanted = run.verdict.as_ref().map_or(0.0, |it| it.seconds) - ROUNDING;
+        loop {
+            let (progress, mirror) = (changes.borrow_and_update().clone(), self.clone());
+            let is_current = blocking(move || {
+                let mut live = locked(&mirror.live);
+                live.advance()?;
+                Ok(live.verdict().seconds >= wanted)
+            })
+            .await?;
+            if !matches!(progress, Progress::Behind) {
+                return Ok(progress);
+            }
+            if is_current && !run.summary.status.is_final() {
+                return Ok(Progress::Current);
+            }
+            if Instant::now() >= deadline
+                || !matches!(timeout_at(deadline, changes.changed()).await, Ok(Ok(())))
+            {
+                return Ok(Progress::Behind);
+            }
+        }
     }
 
     pub fn needs_restart(&self) -> bool {
@@ -129,7 +169,7 @@ async fn copy_events(
         stream.advance(take).await?;
         if !lines.is_empty() {
             append(&mut file, &lines)?;
-            progress.send_replace(Progress::Growing);
+            progress.send_replace(Progress::Behind);
         }
     }
     Ok(())

@@ -25,6 +25,8 @@ const MOST_PROJECTS: usize = 500;
 const LONGEST_NAME: usize = 255;
 const LONGEST_ERROR: usize = 500;
 
+const NEVER_ANSWERED: &str =
+    ". It was never reached, so check its settings, and whether it speaks http or https";
 const READ_ONLY: &str = "its token in --config is read-only";
 const OUTDATED: &str =
     "its server is too old to record the user and to recognise a repeated request";
@@ -38,18 +40,19 @@ pub async fn watch(site: &Site, log: impl Fn(&str)) -> Infallible {
 }
 
 async fn watch_reachability(site: &Site, log: impl Fn(&str)) -> Infallible {
-    let mut last_answer = Timestamp::now();
+    let (mut last_answer, mut has_answered) = (Timestamp::now(), false);
     loop {
         let answer = within(PROBE_LIMIT, probe(site)).await;
         let earlier_error = site.state.borrow().error.clone();
         site.state.send_modify(|state| match answer {
             Ok((server, projects)) => {
-                last_answer = Timestamp::now();
+                (last_answer, has_answered) = (Timestamp::now(), true);
                 apply_answer(state, server, projects);
             }
             Err(error) => {
                 state.unreachable_since.get_or_insert(last_answer);
-                state.error = Some(format!("{:.LONGEST_ERROR$}", error.error));
+                let hint = if has_answered { "" } else { NEVER_ANSWERED };
+                state.error = Some(format!("{:.LONGEST_ERROR$}{hint}", error.error));
             }
         });
         if site.state.borrow().error != earlier_error {

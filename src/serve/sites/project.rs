@@ -9,11 +9,11 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::client::{Call, parse};
-use super::mirror::Mirror;
+use super::mirror::{Mirror, RemoteRun};
 use super::site::Site;
 use crate::serve::error::ApiError;
 use crate::serve::headers::DIRECTORY;
-use crate::serve::model::{ProjectView, RunSummary, Status};
+use crate::serve::model::{ProjectView, Status};
 use crate::serve::threads::{blocking, locked};
 
 const KEPT_ANSWERS: usize = 64;
@@ -91,10 +91,10 @@ impl RemoteProject<'_> {
     }
 
     /// The run `id`, and the copy of its record if it has one.
-    pub async fn run(&self, id: &str) -> Result<(RunSummary, Option<Arc<Mirror>>), ApiError> {
+    pub async fn run(&self, id: &str) -> Result<(RemoteRun, Option<Arc<Mirror>>), ApiError> {
         let route = run_route(id)?;
-        let run: RunSummary = self.read(&route).await?;
-        if run.started.is_none() || run.status == Status::Unreadable {
+        let run: RemoteRun = self.read(&route).await?;
+        if run.summary.started.is_none() || run.summary.status == Status::Unreadable {
             return Ok((run, None));
         }
         let path = format!("{}/{route}", self.path);
@@ -105,7 +105,7 @@ impl RemoteProject<'_> {
             _ => Arc::new(Mirror::start(
                 self.site,
                 &path,
-                &run,
+                &run.summary,
                 &self.copies.directory,
             )?),
         };

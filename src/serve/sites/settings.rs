@@ -31,10 +31,12 @@ impl SiteSettings {
             return Err("a name must consist of letters, digits, `-`, `_` and `.`".into());
         }
         let url = parse_url(&self.url)?;
-        if self.token.len() < SHORTEST_MASKED || !self.token.bytes().all(|it| it.is_ascii_graphic())
-        {
+        if !self.token.bytes().all(|it| it.is_ascii_graphic()) {
+            return Err("`token` must be one word of ASCII: the token itself, without its name or a template".into());
+        }
+        if self.token.len() < SHORTEST_MASKED {
             return Err(format!(
-                "`token` must have at least {SHORTEST_MASKED} visible ASCII characters, so that it can be masked; \
+                "`token` must have at least {SHORTEST_MASKED} characters, so that it can be masked; \
                  `openssl rand -hex 24` makes one"
             ));
         }
@@ -63,6 +65,9 @@ fn parse_url(text: &str) -> Result<Uri, &'static str> {
     let has_bad_port = authority.port().is_none() && authority.as_str() != authority.host();
     match url.scheme_str() {
         _ if has_bad_port || authority.host().is_empty() => Err(malformed),
+        _ if url.path().contains("/api/v1") => {
+            Err("`url` is that of the site's page, without /api/v1")
+        }
         Some("http") if !is_loopback(&url) => {
             Err("`url` needs https, or the token would cross the network unencrypted")
         }
@@ -101,6 +106,7 @@ mod tests {
             ("http://127.0.0.1@lab.example", "cannot have"),
             ("https://lab.example/#token=x", "cannot have"),
             ("https://lab.example:77800", "must look"),
+            ("https://lab.example/api/v1", "without"),
             ("lab.example:7780", "must look"),
             ("ftp://lab.example", "must look"),
         ] {

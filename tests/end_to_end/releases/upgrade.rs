@@ -121,6 +121,7 @@ fn site_with_the_server_of_e52765d_can_be_watched() {
                 .await_view(&run, "waits for an approval")
                 .contains("<button")
         );
+        central.await_view(&run, "id=\"now\"");
         assert!(
             central
                 .await_view("", "db-host")

@@ -186,7 +186,7 @@ fn run_at_a_site_is_started_once_and_followed_across_an_outage() {
     press(&mut page, "#sites a");
     wire.set(Mode::LoseAnswers);
     press(&mut page, "#test-all");
-    shows(&mut page, "safe to repeat");
+    shows(&mut page, "safe to press");
     wire.set(Mode::Whole);
     press(&mut page, "#test-all");
     press(&mut page, "#approve-1");

@@ -35,11 +35,12 @@ impl<'a> Deployment<'a> {
             },
         });
         project.apply(&volume.to_string());
-        // The node lends the program and the project, which the user's image would have.
+        // The node lends the program and the project, which the user's image would have. debian-pod
+        // does not fit, because its stop signal is that of systemd.
         let lent = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "kitchen"}, "spec": {"template": {"spec": {
             "containers": [{
                 "name": "kitchen",
-                "image": "banquet/debian-pod:1",
+                "image": "banquet/debian:1",
                 "volumeMounts": [{"name": "programs", "mountPath": "/usr/local/bin"}, {"name": "shop", "mountPath": "/shop"}],
             }],
             "volumes": [

@@ -84,7 +84,15 @@ fn no_queued_run_is_lost_when_the_active_pod_is_deleted() {
             "kubectl delete pod {} {options}",
             backlog.active.pod
         ));
-        backlog.assert_taken_over(&deployment, &deployment.active());
+        let successor = deployment.active();
+        backlog.assert_taken_over(&deployment, &successor);
+        if options.is_empty() {
+            let events = deployment.ask(&successor, &format!("{}/events", backlog.runs[0]));
+            assert!(
+                events.contains("run_finished"),
+                "it has not ended in order: {events}"
+            );
+        }
     }
     until(|| !project.objects().contains("pod/db-"));
 }

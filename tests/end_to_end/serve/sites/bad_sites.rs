@@ -1,6 +1,6 @@
 //! Sites with wrong settings, and stand-ins that answer badly.
 
-use std::io::{self, Write};
+use std::io::{self, BufRead, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
@@ -68,8 +68,8 @@ fn each_bad_site_gets_its_reason_and_the_good_one_works() {
     assert_eq!(server.await_end(&server.queue("test"))["status"], "passed");
     for (name, reason) in [
         ("token", "refuses the `token`"),
-        ("silent", "not answered within"),
-        ("slow", "not answered within"),
+        ("silent", "no complete answer within"),
+        ("slow", "no complete answer within"),
         ("endless", "longer than 1 MiB"),
         ("markup", "not one of `kitchen serve`"),
         ("moved", "answers 307"),
@@ -199,4 +199,30 @@ fn certificate_must_fit_the_ca_and_the_host() {
     for name in ["other", "system", "name"] {
         await_site(&central.server, name, Some("certificate is not trusted"));
     }
+}
+
+#[test]
+fn earlier_state_of_a_run_is_not_shown_as_the_current_one() {
+    let project = shop("sleep 20ms, approve go on?");
+    let site = Server::start(&project, "");
+    let route = site.queue("test");
+    site.await_event(&route, "approval_requested");
+    let run = site.get(&route).json(200);
+    let events = site
+        .open("GET", &format!("{route}/events"), &[], "")
+        .lines()
+        .map_while(Result::ok);
+    let beginning = Vec::from_iter(events.skip_while(|it| it != "id: 1").take(9)).join("\n") + "\n";
+    let central = Central::start(
+        &json!({"lab": stand_in(move |path, it| match path.rsplit('/').next().unwrap() {
+            "projects" => reply_json(&it, &json!([{"name": "shop"}])),
+            "events" => reply(&it, "200 OK", "text/event-stream", &beginning),
+            _ => reply_json(&it, &run),
+        })}),
+    );
+    let view = central.await_view(&route, "data-events=\"3\"");
+    assert!(
+        view.contains("only the beginning") && !view.contains("id=\"now\""),
+        "{view}"
+    );
 }
