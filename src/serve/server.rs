@@ -5,16 +5,19 @@ use std::io::Write;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use axum::http::HeaderMap;
 use banquet_sdk_tools::Secrets;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use super::error::ApiError;
+use super::headers::RELAYED;
 use super::metrics::Metrics;
 use super::options::Options;
 use super::project::Project;
 use super::project::request::Request;
 use super::sites::Sites;
+use super::sites::project::RemoteProject;
 use super::tokens::Tokens;
 
 pub struct Server {
@@ -37,6 +40,17 @@ impl Server {
     pub fn project(&self, name: &str) -> Result<Arc<Project>, ApiError> {
         let project = self.projects.get(name).cloned();
         project.ok_or_else(|| ApiError::not_found("there is no such project"))
+    }
+
+    /// The project of a site with this name. The request of another server finds none, which ends loops.
+    pub fn remote_project<'a>(
+        &'a self,
+        name: &'a str,
+        headers: &HeaderMap,
+    ) -> Option<RemoteProject<'a>> {
+        self.sites
+            .project(name)
+            .filter(|_| !headers.contains_key(RELAYED))
     }
 
     pub fn refuse_if_stopping(&self) -> Result<(), ApiError> {

@@ -63,11 +63,7 @@ pub async fn show(
     Path(name): Path<String>,
     headers: HeaderMap,
 ) -> Result<Json<ProjectView>, ApiError> {
-    if let Some(project) = server
-        .sites
-        .project(&name)
-        .filter(|_| !headers.contains_key(RELAYED))
-    {
+    if let Some(project) = server.remote_project(&name, &headers) {
         return project.view().await.map(Json);
     }
     Ok(Json(view(&server.project(&name)?).await))

@@ -15,7 +15,7 @@ use serde::de::IgnoredAny;
 
 use super::events::{StreamSlot, respond};
 use crate::serve::error::{ApiError, JSON, json_response};
-use crate::serve::headers::{DIRECTORY, IDEMPOTENCY_KEY, RELAYED, last_event_id};
+use crate::serve::headers::{DIRECTORY, IDEMPOTENCY_KEY, last_event_id};
 use crate::serve::server::Server;
 use crate::serve::sites::client::{Call, foreign_answer, media_type};
 use crate::serve::sites::events::EventStream;
@@ -41,11 +41,7 @@ pub async fn relay(
         .and_then(|it| it.as_str().strip_prefix("/api/v1/projects/"));
     let (name, route) = target.and_then(|it| it.split_once('/')).unwrap_or_default();
     let name = percent_decode(name);
-    let project = server
-        .sites
-        .project(&name)
-        .filter(|_| !request.headers().contains_key(RELAYED));
-    let Some(project) = project else {
+    let Some(project) = server.remote_project(&name, request.headers()) else {
         return Ok(next.run(request).await);
     };
     let (site, mut call) = (project.site, Call::get(format!("{}/{route}", project.path)));

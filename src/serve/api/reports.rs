@@ -1,6 +1,5 @@
 //! The reports and the log of a run.
 
-use std::future::ready;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -53,8 +52,18 @@ pub async fn report(
     State(server): State<Arc<Server>>,
     Path((project, id, format)): Path<(String, String, String)>,
 ) -> Result<impl IntoResponse, ApiError> {
-    let events = local_record(&server, &project, id);
-    render(&server, events, &format, "../files/".into()).await
+    let format = find_format(&format)?;
+    let events = local_record(&server, &project, id).await?;
+    render(&server, events, format, "../files/".into()).await
+}
+
+/// The format with this name, and its media type.
+fn find_format(name: &str) -> Result<(Format, &'static str), ApiError> {
+    let found = FORMATS.into_iter().find(|it| it.0 == name);
+    let names = FORMATS.map(|it| it.0).join(", ");
+    let (_, format, media) =
+        found.ok_or_else(|| ApiError::not_found(format!("the formats are {names}")))?;
+    Ok((format, media))
 }
 
 async fn local_record(server: &Server, project: &str, id: String) -> Result<PathBuf, ApiError> {
@@ -77,15 +86,10 @@ async fn remote_record(project: &RemoteProject<'_>, id: &str) -> Result<Arc<Mirr
 /// The report puts `file_url` before the name of a collected file.
 async fn render(
     server: &Server,
-    events: impl Future<Output = Result<PathBuf, ApiError>>,
-    format: &str,
+    events: PathBuf,
+    (format, media): (Format, &'static str),
     file_url: String,
 ) -> Result<Response, ApiError> {
-    let known = FORMATS.into_iter().find(|it| it.0 == format);
-    let names = FORMATS.map(|it| it.0).join(", ");
-    let (_, format, media) =
-        known.ok_or_else(|| ApiError::not_found(format!("the formats are {names}")))?;
-    let events = events.await?;
     let _slot = server.report_slots.acquire().await;
     let text = blocking(move || {
         let mut replay = Replay::read(&events).map_err(ApiError::conflict)?;
@@ -133,17 +137,13 @@ pub async fn linked_report(
     let message = "this link is wrong or has expired; open the report from the page again";
     let link = link.ok_or_else(|| ApiError::new(StatusCode::UNAUTHORIZED, message))?;
     let file_url = file_link(&link.project, &link.run);
+    let html = find_format("html")?;
     if let Some(project) = server.sites.project(&link.project) {
         let mirror = remote_record(&project, &link.run).await?;
-        return render(&server, ready(Ok(mirror.events.clone())), "html", file_url).await;
+        return render(&server, mirror.events.clone(), html, file_url).await;
     }
-    render(
-        &server,
-        local_record(&server, &link.project, link.run),
-        "html",
-        file_url,
-    )
-    .await
+    let events = local_record(&server, &link.project, link.run).await?;
+    render(&server, events, html, file_url).await
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -111,25 +111,29 @@ pub async fn repeat(
 }
 
 async fn queue(
-    server: &Server,
+    server: &Arc<Server>,
     project: Arc<Project>,
     mut request: Request,
     headers: &HeaderMap,
 ) -> Result<(StatusCode, Json<RunSummary>), ApiError> {
     request.key = request_key(headers, &request.by);
     // A repeated request gets its run even if a new one would be refused by now.
-    let mut id = project.queue.find_original(&request)?;
-    if id.is_none() {
-        // A commit brings its own configuration.
-        if request.push.is_none() {
-            let mut arguments = vec!["check", request.run.command.word(), "--"];
-            arguments.extend(request.run.names.iter().map(String::as_str));
-            project.run_helper(&arguments).await?;
-        }
-        id = server.submit(&project, &request)?;
+    let original = project.queue.find_original(&request)?;
+    // A commit brings its own configuration.
+    if original.is_none() && request.push.is_none() {
+        let mut arguments = vec!["check", request.run.command.word(), "--"];
+        arguments.extend(request.run.names.iter().map(String::as_str));
+        project.run_helper(&arguments).await?;
     }
-    let id = id.unwrap_or(request.id);
-    blocking(move || Ok((StatusCode::ACCEPTED, Json(project.summary(&id)?)))).await
+    let server = server.clone();
+    blocking(move || {
+        let id = match original {
+            Some(id) => id,
+            None => server.submit(&project, &request)?.unwrap_or(request.id),
+        };
+        Ok((StatusCode::ACCEPTED, Json(project.summary(&id)?)))
+    })
+    .await
 }
 
 fn check_names(names: &[String]) -> Result<(), String> {

@@ -87,7 +87,7 @@ fn render_run(
         run: &run,
         body: entry.map(|it| project.with_live(&it, body)).transpose()?,
         can_write,
-        is_repeatable: project.repetition(id, "").is_ok(),
+        is_repeatable: run.status.is_final() && project.repetition(id, "").is_ok(),
         had_record: project
             .queue
             .get(id)

@@ -86,7 +86,8 @@ async fn render_run(
         run: &run.summary,
         body,
         can_write: can_write && project.site.accepts_commands(),
-        is_repeatable: RunCommand::from_str(&run.summary.command, false).is_ok(),
+        is_repeatable: run.summary.status.is_final()
+            && RunCommand::from_str(&run.summary.command, false).is_ok(),
         had_record: false,
     };
     Ok(run::render(server, view))

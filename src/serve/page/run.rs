@@ -28,6 +28,7 @@ pub struct RunView<'a> {
     /// The sections of [`recorded`], if it has a readable record.
     pub body: Option<Markup>,
     pub can_write: bool,
+    /// Whether it has ended, and the server can run it again.
     pub is_repeatable: bool,
     /// Whether its request tells of a record, which may have been removed since.
     pub had_record: bool,
@@ -42,7 +43,7 @@ pub fn render(server: &Server, view: RunView<'_>) -> Markup {
         ..
     } = view;
     let report = body.as_ref().map(|_| report_link(server, project, &run.id));
-    let can_repeat = can_write && run.status.is_final() && view.is_repeatable;
+    let can_repeat = can_write && view.is_repeatable;
     let title = run_title(run);
     html! {
         div #title data-title={ (Text(&title)) ": " (status_label(run)) } data-status=(run.status.word()) {

@@ -82,7 +82,7 @@ impl Mirror {
                 "copy the record: {error}. XDG_CACHE_HOME chooses another directory"
             ))
         })?;
-        let events = directory.path().join("events.ndjson");
+        let events = directory.path().join(record::EVENTS);
         let mut file = private::create(&events)?;
         let version = site.state.borrow().version.clone().unwrap_or_default();
         let header = json!({"record": record::VERSION, "run": run.id, "at": run.started, "version": version, "tested": run.tested});

@@ -40,18 +40,18 @@ pub async fn watch(site: &Site, log: impl Fn(&str)) -> Infallible {
 }
 
 async fn watch_reachability(site: &Site, log: impl Fn(&str)) -> Infallible {
-    let (mut last_answer, mut has_answered) = (Timestamp::now(), false);
+    let mut last_answer = None;
     loop {
         let answer = within(PROBE_LIMIT, probe(site)).await;
         let earlier_error = site.state.borrow().error.clone();
         site.state.send_modify(|state| match answer {
             Ok((server, projects)) => {
-                (last_answer, has_answered) = (Timestamp::now(), true);
+                last_answer = Some(Timestamp::now());
                 apply_answer(state, server, projects);
             }
             Err(error) => {
-                state.unreachable_since.get_or_insert(last_answer);
-                let hint = if has_answered { "" } else { NEVER_ANSWERED };
+                state.unreachable_since = state.unreachable_since.or(last_answer);
+                let hint = last_answer.map_or(NEVER_ANSWERED, |_| "");
                 state.error = Some(format!("{:.LONGEST_ERROR$}{hint}", error.error));
             }
         });
