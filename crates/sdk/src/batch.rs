@@ -1,6 +1,6 @@
 //! The input of provisioners and verifiers whose tool runs once for several members.
 
-use crate::{Context, Exec, ExitStatus, Output, Result, Shell, async_trait};
+use crate::{Context, Exec, ExitStatus, Output, PortStream, Result, Shell, async_trait};
 
 /// The members of one step that use the same plugin, such as those of `converge db1 db2`.
 #[non_exhaustive]
@@ -30,6 +30,11 @@ pub trait Machines: Send + Sync {
     /// As [`Connection::exec`](crate::Connection::exec), on the member of `suite`. It connects if
     /// necessary, and fails at once if a fault has stopped or paused the member.
     async fn exec(&self, suite: &str, exec: &Exec, output: &dyn Output) -> Result<ExitStatus>;
+
+    /// As [`Connection::exec_piped`](crate::Connection::exec_piped), on the member of `suite`.
+    async fn exec_piped(&self, _suite: &str, _exec: &Exec) -> Result<Option<Box<dyn PortStream>>> {
+        Ok(None)
+    }
 
     /// Makes the next command for `suite` open a new connection.
     async fn disconnect(&self, suite: &str);

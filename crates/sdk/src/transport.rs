@@ -169,4 +169,12 @@ pub trait Connection: Send + Sync {
 
     /// Opens a TCP stream to `port` of the instance, by whatever way reaches it.
     async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>>;
+
+    /// Starts a command, and returns its standard input and output as one stream, or `None` if the
+    /// transport does not offer this. It is worth offering if each [`exec`](Self::exec) is slow to start.
+    /// [`Exec::stdin`] and standard error are ignored. The command must exit at the end of its input,
+    /// which comes when the stream is dropped.
+    async fn exec_piped(&self, _exec: &Exec) -> Result<Option<Box<dyn PortStream>>> {
+        Ok(None)
+    }
 }

@@ -2,7 +2,8 @@
 //!
 //! A client sends one line of JSON and then the command's input. Each line of the answer begins with
 //! a letter: `o` for standard output in Base64, `e` for standard error, `x` for the exit code, and `f`
-//! for a failure of the transport.
+//! for a failure of the transport. An agent sends `O` and `E` instead of `o` and `e`, each with one whole
+//! chunk in Base64.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -12,6 +13,8 @@ use banquet_sdk_tools::process::Collect;
 use serde::Deserialize;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::sync::Mutex;
+
+use super::agent::{Agents, Reply};
 
 /// Transports deliver lines of text, so the machine encodes the output. The exit code leaves the
 /// pipe through descriptor 4. The client ignores lines before the marker, which login scripts print.
@@ -41,13 +44,17 @@ enum Operation {
 
 pub struct Bridge<'a> {
     machines: &'a dyn Machines,
+    log: &'a dyn Output,
+    agents: Agents,
     users: std::sync::Mutex<HashMap<String, String>>,
 }
 
 impl<'a> Bridge<'a> {
-    pub fn new(machines: &'a dyn Machines) -> Self {
+    pub fn new(machines: &'a dyn Machines, log: &'a dyn Output) -> Self {
         Self {
             machines,
+            log,
+            agents: Agents::default(),
             users: std::sync::Mutex::default(),
         }
     }
@@ -97,7 +104,7 @@ impl<'a> Bridge<'a> {
         let Request { suite, operation } = serde_json::from_str(&header)
             .map_err(|error| Error::machine(format!("invalid request from Ansible: {error}")))?;
         match operation {
-            Operation::Reset => self.machines.disconnect(&suite).await,
+            Operation::Reset => self.disconnect(&suite).await,
             Operation::User => client.send('u', &self.user_of(&suite).await?).await,
             Operation::Exec {
                 command,
@@ -108,20 +115,50 @@ impl<'a> Bridge<'a> {
                     .take(input_length)
                     .read_to_end(&mut input)
                     .await?;
-                let line = shell_words::join(["sh", "-c", ENCODE_OUTPUT, "sh", &command]);
-                let exec = Exec::new(line).stdin(input);
                 // The client closes the socket if its task reaches a time limit.
                 let result = tokio::select! {
-                    result = self.machines.exec(&suite, &exec, client) => result,
+                    result = self.run_command(&suite, &command, input, client) => result,
                     _ = reader.read_u8() => return Err(Error::cancelled()),
                 };
                 if result.is_err() {
-                    self.machines.disconnect(&suite).await;
+                    self.disconnect(&suite).await;
                 }
-                return Ok(result?.0);
+                return result;
             }
         }
         Ok(0)
+    }
+
+    async fn run_command<W: AsyncWrite + Send + Unpin>(
+        &self,
+        suite: &str,
+        command: &str,
+        input: Vec<u8>,
+        client: &Client<W>,
+    ) -> Result<i32> {
+        let Some(mut agent) = self.agents.take(self.machines, suite).await? else {
+            let line = shell_words::join(["sh", "-c", ENCODE_OUTPUT, "sh", command]);
+            let exec = Exec::new(line).stdin(input);
+            return Ok(self.machines.exec(suite, &exec, client).await?.0);
+        };
+        self.log
+            .debug(|| format!("run on {suite}: {command}"))
+            .await;
+        agent.start(command, &input).await?;
+        loop {
+            match agent.next_reply().await? {
+                Reply::Output(letter, text) => client.send(letter, &text).await,
+                Reply::Exit(code) => {
+                    self.agents.put_back(suite, agent).await;
+                    return Ok(code);
+                }
+            }
+        }
+    }
+
+    async fn disconnect(&self, suite: &str) {
+        self.agents.reset(suite).await;
+        self.machines.disconnect(suite).await;
     }
 
     async fn user_of(&self, suite: &str) -> Result<String> {

@@ -60,6 +60,10 @@ class Answer:
             self._has_begun = text.strip() == OUTPUT_MARKER
         elif letter == b"e":
             self.stderr += text + b"\n"
+        elif letter == b"O":
+            self.stdout.write(base64.b64decode(text))
+        elif letter == b"E":
+            self.stderr += base64.b64decode(text)
         elif letter == b"u":
             self.user = text.decode()
         elif letter == b"x":

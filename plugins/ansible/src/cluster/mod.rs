@@ -5,6 +5,7 @@
 //! which runs it through the member's transport. `callback.py` writes a report, from which `report`
 //! takes the result of each member.
 
+mod agent;
 mod bridge;
 mod inventory;
 mod report;

@@ -111,7 +111,7 @@ impl Run<'_> {
         let keep = |tail: &mut Tail, line: &str| tail.keep_last(ERROR_LINES, line);
         let output = Watch::new(batch.output, keep).only_stderr();
         let running = process::run(command, &Stdin::Empty, &output);
-        let status = Bridge::new(batch.machines)
+        let status = Bridge::new(batch.machines, batch.output)
             .serve_during(&socket, running)
             .await;
         std::fs::remove_file(&socket).ok();

@@ -45,6 +45,12 @@ impl Connection for ToContainer {
         .await
     }
 
+    async fn exec_piped(&self, exec: &Exec) -> Result<Option<Box<dyn PortStream>>> {
+        exec::start_piped(&self.engine, &self.container, self.place.clone(), exec)
+            .await
+            .map(Some)
+    }
+
     async fn upload(&self, locals: &[&Path], remote: &str) -> Result<()> {
         files::upload(
             &self.engine,

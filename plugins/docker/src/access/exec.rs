@@ -8,13 +8,14 @@ use std::convert::Infallible;
 use std::pin::Pin;
 use std::time::Duration;
 
-use banquet_sdk::{Error, Exec, ExitStatus, Line, Output, Result, Stdin, Stream};
+use banquet_sdk::{Error, Exec, ExitStatus, Line, Output, PortStream, Result, Stdin, Stream};
 use banquet_sdk_tools::container::WATCH;
 use banquet_sdk_tools::process;
 use bollard::container::LogOutput;
 use bollard::exec::{CreateExecOptions, StartExecOptions, StartExecResults};
-use futures::StreamExt;
+use futures::{StreamExt, TryStreamExt, future};
 use tokio::io::{AsyncWrite, AsyncWriteExt};
+use tokio_util::io::StreamReader;
 
 use crate::engine::client::{ASK_AGAIN, Engine};
 use crate::engine::errors::{Cause, cause};
@@ -53,6 +54,25 @@ pub struct Place {
     pub login_shell: Option<String>,
     /// The settings of proxies that commands inherit from the container and from `environment`.
     pub proxies: std::collections::BTreeMap<String, String>,
+}
+
+impl Place {
+    /// Adds the user and the variables of `exec`.
+    fn for_command(mut self, exec: &Exec) -> Self {
+        let exec = &*banquet_sdk_tools::no_proxy::for_machine(exec, &self.proxies);
+        let variables = exec.environment.iter().map(|(k, v)| format!("{k}={v}"));
+        self.environment.extend(variables);
+        if exec.user.is_some() {
+            self.user.clone_from(&exec.user);
+        }
+        if let Some(shell) = &self.login_shell {
+            let user = self.user.iter();
+            let names = user.flat_map(|it| ["USER", "LOGNAME"].map(|name| format!("{name}={it}")));
+            let login = names.chain([format!("SHELL={shell}")]);
+            self.environment.splice(..0, login);
+        }
+        self
+    }
 }
 
 /// What a command prints.
@@ -234,28 +254,37 @@ pub async fn run(
     run_program(engine, container, place, exec, command, to).await
 }
 
+/// Starts a command in the container's shell, and returns its standard input and output.
+pub async fn start_piped(
+    engine: &Engine,
+    container: &str,
+    place: Place,
+    exec: &Exec,
+) -> Result<Box<dyn PortStream>> {
+    let shell = place.login_shell.as_deref().unwrap_or("sh");
+    let command = [shell, "-c", &exec.command].map(String::from).to_vec();
+    let running = Running::start(engine, container, command, place.for_command(exec)).await?;
+    let output = running
+        .output
+        .try_filter(|frame| future::ready(!matches!(frame, LogOutput::StdErr { .. })))
+        .map_ok(LogOutput::into_bytes)
+        .map_err(std::io::Error::other);
+    Ok(Box::new(tokio::io::join(
+        StreamReader::new(output),
+        running.input,
+    )))
+}
+
 /// Runs `command` with the user, the variables and the input of `exec`.
 pub async fn run_program(
     engine: &Engine,
     container: &str,
-    mut place: Place,
+    place: Place,
     exec: &Exec,
     command: Vec<String>,
     to: &dyn Output,
 ) -> Result<ExitStatus> {
-    let exec = &*banquet_sdk_tools::no_proxy::for_machine(exec, &place.proxies);
-    let bytes = input_bytes(exec);
-    let variables = exec.environment.iter().map(|(k, v)| format!("{k}={v}"));
-    place.environment.extend(variables);
-    if exec.user.is_some() {
-        place.user.clone_from(&exec.user);
-    }
-    if let Some(shell) = &place.login_shell {
-        let user = place.user.iter();
-        let names = user.flat_map(|it| ["USER", "LOGNAME"].map(|name| format!("{name}={it}")));
-        let login = names.chain([format!("SHELL={shell}")]);
-        place.environment.splice(..0, login);
-    }
+    let (bytes, place) = (input_bytes(exec), place.for_command(exec));
     let Running {
         process,
         mut output,

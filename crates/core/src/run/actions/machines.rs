@@ -3,7 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use banquet_sdk::{Connection, Error, Exec, ExitStatus, Machines, Output, Shell, async_trait};
+use banquet_sdk::{
+    Connection, Error, Exec, ExitStatus, Machines, Output, PortStream, Shell, async_trait,
+};
 
 use crate::matrix::Instance;
 use crate::plan::no_machine;
@@ -26,6 +28,13 @@ impl<'a> ClusterMachines<'a> {
         let entry = |it: &'a Arc<Instance>| (it.suite.as_str(), (it, SharedConnection::default()));
         let own = batch.iter().map(entry).collect();
         Self { job, scope, own }
+    }
+
+    fn with_hosts(&self, exec: &Exec) -> Exec {
+        let mut exec = exec.clone();
+        let hosts = &self.job.members.known().hosts_variable;
+        exec.environment.extend(hosts.as_ref().clone());
+        exec
     }
 
     fn reachable_member(&self, suite: &str) -> Result<&'a Member, Error> {
@@ -66,10 +75,17 @@ impl Machines for ClusterMachines<'_> {
         exec: &Exec,
         output: &dyn Output,
     ) -> Result<ExitStatus, Error> {
-        let mut exec = exec.clone();
-        let hosts = &self.job.members.known().hosts_variable;
-        exec.environment.extend(hosts.as_ref().clone());
+        let exec = self.with_hosts(exec);
         self.connect(suite).await?.exec(&exec, output).await
+    }
+
+    async fn exec_piped(
+        &self,
+        suite: &str,
+        exec: &Exec,
+    ) -> Result<Option<Box<dyn PortStream>>, Error> {
+        let exec = self.with_hosts(exec);
+        self.connect(suite).await?.exec_piped(&exec).await
     }
 
     async fn disconnect(&self, suite: &str) {

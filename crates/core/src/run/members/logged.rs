@@ -26,6 +26,16 @@ impl Connection for Logged {
         Ok(status)
     }
 
+    async fn exec_piped(&self, exec: &Exec) -> Result<Option<Box<dyn PortStream>>> {
+        let stream = self.connection.exec_piped(exec).await?;
+        if stream.is_some() {
+            self.log
+                .debug(|| format!("started on the machine: {}", exec.command))
+                .await;
+        }
+        Ok(stream)
+    }
+
     async fn upload(&self, locals: &[&Path], remote: &str) -> Result<()> {
         for local in locals {
             self.log

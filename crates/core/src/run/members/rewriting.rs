@@ -17,6 +17,10 @@ impl<F: Fn(&Exec) -> Exec + Send + Sync> Connection for Rewriting<F> {
         self.0.exec(&self.1(exec), output).await
     }
 
+    async fn exec_piped(&self, exec: &Exec) -> Result<Option<Box<dyn PortStream>>> {
+        self.0.exec_piped(&self.1(exec)).await
+    }
+
     async fn upload(&self, locals: &[&Path], remote: &str) -> Result<()> {
         self.0.upload(locals, remote).await
     }
