@@ -70,12 +70,12 @@ fn compare(table: &mut Table, runs: usize, what: &str, project: &Project, compos
     let theirs =
         || copy_data(project) + call(&["up", "--build", "--wait"]) + call(&["down", "--volumes"]);
     let times = pair(runs, ours, theirs);
-    table.compared(
+    table.ratio(
         &format!("{what} created and destroyed"),
         &times,
         "`cp -a` of any data, `up --build --wait`, `down -v`",
+        1.15,
     );
-    table.promise(1.15, "", times.ratio);
     call(&["down", "--rmi", "local"]);
     time(&mut project.command("gc --yes --all"));
 }

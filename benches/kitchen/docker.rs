@@ -34,12 +34,12 @@ pub fn measure(table: &mut Table, runs: usize) {
     );
     let ten = project::cluster(&driver, 10, "converge {}");
     let created = pair(runs, || create_ten(&ten), run_ten);
-    table.compared(
+    table.ratio(
         "10 Docker members created",
         &created,
         "`docker run -d` × 10 in parallel",
+        1.0,
     );
-    table.promise(1.0, "", created.ratio);
 
     let three = project::cluster(&driver, 3, "converge {}");
     let whole = pair(
@@ -47,10 +47,11 @@ pub fn measure(table: &mut Table, runs: usize) {
         || time(&mut three.command("test --destroy=always")),
         || time(&mut script(&WHOLE.replace("IMAGE", IMAGE))),
     );
-    table.compared(
+    table.ratio(
         "whole `test` of 3 Docker members",
         &whole,
         "the same in a shell script",
+        1.25,
     );
 }
 

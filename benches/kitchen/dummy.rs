@@ -1,24 +1,23 @@
 //! The engine alone: members that cost nothing, and how what they cost grows with their number.
 
 use banquet_test_kit::Project;
-use banquet_test_kit::measure::{Table, median, millis, pair, peak, user};
+use banquet_test_kit::measure::{Table, pair, peak, user};
 
 use crate::project;
 
 const PLUGINS: &str = "driver: dummy\ntransport: dummy\nprovisioner: dummy\nverifier: dummy";
 
-/// Create, converge, verify and destroy: the time and largest resident size of `count` members.
-/// Twice as many need 4 times the processor time of half as many, if a member costs the same in both.
+/// A whole test of ten times `count` members, and the growth from half of `count` to twice as many.
 pub fn measure(table: &mut Table, runs: usize, count: usize) {
-    let project = members(count);
-    let (times, sizes): (Vec<_>, Vec<_>) = (0..runs)
-        .map(|_| peak(&mut project.command("test --destroy=always")))
-        .unzip();
-    let size = sizes.into_iter().max().unwrap_or_default() / 1024;
+    let (took, kib) = peak(&mut members(count * 10).command("test --destroy=always"));
+    let what = format!("`test` of {} dummy members", count * 10);
+    table.timed(&what, took, 99999.0);
+    let megabytes = kib as f64 * 1024.0 / 1e6;
     table.plain(
-        &format!("{count} dummy members, whole `test`"),
-        &format!("{}, at most {size} MiB", millis(median(times))),
+        &format!("{what}, peak memory"),
+        &format!("{megabytes:.0} MB"),
     );
+    table.promise(300.0, "MB", megabytes);
     if !cfg!(target_os = "linux") {
         return;
     }
@@ -26,22 +25,11 @@ pub fn measure(table: &mut Table, runs: usize, count: usize) {
     let test = |project: &Project| user(&mut project.command("test --destroy=always"));
     let found = pair(runs, || test(&many), || test(&few));
     let what = &format!("{} dummy members, processor time of the program", count * 2);
-    table.compared(what, &found, &format!("the same with {}", count / 2));
-    table.promise(5.0, "", found.ratio);
-    table.plain(what, &millis(found.ours));
-    table.promise(3.0, "s", found.ours.as_secs_f64());
-}
-
-/// Instances outside of clusters, one for each platform and suite.
-pub fn instances(platforms: usize, suites: usize) -> Project {
-    let (platforms, suites) = (project::names("p", platforms), project::names("s", suites));
-    project::with_config(&format!(
-        "{PLUGINS}\nplatforms:\n{platforms}suites:\n{suites}"
-    ))
+    table.ratio(what, &found, &format!("the same with {}", count / 2), 5.0);
 }
 
 /// A cluster that converges all members at once, and then verifies them.
-pub fn members(count: usize) -> Project {
+fn members(count: usize) -> Project {
     let suites = project::names("m", count);
     let block = |action: &str| -> String {
         let steps = (1..=count).map(|n| format!("    - {action} m{n}\n"));

@@ -112,7 +112,7 @@ pub fn measure(table: &mut Table, driver: &str, name: &str, bare: &Bare, runs: u
         ("kill in force", killed, kill, bare.name),
     ] {
         let ratio = ours.as_secs_f64() / theirs.as_secs_f64();
-        table.compared(
+        table.ratio(
             &format!("{what}, {name}"),
             &Pair {
                 ours,
@@ -120,6 +120,7 @@ pub fn measure(table: &mut Table, driver: &str, name: &str, bare: &Bare, runs: u
                 ratio,
             },
             other,
+            3.0,
         );
     }
 }

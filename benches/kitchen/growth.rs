@@ -22,6 +22,5 @@ pub fn chaos_schedule(table: &mut Table, runs: usize, faults: usize) {
         || time(&mut small.command("plan")),
     );
     let title = format!("`plan` of a chaos schedule of {faults} seconds");
-    table.compared(&title, &times, "a tenth of it");
-    table.promise(LINEAR_RATIO, "", times.ratio);
+    table.ratio(&title, &times, "a tenth of it", LINEAR_RATIO);
 }

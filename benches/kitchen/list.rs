@@ -11,18 +11,7 @@ pub fn measure(table: &mut Table, runs: usize) {
     let matrix = format!("platforms:\n{}suites:\n{}", names("p", 10), names("s", 10));
     let steps: String = (1..=10).map(|n| format!("  - converge s{n}\n")).collect();
     let clusters = format!("{matrix}multisuites:\n- name: all\n  steps:\n{steps}");
-    for (what, text, command) in [
-        ("`list` of 100 instances", &matrix, "list"),
-        ("`plan` of 100 instances", &clusters, "plan"),
-    ] {
-        let project = project::with_config(text);
-        let found = pair(
-            runs * 3,
-            || time(&mut project.command(command)),
-            || time(&mut Command::new("true")),
-        );
-        table.compared(what, &found, "a process that does nothing");
-    }
+    let [hundred, clusters] = [matrix, clusters].map(|text| project::with_config(&text));
     let many = project::with_config(&format!(
         "platforms:\n{}suites:\n{}",
         names("p", 100),
@@ -34,6 +23,8 @@ pub fn measure(table: &mut Table, runs: usize) {
         names("s", 43)
     ));
     for (what, project, command, most) in [
+        ("`list` of 100 instances", &hundred, "list", 15.0),
+        ("`plan` of 100 instances", &clusters, "plan", 25.0),
         ("`list` of 10,000 instances", &many, "list", 60.0),
         ("`validate` of 1,720 instances", &as_found, "validate", 15.0),
     ] {
@@ -42,8 +33,7 @@ pub fn measure(table: &mut Table, runs: usize) {
             || time(&mut project.command(command)),
             || time(&mut Command::new("true")),
         );
-        table.compared(what, &found, "a process that does nothing");
-        table.promise(most, "ms", found.ours.as_secs_f64() * 1000.0);
+        table.ratio(what, &found, "an empty process", most);
     }
     complete(table, runs);
     warnings(table, runs);
@@ -71,8 +61,12 @@ fn warnings(table: &mut Table, runs: usize) {
             || time(&mut many.command("validate")),
             || time(&mut few.command("validate")),
         );
-        table.compared(&format!("`validate` of 10,000 {what}"), &found, "1,000");
-        table.promise(15.0, "times", found.ratio);
+        table.ratio(
+            &format!("`validate` of 10,000 {what}"),
+            &found,
+            "1,000",
+            15.0,
+        );
     }
 }
 
@@ -100,5 +94,5 @@ fn complete(table: &mut Table, runs: usize) {
         || time(&mut Command::new("true")),
     );
     let what = "a name completed, of 1,720 instances";
-    table.compared(what, &found, "a process that does nothing");
+    table.ratio(what, &found, "an empty process", 30.0);
 }

@@ -4,11 +4,12 @@
 //! measurement once, and the large ones much smaller. `cargo bench -- docker list` runs only these groups.
 //! Docker's are left out, and named, where no engine runs.
 
-mod baseline;
+mod ansible;
 mod compose;
 mod delay;
 mod docker;
 mod dummy;
+mod explore;
 mod faults;
 mod growth;
 mod list;
@@ -33,6 +34,9 @@ mod workload;
 
 use banquet_test_kit::measure::Table;
 
+const GROUPS: &str = "ansible compose delay docker dummy explore faults growth list metal monitor no-route openstack qemu \
+    record report reuse sandbox scale serve simulated sites terraform winrm workload";
+
 fn main() {
     let smoke = std::env::args().any(|argument| argument == "--smoke");
     let runs = if smoke { 1 } else { 11 };
@@ -43,13 +47,12 @@ fn main() {
         .filter(|it| !it.starts_with('-'))
         .collect();
     let wanted = |group: &str| named.is_empty() || named.contains(&group.into());
-    if cfg!(target_os = "linux")
-        && wanted("baseline")
-        && let Some(baseline) = baseline::Baseline::find(smoke)
+    if let Some(name) = named
+        .iter()
+        .find(|it| !GROUPS.split(' ').any(|group| group == *it))
     {
-        baseline.instances(&mut table, runs);
-        baseline.dummies(&mut table, runs.min(3), size(10_000));
-        baseline.sandboxes(&mut table, 1, size(500));
+        eprintln!("There is no group '{name}'. Choose from: {GROUPS}");
+        std::process::exit(2);
     }
     if wanted("list") {
         list::measure(&mut table, runs);
@@ -58,7 +61,7 @@ fn main() {
         growth::chaos_schedule(&mut table, runs, size(1_000_000));
     }
     if wanted("record") {
-        report::record(&mut table, runs);
+        report::record(&mut table, runs * 5);
     }
     if wanted("report") {
         report::much(&mut table, size(500));
@@ -76,11 +79,14 @@ fn main() {
         dummy::measure(&mut table, runs.min(5), size(1000));
     }
     if wanted("simulated") {
-        simulated::measure(&mut table, &[1000, 10_000].map(size));
+        simulated::measure(&mut table, &[(size(1000), 1.5), (size(10_000), 5.0)]);
     }
     if cfg!(target_os = "linux") && wanted("sandbox") {
         sandbox::measure(&mut table, runs.min(7));
         faults::heartbeat(&mut table, runs.min(3));
+    }
+    if cfg!(target_os = "linux") && wanted("scale") {
+        sandbox::growth(&mut table, runs.min(3), size(500));
     }
     if cfg!(target_os = "linux") && wanted("delay") {
         delay::measure(&mut table, runs.min(3), size(100));
@@ -134,6 +140,9 @@ fn main() {
     if has_docker && wanted("compose") {
         compose::measure(&mut table, runs.min(7));
     }
+    if has_docker && wanted("ansible") {
+        ansible::measure(&mut table, runs.min(5));
+    }
     if wanted("terraform") {
         terraform::measure(&mut table, runs.min(7));
     }
@@ -144,9 +153,12 @@ fn main() {
     if has_docker && wanted("openstack") {
         openstack::measure(&mut table, runs.min(3));
     }
+    if cfg!(target_os = "linux") && wanted("explore") {
+        explore::measure(&mut table, smoke);
+    }
     println!("{table}");
     if !smoke && !table.broken.is_empty() {
-        println!("{} promises are not kept", table.broken.len());
+        println!("Over their limits:\n{}", table.broken.join("\n"));
         std::process::exit(1);
     }
 }

@@ -69,10 +69,10 @@ pub fn measure(table: &mut Table, runs: usize) {
         took
     };
     let times = pair(runs, ours, by_hand);
-    table.compared(
+    table.ratio(
         "2 emulated servers booted over the network",
         &times,
         "dnsmasq, curl and ipmitool by hand",
+        1.2,
     );
-    table.promise(1.2, "", times.ratio);
 }

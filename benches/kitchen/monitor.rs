@@ -116,6 +116,5 @@ fn has_recorded_flows(project: &Project) -> bool {
 }
 
 fn add_row(table: &mut Table, title: &str, times: &Pair, limit: f64) {
-    table.compared(title, times, "not monitored");
-    table.promise(limit, "", times.ratio);
+    table.ratio(title, times, "not monitored", limit);
 }

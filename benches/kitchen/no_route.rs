@@ -66,8 +66,7 @@ pub fn measure(table: &mut Table, runs: usize) {
             || time(&mut test(&project)),
         );
         let what = format!("whole `test` of 3 Docker members without a route, with {what}");
-        table.compared(&what, &whole, "the direct path");
-        table.promise(1.5, "", whole.ratio);
+        table.ratio(&what, &whole, "the direct path", 1.5);
     }
 
     let project = project(HEARTBEAT);

@@ -52,12 +52,12 @@ pub fn measure(table: &mut Table, runs: usize) {
             .0
     };
     let created = pair(runs, ours, theirs);
-    table.compared(
+    table.ratio(
         "2 OpenStack members created",
         &created,
         "`openstack server create` and `ssh` in parallel",
+        1.15,
     );
-    table.promise(1.15, "", created.ratio);
 
     let logged = project
         .command("create -l debug")

@@ -39,12 +39,9 @@ pub fn names(prefix: &str, count: usize) -> String {
 
 /// The program that cargo built, unless `BANQUET_KITCHEN` names another.
 pub fn measured_program() -> PathBuf {
-    program_in("BANQUET_KITCHEN").unwrap_or_else(kitchen_path)
-}
-
-/// The program that the environment variable `name` names.
-pub fn program_in(name: &str) -> Option<PathBuf> {
-    let path = std::env::var_os(name)?;
+    let Some(path) = std::env::var_os("BANQUET_KITCHEN") else {
+        return kitchen_path();
+    };
     // Commands run in the project's directory, so a relative path is resolved here.
-    Some(std::fs::canonicalize(&path).unwrap_or_else(|_| path.into()))
+    std::fs::canonicalize(&path).unwrap_or_else(|_| path.into())
 }

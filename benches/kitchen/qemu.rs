@@ -36,12 +36,12 @@ pub fn measure(table: &mut Table, runs: usize) {
     cold.kitchen("destroy").succeeds();
 
     let times = pair(runs, || create_and_destroy(&cold), || bare.boot_three());
-    table.compared(
+    table.ratio(
         "3 virtual machines created",
         &times,
         "3 bare QEMU processes, polled by ssh",
+        1.15,
     );
-    table.promise(1.15, "", times.ratio);
 
     let first_create = || {
         let boots = cached.path().join("home/.cache/banquet/qemu/boots");
@@ -49,18 +49,23 @@ pub fn measure(table: &mut Table, runs: usize) {
         create_and_destroy(&cached)
     };
     let times = pair(runs, first_create, || create_and_destroy(&cold));
-    table.compared(
+    table.ratio(
         "the same, and their boots saved",
         &times,
         "`boot_cache: false`",
+        1.4,
     );
     let times = pair(
         runs,
         || create_and_destroy(&cached),
         || create_and_destroy(&cold),
     );
-    table.compared("the same from cached boots", &times, "`boot_cache: false`");
-    table.promise(0.333, "", times.ratio);
+    table.ratio(
+        "the same from cached boots",
+        &times,
+        "`boot_cache: false`",
+        0.333,
+    );
 
     let direct = bare.round_trip_over_cable();
     let figure = format!(

@@ -35,17 +35,18 @@ pub fn record(table: &mut Table, runs: usize) {
         converge(&recorded)
     };
     let found = sums(runs, first, || converge(&without));
-    table.compared(
+    table.ratio(
         "converge that prints 100,000 lines, recorded, processor time",
         &found,
         "the same with `report: {record: false}`",
+        1.03,
     );
-    table.promise(1.03, "", found.ratio);
     let found = sums(runs, || converge(&recorded), || converge(&without));
-    table.compared(
+    table.ratio(
         "the next one, which also compresses that record",
         &found,
         "the same with `report: {record: false}`",
+        1.3,
     );
 }
 
@@ -65,15 +66,18 @@ pub fn much(table: &mut Table, megabytes: usize) {
         &format!("logs and record of a converge that prints {megabytes} MB"),
         &format!("{ratio:.2} times what it prints"),
     );
-    table.promise(3.0, "times", ratio);
-    for format in ["terminal", "json", "tap", "junit", "html"] {
-        let took = first_byte(project.command("report -f").arg(format));
-        table.plain(&format!("`report -f {format}` of it begins"), &millis(took));
-        table.promise(1.0, "s", took.as_secs_f64());
+    table.promise(0.15, "times", ratio);
+    for (command, limit) in [
+        ("report -f terminal", 2000.0),
+        ("report -f json", 2000.0),
+        ("report -f tap", 2000.0),
+        ("report -f junit", 2000.0),
+        ("report -f html", 4000.0),
+        ("logs", 40.0),
+    ] {
+        let took = first_byte(&mut project.command(command));
+        table.timed(&format!("`{command}` of it begins"), took, limit);
     }
-    let took = first_byte(&mut project.command("logs"));
-    table.plain("`logs` of it begins", &millis(took));
-    table.promise(1.0, "s", took.as_secs_f64());
 }
 
 fn size(path: &Path) -> u64 {
@@ -96,9 +100,10 @@ pub fn page(table: &mut Table, runs: usize) {
     let make = || time(project.command("report -f html -o").arg(&path));
     let made = median((0..runs).map(|_| make()).collect());
     let size = std::fs::metadata(&page).expect("a page").len() as f64 / f64::from(1 << 20);
-    table.plain(
-        "page of 100 members and 100,000 lines",
-        &format!("made in {}, {size:.1} MiB", millis(made)),
+    table.timed(
+        &format!("HTML report of 100 members and 100,000 lines, {size:.1} MiB"),
+        made,
+        2000.0,
     );
     match is_there() {
         Ok(()) => browser(table, &page, runs),

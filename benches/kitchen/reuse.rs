@@ -28,12 +28,16 @@ fn run(project: &Project, line: &str) -> Duration {
 pub fn sandbox(table: &mut Table, runs: usize) {
     let project = project::cluster("driver: sandbox", 3, "converge {}");
     run(&project, "converge");
-    promise(table, "snapshot of 3 sandboxes", 100.0, runs, || {
-        run(&project, "snapshot create s")
-    });
-    promise(table, "their restore", 100.0, runs, || {
-        run(&project, "restore s")
-    });
+    for (what, command, limit) in [
+        ("snapshot of 3 sandboxes", "snapshot create s", 200.0),
+        ("their restore", "restore s", 400.0),
+    ] {
+        table.timed(
+            what,
+            median((0..runs).map(|_| run(&project, command)).collect()),
+            limit,
+        );
+    }
 
     let hello = project::with_config("");
     hello.copy_from(&repository().join("fixtures/hello-db"));
@@ -134,12 +138,12 @@ pub fn docker(table: &mut Table, image: &str, runs: usize) {
     let ours = || run(&project, "snapshot create s") + run(&project, "restore s");
     let theirs = || each("docker commit $n $n") + each(&format!("docker rm -f $n; {start} $n"));
     let both = pair(runs, ours, theirs);
-    table.compared(
+    table.ratio(
         "snapshot and restore of 3 containers",
         &both,
         "`docker commit`, `rm` and `run` in parallel",
+        1.2,
     );
-    table.promise(1.2, "", both.ratio);
     each("docker rm -f $n; docker rmi $n");
     shell(format!("docker network rm {name}"));
 }

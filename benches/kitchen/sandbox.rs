@@ -3,13 +3,13 @@
 use std::fs;
 
 use banquet_test_kit::Project;
-use banquet_test_kit::measure::{Table, median, millis, time};
+use banquet_test_kit::measure::{Table, median, pair, time};
 
 use crate::project;
 
 /// Creation, destruction and memory a member.
 pub fn measure(table: &mut Table, runs: usize) {
-    for members in [3, 10, 50] {
+    for (members, limit) in [(3, 999.0), (10, 999.0), (50, 999.0)] {
         let project = project::cluster("driver: sandbox", members, "exec {}");
         let project = with_commands(project);
         let mut created = Vec::new();
@@ -20,34 +20,46 @@ pub fn measure(table: &mut Table, runs: usize) {
             kib = resident_kib(&project) / members as u64;
             destroyed.push(time(&mut project.command("destroy")));
         }
-        table.plain(
-            &format!("{members} sandbox members"),
-            &format!(
-                "created in {}, destroyed in {}, {:.1} MiB each",
-                millis(median(created)),
-                millis(median(destroyed)),
-                kib as f64 / 1024.0
-            ),
+        table.timed(
+            &format!("{members} sandboxes created"),
+            median(created),
+            limit,
         );
+        table.timed(
+            &format!("{members} sandboxes destroyed"),
+            median(destroyed),
+            limit,
+        );
+        let mebibytes = kib as f64 / 1024.0;
+        table.plain(
+            &format!("memory of each of {members} sandboxes"),
+            &format!("{mebibytes:.1} MiB"),
+        );
+        table.promise(3.0, "MiB", mebibytes);
     }
 }
 
 /// The memory that 500 members need, in MiB.
 const NEEDED: u64 = 4096;
 
-/// Says so if the memory is too small for 500 members.
-pub fn has_memory_for_large_cluster() -> bool {
+/// A whole test of `count` members that resolve ten names each, against a tenth of them.
+pub fn growth(table: &mut Table, runs: usize, count: usize) {
     let available = available_mib();
     if available < NEEDED {
-        println!(
+        return println!(
             "Large clusters of sandboxes are not measured: {available} MiB of {NEEDED} are free"
         );
     }
-    available >= NEEDED
+    let few = count.div_ceil(10);
+    let [large, small] = [count, few].map(|count| resolving(count, count.min(10)));
+    let test = |project: &Project| time(&mut project.command("test --destroy=always"));
+    let times = pair(runs, || test(&large), || test(&small));
+    let what = format!("`test` of {count} sandboxes that resolve ten names each");
+    table.ratio(&what, &times, &format!("{few} sandboxes"), 11.0);
 }
 
 /// A cluster of `count` members, each of which resolves the names of the last `resolved` ones.
-pub fn resolving(count: usize, resolved: usize) -> Project {
+fn resolving(count: usize, resolved: usize) -> Project {
     let names: String = (count - resolved + 1..=count)
         .map(|n| format!(" m{n}"))
         .collect();

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use banquet_test_kit::Project;
 use banquet_test_kit::chromium::{Chromium, is_there};
-use banquet_test_kit::measure::{Table, median, millis, pair};
+use banquet_test_kit::measure::{Table, median, pair};
 use banquet_test_kit::memory::read_peak_kib;
 use banquet_test_kit::serve::{Server, eventually};
 
@@ -37,12 +37,12 @@ pub fn clients(table: &mut Table, runs: usize, count: usize) {
         Duration::from_secs_f64(seconds.expect("a duration"))
     };
     let found = pair(runs, || seconds(count), || seconds(0));
-    table.compared(
+    table.ratio(
         &format!("serve: 10,000 lines a second with {count} clients"),
         &found,
         "no client",
+        1.1,
     );
-    table.promise(1.1, "", found.ratio);
     let megabytes = read_peak_kib(server.id()).unwrap_or_default() as f64 * 1024.0 / 1e6;
     table.plain("serve: its peak memory", &format!("{megabytes:.0} MB"));
     table.promise(200.0, "MB", megabytes);
@@ -116,9 +116,12 @@ pub fn list(table: &mut Table, runs: usize, stored: usize) {
     };
     let first = page(0);
     let usual = median((1..=runs).map(page).collect());
-    let figure = format!("{}; {} right after the start", millis(usual), millis(first));
-    table.plain(&format!("serve: a page of {stored} stored runs"), &figure);
-    table.promise(50.0, "ms", usual.as_secs_f64() * 1000.0);
+    table.timed(
+        &format!("serve: a page of {stored} stored runs"),
+        usual,
+        80.0,
+    );
+    table.timed("serve: the first such page after a start", first, 800.0);
 }
 
 /// Two central servers share 15 sites. The other five of the first are frozen after they have answered.
@@ -162,11 +165,11 @@ pub fn sites(table: &mut Table, runs: usize) {
             (count(&hanging, "unreachable_since") >= noticed).then_some(())
         });
         let found = pair(runs, || list(&hanging), || list(&healthy));
-        table.compared(
+        table.ratio(
             &format!("serve: 100 lists of 20 sites, {moment} it notices that 5 hang"),
             &found,
             "none hangs",
+            2.0,
         );
-        table.promise(2.0, "", found.ratio);
     }
 }

@@ -9,14 +9,14 @@ const PLUGINS: &str = "driver: {name: dummy, sleep: 1.8}\ntransport: {name: dumm
     provisioner: {name: shell, command: 'true'}\nverifier: dummy";
 
 /// The engine has no limit, so what a large cluster takes longer than one member is the kitchen's.
-pub fn measure(table: &mut Table, sizes: &[usize]) {
+pub fn measure(table: &mut Table, sizes_and_limits: &[(usize, f64)]) {
     let test = |members| {
         let project = project::cluster(PLUGINS, members, "converge {}");
         time(&mut project.command("test --destroy=always --concurrency=10000"))
     };
-    for &size in sizes {
+    for &(size, limit) in sizes_and_limits {
         let found = pair(1, || test(size), || test(1));
         let what = format!("{size} members on a simulated Kubernetes, whole `test`");
-        table.compared(&what, &found, "one member");
+        table.ratio(&what, &found, "one member", limit);
     }
 }

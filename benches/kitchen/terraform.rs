@@ -70,10 +70,10 @@ fn compare(table: &mut Table, runs: usize, what: &str, project: Project) {
         took
     };
     let times = pair(runs, || time(&mut project.command("test")), by_hand);
-    table.compared(
+    table.ratio(
         &format!("a test of {what}"),
         &times,
         "`init`, `apply` and `destroy`",
+        1.1,
     );
-    table.promise(1.1, "", times.ratio);
 }

@@ -58,8 +58,7 @@ pub fn measure(table: &mut Table, runs: usize) {
         )
     };
     let command = pair(runs, ours, theirs);
-    table.compared("a command over WinRM (stand-in)", &command, "pywinrm");
-    table.promise(1.3, "", command.ratio);
+    table.ratio("a command over WinRM (stand-in)", &command, "pywinrm", 1.3);
     machine.requests();
     ours();
     table.plain("its requests", &machine.requests().len().to_string());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use banquet_test_kit::Project;
-use banquet_test_kit::measure::{Table, median, millis, processor, time};
+use banquet_test_kit::measure::{Table, median, processor, time};
 
 use crate::faults::events;
 use crate::project;
@@ -97,11 +97,11 @@ pub fn measure(table: &mut Table) {
     table.promise(100.0, " µs", error);
 
     let took = time(&mut client(REGISTER, "register").command("test"));
-    table.plain(
+    table.timed(
         "whole `test` with a register of 10,000 operations",
-        &millis(took),
+        took,
+        2000.0,
     );
-    table.promise(10.0, " s", took.as_secs_f64());
 
     let project = project::with_config("").file("client", UNIQUE_REGISTER);
     time(
@@ -110,14 +110,14 @@ pub fn measure(table: &mut Table) {
             .current_dir(project.path()),
     );
     let took = time(&mut project.command("check history"));
-    table.plain(
+    table.timed(
         "`check` of 2,000 operations by 50 processes, unique values",
-        &millis(took),
+        took,
+        60.0,
     );
-    table.promise(5.0, " s", took.as_secs_f64());
 }
 
-/// The time until a process is paused must be at most `most` milliseconds.
+/// The time until a process is paused must be at most `most` starts of a process.
 pub fn process_fault(table: &mut Table, driver: &str, name: &str, most: f64) {
     let project = project(
         driver,
@@ -132,9 +132,5 @@ pub fn process_fault(table: &mut Table, driver: &str, name: &str, most: f64) {
             .map(Duration::from_secs_f64)
             .collect(),
     );
-    table.plain(
-        &format!("pause of a process in force, {name}"),
-        &millis(took),
-    );
-    table.promise(most, " ms", took.as_secs_f64() * 1000.0);
+    table.timed(&format!("pause of a process in force, {name}"), took, most);
 }

@@ -161,6 +161,19 @@ impl Table {
         );
     }
 
+    /// A figure whose ratio may be at most `limit`.
+    pub fn ratio(&mut self, what: &str, pair: &Pair, other: &str, limit: f64) {
+        self.compared(what, pair, other);
+        self.promise(limit, "", pair.ratio);
+    }
+
+    /// A time for which no other tool does the same. Its limit is in starts of an empty process, which are
+    /// measured now, so that the limit also fits a slower machine.
+    pub fn timed(&mut self, what: &str, took: Duration, limit: f64) {
+        let start = median((0..201).map(|_| time(&mut Command::new("true"))).collect());
+        self.ratio(what, &pair(1, || took, || start), "an empty process", limit);
+    }
+
     /// A figure by itself.
     pub fn plain(&mut self, what: &str, figure: &str) {
         self.push(what, figure, "", "");
@@ -172,9 +185,9 @@ impl Table {
             return;
         };
         row[4] = format!("{most} {unit}").trim_end().to_owned();
-        if seen > most {
-            let broken = format!("{}: {seen:.2}, promised are {}", row[0], row[4]);
-            println!("NOT KEPT: {broken}");
+        if seen > most || seen.is_nan() {
+            let broken = format!("{}: {seen:.2}, but the limit is {}", row[0], row[4]);
+            println!("OVER THE LIMIT: {broken}");
             self.broken.push(broken);
         }
     }
@@ -195,7 +208,7 @@ impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,
-            "\n| what | Banquet | beside it | ratio | promise |\n| --- | --- | --- | --- | --- |"
+            "\n| what | Banquet | beside it | ratio | limit |\n| --- | --- | --- | --- | --- |"
         )?;
         for row in &self.rows {
             writeln!(f, "| {} |", row.join(" | "))?;
