@@ -55,12 +55,16 @@ pub async fn exists(engine: &Engine, identity: &Identity) -> Result<bool> {
     Ok(snapshot::inspect(engine, &name(identity)).await?.is_some())
 }
 
-/// Imports the image unless the engine has it with this program. Returns its name.
-pub async fn ensure(engine: &Engine, identity: &Identity) -> Result<String> {
+/// The engine's processor, such as `amd64`. Docker starts programs to answer, so keep the result.
+pub async fn read_architecture(engine: &Engine) -> Result<String> {
     let version = engine.asked.version().await;
     let version = version.map_err(engine.doing("ask for the engine's processor"))?;
-    let architecture = version.arch.unwrap_or_default();
-    let program = program::load(&architecture)?;
+    Ok(version.arch.unwrap_or_default())
+}
+
+/// Imports the image unless the engine has it with this program. Returns its name.
+pub async fn ensure(engine: &Engine, identity: &Identity, architecture: &str) -> Result<String> {
+    let program = program::load(architecture)?;
     let hash = blake3::hash(&program).to_hex()[..16].to_owned();
     let name = name(identity);
     let found = snapshot::inspect(engine, &name).await?;
@@ -69,7 +73,7 @@ pub async fn ensure(engine: &Engine, identity: &Identity) -> Result<String> {
     }
     let mut all = labels::of_instance(&owner(identity));
     all.extend([(LABEL.into(), tag(identity)), (PROGRAM_HASH.into(), hash)]);
-    let body = bollard::body_full(archive(&name, &architecture, &all, &program)?.into());
+    let body = bollard::body_full(archive(&name, architecture, &all, &program)?.into());
     let import = engine
         .asked
         .import_image(ImportImageOptions::default(), body, None);

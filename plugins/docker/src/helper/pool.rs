@@ -1,6 +1,7 @@
 //! The helpers that this process has started.
 
 use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::sync::{Arc, Mutex, Weak};
 
 use banquet_sdk::{Identity, Result};
@@ -22,8 +23,8 @@ pub struct Helpers {
 #[derive(Debug, Default)]
 struct Owner {
     slots: Mutex<HashMap<Key, Arc<tokio::sync::Mutex<Slot>>>>,
-    /// Held while the image is imported.
-    import: tokio::sync::Mutex<()>,
+    /// The processors of engines, by address. Held while the image is imported.
+    architectures: tokio::sync::Mutex<HashMap<String, String>>,
     interruption: Interruption,
 }
 
@@ -112,10 +113,15 @@ impl Helpers {
         .await
     }
 
-    async fn ensure_image(&self, engine: &Engine, identity: &Identity) -> Result<String> {
+    /// Imports the image if necessary, and returns its name.
+    pub async fn ensure_image(&self, engine: &Engine, identity: &Identity) -> Result<String> {
         let owner = self.owner(identity);
-        let _turn = owner.import.lock().await;
-        image::ensure(engine, identity).await
+        let mut architectures = owner.architectures.lock().await;
+        let architecture = match architectures.entry(engine.endpoint.host.clone()) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(entry) => entry.insert(image::read_architecture(engine).await?),
+        };
+        image::ensure(engine, identity, architecture).await
     }
 
     /// Lets the instance's helper and those of its networks exit as soon as nobody uses them.

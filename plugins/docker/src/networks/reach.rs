@@ -20,7 +20,7 @@ use crate::containers::{container, find};
 use crate::engine::client::{Engine, lock};
 use crate::engine::errors::gone;
 use crate::helper::{Helpers, Session, Site};
-use crate::networks::namespace;
+use crate::networks::{namespace, network};
 
 /// How long the kernel of a container may take to refuse a connection.
 const PROBE: Duration = Duration::from_millis(400);
@@ -98,6 +98,18 @@ impl Reach {
             container: find::inspect(engine, id).await?.ok_or_else(gone)?,
         })
     }
+}
+
+/// Whether the engine's default bridge is in another network stack, so that a helper will be needed.
+/// This only decides how early the helper starts: the path is still measured.
+pub async fn expects_helper(engine: &Engine) -> bool {
+    let default = network::inspect(engine, "bridge").await.ok();
+    let bridge = default.and_then(|it| it.options?.remove("com.docker.network.bridge.name"));
+    bridge.is_some_and(|name| {
+        !std::path::Path::new("/proc/sys/net/ipv4/conf")
+            .join(name)
+            .exists()
+    })
 }
 
 /// A container without an address is reached at the loopback address of its network stack.
