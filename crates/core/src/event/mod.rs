@@ -45,6 +45,16 @@ pub struct Place {
     pub step: Vec<usize>,
 }
 
+impl Place {
+    /// `==` for each line of output. That calls `memcmp` for empty steps, and their dangling pointers cost
+    /// processors with AVX-512 more than the rest of the line's recording.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        self.subject == other.subject
+            && self.instance == other.instance
+            && self.step.iter().eq(&other.step)
+    }
+}
+
 /// How something ended.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]

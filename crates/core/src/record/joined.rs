@@ -55,7 +55,7 @@ impl Joined {
         if self
             .waiting
             .get_index(self.recent)
-            .is_none_or(|(it, _)| it != place)
+            .is_none_or(|(it, _)| !it.is_same(place))
         {
             self.recent = self
                 .waiting

@@ -2,6 +2,7 @@
 //! written and read in a fraction of the time, and is the same JSON.
 
 use std::borrow::Cow;
+use std::io::{self, Write};
 
 use banquet_sdk::Stream;
 use jiff::Timestamp;
@@ -24,7 +25,7 @@ pub struct Printed<'a> {
     #[serde(default, skip_serializing_if = "<[usize]>::is_empty")]
     step: Cow<'a, [usize]>,
     stream: Stream,
-    #[serde(borrow)]
+    #[serde(borrow, skip_serializing)]
     text: Cow<'a, str>,
 }
 
@@ -56,6 +57,24 @@ impl<'a> Printed<'a> {
         })
     }
 
+    /// Writes the JSON. Most lines need no escapes, and are copied whole.
+    pub fn write(&self, out: &mut impl Write) -> io::Result<()> {
+        let mut json = serde_json::to_vec(self)?;
+        out.write_all(&json[..json.len() - 1])?;
+        let mut separator: &[u8] = br#","text":""#;
+        for line in self.text.split('\n') {
+            out.write_all(std::mem::replace(&mut separator, br"\n"))?;
+            if needs_escapes(line) {
+                json.clear();
+                serde_json::to_writer(&mut json, line)?;
+                out.write_all(&json[1..json.len() - 1])?;
+            } else {
+                out.write_all(line.as_bytes())?;
+            }
+        }
+        out.write_all(br#""}"#)
+    }
+
     pub fn event(self) -> Event {
         Event {
             at: self.at,
@@ -70,4 +89,11 @@ impl<'a> Printed<'a> {
             },
         }
     }
+}
+
+/// Without an early exit, the compiler tests many bytes at once.
+fn needs_escapes(text: &str) -> bool {
+    let is_special =
+        |byte: u8| u8::from(byte < b' ') | u8::from(byte == b'"') | u8::from(byte == b'\\');
+    text.bytes().fold(0, |found, byte| found | is_special(byte)) != 0
 }

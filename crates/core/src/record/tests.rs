@@ -45,7 +45,13 @@ fn place(subject: &str, instance: &str, step: &[usize]) -> Place {
 
 #[test]
 fn output_has_the_form_of_any_event_on_disk() {
-    for text in ["plain", "\"quoted\" \\ \u{1b}[31m \u{fffd} </script>", ""] {
+    let characters =
+        Vec::from_iter(('\0'..='\u{17f}').map(|it| format!("\nplain\n\na{it}b\n{it}")));
+    for text in characters.iter().map(String::as_str).chain([
+        "plain",
+        "\"quoted\" \\ \u{1b}[31m \u{fffd} </script>",
+        "",
+    ]) {
         let event = Event {
             at: at(1),
             kind: EventKind::Printed {
@@ -55,7 +61,9 @@ fn output_has_the_form_of_any_event_on_disk() {
             },
         };
         let fast = printed::Printed::of(&event).expect("output");
-        assert_eq!(serde_json::to_value(&fast).expect("JSON"), json(&event));
+        let mut written = Vec::new();
+        fast.write(&mut written).expect("written");
+        assert_eq!(written, serde_json::to_vec(&event).expect("JSON"));
         assert_eq!(json(&fast.event()), json(&event));
     }
 }

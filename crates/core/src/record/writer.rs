@@ -209,7 +209,7 @@ impl Drop for Writer {
 /// Writes an event as a line of a record.
 pub fn line(event: &Event, out: &mut impl Write) -> io::Result<()> {
     match Printed::of(event) {
-        Some(printed) => serde_json::to_writer(&mut *out, &printed)?,
+        Some(printed) => printed.write(out)?,
         None => serde_json::to_writer(&mut *out, event)?,
     }
     out.write_all(b"\n")

@@ -26,7 +26,11 @@ pub struct Tails {
 impl Tails {
     /// Keeps the last lines of what was printed at `place`.
     pub fn keep(&mut self, place: &Place, text: &str) {
-        if self.all.get(self.recent).is_none_or(|(it, _)| it != place) {
+        if self
+            .all
+            .get(self.recent)
+            .is_none_or(|(it, _)| !it.is_same(place))
+        {
             self.recent = match self.known.get(place) {
                 Some(index) => *index,
                 None => {
