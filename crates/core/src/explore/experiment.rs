@@ -126,7 +126,7 @@ pub enum Variation {
 }
 
 /// One replica, all members of a service, or a group of services.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Target {
     pub name: String,
     pub service: String,

@@ -172,7 +172,7 @@ impl<'a> Explorer<'a> {
             self.shared.note(format!("The budget is too short for the {count} brief experiments. To cover more, use `--budget`, `--only` or `--partition`."));
         }
         let work = labs.iter().map(|lab| async {
-            self.work(lab)
+            self.work(lab, labs.len())
                 .await
                 .inspect_err(|_| self.shared.ending.cancel())
         });
@@ -189,8 +189,8 @@ impl<'a> Explorer<'a> {
             .map_or(Ok(()), Err)
     }
 
-    async fn work(&self, lab: &Lab<'_>) -> Result<(), Failure> {
-        while let Some(experiment) = self.choose_next() {
+    async fn work(&self, lab: &Lab<'_>, copies: usize) -> Result<(), Failure> {
+        while let Some(experiment) = self.choose_next(copies) {
             if !lab.is_healthy.get() {
                 match baseline::set_up(lab, self.writer, "new machines").await {
                     // Under other names or beside a twin, a cluster may not work at all.
@@ -221,12 +221,13 @@ impl<'a> Explorer<'a> {
         )
     }
 
-    fn choose_next(&self) -> Option<Experiment> {
+    fn choose_next(&self, copies: usize) -> Option<Experiment> {
         let next = schedule::choose(
             self.list_open(),
             &self.shared.stack.settings,
             &self.shared.results.borrow(),
             self.shared.started.elapsed(),
+            copies,
         );
         next.filter(|_| !self.shared.ending.is_cancelled())
     }

@@ -1,5 +1,6 @@
 //! Chooses the next experiment from the catalog, by the results so far and the remaining time.
 
+use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::time::Duration;
 
@@ -95,6 +96,7 @@ pub(super) fn choose(
     settings: &Settings,
     results: &Exploration,
     elapsed: Duration,
+    copies: usize,
 ) -> Option<Experiment> {
     if settings.fail_fast && !results.findings.is_empty() {
         return None;
@@ -107,6 +109,11 @@ pub(super) fn choose(
             .filter(|it| it.rule.is_related_to(Rule::Recovers)),
     );
     let is_late = elapsed > settings.budget().mul_f64(LATE);
+    // If all will run anyway, long variations go first, so that no copy runs one alone at the end.
+    let prefers_long = copies > 1
+        && !settings.fail_fast
+        && elapsed + 2 * estimate_total(&open, &results.experiments).div_f64(copies as f64)
+            < settings.budget();
     let fitting = open
         .into_iter()
         .filter(|it| elapsed + fault_length(it) < settings.budget());
@@ -120,9 +127,28 @@ pub(super) fn choose(
         (
             !follows_up(next, &known, results),
             known.iter().any(|it| it.predicts(next)),
+            (prefers_long && next.rank >= VARIATION_RANK)
+                .then(|| Reverse(length_with_sequel(next))),
             rank,
         )
     })
+}
+
+/// A long outage that the cluster survives is followed by one of twice the length.
+fn length_with_sequel(experiment: &Experiment) -> Duration {
+    match (experiment.fault, experiment.variation) {
+        (Fault::Kill, Variation::Long) => 3 * fault_length(experiment),
+        _ => fault_length(experiment),
+    }
+}
+
+/// The time that one copy needs for `open`, if each takes as long as a mean trial besides its fault.
+fn estimate_total(open: &[Experiment], trials: &[Trial]) -> Duration {
+    let mean = trials.iter().map(|it| it.seconds).sum::<f64>() / trials.len().max(1) as f64;
+    let overhead = Duration::try_from_secs_f64(mean).unwrap_or_default();
+    open.iter()
+        .map(|it| length_with_sequel(it) + overhead)
+        .sum()
 }
 
 fn follows_up(next: &Experiment, known: &[&Finding], results: &Exploration) -> bool {
@@ -191,6 +217,34 @@ mod tests {
         assert!(!suspects_backoff(1.0, 1.0, 0.5));
         assert!(suspects_backoff(8.0, 1.0, 0.5));
         assert!(suspects_backoff(1.0, 8.0, 0.5));
+    }
+
+    #[test]
+    fn copies_begin_with_long_variations_only_if_all_fit() {
+        let order = |copies: usize, remaining: u64| {
+            let (settings, results) = (Settings::default(), Exploration::default());
+            let elapsed = settings
+                .budget()
+                .saturating_sub(Duration::from_secs(remaining));
+            let kill = |(variation, rank)| Experiment {
+                rank,
+                ..Experiment::new(Fault::Kill, variation, &Target::default(), None)
+            };
+            let all = [
+                (Variation::Brief, 0),
+                (Variation::Busy, VARIATION_RANK),
+                (Variation::Long, VARIATION_RANK + 1),
+            ]
+            .map(kill);
+            [&all[..], &all[1..]].map(|open| {
+                choose(open.to_vec(), &settings, &results, elapsed, copies)
+                    .unwrap()
+                    .variation
+            })
+        };
+        assert_eq!(order(4, 300), [Variation::Brief, Variation::Long]);
+        assert_eq!(order(4, 50), [Variation::Brief, Variation::Busy]);
+        assert_eq!(order(1, 300), [Variation::Brief, Variation::Busy]);
     }
 
     #[test]
