@@ -61,6 +61,8 @@ fn prepare(socket: &OwnedFd, boot: &Boot, outside: Netlink) -> Result<()> {
     // addresses are unique.
     system::set_ipv6_default("accept_dad", "0");
     system::set_ipv6_default("router_solicitations", "0");
+    // In milliseconds. The first report of a group is sent at once, and only its repetition waits.
+    system::set_ipv6_default("mldv2_unsolicited_report_interval", "600000");
     connect(boot, &outside, spaces.network.as_fd())?;
     drop(outside);
     sethostname(boot.hostname.as_bytes()).doing("set the host name")?;
