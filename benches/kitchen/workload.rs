@@ -1,9 +1,10 @@
 //! Workloads, their checks, and faults of processes.
 
+use std::process::Command;
 use std::time::Duration;
 
 use banquet_test_kit::Project;
-use banquet_test_kit::measure::{Table, median, processor, time};
+use banquet_test_kit::measure::{Table, median, pair, processor, time};
 
 use crate::faults::events;
 use crate::project;
@@ -67,22 +68,42 @@ fn cost(code: &str) -> (f64, String) {
     let project = client(code, "{command: cp $KITCHEN_HISTORY history}");
     let all = processor(&mut project.command("test")).as_secs_f64();
     let read = |name| std::fs::read_to_string(project.path().join(name)).expect("a file");
-    let of_client: f64 = read("times")
+    (all - sum_times(&read("times")), read("history"))
+}
+
+/// The seconds in the output of the shell's `times`, all of which are below a minute.
+fn sum_times(output: &str) -> f64 {
+    output
         .split(['m', 's'])
         .filter_map(|it| it.parse::<f64>().ok())
-        .sum();
-    (all - of_client, read("history"))
+        .sum()
+}
+
+/// The processor time of a reader that only wakes for each operation, as it must to know its time.
+fn cost_of_reading() -> Duration {
+    let script = r#"python3 -c "$0" | { cat >/dev/null; times; }"#;
+    let output = Command::new("sh")
+        .args(["-c", script, STEADY])
+        .output()
+        .expect("sh runs");
+    Duration::from_secs_f64(sum_times(&String::from_utf8_lossy(&output.stdout)))
 }
 
 pub fn measure(table: &mut Table) {
     let (seconds, history) = cost(STEADY);
     let of_the_cluster = cost(&STEADY.replace("20000", "1")).0;
-    let percent = (seconds - of_the_cluster) / 4.0 * 100.0;
-    table.plain(
-        "workload of 5,000 operations a second",
-        &format!("{percent:.1} % of a processor"),
+    let (ours, floor) = (
+        Duration::from_secs_f64((seconds - of_the_cluster).max(0.0)),
+        cost_of_reading(),
     );
-    table.promise(5.0, " %", percent);
+    let percent = ours.as_secs_f64() / 4.0 * 100.0;
+    let what = format!("workload of 5,000 operations a second, {percent:.1}% of a processor");
+    table.ratio(
+        &what,
+        &pair(1, || ours, || floor),
+        "`cat` of its output",
+        6.0,
+    );
 
     let delay = |line: &str| {
         Some(
@@ -105,7 +126,7 @@ pub fn measure(table: &mut Table) {
 
     let project = project::with_config("").file("client", UNIQUE_REGISTER);
     time(
-        std::process::Command::new("sh")
+        Command::new("sh")
             .args(["-c", "python3 client >history"])
             .current_dir(project.path()),
     );
