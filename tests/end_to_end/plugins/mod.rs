@@ -1,5 +1,6 @@
 //! Provisioners, verifiers, and plugins in other processes.
 
+pub(crate) mod ansible_agent;
 pub(crate) mod ansible_cluster;
 pub(crate) mod chef;
 pub(crate) mod chef_projects;
