@@ -72,10 +72,10 @@ pub struct Common {
     )]
     pub color: Option<bool>,
     /// Directory of the tests [default: test/integration]
-    #[arg(short, long, value_name = "DIR")]
+    #[arg(short, long, value_name = "DIR", help_heading = "Configuration")]
     pub test_base_path: Option<PathBuf>,
     /// Treat warnings about the configuration as errors
-    #[arg(long)]
+    #[arg(long, help_heading = "Configuration")]
     pub strict: bool,
     /// The value of `-C`, which suggested commands repeat.
     #[arg(from_global)]
@@ -237,16 +237,18 @@ pub struct Test {
     #[arg(short, long, value_name = "WHEN", default_value = "passing")]
     pub destroy: Destroy,
     /// Fail if a verify finds no tests, instead of warning
-    #[arg(long)]
+    #[arg(long, help_heading = "Release gates")]
     pub require_tests: bool,
     #[command(flatten)]
     pub pace: Pace,
     /// Find the fewest faults of `chaos` with which the test still fails
     #[arg(long, conflicts_with_all = ["from", "resume", "failed", "no_recreate", "destroy", "junit", "html"])]
+    #[arg(help_heading = "Repeat with changes")]
     pub shrink: bool,
     /// After a pass, repeat the test without one converge or one member at a time, and report
     /// the changes that no check notices
     #[arg(long, conflicts_with_all = ["shrink", "from", "until", "resume", "failed", "no_recreate", "reuse"])]
+    #[arg(help_heading = "Repeat with changes")]
     pub mutate: bool,
     /// Write a configuration if there is none
     #[arg(long, hide = true)]
@@ -283,10 +285,10 @@ pub struct Part {
     #[arg(long)]
     pub no_reuse: bool,
     /// For release gates: a weak or flaky pass fails; implies `--strict` and `--require-tests`
-    #[arg(long, overrides_with = "no_gate")]
+    #[arg(long, overrides_with = "no_gate", help_heading = "Release gates")]
     pub gate: bool,
     /// Accept weak passes, even if the configuration has `gate`
-    #[arg(long)]
+    #[arg(long, help_heading = "Release gates")]
     pub no_gate: bool,
 }
 
