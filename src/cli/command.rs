@@ -60,7 +60,7 @@ Configuration:
 For shells:
   completions, man
 
-  version, help [COMMAND|PLUGIN|steps|exit-codes]
+  version, help [COMMAND|PLUGIN|STEP|WARNING|steps|faults|exit-codes]
 
 Options:
 {options}{after-help}";

@@ -13,7 +13,7 @@ use crate::cli::terminal::streams;
 
 #[derive(Args, Clone, Debug, Default)]
 pub struct Help {
-    /// A command, a plugin, a step, a warning code, `steps` or `exit-codes`
+    /// A command, a plugin, a step, a warning code, `steps`, `faults` or `exit-codes`
     pub topic: Option<String>,
     /// Write the pages of all plugins and of steps below DIR instead
     #[arg(long, value_name = "DIR", hide = true, conflicts_with = "topic")]
@@ -33,6 +33,7 @@ pub fn help(help: &Help, mut command: clap::Command) -> Result<Exit, CliError> {
         None => command.render_long_help(),
         Some("exit-codes") => return plain(&reference::Excerpts::embedded().exit_codes),
         Some("steps") => return plain(&reference::steps()),
+        Some("faults") => return plain(&reference::faults()),
         Some(topic) => match command.find_subcommand_mut(topic) {
             Some(command) => command.render_long_help(),
             None => return other_topic(topic, &command),
@@ -94,10 +95,13 @@ fn other_topic(topic: &str, command: &clap::Command) -> Result<Exit, CliError> {
     others.extend(reference::Excerpts::embedded().warnings.into_keys());
     let names = command.get_subcommands().map(clap::Command::get_name);
     let names = names.chain(others.iter().map(String::as_str));
-    let near = banquet_core::config::nearest(topic, names.chain(["steps", "exit-codes"]));
-    let hint = near.map(|near| format!("Did you mean `{near}`?"));
+    let near = banquet_core::config::nearest(topic, names.chain(["steps", "faults", "exit-codes"]));
+    let hint = match near {
+        Some(near) => format!("Did you mean `{near}`?"),
+        None => "See `kitchen help`, `kitchen help steps` and `kitchen plugin list`.".to_owned(),
+    };
     Err(CliError::usage(
         format!("there is no command, plugin, step or warning `{topic}`"),
-        hint,
+        Some(hint),
     ))
 }

@@ -19,7 +19,7 @@ use key::Key;
 pub use excerpts::Excerpts;
 pub use markdown::write;
 pub use steps::forms;
-pub use text::{plugin as page, step, steps, warning};
+pub use text::{faults, plugin as page, step, steps, warning};
 
 /// A plugin of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]

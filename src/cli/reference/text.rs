@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use banquet_core::matrix::actions::Form;
+use banquet_core::matrix::actions::{Effect, Form};
 use banquet_core::matrix::schema;
 use banquet_core::registry::Registry;
 
@@ -59,6 +59,18 @@ pub fn steps() -> String {
     text.trim_start().replace("\n\n\n", "\n\n")
 }
 
+/// The steps that set a fault, without their keys.
+pub fn faults() -> String {
+    let mut text = String::new();
+    for form in steps::forms().filter(|it| it.effect == Effect::Breaks) {
+        usage(&mut text, form);
+    }
+    let more = "`kitchen help kill` shows the keys of one fault. `heal`, `start` and `resume` undo \
+        faults. The top-level key `faults` defines your own: see docs/faults.md.";
+    wrapped(&mut text, "", more);
+    text
+}
+
 /// The page of one action or block.
 pub fn step(word: &str) -> Option<String> {
     let form = steps::forms().find(|it| it.word == word)?;
@@ -89,7 +101,8 @@ pub fn warning(code: &str) -> Option<String> {
     let mut text = String::new();
     wrapped(&mut text, "", &format!("{code}, a warning: {meaning}"));
     text.push('\n');
-    let effect = "A test with this warning fails with --gate. The warning says how to fix the file. \
+    let effect = "A test with this warning fails with --gate. \
+        docs/guides/gate-warnings.md shows how to fix it. \
         If the file is as you want it, add this key to the step, block or multisuite:";
     wrapped(&mut text, "", effect);
     let _ = writeln!(text, "\n    accept_warnings: [{code}]");

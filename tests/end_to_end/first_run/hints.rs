@@ -89,6 +89,21 @@ fn command_line_suggestions_keep_the_meaning() {
 }
 
 #[test]
+fn help_lists_the_faults() {
+    let page = Project::new().kitchen("help faults").succeeds().out;
+    assert!(page.contains("partition MEMBERS | MEMBERS"), "{page}");
+    assert!(page.contains("kill MEMBERS"), "{page}");
+    assert!(!page.contains("converge MEMBERS"), "{page}");
+}
+
+#[test]
+fn unknown_help_topic_names_the_lists() {
+    let project = Project::new();
+    let printed = project.kitchen("help xyzzyxyzzy").exits(2).transcript();
+    assert!(printed.contains("`kitchen help steps`"), "{printed}");
+}
+
+#[test]
 fn help_takes_every_step_and_warning_code() {
     let project = Project::new();
     for form in ACTIONS.iter().filter(|it| it.is_line() || it.is_key()) {
