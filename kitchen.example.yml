@@ -44,7 +44,7 @@ provisioner:
 
 verifier:
   name: shell               # busser (the default), bats, serverspec, testinfra, inspec, goss, pester, dummy
-  command: test/check {{peers.web1.address}}
+  command: test/check {{peers.web1.ports.8080}}
   # junit: out/report.xml   # reports that it writes: each test in them is a case
   # tap: true               # or what it prints is TAP
   environment: {STAGE: test}
@@ -292,9 +292,9 @@ multisuites:
   # {{platform.name}}; facts are suite, instance, platform, hostname, address, roles. All other
   # double braces are passed on as they are; \{{peers… writes these.
   - step: run               # on the workstation
-    command: curl --fail http://{{peers.web1.address}}:8080/
+    command: curl --fail http://{{peers.web1.ports.8080}}/
     cwd: .
-    environment: {DATABASE: "{{peers.db.address}}"}
+    environment: {DATABASE: "{{peers.db.ports.5432}}"}
     reads: [test/data]      # files that it depends on, for `--reuse` and `watch`
     reuse: true             # false: it always runs
     checkpoint: true        # `--reuse` can go on from here

@@ -16,7 +16,7 @@ pub(super) fn heartbeat(place: &Place, summary: &HeartbeatSummary) -> Vec<Line> 
     let latency = match summary.answered {
         0 => "nothing answered".into(),
         _ => format!(
-            "latency {} (half), {} (90%), {} (99%), {} (all)",
+            "latency median {}, p90 {}, p99 {}, max {}",
             time(summary.p50),
             time(summary.p90),
             time(summary.p99),
@@ -33,7 +33,7 @@ pub(super) fn heartbeat(place: &Place, summary: &HeartbeatSummary) -> Vec<Line> 
         format!("Workload: {sent} operations, {lost} failed or unknown; {latency}.")
     } else {
         format!(
-            "Heartbeat: {sent} sent, {answered} answered, {lost} lost; {latency}; asked {} late (99%).",
+            "Heartbeat: {sent} sent, {answered} answered, {lost} lost; {latency}; asked {} late (p99).",
             time(summary.late_p99)
         )
     };

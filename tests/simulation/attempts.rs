@@ -103,7 +103,7 @@ fn zero_duration_is_taken_literally_or_refused() {
     sim.steps(&["sleep 0"])
         .kitchen("validate")
         .exits(3)
-        .prints("`0` is not a length of time above 0");
+        .prints("`0` is not a duration above 0");
     sim.steps(&["{step: exec a, command: fail-on 1, retries: 1, retry_wait: 0}"]);
     sim.kitchen("test").succeeds().prints("flaky");
     sim.steps(&["heartbeat: {from: a, exec: fail-on 1, count: 3, max_outage: 0}"]);

@@ -32,7 +32,7 @@ const NO_RUBY: &str = "What this program does not evaluate itself, it hands to R
 const NO_TRIM: &str = "There is no trim mode: end the tag with `%>` instead of `-%>`.";
 const CLOSE_ALL: &str =
     "Look for an `if`, `do`, bracket or quote that is not closed, here or in a tag before.";
-const END_LOOPS: &str = "End the loop, or let it make less.";
+const END_LOOPS: &str = "Check it for an endless loop, or for an input that is too large.";
 const NOT_SET: &str =
     "A variable that is not set is nil: give a default, as in `ENV['NAME'] || 'default'`.";
 const GIVE_A_DEFAULT: &str = "Set it, or give a default: `fetch('NAME', 'default')`.";

@@ -229,11 +229,7 @@ mod tests {
             assert_eq!(serde_json::to_value(seconds).unwrap(), value);
         }
         for value in [json!(-1), json!("soon"), json!([1]), json!("NaN")] {
-            assert!(
-                read::<Seconds>(value)
-                    .unwrap_err()
-                    .contains("length of time")
-            );
+            assert!(read::<Seconds>(value).unwrap_err().contains("duration"));
         }
     }
 

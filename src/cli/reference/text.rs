@@ -59,14 +59,14 @@ pub fn steps() -> String {
     text.trim_start().replace("\n\n\n", "\n\n")
 }
 
-/// The steps that set a fault, without their keys.
+/// The steps that set or undo a fault, without their keys.
 pub fn faults() -> String {
     let mut text = String::new();
     for form in steps::forms().filter(|it| it.effect == Effect::Breaks) {
         usage(&mut text, form);
     }
-    let more = "`kitchen help kill` shows the keys of one fault. `heal`, `start` and `resume` undo \
-        faults. The top-level key `faults` defines your own: see docs/faults.md.";
+    let more = "`kitchen help kill` shows the keys of one fault. \
+        The top-level key `faults` defines your own: see docs/faults.md.";
     wrapped(&mut text, "", more);
     text
 }

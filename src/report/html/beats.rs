@@ -164,11 +164,11 @@ fn outage_list(subject: &Subject, heartbeat: &Heartbeat, clock: Clock) -> Markup
     )
 }
 
-/// `, half within 1.2ms, 99% within 41ms`
+/// `, median 1.2ms, p99 41ms`
 fn latencies(heartbeat: &Heartbeat) -> String {
     match &heartbeat.latency {
         Some(latency) => format!(
-            ", half within {}, 99% within {}",
+            ", median {}, p99 {}",
             time(duration(latency.p50)),
             time(duration(latency.p99))
         ),

@@ -217,7 +217,7 @@ fn the_page_shows_faults_and_the_outages_that_follow_them() {
     let page = replay.text(Format::Html).expect("text");
     for part in [
         "<i class=\"fault\" style=\"left:6.061%;width:3.030%\" title=\"kill web1 at +4.000 s\">",
-        "<b>heartbeat http://web1</b><small>60 sent, <span class=\"loss\">9 lost</span>, half within 1.53ms, 99% within 1.55ms",
+        "<b>heartbeat http://web1</b><small>60 sent, <span class=\"loss\">9 lost</span>, median 1.53ms, p99 1.55ms",
         "down for 900 ms from +5.100 s, 9 lost, after `kill web1`: connection refused",
         "Latency of heartbeat http://web1, up to 2 ms",
     ] {

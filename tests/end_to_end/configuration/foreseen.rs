@@ -215,7 +215,7 @@ fn settings_of_wrong_types_are_refused_before_a_machine_is_made() {
         (
             "transport: {name: dummy, sleep: soon}",
             "exec",
-            "is not a length of time",
+            "is not a duration",
         ),
         (
             "provisioner: {name: shell, command: x, sudo: 5}",
@@ -254,7 +254,7 @@ fn settings_of_wrong_types_are_refused_before_a_machine_is_made() {
     // All of them at once, and also of an instance of no cluster.
     let both = "verifier: {name: shell, sleep: [1], tap: 3}";
     let project = cluster(both, "  - verify a\n");
-    refused(&project, "`tap`: expected").prints("is not a length of time");
+    refused(&project, "`tap`: expected").prints("is not a duration");
     let text = project.read("kitchen.yml");
     let (plain, _) = text.split_once("multisuites:").expect("a cluster");
     project.write("kitchen.yml", plain);

@@ -379,7 +379,7 @@ fn a_limit_of_all_steps_that_is_none_is_refused() {
         project
             .kitchen("validate")
             .exits(3)
-            .prints("`step_timeout` must be a length of time above 0")
+            .prints("`step_timeout` must be a duration above 0")
             .prints("kitchen.yml:7:25");
     }
     let text = SLOW.replace("step_timeout", "step_timeot");

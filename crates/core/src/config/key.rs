@@ -68,7 +68,7 @@ pub(crate) enum Type {
 
 use Type::{Either, List, Null, Number, Text, Titled};
 
-pub(crate) const DURATION: Type = Titled("length of time", &Either(&[Number, Text]));
+pub(crate) const DURATION: Type = Titled("duration", &Either(&[Number, Text]));
 pub(crate) const TEXT_OR_NUMBER: Type = Titled("text or number", &Either(&[Number, Text]));
 pub(crate) const NAMES: Type = Either(&[Text, List(&Text), Null]);
 pub(crate) const SCALAR: Type = Either(&[Text, Number, Type::Flag, Null]);

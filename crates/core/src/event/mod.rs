@@ -172,15 +172,15 @@ pub struct HeartbeatSummary {
     pub answered: u64,
     /// Questions without the demanded answer.
     pub lost: u64,
-    /// Half of the answers took no longer.
+    /// The median latency.
     #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub p50: u64,
-    /// Nine of ten.
+    /// The 90th percentile of the latency.
     #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub p90: u64,
-    /// 99 of 100.
+    /// The 99th percentile of the latency.
     #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub p99: u64,
@@ -188,7 +188,7 @@ pub struct HeartbeatSummary {
     #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub max: u64,
-    /// 99 of 100 questions were asked no later than this after they were to be.
+    /// The 99th percentile of the time by which requests were sent late.
     #[serde(with = "seconds::micros")]
     #[schemars(with = "f64")]
     pub late_p99: u64,

@@ -52,7 +52,7 @@ fn limit(config: &Config, name: &str, default: &str, problems: &mut Problems) ->
     let length = duration::of(&entry.node);
     let Some(length) = length.filter(|length| !length.is_zero()) else {
         let is = entry.node.described();
-        let message = format!("`{name}` must be a length of time above 0, and is {is}");
+        let message = format!("`{name}` must be a duration above 0, and is {is}");
         let problem = Problem::error(message).at(&config.sources, entry.node.span, "here");
         let error = entry.node.as_str().and_then(|it| parse_duration(it).err());
         let reason = error.as_ref().and_then(ParseError::reason);

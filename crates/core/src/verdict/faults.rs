@@ -62,15 +62,15 @@ pub struct Heartbeat {
 /// How long answers took, and how late questions were.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Latency {
-    /// Half of the answers took no longer.
+    /// The median latency.
     pub p50: f64,
-    /// Nine of ten.
+    /// The 90th percentile of the latency.
     pub p90: f64,
-    /// 99 of 100.
+    /// The 99th percentile of the latency.
     pub p99: f64,
     /// The slowest answer.
     pub max: f64,
-    /// 99 of 100 questions were asked no later than this after they were to be.
+    /// The 99th percentile of the time by which requests were sent late.
     pub late_p99: f64,
 }
 

@@ -89,7 +89,7 @@ delay_on_dev() {
             priomap 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 2>&1 &&
             tc qdisc add dev "$dev" parent ba9:4 handle ba8: netem delay "$2us" "$3us" $more 2>&1) || {
             tc qdisc del dev "$dev" root 2>/dev/null || :
-            fail "the kernel $(uname -r) has no netem, or $dev has a queue of its own: $said"
+            fail "the kernel $(uname -r) has no netem, or $dev has its own root qdisc: $said"
         }
         for kind in $exempt_types; do
             tc filter add dev "$dev" parent ba9: protocol ipv6 pref 1 u32 \

@@ -18,7 +18,7 @@ const SECOND: u64 = 1_000_000_000;
 /// Numbers with units, the largest first: `500ms`, `5 s`, `2min`, `1.5 Hours`, `1h 30min`, `PT30S`.
 /// A number without a unit counts seconds. The result is at most [`LONGEST_DURATION`].
 pub fn parse_duration(text: &str) -> Result<Duration, ParseError> {
-    let expected = "a length of time such as `500ms`, `30s`, `2m`";
+    let expected = "a duration such as `500ms`, `30s`, `2m`";
     let nanos = nanoseconds(text.trim()).and_then(|nanos| {
         if nanos > MAX_SECONDS * u128::from(SECOND) {
             return Err(too_large());

@@ -127,7 +127,7 @@ fn repeat(
     match (until.as_deref(), times) {
         (Some("failure"), None) if options.timeout.is_none() => Err(incomplete(
             "`until: failure` may never end",
-            "give `repeat: ROUNDS` or `timeout: LENGTH` as well; passing until then is passing",
+            "give `repeat: ROUNDS` or `timeout: DURATION` as well; passing until then is passing",
         )),
         (Some("failure"), _) => Ok(Some(Repeat {
             times,

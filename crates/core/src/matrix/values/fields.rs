@@ -200,7 +200,7 @@ impl<'a, 'p> Fields<'a, 'p> {
             return Some(length);
         }
         let node = self.take(key)?;
-        self.wrong(key, node, "a length of time above 0")
+        self.wrong(key, node, "a duration above 0")
     }
 
     /// The length of time at `key` as a limit that says where it is set.

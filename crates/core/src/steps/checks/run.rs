@@ -35,7 +35,7 @@ impl Declare for Run {
             /// Whether the command prints TAP. The kitchen then reports each test in it.
             tap: Flag, default "false";
         },
-        example: "- step: run\n  command: curl --fail http://{{peers.web1.address}}:8080/",
+        example: "- step: run\n  command: curl --fail http://{{peers.web1.ports.8080}}/",
         needs: Some("command: COMMAND"),
         limits_itself: true,
         changes_workstation: true,

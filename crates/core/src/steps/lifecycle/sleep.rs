@@ -18,7 +18,7 @@ impl Declare for Sleep {
         group: "wait",
         is_read_only: true,
         timeout_fails_test: true,
-        ..Form::new("sleep LENGTH")
+        ..Form::new("sleep DURATION")
     };
 
     fn read(_: &mut Fields<'_, '_>, draft: &mut Draft<'_>) -> Result<Self, Incomplete> {
@@ -29,7 +29,7 @@ impl Declare for Sleep {
         }
         let reason = parsed.as_ref().err().and_then(ParseError::reason);
         Err(incomplete(
-            format!("`{length}` is not a length of time above 0"),
+            format!("`{length}` is not a duration above 0"),
             reason.unwrap_or("write a length such as `sleep 2s`, `sleep 500ms`, `sleep 1m30s`"),
         ))
     }
@@ -50,6 +50,6 @@ mod tests {
 
     #[test]
     fn zero_is_refused() {
-        assert_refused("sleep 0s", "not a length of time above 0");
+        assert_refused("sleep 0s", "not a duration above 0");
     }
 }

@@ -117,7 +117,7 @@ fn with(form: &Form, key: &str) -> String {
     let usage = usage
         .replace("[MEMBERS]", "web1")
         .replace("MEMBERS", "web1");
-    let usage = usage.replace("LENGTH", "1s").replace("SUITE", "web1");
+    let usage = usage.replace("DURATION", "1s").replace("SUITE", "web1");
     let needed = form.needs.and_then(|needs| needs.split(':').next());
     let needed = needed.filter(|_| !form.conditions.contains(&key));
     let mut keys: BTreeSet<&str> = needed.into_iter().collect();

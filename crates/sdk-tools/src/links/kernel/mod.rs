@@ -124,7 +124,7 @@ async fn replace_netem(stack: &dyn Stack, roots: &[netem::Root], rules: &[Rule])
     let roots = netem::roots(&stack.netlink(ROUTE, vec![netem::list()]).await?);
     change_queues(stack, netem::remove(&roots)).await?;
     let message =
-        format!("the kernel has no netem, or the machine has a queue of its own: {error}");
+        format!("the kernel has no netem, or the machine has its own root qdisc: {error}");
     Err(Error::unsupported(message)
         .hint("A fault with sides, such as `delay A > B`, needs no netem."))
 }

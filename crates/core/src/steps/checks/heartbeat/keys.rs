@@ -35,7 +35,7 @@ pub(super) const KEYS: &[Key] = keys! {
     /// Longest time from a lost request to the next one with an answer. Losses that recur for longer
     /// are a weak pass.
     max_outage: DURATION, default "any";
-    /// 99 of 100 answers must arrive within this time.
+    /// Limit of the p99 latency: 99% of the answers must arrive within this time.
     max_latency: DURATION, default "any";
 };
 

@@ -94,7 +94,7 @@ impl Describe for HeartbeatStep {
             text += &format!(", no outage above {}", time(outage));
         }
         if let Some(latency) = beat.max_latency {
-            text += &format!(", 99% within {}", time(latency));
+            text += &format!(", p99 at most {}", time(latency));
         }
         vec![text]
     }
