@@ -1,4 +1,4 @@
-//! Runs the example of each warning code in docs/verdict.md, before and after its fix.
+//! Runs the example of each warning code in docs/guides/gate-warnings.md, before and after its fix.
 
 use std::path::Path;
 
@@ -8,7 +8,8 @@ use banquet_test_kit::Ran;
 use crate::harness::Simulation;
 
 /// The programs of the examples, and what the simulated machines do in their place.
-const STAND_INS: [(&str, &str); 19] = [
+const STAND_INS: [(&str, &str); 20] = [
+    ("curl -f -m 1", "curl"),
     (
         "{name: docker, image: busybox}",
         "{name: simulation, unprepared: true}",
@@ -117,7 +118,7 @@ fn run_example(code: WarningCode, file: &str) -> Ran {
 
 #[test]
 fn each_example_warns_only_before_its_fix() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/verdict.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides/gate-warnings.md");
     let (page, mut wrong) = (std::fs::read_to_string(page).unwrap(), Vec::new());
     for code in WarningCode::ALL {
         let name = code.name();
@@ -125,7 +126,8 @@ fn each_example_warns_only_before_its_fix() {
             .split("\n### ")
             .find(|it| it.starts_with(&format!("`{name}`")));
         let diff = section.and_then(|it| it.split_once("```diff\n")?.1.split("```").next());
-        let diff = diff.unwrap_or_else(|| panic!("docs/verdict.md has no example of {name}"));
+        let diff =
+            diff.unwrap_or_else(|| panic!("docs/guides/gate-warnings.md has no example of {name}"));
         let before = run_example(*code, &build_file(diff, '+'));
         if !before.out.contains(&format!("warning[{name}]")) {
             wrong.push(format!("{name}, before the fix:\n{}", before.out));
