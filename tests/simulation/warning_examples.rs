@@ -9,7 +9,7 @@ use crate::harness::Simulation;
 
 /// The programs of the examples, and what the simulated machines do in their place.
 const STAND_INS: [(&str, &str); 20] = [
-    ("curl -f -m 1", "curl"),
+    ("curl -fsS -m 1", "curl"),
     (
         "{name: docker, image: busybox}",
         "{name: simulation, unprepared: true}",
