@@ -17,7 +17,7 @@ pub enum Part {
 }
 
 const FORMS: &str = "A step is a line, `ACTION MEMBERS`, or a map with the line as `step:` and more \
-    keys. MEMBERS are one or several suites, patterns (`web*`) or roles (`role:app`). A map with the key `concurrent`, `steps`, `during`, `rolling`, `heartbeat`, `workload` or `chaos` instead \
+    keys. MEMBERS are one or several suites, patterns (`web*`) or roles (`role:app`). A map with the key `concurrent`, `steps`, `during`, `rolling`, `heartbeat`, `workload`, `probe` or `chaos` instead \
     of `step` is a block. Durations are seconds, or numbers with units \
     (`500ms`, `5 seconds`, `1m30s`). Texts can have expressions: `{{peers.db.address}}`.";
 
