@@ -9,4 +9,4 @@ platforms: [{name: linux}]
 suites: [{name: web}]
 multisuites:
 - name: site
-  steps: [converge web, verify web]
+  steps: [converge web, {step: wait web, port: 80}, verify web]
