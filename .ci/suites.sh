@@ -32,7 +32,9 @@ test_suite() {
 check_pages() {
     local page copy
     local -x BANQUET_KITCHEN=$1/kitchen PATH=$1:$PATH
-    local -x BASE=banquet/debian:1 # for the image of the tutorial
+    # In place of the public images that the tutorial and the guides name.
+    local -x BASE=banquet/debian:1 BUSYBOX_IMAGE=banquet/busybox:1
+    local -x HAPROXY_IMAGE=banquet/debian-haproxy:1 REDIS_IMAGE=banquet/debian-redis:1
     copy=$(mktemp -d -p "$scratch")
     git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$copy"
     for page in "${@:2}"; do
@@ -89,9 +91,19 @@ run_pages() {
     local pages
     prepare_suite pages
     test_suite pages
-    # The gate and the suites `windows` and `packages` run the other three.
-    mapfile -t pages < <(git grep --untracked -l '^```sh$' -- '*.md' :!{,fixtures/windows-cluster/,packaging/}README.md)
+    # The gate and the suites `windows`, `packages`, `qemu` and `rustdoc` run the other five.
+    mapfile -t pages < <(git grep --untracked -l '^```sh$' -- '*.md' :!{,fixtures/windows-cluster/,packaging/}README.md \
+        :!docs/guides/{power-cut,library}.md)
     check_pages "$CARGO_TARGET_DIR/debug" "${pages[@]}"
+}
+
+run_qemu() {
+    local guest=$PWD/fixtures/qemu-cluster/images page=docs/guides/power-cut.md
+    prepare_suite qemu
+    test_suite qemu
+    # The page's own settings for the small guest, so that no cloud image is downloaded.
+    grep '^driver: {image: images/' "$page" | sed "s|images/|$guest/|g" >"$scratch/small-guest.yml"
+    KITCHEN_LOCAL_YAML=$scratch/small-guest.yml check_pages "$CARGO_TARGET_DIR/debug" "$page"
 }
 
 run_rustdoc() {
@@ -99,6 +111,9 @@ run_rustdoc() {
     RUSTDOCFLAGS="-D warnings" cargo doc --quiet --workspace --exclude banquet-ec2 --lib --no-deps --locked
     stage "examples in the documentation"
     cargo test --quiet --doc --locked
+    # A crate of its own, unlike a doctest, also proves the guide's Cargo.toml.
+    stage "commands of docs/guides/library.md"
+    CARGO_PROFILE_DEV_DEBUG=false .ci/readme-commands docs/guides/library.md
 }
 
 # Compares with each release that has `stores`. Types gained fields after the older ones.
