@@ -192,7 +192,7 @@ impl FailedRun {
 #[async_trait]
 impl Execute for ProbeStep {
     async fn run(&self, cx: StepContext<'_>) -> Result<(), Failure> {
-        let mut record = Record::new(cx, Statistics::new(micros(self.limit)));
+        let mut record = Record::new(cx, Statistics::for_probe());
         let result = self.repeat(cx, &mut record).await;
         if record.statistics.sent() > 0 {
             record.report_summary().await;

@@ -26,6 +26,7 @@ pub struct Begun {
 /// Samples so far.
 pub struct Statistics {
     every: u64,
+    is_workload: bool,
     sent: u64,
     lost: u64,
     took: Quantiles,
@@ -77,6 +78,7 @@ impl Statistics {
     pub fn new(every: u64) -> Self {
         Self {
             every,
+            is_workload: every == 0,
             sent: 0,
             lost: 0,
             took: Quantiles::default(),
@@ -87,6 +89,14 @@ impl Statistics {
             tolerated_silence: u64::MAX,
             undisturbed: Undisturbed::default(),
             delayed: 0,
+        }
+    }
+
+    /// For requests that follow each other without a fixed interval.
+    pub fn for_probe() -> Self {
+        Self {
+            is_workload: false,
+            ..Self::new(0)
         }
     }
 
@@ -241,7 +251,7 @@ impl Statistics {
             longest = silence.lasted;
         }
         HeartbeatSummary {
-            workload: self.every == 0,
+            workload: self.is_workload,
             sent: self.sent,
             answered: self.sent - self.lost,
             lost: self.lost,
@@ -312,6 +322,14 @@ mod tests {
         let mut statistics = Statistics::new(10);
         order.for_each(|number| statistics.add(&sample(number, lost.contains(&number)), false));
         statistics
+    }
+
+    #[test]
+    fn outage_of_a_probe_lasts_as_long_as_its_failed_runs() {
+        let mut statistics = Statistics::for_probe();
+        (0..4).for_each(|number| statistics.add(&sample(number, number < 2), false));
+        let summary = statistics.summary(&[]);
+        assert_eq!((summary.longest, summary.workload), (15, false));
     }
 
     #[test]
