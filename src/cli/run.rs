@@ -218,6 +218,7 @@ impl Run {
         self.record_provenance(session);
         let runtime = runtime()?;
         let (inbox, compose) = (self.inbox(), compose_screen(&self.plan, session));
+        let is_gate = self.options.gate;
         let RunHandle { events, stop, run } =
             session.start_controlled(self.plan, self.options, self.control);
         if let Some(inbox) = inbox {
@@ -227,6 +228,7 @@ impl Run {
         let renderer = show::show(
             self.report,
             compose,
+            is_gate,
             self.out,
             runtime.handle().clone(),
             events,

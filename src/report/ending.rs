@@ -34,7 +34,7 @@ pub(super) const MERGED: &str = "merged";
 
 /// A run that is over, shown again: what it was, the table, the failures, the last words. `program`
 /// is how the kitchen was called (`kitchen -C web`).
-pub fn whole(progress: &Progress, verdict: &Verdict, program: &str) -> String {
+pub fn whole(progress: &Progress, verdict: &Verdict, program: &str, is_gate: bool) -> String {
     let id: String = verdict.run.chars().take(SHORT).collect();
     let mut text = format!("Run {id} ");
     if let Some(started) = verdict.started {
@@ -60,7 +60,7 @@ pub fn whole(progress: &Progress, verdict: &Verdict, program: &str) -> String {
         warnings(verdict),
         texts(failures(progress, more)),
         collected_files(verdict),
-        last_words(verdict, program),
+        last_words(verdict, program, is_gate),
     ] {
         if !lines.is_empty() {
             text.push('\n');
@@ -136,7 +136,7 @@ fn kept_machines(verdict: &Verdict, program: &str) -> Vec<String> {
 }
 
 /// How the tests ended, what took longest, what to run again.
-pub fn last_words(verdict: &Verdict, program: &str) -> Vec<String> {
+pub fn last_words(verdict: &Verdict, program: &str, is_gate: bool) -> Vec<String> {
     let warnings = Some(verdict.warning_count())
         .filter(|count| *count > 0)
         .map(|count| count_of(count, "warning"));
@@ -146,7 +146,7 @@ pub fn last_words(verdict: &Verdict, program: &str) -> Vec<String> {
     );
     lines.extend(slowest(verdict));
     lines.extend(kept_machines(verdict, program));
-    lines.extend(again(verdict, program));
+    lines.extend(again(verdict, program, is_gate));
     lines
 }
 
@@ -246,7 +246,7 @@ fn slowest(verdict: &Verdict) -> Option<String> {
 }
 
 /// The command that does again what did not pass.
-fn again(verdict: &Verdict, program: &str) -> Option<String> {
+fn again(verdict: &Verdict, program: &str, is_gate: bool) -> Option<String> {
     let bad = verdict.subjects.iter();
     let bad: Vec<&verdict::Subject> = bad
         .filter(|subject| subject.result >= Ended::Unfinished && !is_absent_shard(verdict, subject))
@@ -263,7 +263,8 @@ fn again(verdict: &Verdict, program: &str) -> Option<String> {
         "Run again: {program} {} {}{}",
         first.command,
         names.join(" "),
-        if is_refused_by_gate(verdict) {
+        // Older records do not say whether they are of a gate.
+        if (is_gate && first.command == "test") || is_refused_by_gate(verdict) {
             " --gate"
         } else {
             ""

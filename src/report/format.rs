@@ -83,7 +83,8 @@ impl Replay {
         match format {
             Format::Terminal => {
                 let program = &self.program;
-                let text = super::ending::whole(&self.progress, &self.verdict, program);
+                let is_gate = self.tested.as_ref().is_some_and(|it| it.gate);
+                let text = super::ending::whole(&self.progress, &self.verdict, program, is_gate);
                 Ok(
                     match &*super::text::safe(&self.describe_provenance(), false) {
                         "" => text,

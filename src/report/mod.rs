@@ -127,6 +127,7 @@ pub struct Report {
     options: Options,
     /// Whether nobody reads both streams together, so that each needs the reason of a failure.
     pub has_separate_streams: bool,
+    pub(crate) is_gate: bool,
     screen: Screen,
     pub(crate) compose: Option<compose::ComposeScreen>,
     logs: Option<Logs>,
@@ -165,6 +166,7 @@ impl Report {
             printer: Printer::new(options.level, options.colours, options.ci.server),
             options: options.clone(),
             has_separate_streams: false,
+            is_gate: false,
             screen: match options.style {
                 Style::Lines => Screen::Lines,
                 Style::Blocks => Screen::Blocks(Blocks::new(options.ci.server)),
@@ -337,7 +339,8 @@ impl Report {
             self.print_failures();
         }
         if !plain {
-            let mut words = ending::last_words(&verdict, &self.options.program).into_iter();
+            let mut words =
+                ending::last_words(&verdict, &self.options.program, self.is_gate).into_iter();
             if let Some(first) = words.next() {
                 self.say(event, &first, words.collect());
             }

@@ -96,6 +96,7 @@ fn summary(server: Server) -> Option<PathBuf> {
 pub fn show(
     options: Options,
     compose: Option<ComposeScreen>,
+    is_gate: bool,
     out: Box<dyn Write + Send>,
     runtime: Handle,
     mut events: Receiver<Event>,
@@ -106,6 +107,7 @@ pub fn show(
         let _quiet = live.then(InputMode::hide_control_keys);
         let mut report = Report::new(&options, out, Box::new(io::stderr()));
         report.compose = compose.filter(|_| options.level > crate::report::Level::Debug);
+        report.is_gate = is_gate;
         // Build servers merge the two streams.
         report.has_separate_streams =
             options.ci.server == crate::report::ci::Server::None && are_streams_separate();

@@ -171,3 +171,12 @@ fn failure_is_printed_once_if_both_streams_go_to_one_place() {
     let (login, again) = (log.find("kitchen login a-host"), log.find("Run again"));
     assert!(login.is_some() && login < again, "{log}");
 }
+
+#[test]
+fn failed_gate_is_repeated_as_a_gate() {
+    let config = "driver: dummy\nprovisioner: dummy\nverifier: {name: shell, command: 'false; true'}\nplatforms: [{name: host}]\nsuites: [{name: a}]\n";
+    let project = Project::new().file("kitchen.yml", config);
+    let again = "Run again: kitchen test a-host --gate";
+    project.kitchen("test --gate").exits(10).prints(again);
+    project.kitchen("report").prints(again);
+}
