@@ -1,8 +1,8 @@
-//! What the performance claims stand on: each figure beside a floor or a peer of the same run.
+//! The figures of docs/performance.md, each beside a floor or a peer from the same run.
 //!
-//! `cargo bench` prints the tables of docs/performance.md; `cargo bench -- --smoke` runs each
-//! measurement once, and the large ones much smaller. `cargo bench -- docker list` runs only these groups.
-//! Docker's are left out, and named, where no engine runs.
+//! `cargo bench` fails if a figure is over its limit. A limit is the usual result with room for noise, so
+//! it finds a regression and is not a goal. `cargo bench --bench kitchen -- docker list` runs only these groups, and
+//! `--smoke` runs each measurement once, small and without its limit. A group that lacks a tool says so.
 
 mod ansible;
 mod compose;

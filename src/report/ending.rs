@@ -264,7 +264,7 @@ fn again(verdict: &Verdict, program: &str, is_gate: bool) -> Option<String> {
         first.command,
         names.join(" "),
         // Older records do not say whether they are of a gate.
-        if (is_gate && first.command == "test") || is_refused_by_gate(verdict) {
+        if is_gate || is_refused_by_gate(verdict) {
             " --gate"
         } else {
             ""

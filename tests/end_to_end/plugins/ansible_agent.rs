@@ -14,6 +14,8 @@ multisuites:
   - {step: wait a, command: '! grep -qxE "kitchen-agent|leftover" /proc/[0-9]*/comm', timeout: 20s}
 "#;
 
+const USER: &str = "transport: {name: docker, username: kitchen}\n";
+
 fn project(config: &str, tasks: &str) -> Option<Project> {
     let playbook = format!("- hosts: all\n  gather_facts: false\n  tasks:{tasks}");
     (needs("ansible") && needs("docker") && needs("docker-ansible")).then(|| {
@@ -53,9 +55,9 @@ fn one_process_carries_files_streams_and_exit_codes() {
 #[test]
 fn the_next_task_has_a_new_group() {
     assert_converges(
-        CONFIG,
+        &[CONFIG, USER].concat(),
         r#"
-  - raw: "echo added:x:4321:root >>/etc/group"
+  - raw: "echo added:x:4321:kitchen | sudo tee -a /etc/group"
   - raw: id -G | grep -w 4321
 "#,
     );
@@ -91,6 +93,21 @@ fn a_member_without_python_runs_raw_tasks() {
         &CONFIG.replace("debian-ansible", "busybox"),
         "
   - {raw: echo hello, register: said, failed_when: said.stdout.strip() != 'hello'}
+",
+    );
+}
+
+#[test]
+fn a_time_limit_ends_what_sudo_has_started() {
+    // After the removal of Python, the transport runs the task itself.
+    assert_converges(
+        &[CONFIG, USER].concat(),
+        "
+  - raw: test $(id -u) != 0 && sudo cp /bin/sleep /leftover
+  - &hangs {raw: /leftover 3000, become: true, timeout: 3, ignore_errors: true}
+  - raw: sudo rm /usr/bin/python3
+  - meta: reset_connection
+  - *hangs
 ",
     );
 }

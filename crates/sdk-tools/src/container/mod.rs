@@ -7,7 +7,8 @@ pub const LOGIN: &str = "command -v bash >/dev/null && exec bash -l; exec sh -l"
 
 /// Defines the shell function `watch`. Engines have no call that ends a command, so its input is
 /// its lifeline: when descriptor 3 ends and the command in the arguments succeeds, `watch` kills the
-/// session. It spares processes with a session of their own, which are daemons.
+/// session. It spares processes with a session of their own, which are daemons. Processes that became
+/// another user need `sudo`.
 pub const WATCH: &str = r#"
 watch() {
     # Not on the call: a shell keeps what a call's redirection replaces, and so the pipe, open.
@@ -15,8 +16,9 @@ watch() {
     while read -r _; do :; done
     "$@" || exit
     for stat in /proc/[0-9]*/stat; do
-        read -r pid rest <"$stat" && set -- ${rest##*) } &&
-            [ "$4" = $$ ] && [ "$3" != $$ ] && kill -9 "$pid"
+        read -r pid rest <"$stat" && set -- ${rest##*) } && [ "$4" = $$ ] || continue
+        kill -0 "$pid" || sudo -n sh -c "kill -9 $pid"
+        [ "$3" = $$ ] || kill -9 "$pid"
     done
     kill -9 0
 }

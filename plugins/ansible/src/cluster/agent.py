@@ -39,10 +39,18 @@ def kill_session(session: int) -> None:
     """Daemons have a session of their own, and stay."""
     with contextlib.suppress(OSError):
         os.killpg(session, signal.SIGKILL)
+    of_other_users = []
     for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
         with contextlib.suppress(OSError):
             if os.getsid(pid) == session:
-                os.kill(pid, signal.SIGKILL)
+                try:
+                    os.kill(pid, signal.SIGKILL)
+                except PermissionError:
+                    of_other_users.append(str(pid))
+    if of_other_users:
+        command = ["sudo", "-n", "sh", "-c", 'kill -9 "$@"', "sh", *of_other_users]
+        with contextlib.suppress(OSError, subprocess.TimeoutExpired):
+            subprocess.run(command, stderr=subprocess.DEVNULL, timeout=30, check=False)
 
 
 def forward(pipe: int, letter: bytes) -> bool:
