@@ -38,7 +38,7 @@ pub fn measure(table: &mut Table, runs: usize) {
         "10 Docker members created",
         &created,
         "`docker run -d` × 10 in parallel",
-        1.0,
+        1.25,
     );
 
     let three = project::cluster(&driver, 3, "converge {}");

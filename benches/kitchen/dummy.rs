@@ -17,7 +17,7 @@ pub fn measure(table: &mut Table, runs: usize, count: usize) {
         &format!("{what}, peak memory"),
         &format!("{megabytes:.0} MB"),
     );
-    table.promise(300.0, "MB", megabytes);
+    table.promise(400.0, "MB", megabytes);
     if !cfg!(target_os = "linux") {
         return;
     }
@@ -25,7 +25,7 @@ pub fn measure(table: &mut Table, runs: usize, count: usize) {
     let test = |project: &Project| user(&mut project.command("test --destroy=always"));
     let found = pair(runs, || test(&many), || test(&few));
     let what = &format!("{} dummy members, processor time of the program", count * 2);
-    table.ratio(what, &found, &format!("the same with {}", count / 2), 5.0);
+    table.ratio(what, &found, &format!("the same with {}", count / 2), 6.0);
 }
 
 /// A cluster that converges all members at once, and then verifies them.

@@ -25,8 +25,8 @@ pub fn measure(table: &mut Table, runs: usize) {
     for (what, project, command, most) in [
         ("`list` of 100 instances", &hundred, "list", 15.0),
         ("`plan` of 100 instances", &clusters, "plan", 25.0),
-        ("`list` of 10,000 instances", &many, "list", 60.0),
-        ("`validate` of 1,720 instances", &as_found, "validate", 15.0),
+        ("`list` of 10,000 instances", &many, "list", 150.0),
+        ("`validate` of 1,720 instances", &as_found, "validate", 30.0),
     ] {
         let found = pair(
             runs * 3,

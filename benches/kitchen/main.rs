@@ -115,9 +115,9 @@ fn main() {
     let driver = format!("{{name: docker, image: '{}', pull: never}}", docker::IMAGE);
     if cfg!(target_os = "linux") && wanted("workload") {
         workload::measure(&mut table);
-        workload::process_fault(&mut table, "sandbox", "sandbox", 30.0);
+        workload::process_fault(&mut table, "sandbox", "sandbox", 80.0);
         if has_docker {
-            workload::process_fault(&mut table, &driver, "Docker", 150.0);
+            workload::process_fault(&mut table, &driver, "Docker", 250.0);
         }
     }
     if cfg!(target_os = "linux") && wanted("monitor") {

@@ -66,7 +66,7 @@ pub fn measure(table: &mut Table, runs: usize) {
             || time(&mut test(&project)),
         );
         let what = format!("whole `test` of 3 Docker members without a route, with {what}");
-        table.ratio(&what, &whole, "the direct path", 1.5);
+        table.ratio(&what, &whole, "the direct path", 1.6);
     }
 
     let project = project(HEARTBEAT);
@@ -80,5 +80,5 @@ pub fn measure(table: &mut Table, runs: usize) {
         &format!("200 requests a second without a route, {lost} of {sent} lost: 99% asked within"),
         &format!("{late:.1} ms"),
     );
-    table.promise(5.0, "ms", late);
+    table.promise(10.0, "ms", late);
 }

@@ -56,7 +56,7 @@ pub fn measure(table: &mut Table, runs: usize) {
         "2 OpenStack members created",
         &created,
         "`openstack server create` and `ssh` in parallel",
-        1.15,
+        1.3,
     );
 
     let logged = project

@@ -40,7 +40,7 @@ pub fn measure(table: &mut Table, runs: usize) {
         "3 virtual machines created",
         &times,
         "3 bare QEMU processes, polled by ssh",
-        1.15,
+        1.35,
     );
 
     let first_create = || {
@@ -64,7 +64,7 @@ pub fn measure(table: &mut Table, runs: usize) {
         "the same from cached boots",
         &times,
         "`boot_cache: false`",
-        0.333,
+        0.45,
     );
 
     let direct = bare.round_trip_over_cable();

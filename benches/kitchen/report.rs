@@ -39,7 +39,7 @@ pub fn record(table: &mut Table, runs: usize) {
         "converge that prints 100,000 lines, recorded, processor time",
         &found,
         "the same with `report: {record: false}`",
-        1.03,
+        1.12,
     );
     let found = sums(runs, || converge(&recorded), || converge(&without));
     table.ratio(

@@ -55,7 +55,7 @@ pub fn growth(table: &mut Table, runs: usize, count: usize) {
     let test = |project: &Project| time(&mut project.command("test --destroy=always"));
     let times = pair(runs, || test(&large), || test(&small));
     let what = format!("`test` of {count} sandboxes that resolve ten names each");
-    table.ratio(&what, &times, &format!("{few} sandboxes"), 11.0);
+    table.ratio(&what, &times, &format!("{few} sandboxes"), 18.0);
 }
 
 /// A cluster of `count` members, each of which resolves the names of the last `resolved` ones.

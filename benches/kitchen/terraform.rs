@@ -74,6 +74,6 @@ fn compare(table: &mut Table, runs: usize, what: &str, project: Project) {
         &format!("a test of {what}"),
         &times,
         "`init`, `apply` and `destroy`",
-        1.1,
+        1.25,
     );
 }

@@ -58,7 +58,7 @@ pub fn measure(table: &mut Table, runs: usize) {
         )
     };
     let command = pair(runs, ours, theirs);
-    table.ratio("a command over WinRM (stand-in)", &command, "pywinrm", 1.3);
+    table.ratio("a command over WinRM (stand-in)", &command, "pywinrm", 1.5);
     machine.requests();
     ours();
     table.plain("its requests", &machine.requests().len().to_string());

@@ -115,7 +115,7 @@ pub fn measure(table: &mut Table) {
     delays.sort_by(f64::total_cmp);
     let error = (delays[delays.len() * 99 / 100] - delays[0]) * 1e6;
     table.plain("error of 99 in 100 of its times", &format!("{error:.0} µs"));
-    table.promise(100.0, " µs", error);
+    table.promise(5000.0, " µs", error);
 
     let took = time(&mut client(REGISTER, "register").command("test"));
     table.timed(

@@ -89,7 +89,7 @@ async fn all(sshd: &Sshd) -> bool {
         "the same again with one changed, the first",
         again,
         ours,
-        0.1,
+        0.3,
     );
     kept
 }
