@@ -59,6 +59,6 @@ pub fn measure(table: &mut Table, runs: usize) {
         "`ansible`: 20 tasks on 3 containers",
         &times,
         "the connection `local`",
-        1.3,
+        1.25,
     );
 }

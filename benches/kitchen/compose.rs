@@ -74,7 +74,7 @@ fn compare(table: &mut Table, runs: usize, what: &str, project: &Project, compos
         &format!("{what} created and destroyed"),
         &times,
         "`cp -a` of any data, `up --build --wait`, `down -v`",
-        1.45,
+        1.25,
     );
     call(&["down", "--rmi", "local"]);
     time(&mut project.command("gc --yes --all"));

@@ -11,13 +11,13 @@ const PLUGINS: &str = "driver: dummy\ntransport: dummy\nprovisioner: dummy\nveri
 pub fn measure(table: &mut Table, runs: usize, count: usize) {
     let (took, kib) = peak(&mut members(count * 10).command("test --destroy=always"));
     let what = format!("`test` of {} dummy members", count * 10);
-    table.timed(&what, took, 99999.0);
+    table.timed(&what, took, 15_000.0);
     let megabytes = kib as f64 * 1024.0 / 1e6;
     table.plain(
         &format!("{what}, peak memory"),
         &format!("{megabytes:.0} MB"),
     );
-    table.promise(400.0, "MB", megabytes);
+    table.promise(370.0, "MB", megabytes);
     if !cfg!(target_os = "linux") {
         return;
     }

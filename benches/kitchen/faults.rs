@@ -120,7 +120,7 @@ pub fn measure(table: &mut Table, driver: &str, name: &str, bare: &Bare, runs: u
                 ratio,
             },
             other,
-            3.0,
+            2.5,
         );
     }
 }

@@ -23,10 +23,10 @@ pub fn measure(table: &mut Table, runs: usize) {
         names("s", 43)
     ));
     for (what, project, command, most) in [
-        ("`list` of 100 instances", &hundred, "list", 15.0),
-        ("`plan` of 100 instances", &clusters, "plan", 25.0),
-        ("`list` of 10,000 instances", &many, "list", 150.0),
-        ("`validate` of 1,720 instances", &as_found, "validate", 30.0),
+        ("`list` of 100 instances", &hundred, "list", 8.0),
+        ("`plan` of 100 instances", &clusters, "plan", 12.0),
+        ("`list` of 10,000 instances", &many, "list", 70.0),
+        ("`validate` of 1,720 instances", &as_found, "validate", 15.0),
     ] {
         let found = pair(
             runs * 3,
@@ -94,5 +94,5 @@ fn complete(table: &mut Table, runs: usize) {
         || time(&mut Command::new("true")),
     );
     let what = "a name completed, of 1,720 instances";
-    table.ratio(what, &found, "an empty process", 30.0);
+    table.ratio(what, &found, "an empty process", 15.0);
 }

@@ -79,7 +79,7 @@ fn main() {
         dummy::measure(&mut table, runs.min(5), size(1000));
     }
     if wanted("simulated") {
-        simulated::measure(&mut table, &[(size(1000), 1.5), (size(10_000), 5.0)]);
+        simulated::measure(&mut table, &[(size(1000), 1.3), (size(10_000), 4.0)]);
     }
     if cfg!(target_os = "linux") && wanted("sandbox") {
         sandbox::measure(&mut table, runs.min(7));
@@ -115,9 +115,9 @@ fn main() {
     let driver = format!("{{name: docker, image: '{}', pull: never}}", docker::IMAGE);
     if cfg!(target_os = "linux") && wanted("workload") {
         workload::measure(&mut table);
-        workload::process_fault(&mut table, "sandbox", "sandbox", 80.0);
+        workload::process_fault(&mut table, "sandbox", "sandbox", 35.0);
         if has_docker {
-            workload::process_fault(&mut table, &driver, "Docker", 250.0);
+            workload::process_fault(&mut table, &driver, "Docker", 140.0);
         }
     }
     if cfg!(target_os = "linux") && wanted("monitor") {

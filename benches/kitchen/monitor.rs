@@ -10,7 +10,7 @@ use banquet_test_kit::{Project, repository};
 use crate::project;
 
 const TEST: &str = "test --destroy=always";
-const MAX_TEST_RATIO: f64 = 1.25;
+const MAX_TEST_RATIO: f64 = 1.2;
 const MAX_TRANSFER_RATIO: f64 = 1.2;
 
 /// Accepts one connection after another, and discards the data.

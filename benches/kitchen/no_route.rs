@@ -55,9 +55,9 @@ fn test_without_route(project: &Project) -> Command {
 }
 
 pub fn measure(table: &mut Table, runs: usize) {
-    for (what, steps) in [
-        ("waits and a heartbeat", WHOLE.to_owned()),
-        ("a partition too", [WHOLE, PARTITION].concat()),
+    for (what, steps, limit) in [
+        ("waits and a heartbeat", WHOLE.to_owned(), 1.35),
+        ("a partition too", [WHOLE, PARTITION].concat(), 1.55),
     ] {
         let project = project(&steps);
         let whole = pair(
@@ -66,7 +66,7 @@ pub fn measure(table: &mut Table, runs: usize) {
             || time(&mut test(&project)),
         );
         let what = format!("whole `test` of 3 Docker members without a route, with {what}");
-        table.ratio(&what, &whole, "the direct path", 1.6);
+        table.ratio(&what, &whole, "the direct path", limit);
     }
 
     let project = project(HEARTBEAT);
@@ -80,5 +80,5 @@ pub fn measure(table: &mut Table, runs: usize) {
         &format!("200 requests a second without a route, {lost} of {sent} lost: 99% asked within"),
         &format!("{late:.1} ms"),
     );
-    table.promise(10.0, "ms", late);
+    table.promise(15.0, "ms", late);
 }

@@ -39,14 +39,14 @@ pub fn record(table: &mut Table, runs: usize) {
         "converge that prints 100,000 lines, recorded, processor time",
         &found,
         "the same with `report: {record: false}`",
-        1.12,
+        1.1,
     );
     let found = sums(runs, || converge(&recorded), || converge(&without));
     table.ratio(
         "the next one, which also compresses that record",
         &found,
         "the same with `report: {record: false}`",
-        1.3,
+        1.15,
     );
 }
 
@@ -68,12 +68,12 @@ pub fn much(table: &mut Table, megabytes: usize) {
     );
     table.promise(0.15, "times", ratio);
     for (command, limit) in [
-        ("report -f terminal", 2000.0),
-        ("report -f json", 2000.0),
-        ("report -f tap", 2000.0),
-        ("report -f junit", 2000.0),
-        ("report -f html", 4000.0),
-        ("logs", 40.0),
+        ("report -f terminal", 600.0),
+        ("report -f json", 600.0),
+        ("report -f tap", 600.0),
+        ("report -f junit", 600.0),
+        ("report -f html", 1600.0),
+        ("logs", 12.0),
     ] {
         let took = first_byte(&mut project.command(command));
         table.timed(&format!("`{command}` of it begins"), took, limit);
@@ -103,7 +103,7 @@ pub fn page(table: &mut Table, runs: usize) {
     table.timed(
         &format!("HTML report of 100 members and 100,000 lines, {size:.1} MiB"),
         made,
-        2000.0,
+        600.0,
     );
     match is_there() {
         Ok(()) => browser(table, &page, runs),

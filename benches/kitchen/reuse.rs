@@ -29,8 +29,8 @@ pub fn sandbox(table: &mut Table, runs: usize) {
     let project = project::cluster("driver: sandbox", 3, "converge {}");
     run(&project, "converge");
     for (what, command, limit) in [
-        ("snapshot of 3 sandboxes", "snapshot create s", 200.0),
-        ("their restore", "restore s", 400.0),
+        ("snapshot of 3 sandboxes", "snapshot create s", 45.0),
+        ("their restore", "restore s", 100.0),
     ] {
         table.timed(
             what,
@@ -46,7 +46,7 @@ pub fn sandbox(table: &mut Table, runs: usize) {
     promise(
         table,
         "hello-db: `test --reuse` beyond `restore` and `verify`",
-        300.0,
+        100.0,
         runs,
         || {
             let floor = run(&hello, "restore s") + run(&hello, "verify");
@@ -142,7 +142,7 @@ pub fn docker(table: &mut Table, image: &str, runs: usize) {
         "snapshot and restore of 3 containers",
         &both,
         "`docker commit`, `rm` and `run` in parallel",
-        1.35,
+        1.2,
     );
     each("docker rm -f $n; docker rmi $n");
     shell(format!("docker network rm {name}"));

@@ -9,7 +9,7 @@ use crate::project;
 
 /// Creation, destruction and memory a member.
 pub fn measure(table: &mut Table, runs: usize) {
-    for (members, limit) in [(3, 999.0), (10, 999.0), (50, 999.0)] {
+    for (members, limit) in [(3, 65.0), (10, 130.0), (50, 450.0)] {
         let project = project::cluster("driver: sandbox", members, "exec {}");
         let project = with_commands(project);
         let mut created = Vec::new();
@@ -35,7 +35,7 @@ pub fn measure(table: &mut Table, runs: usize) {
             &format!("memory of each of {members} sandboxes"),
             &format!("{mebibytes:.1} MiB"),
         );
-        table.promise(3.0, "MiB", mebibytes);
+        table.promise(4.0, "MiB", mebibytes);
     }
 }
 
@@ -55,7 +55,7 @@ pub fn growth(table: &mut Table, runs: usize, count: usize) {
     let test = |project: &Project| time(&mut project.command("test --destroy=always"));
     let times = pair(runs, || test(&large), || test(&small));
     let what = format!("`test` of {count} sandboxes that resolve ten names each");
-    table.ratio(&what, &times, &format!("{few} sandboxes"), 18.0);
+    table.ratio(&what, &times, &format!("{few} sandboxes"), 15.0);
 }
 
 /// A cluster of `count` members, each of which resolves the names of the last `resolved` ones.

@@ -45,7 +45,7 @@ pub fn clients(table: &mut Table, runs: usize, count: usize) {
     );
     let megabytes = read_peak_kib(server.id()).unwrap_or_default() as f64 * 1024.0 / 1e6;
     table.plain("serve: its peak memory", &format!("{megabytes:.0} MB"));
-    table.promise(200.0, "MB", megabytes);
+    table.promise(90.0, "MB", megabytes);
 }
 
 /// From the moment at which a command prints a line until the page has it.
@@ -63,11 +63,11 @@ pub fn latency(table: &mut Table, lines: usize) {
         &server.link.replace('#', &format!("?run={}#", &run[5..])),
         true,
     );
-    page.wait_for("output.textContent.includes('waiting')");
+    page.wait_for("document.getElementById('output').textContent.includes('waiting')");
     page.eval(
-        r"window.delays = new Map(); new MutationObserver(() => {
-            for (const [, at] of output.textContent.matchAll(/at (\d+)/g)) if (!delays.has(at)) delays.set(at, Date.now() - at);
-        }).observe(output, {childList: true})",
+        r"const pre = document.getElementById('output'); window.delays = new Map(); new MutationObserver(() => {
+            for (const [, at] of pre.textContent.matchAll(/at (\d+)/g)) if (!delays.has(at)) delays.set(at, Date.now() - at);
+        }).observe(pre, {childList: true})",
     );
     project.write("go", "");
     server
@@ -83,7 +83,7 @@ pub fn latency(table: &mut Table, lines: usize) {
         &format!("serve: the slowest of {lines} lines to reach the page"),
         &format!("{slowest} ms"),
     );
-    table.promise(200.0, "ms", slowest);
+    table.promise(300.0, "ms", slowest);
 }
 
 pub fn list(table: &mut Table, runs: usize, stored: usize) {
@@ -119,9 +119,9 @@ pub fn list(table: &mut Table, runs: usize, stored: usize) {
     table.timed(
         &format!("serve: a page of {stored} stored runs"),
         usual,
-        80.0,
+        40.0,
     );
-    table.timed("serve: the first such page after a start", first, 800.0);
+    table.timed("serve: the first such page after a start", first, 300.0);
 }
 
 /// Two central servers share 15 sites. The other five of the first are frozen after they have answered.
@@ -169,7 +169,7 @@ pub fn sites(table: &mut Table, runs: usize) {
             &format!("serve: 100 lists of 20 sites, {moment} it notices that 5 hang"),
             &found,
             "none hangs",
-            2.0,
+            1.6,
         );
     }
 }

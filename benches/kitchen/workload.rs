@@ -102,7 +102,7 @@ pub fn measure(table: &mut Table) {
         &what,
         &pair(1, || ours, || floor),
         "`cat` of its output",
-        6.0,
+        4.5,
     );
 
     let delay = |line: &str| {
@@ -115,13 +115,13 @@ pub fn measure(table: &mut Table) {
     delays.sort_by(f64::total_cmp);
     let error = (delays[delays.len() * 99 / 100] - delays[0]) * 1e6;
     table.plain("error of 99 in 100 of its times", &format!("{error:.0} µs"));
-    table.promise(5000.0, " µs", error);
+    table.promise(3000.0, " µs", error);
 
     let took = time(&mut client(REGISTER, "register").command("test"));
     table.timed(
         "whole `test` with a register of 10,000 operations",
         took,
-        2000.0,
+        700.0,
     );
 
     let project = project::with_config("").file("client", UNIQUE_REGISTER);
@@ -134,7 +134,7 @@ pub fn measure(table: &mut Table) {
     table.timed(
         "`check` of 2,000 operations by 50 processes, unique values",
         took,
-        60.0,
+        25.0,
     );
 }
 

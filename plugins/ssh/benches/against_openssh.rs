@@ -44,7 +44,7 @@ async fn all(sshd: &Sshd) -> bool {
     })
     .await;
     let theirs = best(|_| (0..20).for_each(|_| master.run("true", Stdio::null())));
-    promise("20 commands, ssh with ControlMaster", ours, theirs, 1.3);
+    promise("20 commands, ssh with ControlMaster", ours, theirs, 0.8);
 
     let line = "x".repeat(99);
     let much = format!("yes {line} | head -n 1048576");
@@ -89,7 +89,7 @@ async fn all(sshd: &Sshd) -> bool {
         "the same again with one changed, the first",
         again,
         ours,
-        0.3,
+        0.4,
     );
     kept
 }
