@@ -21,6 +21,7 @@ pub const HELPER_WORD: &str = "__qemu";
 
 const POLL: Duration = Duration::from_millis(5);
 const KILL_LIMIT: Duration = Duration::from_secs(60);
+const EXIT_LIMIT: Duration = Duration::from_secs(5);
 const SHOWN_LINES: usize = 5;
 
 pub struct Daemon<'a> {
@@ -75,11 +76,25 @@ impl Daemon<'_> {
         Ok(true)
     }
 
+    fn read_id(&self) -> Option<Pid> {
+        let text = fs::read_to_string(self.file("pid")).ok()?;
+        let id = text.strip_suffix('\n')?.parse().ok();
+        id.filter(|id| *id > 1).and_then(Pid::from_raw)
+    }
+
+    /// Waits if the process is exiting. It loses its command line first, and may close its sockets before its lock.
+    pub async fn finish_exit(&self) {
+        let line = self
+            .read_id()
+            .and_then(|id| fs::read(format!("/proc/{}/cmdline", id.as_raw_nonzero())).ok());
+        if line.is_some_and(|it| it.is_empty()) {
+            let _ = tokio::time::timeout(EXIT_LIMIT, self.ended()).await;
+        }
+    }
+
     /// Sends a signal if the process runs and has written its id.
     pub fn signal(&self, signal: Signal) -> Result<()> {
-        let id = fs::read_to_string(self.file("pid")).ok();
-        let id = id.and_then(|text| text.strip_suffix('\n')?.parse().ok());
-        let Some(id) = id.filter(|id| *id > 1).and_then(Pid::from_raw) else {
+        let Some(id) = self.read_id() else {
             return Ok(());
         };
         if !self.is_running() {

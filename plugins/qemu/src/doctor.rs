@@ -38,10 +38,12 @@ pub async fn examine(cx: &Context) -> Vec<Finding> {
 }
 
 /// Fails if something outside of the kitchen and the guests has harmed the cluster of `member`.
-pub fn check_cluster(member: &Member) -> Result<()> {
+pub async fn check_cluster(member: &Member) -> Result<()> {
     check_free_space(member.network())?;
+    member.switch().finish_exit().await;
     for neighbour in member.neighbours() {
         let qemu = neighbour.qemu();
+        qemu.finish_exit().await;
         if qemu.is_running() {
             if member.switch().has_crashed() {
                 return Err(Error::machine("the switch of the cluster was killed")

@@ -162,7 +162,7 @@ impl Driver for Qemu {
     }
 
     async fn check_infrastructure(&self, cx: &Context, state: &State) -> Result<()> {
-        doctor::check_cluster(&Member::of(cx, state))
+        doctor::check_cluster(&Member::of(cx, state)).await
     }
 
     async fn snapshot(
