@@ -3,7 +3,7 @@
 
 use banquet_sdk::{Context, Residue, Result, State, Status};
 use bollard::models::ContainerInspectResponse;
-use futures::future::{OptionFuture, join};
+use futures::future::join;
 
 use crate::access::transport::DockerTransport;
 use crate::config::flavor::Flavor;
@@ -13,7 +13,6 @@ use crate::containers::find;
 use crate::containers::find::{ID, NETWORK};
 use crate::containers::{binds, boot, chef_container, container, remove};
 use crate::engine::client::Engine;
-use crate::helper::Site;
 use crate::images::prepare::login::{Login, Started};
 use crate::images::prepare::sources;
 use crate::images::snapshot::Saved;
@@ -42,11 +41,6 @@ impl Starter<'_> {
             container::status(found) != Status::Stopped || container::has_ended(found)
         };
         let is_new = !known.as_ref().is_some_and(ran);
-        // The helper is made beside the containers, to save time. Its users report a failure.
-        let helpers = &self.shared.reach.helpers;
-        let joins_cluster =
-            is_new && saved.is_none() && spec.network.is_none() && cx.identity.cluster.is_some();
-        let needs_helper = joins_cluster && reach::expects_helper(engine).await;
         let id = match known.and_then(|found| found.id) {
             Some(id) => id,
             None => {
@@ -57,16 +51,12 @@ impl Starter<'_> {
                 let making = self
                     .shared
                     .make_container(engine, cx, &mut spec, state, saved);
-                let import = needs_helper.then(|| helpers.ensure_image(engine, &cx.identity));
-                join(making, OptionFuture::from(import)).await.0?
+                join(making, self.import_helper_early()).await.0?
             }
         };
         state.set(ID, id.clone());
         state.checkpoint()?;
-        let network = state.str(NETWORK).filter(|_| needs_helper);
-        let helper = network.map(|it| helpers.get(engine, &cx.identity, Site::Network(it.into())));
-        let starting = join(self.start(&spec, &id, is_new), OptionFuture::from(helper));
-        if let (Err(error), _) = starting.await {
+        if let Err(error) = self.start(&spec, &id, is_new).await {
             // The next attempt may have other settings.
             if is_new && remove::remove_one(engine, cx, &id).await.is_ok() {
                 state.remove(ID);
@@ -84,6 +74,22 @@ impl Starter<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Saves time without a route. The helper's users report a failure.
+    ///
+    /// The helper itself must start after the members. It would take a lower address, and once it has
+    /// exited, the engine would move the next member that restarts there.
+    async fn import_helper_early(&self) {
+        let (engine, identity) = (self.engine, &self.cx.identity);
+        if identity.cluster.is_some() && reach::expects_helper(engine).await {
+            let _ = self
+                .shared
+                .reach
+                .helpers
+                .ensure_image(engine, identity)
+                .await;
+        }
     }
 
     async fn start(&self, spec: &Spec, id: &str, is_new: bool) -> Result<()> {

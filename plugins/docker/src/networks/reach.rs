@@ -101,7 +101,7 @@ impl Reach {
 }
 
 /// Whether the engine's default bridge is in another network stack, so that a helper will be needed.
-/// This only decides how early the helper starts: the path is still measured.
+/// This only decides how early its image is imported: the path is still measured.
 pub async fn expects_helper(engine: &Engine) -> bool {
     let default = network::inspect(engine, "bridge").await.ok();
     let bridge = default.and_then(|it| it.options?.remove("com.docker.network.bridge.name"));
