@@ -97,7 +97,7 @@ fn find_misses(
     if let Some(most) = to_micros(beat.max_latency).filter(|it| summary.p99 > *it) {
         let (p99, limit) = (format_time(summary.p99), format_time(most));
         add(
-            format!("the p99 latency is {p99}, but the limit is {limit}"),
+            format!("1 of 100 answers took longer than {p99} (p99), but the limit is {limit}"),
             undisturbed.p99() > most,
         );
     }
