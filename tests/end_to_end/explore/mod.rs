@@ -17,7 +17,7 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
     }
     let project = fixture();
     let ran = project
-        .kitchen("explore --fail-fast --format json --junit junit.xml")
+        .kitchen("explore --fail-fast --budget 5m --format json --junit junit.xml")
         .exits(10);
     let finding = &serde_json::from_str::<Value>(&ran.out).unwrap()["findings"][0];
     assert_eq!(
@@ -162,7 +162,7 @@ fn cell_of_the_report_opens_its_timeline() {
             .replace("$lines[0] // \"no answer", "\"<img src=x> correct-horse"),
     );
     project
-        .kitchen("explore --fail-fast --html report.html")
+        .kitchen("explore --fail-fast --budget 5m --html report.html")
         .exits(10)
         .prints_no("correct-horse");
     assert!(!project.read("report.html").contains("correct-horse"));
