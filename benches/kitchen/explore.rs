@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use banquet_test_kit::measure::{Table, pair};
+use banquet_test_kit::measure::{Pair, Table};
 use banquet_test_kit::repository;
 use serde_json::Value;
 
@@ -21,7 +21,7 @@ pub fn measure(table: &mut Table, is_smoke: bool) {
         "`explore -c 4`: {} experiments on sandboxes",
         with_four.len()
     );
-    table.ratio(&what, &pair(1, || four, || one), "`-c 1`", 0.35);
+    table.ratio(&what, &Pair::new(four, one), "`-c 1`", 0.35);
 }
 
 /// Returns the time, and the names of the experiments.

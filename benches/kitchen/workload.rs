@@ -4,7 +4,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use banquet_test_kit::Project;
-use banquet_test_kit::measure::{Table, median, pair, processor, time};
+use banquet_test_kit::measure::{Pair, Table, median, processor, time};
 
 use crate::faults::events;
 use crate::project;
@@ -98,12 +98,7 @@ pub fn measure(table: &mut Table) {
     );
     let percent = ours.as_secs_f64() / 4.0 * 100.0;
     let what = format!("workload of 5,000 operations a second, {percent:.1}% of a processor");
-    table.ratio(
-        &what,
-        &pair(1, || ours, || floor),
-        "`cat` of its output",
-        4.5,
-    );
+    table.ratio(&what, &Pair::new(ours, floor), "`cat` of its output", 4.5);
 
     let delay = |line: &str| {
         Some(

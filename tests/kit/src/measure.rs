@@ -16,6 +16,17 @@ pub struct Pair {
     pub ratio: f64,
 }
 
+impl Pair {
+    /// Compares two times that are already measured.
+    pub fn new(ours: Duration, theirs: Duration) -> Self {
+        Self {
+            ours,
+            theirs,
+            ratio: ours.div_duration_f64(theirs),
+        }
+    }
+}
+
 /// As [`pair`], with the mean times and their ratio: for times that are reported in large units.
 pub fn sums(
     runs: usize,
@@ -171,7 +182,7 @@ impl Table {
     /// measured now, so that the limit also fits a slower machine.
     pub fn timed(&mut self, what: &str, took: Duration, limit: f64) {
         let start = median((0..201).map(|_| time(&mut Command::new("true"))).collect());
-        self.ratio(what, &pair(1, || took, || start), "an empty process", limit);
+        self.ratio(what, &Pair::new(took, start), "an empty process", limit);
     }
 
     /// A figure by itself.
