@@ -1,5 +1,6 @@
 //! Commands and files of the workstation.
 
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -14,6 +15,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::copy::copy_into;
+
+const LOCALHOST: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
 /// Settings of the transport: it has none.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
@@ -35,10 +38,12 @@ impl Transport for Exec {
         check_shell(cx, "transport exec")
     }
 
-    async fn connect(&self, cx: &Context, _state: &State) -> Result<Box<dyn Connection>> {
+    async fn connect(&self, cx: &Context, state: &State) -> Result<Box<dyn Connection>> {
+        let address = state.address().and_then(|text| text.parse().ok());
         Ok(Box::new(Local {
             root: cx.root.clone(),
             shell: cx.shell(),
+            own_address: address.filter(|it: &IpAddr| it.is_loopback() && *it != LOCALHOST),
         }))
     }
 
@@ -64,6 +69,8 @@ pub(crate) fn check_shell(cx: &Context, what: &str) -> Result<()> {
 struct Local {
     root: PathBuf,
     shell: Shell,
+    /// A loopback address that the driver gave to this instance. `dial` tries it before [`LOCALHOST`].
+    own_address: Option<IpAddr>,
 }
 
 #[async_trait]
@@ -91,7 +98,9 @@ impl Connection for Local {
     }
 
     async fn dial(&self, port: u16) -> Result<Box<dyn PortStream>> {
-        match tokio::net::TcpStream::connect(("127.0.0.1", port)).await {
+        let hosts = self.own_address.into_iter().chain([LOCALHOST]);
+        let addresses: Vec<SocketAddr> = hosts.map(|host| (host, port).into()).collect();
+        match tokio::net::TcpStream::connect(addresses.as_slice()).await {
             Ok(stream) => Ok(Box::new(stream)),
             Err(error) => Err(Error::machine(format!("connect to port {port}: {error}"))),
         }
