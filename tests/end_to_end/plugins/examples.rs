@@ -57,6 +57,61 @@ fn a_cluster_works_with_plugins_in_other_languages() {
 }
 
 #[test]
+fn wait_reaches_a_process_at_its_own_address() {
+    if !needs("python3") {
+        return;
+    }
+    let config = "
+driver:
+  name: process
+  command: exec python3 -m http.server -b $ADDRESS 18417
+  port: 18417
+platforms: [{name: host}]
+suites: [{name: a}, {name: b}]
+multisuites:
+- name: pair
+  steps:
+  - {step: wait a, port: 18417, timeout: 20s}
+  - kill a
+  - {step: wait b, port: 18417, timeout: 20s}
+";
+    let project = examples().file("kitchen.yml", config);
+    project.kitchen("test --destroy=always").succeeds();
+}
+
+#[test]
+fn python_plugins_pass_on_scalars_and_the_addresses_of_all_peers() {
+    if !needs("python3") {
+        return;
+    }
+    let config = r#"
+driver:
+  name: process
+  environment: &variables {PORT: 18418, DEBUG: true, EMPTY: null}
+  command: >-
+    test "$DEBUG,$EMPTY,$KITCHEN_WEB_1_ADDRESS" = "true,,$ADDRESS" &&
+    exec python3 -m http.server -b $ADDRESS $PORT
+  port: 18418
+verifier:
+  name: pyunit
+  environment: *variables
+  code: |
+    import os, unittest
+    class Variables(unittest.TestCase):
+        def test_text(self):
+            self.assertEqual([os.getenv(name, "") for name in ("PORT", "DEBUG", "EMPTY")], ["18418", "true", ""])
+platforms: [{name: host}]
+suites: [{name: web.1}]
+multisuites: [{name: site, steps: [verify web.1]}]
+"#;
+    let project = examples().file("kitchen.yml", config);
+    project
+        .kitchen("test --destroy=always")
+        .succeeds()
+        .prints("Variables.test_text");
+}
+
+#[test]
 fn a_failed_test_in_python_is_a_failed_case() {
     if !(needs("python3") && needs("make")) {
         return;
