@@ -1,7 +1,9 @@
 //! Reads the query and the body of a request.
 
+use std::fmt::Display;
+
 use axum::http::Uri;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
 use crate::serve::error::ApiError;
 
@@ -15,6 +17,9 @@ pub fn parse_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, ApiError> {
     if !body.trim_ascii_start().starts_with(b"{") {
         return Err(ApiError::bad_request("the body must be a JSON object"));
     }
-    serde_json::from_slice(body)
-        .map_err(|error| ApiError::bad_request(format!("read the body: {error}")))
+    let refuse = |error: &dyn Display| ApiError::bad_request(format!("read the body: {error}"));
+    // The syntax is checked first, because its errors belong to no field.
+    serde_json::from_slice::<IgnoredAny>(body).map_err(|error| refuse(&error))?;
+    serde_path_to_error::deserialize(&mut serde_json::Deserializer::from_slice(body))
+        .map_err(|error| refuse(&error))
 }

@@ -55,6 +55,21 @@ fn every_route_checks_its_token() {
 }
 
 #[test]
+fn wrong_type_in_a_body_names_its_field() {
+    let project = shop("converge db");
+    let server = Server::start(&project, "");
+    for (body, expected) in [
+        (r#"{"command": "test", "destroy": true}"#, "body: destroy: "),
+        (r#"{"command": "test", "names": [1]}"#, "body: names[0]: "),
+        (r#"{"command": "test"} x"#, "body: trailing characters"),
+    ] {
+        let answer = server.send("POST", "runs", &[], body);
+        assert_eq!(answer.status, 400, "{body}");
+        assert!(answer.body.contains(expected), "{}", answer.body);
+    }
+}
+
+#[test]
 fn wrong_requests_get_a_clear_status_and_change_nothing() {
     let project = shop("converge db");
     let server = Server::start(&project, "");
