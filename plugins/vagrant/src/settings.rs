@@ -8,16 +8,25 @@ use banquet_sdk_tools::files::locate;
 use banquet_sdk_tools::peer_files::to_one_name;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::subnet::Subnet;
 
 /// Where packages of Chef go on a machine (kitchen-vagrant's `cache_directory`).
 const CACHE: &str = "/tmp/omnibus/cache";
 
+/// Schemars leaves out serde's aliases, and a key that the schema lacks is reported as unknown.
+fn add_template_alias(schema: &mut schemars::Schema) {
+    if let Some(properties) = schema.get_mut("properties") {
+        properties["vagrantfile_template"] =
+            json!({"description": "The same as `vagrantfile_erb`."});
+    }
+}
+
 /// Settings of the driver `vagrant`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
+#[schemars(transform = add_template_alias)]
 pub struct Settings {
     /// Box; default: `bento/PLATFORM` where the Bento project makes boxes of that system, else the
     /// platform's name; with provider docker none.

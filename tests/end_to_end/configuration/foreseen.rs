@@ -469,3 +469,20 @@ fn settings_of_plugins_in_other_processes_are_looked_at() {
         .kitchen("validate")
         .succeeds();
 }
+
+#[test]
+fn both_names_of_vagrants_template_are_known() {
+    for (key, exit_code) in [
+        ("vagrantfile_erb", 0),
+        ("vagrantfile_template", 0),
+        ("vagrantfile_tmpl", 3),
+    ] {
+        let config = format!(
+            "driver: {{name: vagrant, {key}: template}}\nplatforms: [{{name: debian-12}}]\nsuites: [{{name: db}}]\n"
+        );
+        let project = Project::new()
+            .file("kitchen.yml", &config)
+            .file("template", "");
+        project.kitchen("validate --strict").exits(exit_code);
+    }
+}
