@@ -258,7 +258,8 @@ run_hosts() {
     await_services
     # These two tests expect the reset of a connection, which Wine 8 turns into an orderly close.
     # Wine has neither Ruby nor OpenSSH.
-    BANQUET_SKIP=ruby,ssh-keygen run_client .ci/hosts/cargo windows test --quiet -p banquet-core -p banquet-sdk-tools --lib -- \
+    BANQUET_SKIP=ruby,ssh-keygen run_client .ci/hosts/cargo windows test --quiet --no-fail-fast \
+        -p banquet-core -p banquet-sdk-tools --lib -- \
         --skip failed_dial_resets_the_connection --skip broken_transport_counts_only_if_a_client_comes
     # Wine 8 forgets that an access list inherits nothing.
     run_client .ci/hosts/cargo windows test --quiet -p banquet-host-tests -- --skip a_private_file_stays_private

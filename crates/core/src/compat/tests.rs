@@ -77,6 +77,7 @@ fn faults_are_stored_as_in_the_last_release_and_read_back() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs a POSIX shell on the workstation")]
 fn stored_fault_of_a_newer_version_cannot_be_undone_by_mistake() {
     let step = read_step(r#"{step: hide a, path: "/x'\nexit 0"}"#);
     let Action::Fault { fault, .. } = &step.action else {
@@ -120,6 +121,7 @@ fn files_cannot_set_the_carrier() {
 }
 
 #[tokio::test]
+#[cfg_attr(windows, ignore = "needs a POSIX shell on the workstation")]
 async fn edited_action_of_a_plan_is_the_one_that_runs() {
     let cluster = TestCluster::new("{step: exists a, path: /f}");
     let mut plan = cluster.plan(Command::Test);

@@ -31,6 +31,7 @@ fn contributing_shows_both_whole_examples() {
 }
 
 #[tokio::test]
+#[cfg_attr(windows, ignore = "needs a POSIX shell on the workstation")]
 async fn check_fails_only_while_the_fault_is_in_force() {
     let check = "step: exists a, path: 'real-{{suite.name}}'";
     let (cluster, _) = with_file(&format!(
@@ -63,6 +64,7 @@ async fn check_fails_only_while_the_fault_is_in_force() {
 }
 
 #[tokio::test]
+#[cfg_attr(windows, ignore = "needs a POSIX shell on the workstation")]
 async fn failed_check_fails_the_test_and_the_fault_is_undone() {
     let (cluster, file) = with_file(&format!("{HIDE}, {{step: exists a b, path: real-a}}"));
     let summary = cluster.run(cluster.plan(Command::Test)).await;
@@ -75,6 +77,7 @@ async fn failed_check_fails_the_test_and_the_fault_is_undone() {
 }
 
 #[tokio::test]
+#[cfg_attr(windows, ignore = "needs a POSIX shell on the workstation")]
 async fn next_command_undoes_the_fault_of_an_abandoned_run() {
     let (cluster, file) = with_file(&format!("{HIDE}, sleep 1m"));
     let hidden = async {
@@ -134,6 +137,7 @@ fn schema_has_the_keys_of_both() {
 }
 
 #[tokio::test]
+#[cfg_attr(windows, ignore = "needs a POSIX shell on the workstation")]
 async fn misspelt_expression_in_the_check_fails_a_gate() {
     for (path, passes) in [("real-b", true), ("real-{{b.address}}", false)] {
         let cluster = TestCluster::new(&format!(
