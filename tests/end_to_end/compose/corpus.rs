@@ -1,5 +1,7 @@
 //! Public Compose files, if `BANQUET_COMPOSE_CORPUS` names a folder of them. Nothing is started.
 
+use std::path::Path;
+
 use serde_json::Value;
 
 use super::compose;
@@ -14,6 +16,21 @@ for word; do
 done
 PATH=$ORIGINAL_PATH exec $COMPOSE_WORDS "$@"
 "#;
+
+/// The mounts of an isolated service, with the original path in place of each private copy.
+/// Fails if the service can still write to the project.
+fn original_mounts(service: &Value, project: &Project) -> Value {
+    let mut mounts = service["volumes"].clone();
+    for mount in mounts.as_array_mut().into_iter().flatten() {
+        let source = mount["source"].as_str().unwrap_or_default().to_owned();
+        let is_shared = Path::new(&source).starts_with(project.path());
+        assert!(!is_shared || mount["read_only"] == true, "{mount}");
+        if let Some((_, original)) = source.split_once("_kitchen-private-mounts/_data/paths") {
+            mount["source"] = original.into();
+        }
+    }
+    mounts
+}
 
 /// False if Compose itself refuses the file.
 fn check(text: &str) -> bool {
@@ -59,11 +76,15 @@ fn check(text: &str) -> bool {
                 "entrypoint",
                 "environment",
                 "healthcheck",
-                "volumes",
                 "ulimits",
             ] {
                 assert_eq!(service[key], before[key], "{key} of {name}");
             }
+            assert_eq!(
+                original_mounts(service, &project),
+                before["volumes"],
+                "volumes of {name}"
+            );
         }
     }
     true
