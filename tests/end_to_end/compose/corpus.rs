@@ -69,7 +69,13 @@ fn check(text: &str) -> bool {
                 .starts_with("banquet-"),
             "{name}"
         );
-        assert_eq!(service["ports"], Value::Null, "{name}");
+        // The engine publishes only the ports that the kitchen cannot forward itself.
+        for port in service["ports"].as_array().into_iter().flatten() {
+            let number = port["published"].as_str().and_then(|it| it.parse().ok());
+            let is_privileged = number.is_some_and(|it: u16| it < 1024);
+            assert!(port["protocol"] == "udp" || is_privileged, "{name}: {port}");
+            assert_eq!(port["host_ip"], "127.0.0.1", "{name}");
+        }
         if let Some(before) = original["services"].get(name) {
             for key in [
                 "command",
