@@ -18,7 +18,8 @@ const SERVER: &str = r#"
 const FUNCTIONS: &str = r#"
     use IO::Socket; use IO::Socket::IP; alarm 60;
     sub detach { exit if fork; close STDOUT; close STDERR }
-    sub tcp { IO::Socket::IP->new(PeerHost => $_[0], PeerPort => $_[1]) }
+    # With the default flags, ::1 does not resolve if it is the only IPv6 address.
+    sub tcp { IO::Socket::IP->new(PeerHost => $_[0], PeerPort => $_[1], GetAddrInfoFlags => 0) }
     sub udp { IO::Socket::IP->new(PeerHost => $_[0], PeerPort => $_[1], Proto => "udp") }"#;
 
 /// A machine with its monitor. All methods panic if the driver fails.

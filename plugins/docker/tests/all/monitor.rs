@@ -9,7 +9,7 @@ use banquet_test_kit::monitoring::{Monitored, Scenarios, list_flows};
 use banquet_test_kit::{check_command, needs};
 use serde_json::{Value, json};
 
-use crate::support::{Project, docker};
+use crate::support::{Project, docker, engine};
 
 /// A main process that runs what is written to the pipe `/order`.
 const OBEDIENT: &str = "sh -c 'trap : HUP; mkfifo /order; eval \"$(cat /order)\"'";
@@ -105,6 +105,7 @@ async fn a_crash_differs_from_a_kill_and_a_removal() {
     let id = member.machine.container();
     check_command("docker", &["kill", &id]).unwrap();
     assert_eq!(member.read().await.ending, Some(Ending::Outside));
+    let limits_memory = engine().await.info().await.unwrap().memory_limit == Some(true);
     for (order, ending) in [
         (
             "exec dd if=/dev/zero of=/dev/null bs=200M count=1",
@@ -112,6 +113,9 @@ async fn a_crash_differs_from_a_kill_and_a_removal() {
         ),
         ("seq 5; exit 137", Ending::Exit(137)),
     ] {
+        if ending == Ending::OutOfMemory && !limits_memory {
+            continue;
+        }
         member.machine.power(Power::Start).await;
         check_command("docker", &["kill", "--signal=HUP", &id]).unwrap();
         send_order(&member, order).await;
