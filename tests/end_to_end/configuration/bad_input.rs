@@ -216,17 +216,21 @@ fn two_runs_at_once_on_one_cluster() {
 fn output_that_is_not_utf8_and_output_without_end() {
     let text = "driver: exec\nverifier: dummy\nplatforms: [{name: host}]\nsuites: [{name: a}]\n\
         provisioner:\n  name: shell\n  command: |\n    printf 'half \\377 a word\\n'\n    \
-        head -c 200000000 /dev/zero | tr '\\0' 'x' | fold -w 1000\n    echo the end\n";
-    let project = Project::new().file("kitchen.yml", text);
-    let running = project.start("converge");
-    let peak = support::peak_kib(running.id());
-    running
-        .wait_while_it_prints()
-        .succeeds()
-        .prints("half \u{fffd} a word")
-        .prints("the end");
-    let kib = peak.join().expect("the watcher ends");
-    assert!(kib < 100 * 1024, "{kib} KiB");
+        head -c $BYTES /dev/zero | tr '\\0' 'x' | fold -w 1000\n    echo the end\n";
+    let measure_peak = |bytes: &str| {
+        let project = Project::new().file("kitchen.yml", text).env("BYTES", bytes);
+        let running = project.start("converge");
+        let peak = support::peak_kib(running.id());
+        running
+            .wait_while_it_prints()
+            .succeeds()
+            .prints("half \u{fffd} a word")
+            .prints("the end");
+        peak.join().expect("the watcher ends")
+    };
+    // Most of the resident size is the program's code, so only the growth counts.
+    let (small, large) = (measure_peak("2000000"), measure_peak("200000000"));
+    assert!(large < small + 40 * 1024, "{small} KiB, then {large} KiB");
 }
 
 #[cfg(unix)]
