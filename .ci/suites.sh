@@ -238,7 +238,9 @@ run_crates() {
     ln -s "$CARGO_TARGET_DIR/crates" "$scratch/crates"
     # Without --offline, it updates the index once for each crate.
     cargo fetch --quiet --locked
-    CARGO_INCREMENTAL=0 cargo package --workspace --locked --offline --allow-dirty --target-dir "$scratch/crates"
+    # An unpacked crate lacks the workspace's profile, and would be compiled with debug information.
+    CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=false \
+        cargo package --workspace --locked --offline --allow-dirty --target-dir "$scratch/crates"
 }
 
 run_hosts() {
