@@ -154,13 +154,7 @@ pub fn heartbeat(table: &mut Table, runs: usize) {
     let late = pair(
         runs,
         || {
-            let mut command = Command::new("taskset");
-            let kitchen = project.command("test --destroy=always");
-            command
-                .args(["-c", "0"])
-                .arg(kitchen.get_program())
-                .args(kitchen.get_args())
-                .current_dir(project.path());
+            let mut command = project::on_one_processor(&project, "test --destroy=always");
             time(&mut command);
             let events = events(&project);
             let ended = events

@@ -79,7 +79,10 @@ fn main() {
         dummy::measure(&mut table, runs.min(5), size(1000));
     }
     if wanted("simulated") {
-        simulated::measure(&mut table, &[(size(1000), 1.3), (size(10_000), 4.0)]);
+        simulated::measure(
+            &mut table,
+            &[(size(1000), 1400.0), (size(10_000), 14_000.0)],
+        );
     }
     if cfg!(target_os = "linux") && wanted("sandbox") {
         sandbox::measure(&mut table, runs.min(7));
@@ -109,12 +112,12 @@ fn main() {
     if cfg!(target_os = "linux") && wanted("reuse") {
         reuse::sandbox(&mut table, runs.min(7));
         if has_docker {
-            reuse::docker(&mut table, docker::IMAGE, runs.min(5));
+            reuse::docker(&mut table, docker::IMAGE, runs);
         }
     }
     let driver = format!("{{name: docker, image: '{}', pull: never}}", docker::IMAGE);
     if cfg!(target_os = "linux") && wanted("workload") {
-        workload::measure(&mut table);
+        workload::measure(&mut table, runs.min(7));
         workload::process_fault(&mut table, "sandbox", "sandbox", 35.0);
         if has_docker {
             workload::process_fault(&mut table, &driver, "Docker", 140.0);

@@ -1,6 +1,7 @@
 //! The projects that are measured.
 
 use std::path::PathBuf;
+use std::process::Command;
 
 use banquet_test_kit::{Project, kitchen_path};
 
@@ -28,6 +29,17 @@ pub fn cluster(driver: &str, members: usize, step: &str) -> Project {
         "{driver}\nplatforms:\n- name: host\nsuites:\n{suites}multisuites:\n- name: bench\n  \
          steps:\n  - concurrent:\n{steps}"
     ))
+}
+
+/// The kitchen's command `line`, which runs on the first processor with all that it starts.
+pub fn on_one_processor(project: &Project, line: &str) -> Command {
+    let (kitchen, mut command) = (project.command(line), Command::new("taskset"));
+    command
+        .args(["-c", "0"])
+        .arg(kitchen.get_program())
+        .args(kitchen.get_args())
+        .current_dir(project.path());
+    command
 }
 
 /// `count` names that begin with `prefix`, as items of a list.

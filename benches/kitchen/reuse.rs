@@ -4,21 +4,21 @@ use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use banquet_test_kit::measure::{Table, median, millis, pair, time};
+use banquet_test_kit::measure::{Table, median, pair, time};
 use banquet_test_kit::{Project, repository};
 
 use crate::project;
 
-fn promise(
+/// Adds the median of `runs` times. `limit` is in starts of an empty process.
+fn add_median(
     table: &mut Table,
     what: &str,
-    most: f64,
+    limit: f64,
     runs: usize,
     mut one: impl FnMut() -> Duration,
 ) {
     let took = median((0..runs).map(|_| one()).collect());
-    table.plain(what, &millis(took));
-    table.promise(most, " ms", took.as_secs_f64() * 1000.0);
+    table.timed(what, took, limit);
 }
 
 fn run(project: &Project, line: &str) -> Duration {
@@ -32,21 +32,17 @@ pub fn sandbox(table: &mut Table, runs: usize) {
         ("snapshot of 3 sandboxes", "snapshot create s", 45.0),
         ("their restore", "restore s", 100.0),
     ] {
-        table.timed(
-            what,
-            median((0..runs).map(|_| run(&project, command)).collect()),
-            limit,
-        );
+        add_median(table, what, limit, runs, || run(&project, command));
     }
 
     let hello = project::with_config("");
     hello.copy_from(&repository().join("fixtures/hello-db"));
     run(&hello, "test --reuse -d never");
     run(&hello, "snapshot create s");
-    promise(
+    add_median(
         table,
         "hello-db: `test --reuse` beyond `restore` and `verify`",
-        100.0,
+        83.0,
         runs,
         || {
             let floor = run(&hello, "restore s") + run(&hello, "verify");
@@ -83,17 +79,17 @@ fn watch(table: &mut Table, hello: &Project, runs: usize) {
         passed();
         started.elapsed()
     };
-    promise(
+    add_median(
         table,
         "`watch`: from a saved test to the verdict",
-        500.0,
+        415.0,
         runs,
         || save("test/ask"),
     );
-    promise(
+    add_median(
         table,
         "from a saved script, beyond `converge`",
-        500.0,
+        415.0,
         runs,
         || save("converge/web.sh").saturating_sub(converge),
     );

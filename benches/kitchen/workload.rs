@@ -4,7 +4,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use banquet_test_kit::Project;
-use banquet_test_kit::measure::{Pair, Table, median, processor, time};
+use banquet_test_kit::measure::{Table, median, pair, processor, time};
 
 use crate::faults::events;
 use crate::project;
@@ -48,6 +48,8 @@ while count < 2000 or begun:
             value = operation[-1]
         print('info' if chance < 0.05 else 'ok' if works else 'fail', p, *operation)";
 
+const KEEP_HISTORY: &str = "{command: cp $KITCHEN_HISTORY history}";
+
 fn project(driver: &str, steps: &str) -> Project {
     project::with_config(&format!(
         "driver: {driver}\nplatforms: [{{name: p}}]\nsuites: [{{name: a}}]\nmultisuites: [{{name: c, steps: [setup a, {steps}]}}]\n"
@@ -63,12 +65,12 @@ fn client(code: &str, check: &str) -> Project {
     project
 }
 
-/// The processor seconds of a `test` without those of its client, and its history.
-fn cost(code: &str) -> (f64, String) {
-    let project = client(code, "{command: cp $KITCHEN_HISTORY history}");
+/// The processor seconds of a `test` without those of its client.
+fn cost(code: &str) -> f64 {
+    let project = client(code, KEEP_HISTORY);
     let all = processor(&mut project.command("test")).as_secs_f64();
-    let read = |name| std::fs::read_to_string(project.path().join(name)).expect("a file");
-    (all - sum_times(&read("times")), read("history"))
+    let times = std::fs::read_to_string(project.path().join("times")).expect("a file");
+    all - sum_times(&times)
 }
 
 /// The seconds in the output of the shell's `times`, all of which are below a minute.
@@ -89,17 +91,12 @@ fn cost_of_reading() -> Duration {
     Duration::from_secs_f64(sum_times(&String::from_utf8_lossy(&output.stdout)))
 }
 
-pub fn measure(table: &mut Table) {
-    let (seconds, history) = cost(STEADY);
-    let of_the_cluster = cost(&STEADY.replace("20000", "1")).0;
-    let (ours, floor) = (
-        Duration::from_secs_f64((seconds - of_the_cluster).max(0.0)),
-        cost_of_reading(),
-    );
-    let percent = ours.as_secs_f64() / 4.0 * 100.0;
-    let what = format!("workload of 5,000 operations a second, {percent:.1}% of a processor");
-    table.ratio(&what, &Pair::new(ours, floor), "`cat` of its output", 4.5);
-
+/// The p99 error of the times in a history, in microseconds. The client and the kitchen share a processor,
+/// because the host of a virtual machine can stop the kitchen's while the client's goes on.
+fn error_of_times() -> f64 {
+    let project = client(STEADY, KEEP_HISTORY);
+    time(&mut project::on_one_processor(&project, "test"));
+    let history = std::fs::read_to_string(project.path().join("history")).expect("a file");
     let delay = |line: &str| {
         Some(
             line.split(' ').next()?.parse::<f64>().ok()?
@@ -108,7 +105,18 @@ pub fn measure(table: &mut Table) {
     };
     let mut delays: Vec<_> = history.lines().filter_map(delay).collect();
     delays.sort_by(f64::total_cmp);
-    let error = (delays[delays.len() * 99 / 100] - delays[0]) * 1e6;
+    (delays[delays.len() * 99 / 100] - delays[0]) * 1e6
+}
+
+pub fn measure(table: &mut Table, runs: usize) {
+    let one_operation = STEADY.replace("20000", "1");
+    let ours = || Duration::from_secs_f64((cost(STEADY) - cost(&one_operation)).max(0.0));
+    let costs = pair(runs, ours, cost_of_reading);
+    let percent = costs.ours.as_secs_f64() / 4.0 * 100.0;
+    let what = format!("workload of 5,000 operations a second, {percent:.1}% of a processor");
+    table.ratio(&what, &costs, "`cat` of its output", 4.5);
+
+    let error = error_of_times();
     table.plain("error of 99 in 100 of its times", &format!("{error:.0} µs"));
     table.promise(3000.0, " µs", error);
 
