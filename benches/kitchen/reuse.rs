@@ -138,7 +138,7 @@ pub fn docker(table: &mut Table, image: &str, runs: usize) {
         "snapshot and restore of 3 containers",
         &both,
         "`docker commit`, `rm` and `run` in parallel",
-        1.2,
+        1.5,
     );
     each("docker rm -f $n; docker rmi $n");
     shell(format!("docker network rm {name}"));
