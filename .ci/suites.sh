@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Functions of .ci/run that run the gate and the suites. A suite needs a function run_NAME only if it is
-# more than the tests in tests/suites/NAME.
+# more than the tests of the profile NAME in .config/nextest.toml.
 : "${scratch:?}"
 
 install_suite() {
@@ -56,7 +56,7 @@ run_quick() {
     start_job images fixtures/images/build debian-minimal
 
     stage "format and scripts"
-    .ci/format --check
+    cargo fmt --all --check
     .ci/lint-scripts
 
     stage "dependencies: features, licences, bans, sources, advisories"
@@ -70,6 +70,7 @@ run_quick() {
 
     stage "the README's first command and tests/run, on a minimal Debian"
     check_readme
+    .ci/check-suites
     test_suite smoke
 }
 
@@ -151,7 +152,7 @@ run_kubernetes() {
     prepare_suite kubernetes
     stage "kubernetes: clippy and build"
     cargo clippy --quiet -p banquet-kubernetes --all-targets --locked -- -D warnings
-    cargo test --quiet --locked -p banquet -p banquet-kubernetes --no-run
+    .ci/check-suites -p banquet-kubernetes
     start_service BANQUET_KUBERNETES fixtures/kubernetes/cluster serve
     test_suite kubernetes
 }
@@ -175,7 +176,7 @@ run_ec2() {
     prepare_suite ec2
     stage "ec2: clippy and build"
     cargo clippy --quiet --workspace --features ec2,kubernetes --all-targets --locked -- -D warnings
-    cargo test --quiet --locked -p banquet-ec2 --no-run
+    .ci/check-suites -p banquet-ec2
     start_service BANQUET_EC2 "$BANQUET_MOTO" plugins/ec2/tests/moto/cloud.py
     test_suite ec2
 }
@@ -259,12 +260,11 @@ run_hosts() {
     start_service BANQUET_HOSTS_DOCKER .ci/hosts/engine
     await_services
     # These two tests expect the reset of a connection, which Wine 8 turns into an orderly close.
-    # Wine has neither Ruby nor OpenSSH.
-    BANQUET_SKIP=ruby,ssh-keygen run_client .ci/hosts/cargo windows test --quiet --no-fail-fast \
+    run_client .ci/hosts/cargo windows test --quiet --no-fail-fast \
         -p banquet-core -p banquet-sdk-tools --lib -- \
         --skip failed_dial_resets_the_connection --skip broken_transport_counts_only_if_a_client_comes
     # Wine 8 forgets that an access list inherits nothing.
-    run_client .ci/hosts/cargo windows test --quiet -p banquet-host-tests -- --skip a_private_file_stays_private
+    run_client .ci/hosts/cargo windows test --quiet -p banquet-host-tests -- --include-ignored --skip a_private_file_stays_private
     test_suite hosts
 }
 

@@ -2,7 +2,7 @@
 
 use banquet_test_kit::measure::{Table, pair, time};
 use banquet_test_kit::stand_ins::lab::{self, Lab};
-use banquet_test_kit::{Directory, needs};
+use banquet_test_kit::{Directory, is_available};
 use serde_json::json;
 
 use crate::project;
@@ -39,7 +39,7 @@ const SWITCH_OFF: &str =
     r#"redfish POST /Actions/ComputerSystem.Reset '{"ResetType": "ForceOff"}'; ipmi power off"#;
 
 pub fn measure(table: &mut Table, runs: usize) {
-    if !needs("metal") {
+    if !is_available("metal") {
         return;
     }
     let lab = Lab::start("");

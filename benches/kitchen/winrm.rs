@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Context, Discard, Exec, Identity, State, Transport};
+use banquet_sdk_testing::requires_with;
 use banquet_sdk_tools::cleanup::complete;
 use banquet_test_kit::measure::{Table, pair};
 use banquet_test_kit::stand_ins::windows::{StandIn, python};
@@ -22,7 +23,7 @@ client.close_shell(shell)
 "#;
 
 pub fn measure(table: &mut Table, runs: usize) {
-    let Some(machine) = StandIn::start("") else {
+    let Some(machine) = requires_with("winrm", || StandIn::try_start("")) else {
         return;
     };
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");

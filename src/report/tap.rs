@@ -148,12 +148,9 @@ mod tests {
 
     use super::*;
 
+    #[banquet_test_kit::ignore_without("prove")]
     #[test]
     fn prove_parses_any_name_and_message() {
-        let found = Command::new("prove").arg("--version").output().map(drop);
-        if !banquet_sdk_testing::requires("prove", found) {
-            return;
-        }
         let long = "\"\\#".repeat(30_000);
         let texts = [
             "",

@@ -180,6 +180,7 @@ fn symptom_that_does_not_repeat_fails_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bug_of_the_second_restart_is_confirmed_by_repeating_the_fault() {
     let bug = ("test -e /data/rows", "fail-on 2");
     let reproducer = assert_found(bug, "db", "recovers recreate db");
@@ -203,6 +204,7 @@ fn symptom_after_a_slow_check_gets_no_harsher_faults() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn hidden_damage_is_confirmed_with_the_one_earlier_fault_that_did_it() {
     // Only `recreate` removes the file, and only the next start of app1 misses it.
     let bug = (
@@ -240,6 +242,7 @@ fn project_with_backends(command: &str) -> Simulation {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_outage_of_all_backends_is_reduced_to_the_guilty_one() {
     let mut sim = project_with_backends("service gives-up 50 queue");
     let results = sim
@@ -252,6 +255,7 @@ fn long_outage_of_all_backends_is_reduced_to_the_guilty_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn interrupted_search_keeps_its_simplest_reproducer() {
     let mut sim = project_with_backends("service gives-up 1 cache db");
     let whole = sim.explore(|_| {}).seconds;
@@ -269,6 +273,7 @@ fn interrupted_search_keeps_its_simplest_reproducer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bug_that_needs_two_outages_gets_a_brief_reproducer_with_both() {
     let mut sim = project_with_backends("service gives-up 1 cache db");
     let results = sim.explore(|_| {});
@@ -279,6 +284,7 @@ fn bug_that_needs_two_outages_gets_a_brief_reproducer_with_both() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn client_is_killed_while_it_waits_for_its_server() {
     let bug = (
         "name: app1,",
@@ -289,6 +295,7 @@ fn client_is_killed_while_it_waits_for_its_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn early_start_lasts_until_a_slow_client_has_started() {
     let outage = |start: &str| {
         let suite = format!("name: lb, start: 'service stop; later {start} service start'");

@@ -7,15 +7,15 @@ use banquet_sdk::{CaseStatus, ErrorKind, Verifier};
 use banquet_sdk_testing::{self as conformance, Bench, VerifierSubject, results};
 use serde_json::json;
 
-/// None where the tool is missing here.
-fn bench() -> Option<Bench> {
-    let found = std::process::Command::new("bats").arg("--version").output();
-    conformance::requires("bats", found.map(|_| ())).then(|| Bench::new(Bats, transport::Exec))
+fn bench() -> Bench {
+    banquet_test_kit::require("bats");
+    Bench::new(Bats, transport::Exec)
 }
 
 #[tokio::test]
+#[ignore = "needs bats"]
 async fn it_conforms() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file("good/a.bats", "@test 'a' { true; }\n@test 'b' { skip; }\n")
         .file("bad/a.bats", "@test 'a' { true; }\n@test 'b' { false; }\n");
@@ -31,8 +31,9 @@ async fn it_conforms() {
 }
 
 #[tokio::test]
+#[ignore = "needs bats"]
 async fn tests_of_the_suite_are_cases_with_times_and_messages() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file("test/integration/web/bats/a.bats", "load helper\n@test \"helped\" { helps; }\n")
         .file(
@@ -53,8 +54,9 @@ async fn tests_of_the_suite_are_cases_with_times_and_messages() {
 }
 
 #[tokio::test]
+#[ignore = "needs bats"]
 async fn a_file_that_was_taken_away_is_not_run_again() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file("tests/a.bats", "@test 'a' { true; }\n")
         .file("tests/b.bats", "@test 'b' { true; }\n");
@@ -80,14 +82,16 @@ async fn a_file_that_was_taken_away_is_not_run_again() {
 }
 
 #[tokio::test]
+#[ignore = "needs bats"]
 async fn no_tests_are_no_cases() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     assert_eq!(bench.verify(json!({})).await.unwrap(), []);
 }
 
 #[tokio::test]
+#[ignore = "needs bats"]
 async fn a_test_file_that_is_no_bash_is_a_failed_case() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("tests/a.bats", "@test 'a' {\n");
     let ended = bench.verify(json!({"tests": "tests"})).await;
     let failed = match &ended {
@@ -98,8 +102,9 @@ async fn a_test_file_that_is_no_bash_is_a_failed_case() {
 }
 
 #[tokio::test]
+#[ignore = "needs bats"]
 async fn a_tool_that_is_missing_is_named_with_the_place_and_the_package() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("tests/a.bats", "@test 'a' { true; }\n");
     let values = json!({"tests": "tests", "bats": "no-such-bats"});
     let error = bench.verify(values.clone()).await.unwrap_err();
@@ -126,8 +131,9 @@ async fn a_tool_that_is_missing_is_named_with_the_place_and_the_package() {
 }
 
 #[tokio::test]
+#[ignore = "needs bats"]
 async fn an_install_command_runs_before_the_first_tests() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("tests/a.bats", "@test 'a' { true; }\n");
     let tool = bench.root().join("bats-here");
     let install = format!("ln -s \"$(command -v bats)\" {}", tool.display());
@@ -141,8 +147,9 @@ async fn an_install_command_runs_before_the_first_tests() {
 }
 
 #[tokio::test]
+#[ignore = "needs bats"]
 async fn paths_that_are_not_there_or_collide_are_config_errors() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("a/bats/x.bats", "").file("b/bats/y.bats", "");
     let error = bench
         .verify(json!({"tests": ["a/bats", "none"]}))

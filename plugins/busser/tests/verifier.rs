@@ -59,7 +59,7 @@ const TESTS: &str = "test/integration/web";
 #[tokio::test]
 async fn it_conforms() {
     // The one setting that a script can see.
-    let script = "test -z \"$http_proxy\"\n";
+    let script = "test \"$http_proxy\" != http://proxy.example\n";
     let bench = bench().file("test/integration/default/bash/a_test.sh", script);
     conformance::verifier(&VerifierSubject {
         verifier: &Busser::new(),

@@ -4,7 +4,6 @@
 
 use banquet_docker::{Docker, DockerTransport};
 use banquet_sdk::{Exec, ExitStatus};
-use banquet_sdk_testing::requires;
 use banquet_test_kit::memory::{ByteCount, own_peak_kib};
 use banquet_test_kit::{Fixture, Machine, check_images};
 use serde_json::json;
@@ -13,10 +12,9 @@ const BYTES: u64 = 200_000_000;
 const MOST_KIB: u64 = 64 * 1024;
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn much_output_is_complete_and_memory_stays_flat() {
-    if !requires("docker", check_images(&["busybox"])) {
-        return;
-    }
+    banquet_test_kit::require_with("docker", check_images(&["busybox"]));
     let fixture = Fixture::unique("busybox");
     let (driver, transport) = (Docker::default(), DockerTransport::default());
     let cx = fixture.context(None, "web", json!({"image": "banquet/busybox:1"}));

@@ -11,6 +11,7 @@ const LINES: u64 = 200_000;
 const MOST_KIB: u64 = 64 * 1024;
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn two_hundred_megabytes_pass_through() {
     let fixture = Fixture::new("here");
     let connection = fixture.connect(&Exec).await;

@@ -81,16 +81,9 @@ async fn every_gossfile_is_validated_with_the_variables() {
 }
 
 #[tokio::test]
+#[ignore = "needs curl"]
 async fn goss_is_fetched_where_it_is_not_there() {
-    if !conformance::requires(
-        "curl",
-        std::process::Command::new("curl")
-            .arg("-V")
-            .output()
-            .map(|_| ()),
-    ) {
-        return;
-    }
+    banquet_test_kit::require("curl");
     let bench = bench()
         .file(&format!("{TESTS}/a.yml"), &gossfile("/etc/passwd"))
         .file("releases/v9/goss-linux-amd64", STAND_IN)

@@ -17,11 +17,9 @@ use serde_json::{Value, json};
 
 const STAND_IN: &str = include_str!("stand-in");
 
-/// None where there is no Python for the stand-in.
-fn bench() -> Option<Bench> {
-    let python = std::process::Command::new("python3").arg("-V").output();
-    conformance::requires("python3", python.map(|_| ()))
-        .then(|| Bench::new(Inspec::chef(), transport::Exec).program("bin/inspec", STAND_IN))
+fn bench() -> Bench {
+    banquet_test_kit::require("python3");
+    Bench::new(Inspec::chef(), transport::Exec).program("bin/inspec", STAND_IN)
 }
 
 fn with(bench: &Bench, mut values: Value) -> Value {
@@ -77,8 +75,9 @@ impl Verifier for Here {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn it_conforms() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("good/a.rb", "").file("bad/a.rb", "");
     let tests = |name: &str| with(&bench, json!({"inspec_tests": name}));
     conformance::verifier(&VerifierSubject {
@@ -93,8 +92,9 @@ async fn it_conforms() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_wrong_setting_is_named_before_anything_runs() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     for (values, key) in [
         (json!({"inspec_tests": 5}), "/inspec_tests"),
         (
@@ -115,8 +115,9 @@ async fn a_wrong_setting_is_named_before_anything_runs() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn the_suites_tests_and_those_that_are_named_are_run_once_each() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file("test/integration/web/controls/a.rb", "")
         .file("more/bad-profile/inspec.yml", "");
@@ -149,8 +150,9 @@ async fn the_suites_tests_and_those_that_are_named_are_run_once_each() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn beside_other_frameworks_the_tests_are_in_a_directory_of_their_own() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("test/integration/web/bats/a.bats", "");
     assert_eq!(verify(&bench, json!({})).await.unwrap(), []);
     let bench = bench.file("test/integration/web/inspec/a_test.rb", "");
@@ -167,8 +169,9 @@ async fn beside_other_frameworks_the_tests_are_in_a_directory_of_their_own() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn inputs_controls_waivers_and_plugins_reach_inspec() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file("test/integration/web/a_test.rb", "")
         .file("in.yml", "user: bob\n")
@@ -201,8 +204,9 @@ async fn inputs_controls_waivers_and_plugins_reach_inspec() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_machine_with_ssh_is_reached_without_a_secret_in_arguments() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file("test/integration/web/a_test.rb", "")
         .file("key", "");
@@ -228,8 +232,9 @@ async fn a_machine_with_ssh_is_reached_without_a_secret_in_arguments() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_git_branch_becomes_a_profile_that_depends_on_it() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let tests = json!([{"name": "os", "git": "https://example.org/os.git", "branch": "next"}]);
     let cases = verify(&bench, json!({"inspec_tests": tests}))
         .await
@@ -238,8 +243,9 @@ async fn a_git_branch_becomes_a_profile_that_depends_on_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn reporters_have_the_platform_and_the_suite_in_their_paths() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("test/integration/web/a_test.rb", "");
     let reporter = json!(["cli", "junit:out/%{platform}_%{suite}.xml", "json:own.json"]);
     let cases = verify(&bench, json!({"reporter": reporter})).await.unwrap();
@@ -249,8 +255,9 @@ async fn reporters_have_the_platform_and_the_suite_in_their_paths() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn what_keeps_inspec_from_testing_is_reported() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("test/integration/web/a_test.rb", "");
     let error = verify(&bench, json!({"chef_license": "no"}))
         .await
@@ -284,9 +291,10 @@ async fn what_keeps_inspec_from_testing_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_dependency_counts_from_the_project_or_from_the_profile() {
     for path in ["test/integration/common", "../common"] {
-        let Some(bench) = bench() else { return };
+        let bench = bench();
         let metadata = format!("name: web\ndepends:\n- name: common\n  path: {path}\n");
         let bench = bench
             .file("test/integration/common/inspec.yml", "name: common\n")
@@ -297,8 +305,9 @@ async fn a_dependency_counts_from_the_project_or_from_the_profile() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_profile_that_does_not_load_is_a_failed_case_beside_the_others() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("good/a.rb", "").file("broken/a.rb", "");
     let settings = json!({"inspec_tests": ["good", "broken"]});
     let cases = verify(&bench, settings).await.unwrap();
@@ -307,8 +316,9 @@ async fn a_profile_that_does_not_load_is_a_failed_case_beside_the_others() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_git_repository_needs_no_suffix() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("repository/HEAD", "");
     let tests = json!([{"git": format!("file://{}", bench.path("repository"))}]);
     let cases = verify(&bench, json!({"inspec_tests": tests})).await;
@@ -316,8 +326,9 @@ async fn a_git_repository_needs_no_suffix() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_profile_runs_once_under_any_spelling_and_gets_small_numbers() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("test/integration/web/a.rb", "");
     let tests = ["./test/integration/web/", "test/../test/integration/web"];
     let settings = json!({"inspec_tests": tests, "inputs": {"small": 1e-7}});
@@ -327,8 +338,9 @@ async fn a_profile_runs_once_under_any_spelling_and_gets_small_numbers() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn basic_authentication_of_winrm_takes_effect() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("test/integration/web/a.rb", "");
     let winrm = WinrmTarget {
         basic: true,
@@ -340,8 +352,9 @@ async fn basic_authentication_of_winrm_takes_effect() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn suite_name_selects_the_tests_of_another_suite() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file("test/integration/web/a.rb", "")
         .file("test/integration/common/a.rb", "");

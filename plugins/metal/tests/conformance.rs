@@ -7,15 +7,14 @@ use std::process::Command;
 use banquet_metal::Metal;
 use banquet_sdk_testing::{self as conformance, Subject};
 use banquet_ssh::Ssh;
-use banquet_test_kit::needs;
+use banquet_test_kit::require;
 use banquet_test_kit::stand_ins::lab;
 use serde_json::json;
 
 #[tokio::test]
+#[ignore = "needs metal"]
 async fn driver_conforms() {
-    if !needs("metal") {
-        return;
-    }
+    require("metal");
     let Ok(fingerprint) = std::env::var("BMC_FINGERPRINT") else {
         // The driver runs in this process, which must be in the lab's network.
         let mut again = Command::new(lab::fixture().join("lab/run"));
@@ -24,7 +23,7 @@ async fn driver_conforms() {
             .arg(std::env::current_exe().unwrap());
         return assert!(
             again
-                .args(["driver_conforms", "--nocapture"])
+                .args(["driver_conforms", "--include-ignored", "--nocapture"])
                 .status()
                 .unwrap()
                 .success()

@@ -306,11 +306,9 @@ async fn a_host_whose_command_fails_is_still_noted_as_off() {
     );
 }
 
+#[cfg_attr(not(target_os = "linux"), ignore = "needs the boot id of Linux")]
 #[tokio::test]
 async fn the_workstation_is_never_rebooted() {
-    if !Path::new("/proc/sys/kernel/random/boot_id").exists() {
-        return;
-    }
     let root = TempDir::new().unwrap();
     let cx = context(&root, "one", json!({"host": "a"}));
     let mut state = State::in_memory();

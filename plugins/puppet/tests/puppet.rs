@@ -20,10 +20,9 @@ const METADATA: &str = r#"{"name": "me-own", "version": "1.0.0", "author": "me",
     "summary": "own", "source": "none", "dependencies": []}"#;
 
 #[tokio::test]
+#[ignore = "needs docker-puppet"]
 async fn it_conforms() {
-    let Some(machine) = Machine::of("puppet").await else {
-        return;
-    };
+    let machine = Machine::of("puppet").await;
     let machine = machine
         .file("manifests/good.pp", "file { '/srv/made': content => 'x' }")
         .file("manifests/bad.pp", "fail('no')");
@@ -39,10 +38,9 @@ async fn it_conforms() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-puppet"]
 async fn modules_hiera_and_facts_of_all_kinds_arrive() {
-    let Some(machine) = Machine::of("puppet").await else {
-        return;
-    };
+    let machine = Machine::of("puppet").await;
     let machine = machine
         .file("metadata.json", METADATA)
         .file("manifests/init.pp", "class own { $said = 'own' }")
@@ -87,10 +85,9 @@ async fn modules_hiera_and_facts_of_all_kinds_arrive() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-puppet"]
 async fn failures_are_reported_in_puppets_words() {
-    let Some(machine) = Machine::of("puppet").await else {
-        return;
-    };
+    let machine = Machine::of("puppet").await;
     let machine = machine
         .file("manifests/syntax.pp", "file { '/srv/made'")
         .file(
@@ -124,10 +121,9 @@ async fn failures_are_reported_in_puppets_words() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-puppet"]
 async fn an_environment_is_made_and_commands_run_around() {
-    let Some(machine) = Machine::of("puppet").await else {
-        return;
-    };
+    let machine = Machine::of("puppet").await;
     let machine = machine
         .file(
             "manifests/site.pp",
@@ -145,10 +141,9 @@ async fn an_environment_is_made_and_commands_run_around() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-puppet"]
 async fn a_missing_puppet_or_manifest_is_reported() {
-    let Some(machine) = Machine::of("puppet").await else {
-        return;
-    };
+    let machine = Machine::of("puppet").await;
     let error = machine.converge(&Puppet, own(json!({}))).await.unwrap_err();
     assert_eq!(error.key.as_deref(), Some("/manifests_path"));
     let machine = machine.file("manifests/site.pp", "");
@@ -177,20 +172,16 @@ async fn a_missing_puppet_or_manifest_is_reported() {
 
 /// Both programs of the workstation download a module from a repository.
 #[tokio::test]
+#[ignore = "needs git, r10k, librarian-puppet, docker-puppet"]
 async fn modules_of_a_puppetfile_are_downloaded() {
     let here = |program: &str| match banquet_sdk_tools::tool::on_path(program) {
         Some(_) => Ok(()),
         None => Err(format!("no {program} on the PATH")),
     };
-    if !["git", "r10k", "librarian-puppet"]
-        .iter()
-        .all(|program| conformance::requires(program, here(program)))
-    {
-        return;
+    for program in ["git", "r10k", "librarian-puppet"] {
+        banquet_test_kit::require_with(program, here(program));
     }
-    let Some(machine) = Machine::of("puppet").await else {
-        return;
-    };
+    let machine = Machine::of("puppet").await;
     let repository = machine.root().join("far");
     let puppetfile = format!("mod 'far', :git => 'file://{}'\n", repository.display());
     let machine = machine
@@ -227,10 +218,9 @@ async fn modules_of_a_puppetfile_are_downloaded() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-puppet"]
 async fn specs_and_nested_directories_of_modules_arrive() {
-    let Some(machine) = Machine::of("puppet").await else {
-        return;
-    };
+    let machine = Machine::of("puppet").await;
     let machine = machine
         .file("modules/web/manifests/pkg/apt.pp", "")
         .file("modules/web/pkg/old.tar", "")

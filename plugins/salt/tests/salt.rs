@@ -17,10 +17,9 @@ fn state(name: &str) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-salt"]
 async fn it_conforms() {
-    let Some(machine) = Machine::of("salt").await else {
-        return;
-    };
+    let machine = Machine::of("salt").await;
     let machine = machine
         .file(
             "web/good.sls",
@@ -39,10 +38,9 @@ async fn it_conforms() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-salt"]
 async fn pillars_grains_and_settings_of_the_minion_arrive() {
-    let Some(machine) = Machine::of("salt").await else {
-        return;
-    };
+    let machine = Machine::of("salt").await;
     let machine = machine
         .file("example", "size: big\n")
         .file("drop.conf", "test.said: dropped\n")
@@ -86,10 +84,9 @@ async fn pillars_grains_and_settings_of_the_minion_arrive() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-salt"]
 async fn failures_are_reported_in_salts_words() {
-    let Some(machine) = Machine::of("salt").await else {
-        return;
-    };
+    let machine = Machine::of("salt").await;
     let machine = machine
         .file(
             "web/fails.sls",
@@ -124,10 +121,9 @@ async fn failures_are_reported_in_salts_words() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-salt"]
 async fn a_missing_salt_and_another_version_are_reported() {
-    let Some(machine) = Machine::of("salt").await else {
-        return;
-    };
+    let machine = Machine::of("salt").await;
     let machine = machine.file("web/init.sls", "one:\n  test.nop\n");
     let with = |key: &str, value: Value| {
         let mut values = state("web");
@@ -163,10 +159,9 @@ async fn a_missing_salt_and_another_version_are_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-salt"]
 async fn a_fetched_formula_joins_the_projects_states_of_its_name() {
-    let Some(machine) = Machine::of("salt").await else {
-        return;
-    };
+    let machine = Machine::of("salt").await;
     let machine = machine
         .file("states/apache/own.sls", "own:\n  test.nop\n")
         .file("states/apache/both.sls", "project:\n  test.nop\n");
@@ -189,10 +184,9 @@ async fn a_fetched_formula_joins_the_projects_states_of_its_name() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-salt"]
 async fn commands_run_before_and_a_failure_of_theirs_is_one() {
-    let Some(machine) = Machine::of("salt").await else {
-        return;
-    };
+    let machine = Machine::of("salt").await;
     let machine = machine.file("web/init.sls", "one:\n  test.nop\n");
     let mut values = state("web");
     values["cache_commands"] = json!(["echo x > fetched"]);
@@ -211,10 +205,9 @@ async fn commands_run_before_and_a_failure_of_theirs_is_one() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker-salt"]
 async fn cache_commands_run_before_and_after_staging() {
-    let Some(machine) = Machine::of("salt").await else {
-        return;
-    };
+    let machine = Machine::of("salt").await;
     let mut values = state("web");
     values["run_salt_call"] = json!(false);
     values["cache_commands"] = json!([

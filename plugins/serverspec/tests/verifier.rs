@@ -12,8 +12,7 @@ const SPEC: &str = "require 'spec_helper'\n\
     xit 'is later' do\n  end\nend\n";
 const HELPER: &str = "require 'serverspec'\nset :backend, :exec\n";
 
-/// None where the tool is missing here.
-fn bench() -> Option<Bench> {
+fn bench() -> Bench {
     let found = std::process::Command::new("ruby")
         .args(["-e", "require 'serverspec'"])
         .output();
@@ -22,13 +21,14 @@ fn bench() -> Option<Bench> {
         Ok(output) => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
         Err(error) => Err(error.to_string()),
     };
-    conformance::requires("serverspec", found)
-        .then(|| Bench::new(Serverspec::default(), transport::Exec))
+    banquet_test_kit::require_with("serverspec", found);
+    Bench::new(Serverspec::default(), transport::Exec)
 }
 
 #[tokio::test]
+#[ignore = "needs serverspec"]
 async fn it_conforms() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file("good_spec.rb", "describe(1) { it('is one') { } }\n")
         .file(
@@ -53,8 +53,9 @@ async fn it_conforms() {
 }
 
 #[tokio::test]
+#[ignore = "needs serverspec"]
 async fn tests_of_the_suite_are_sent_and_reported_one_by_one() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file("test/integration/web/serverspec/a_spec.rb", SPEC)
         .file(
@@ -83,8 +84,9 @@ async fn tests_of_the_suite_are_sent_and_reported_one_by_one() {
 }
 
 #[tokio::test]
+#[ignore = "needs serverspec"]
 async fn a_workstation_is_informed_where_the_instance_is() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file(
         "test/integration/web/serverspec/a_spec.rb",
         "describe(ENV.values_at('KITCHEN_HOSTNAME', 'KITCHEN_SUITE').join(' ')) { it { } }\n",
@@ -101,8 +103,9 @@ async fn a_workstation_is_informed_where_the_instance_is() {
 }
 
 #[tokio::test]
+#[ignore = "needs serverspec"]
 async fn the_workstation_looks_in_the_default_path() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let test = "require 'shared_helper'\ndescribe(COLOR) { it('is known') { } }\n";
     let bench = bench
         .file("specs/shared_helper.rb", "COLOR = 'red'\n")
@@ -119,8 +122,9 @@ async fn the_workstation_looks_in_the_default_path() {
 }
 
 #[tokio::test]
+#[ignore = "needs serverspec"]
 async fn a_command_of_ones_own_is_read_too() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("a_spec.rb", "describe(1) { it('is one') { } }\n");
     for remote_exec in [true, false] {
         let own = |command: String| {
@@ -139,8 +143,9 @@ async fn a_command_of_ones_own_is_read_too() {
 }
 
 #[tokio::test]
+#[ignore = "needs serverspec"]
 async fn a_file_that_cannot_be_loaded_is_a_failed_case() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file(
         "test/integration/web/serverspec/a_spec.rb",
         "require 'no/such/thing'\n",
@@ -155,8 +160,9 @@ async fn a_file_that_cannot_be_loaded_is_a_failed_case() {
 }
 
 #[tokio::test]
+#[ignore = "needs serverspec"]
 async fn no_tests_are_no_cases() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     for remote_exec in [true, false] {
         assert_eq!(
             bench
@@ -174,8 +180,9 @@ async fn no_tests_are_no_cases() {
 }
 
 #[tokio::test]
+#[ignore = "needs serverspec"]
 async fn a_tool_that_is_missing_is_named() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file("test/integration/web/serverspec/a_spec.rb", "");
     for (remote_exec, place) in [(true, "the instance"), (false, "the workstation")] {
         let values = json!({"rspec_path": "/no/such", "remote_exec": remote_exec});

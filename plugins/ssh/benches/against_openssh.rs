@@ -14,7 +14,10 @@ use banquet_test_kit::stand_ins::sshd::{Sshd, context, user};
 const ROUNDS: usize = 5;
 
 fn main() {
-    let Some(sshd) = Sshd::start() else { return };
+    if !banquet_sdk_testing::requires("sshd", banquet_test_kit::stand_ins::sshd::check_programs()) {
+        return;
+    }
+    let sshd = Sshd::start();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let kept = runtime.block_on(all(&sshd));
     assert!(kept, "a promise is not kept");

@@ -12,15 +12,15 @@ use serde_json::{Value, json};
 
 const TESTS: &str = "test/integration/web/testinfra";
 
-/// None where the tool is missing here.
-fn bench() -> Option<Bench> {
+fn bench() -> Bench {
     let found = std::process::Command::new("pytest").arg("--help").output();
     let found = match found {
         Ok(help) if String::from_utf8_lossy(&help.stdout).contains("--ssh-identity-file") => Ok(()),
         Ok(_) => Err("pytest has no plugin testinfra".to_owned()),
         Err(error) => Err(error.to_string()),
     };
-    conformance::requires("testinfra", found).then(|| Bench::new(Testinfra, transport::Exec))
+    banquet_test_kit::require_with("testinfra", found);
+    Bench::new(Testinfra, transport::Exec)
 }
 
 /// The instance `web` and its peer `db` are the workstation.
@@ -38,8 +38,9 @@ async fn verify(bench: &Bench, values: Value) -> Result<Vec<TestCase>> {
 }
 
 #[tokio::test]
+#[ignore = "needs testinfra"]
 async fn it_conforms() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file(
             "good/test_a.py",
@@ -62,8 +63,9 @@ async fn it_conforms() {
 }
 
 #[tokio::test]
+#[ignore = "needs testinfra"]
 async fn tests_are_cases_on_the_workstation_and_on_the_instance() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file(
         &format!("{TESTS}/test_web.py"),
         "import os, pytest\n\
@@ -103,8 +105,9 @@ async fn tests_are_cases_on_the_workstation_and_on_the_instance() {
 }
 
 #[tokio::test]
+#[ignore = "needs testinfra"]
 async fn modules_name_machines_and_tests_have_their_peers() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench
         .file(
             &format!("{TESTS}/test_named.py"),
@@ -133,8 +136,9 @@ async fn modules_name_machines_and_tests_have_their_peers() {
 }
 
 #[tokio::test]
+#[ignore = "needs testinfra"]
 async fn a_machine_that_is_out_of_reach_is_a_config_error_with_a_way_out() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file(&format!("{TESTS}/test_a.py"), "def test_a(host): pass\n");
     let error = bench.verify(json!({})).await.unwrap_err();
     assert_eq!(error.key.as_deref(), Some("/hosts"));
@@ -146,8 +150,9 @@ async fn a_machine_that_is_out_of_reach_is_a_config_error_with_a_way_out() {
 }
 
 #[tokio::test]
+#[ignore = "needs testinfra"]
 async fn a_file_that_python_does_not_understand_is_a_failed_case() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file(&format!("{TESTS}/test_a.py"), "def test_a(:\n");
     let cases = verify(&bench, json!({})).await.unwrap();
     assert!(results(&cases)[0].starts_with('-'), "{cases:?}");
@@ -158,16 +163,18 @@ async fn a_file_that_python_does_not_understand_is_a_failed_case() {
 }
 
 #[tokio::test]
+#[ignore = "needs testinfra"]
 async fn no_tests_are_no_cases() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     assert_eq!(verify(&bench, json!({})).await.unwrap(), []);
     let bench = bench.file(&format!("{TESTS}/test_a.py"), "VALUE = 1\n");
     assert_eq!(verify(&bench, json!({})).await.unwrap(), []);
 }
 
 #[tokio::test]
+#[ignore = "needs testinfra"]
 async fn wrong_arguments_are_no_verdict() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file(&format!("{TESTS}/test_a.py"), "def test_a(): pass\n");
     let error = verify(&bench, json!({"extra_flags": "--no-such-option"}))
         .await
@@ -177,8 +184,9 @@ async fn wrong_arguments_are_no_verdict() {
 }
 
 #[tokio::test]
+#[ignore = "needs testinfra"]
 async fn a_tool_that_is_missing_is_named() {
-    let Some(bench) = bench() else { return };
+    let bench = bench();
     let bench = bench.file(&format!("{TESTS}/test_a.py"), "");
     for (remote_exec, place) in [(true, "the instance"), (false, "the workstation")] {
         let values = json!({"pytest": "no-such-pytest -v", "remote_exec": remote_exec});

@@ -180,14 +180,9 @@ fn hostile_names_and_output_harm_no_form() {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn junit_is_what_jenkins_takes() {
-    let found = std::process::Command::new("xmllint")
-        .arg("--version")
-        .output();
-    let found = found.map(drop).map_err(|error| format!("xmllint: {error}"));
-    if !banquet_sdk_testing::requires("xmllint", found) {
-        return;
-    }
+    banquet_test_kit::require("xmllint");
     let mut killed = cluster();
     killed.events.truncate(killed.events.len() - 4);
     for sample in [

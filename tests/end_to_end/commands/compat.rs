@@ -1,6 +1,6 @@
 //! Commands that Test Kitchen has and that need no machine, and those for projects written for it.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const FAULTY: &str = "\
 driver:
@@ -385,10 +385,9 @@ fn pipelines_that_go_through_suites_by_hand_are_found() {
 }
 
 #[test]
+#[ignore = "needs rake"]
 fn rake_tasks_have_the_names_of_test_kitchens() {
-    if !needs("rake") {
-        return;
-    }
+    require("rake");
     let project = Project::new()
         .file("kitchen.yml", SHOP)
         .file("Rakefile", "");
@@ -452,11 +451,9 @@ fn debug_reaches_plugins_and_the_environment_sets_levels_and_logs() {
         );
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_new_cluster_passes_at_once() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = Project::new();
     let init = || project.kitchen("init --cluster").succeeds();
     init().prints("Run `kitchen test`");

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use banquet_test_kit::{Project, needs};
+use banquet_test_kit::{Project, ignore_without, require};
 
 const EXPECTED_SYSTEM_CALLS: u64 = 2_500;
 const EXPECTED_ALLOCATIONS: u64 = 68_000;
@@ -98,15 +98,14 @@ fn assert_count(what: &str, expected: u64, count: fn() -> u64) {
 }
 
 #[test]
+#[ignore = "needs strace"]
 fn system_calls_have_not_grown() {
-    if needs("strace") {
-        assert_count("system calls", EXPECTED_SYSTEM_CALLS, count_system_calls);
-    }
+    require("strace");
+    assert_count("system calls", EXPECTED_SYSTEM_CALLS, count_system_calls);
 }
 
+#[ignore_without("memusage")]
 #[test]
 fn allocations_have_not_grown() {
-    if needs("memusage") {
-        assert_count("allocations", EXPECTED_ALLOCATIONS, count_allocations);
-    }
+    assert_count("allocations", EXPECTED_ALLOCATIONS, count_allocations);
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 use regex::Regex;
 use serde_json::Value;
 
@@ -142,9 +142,7 @@ fn whole(block: &Block) -> Result<String, String> {
 
 /// The problems of `config`, with the Compose files that the examples name.
 fn compose_problems(config: &str) -> Vec<String> {
-    if !needs("compose") {
-        return Vec::new();
-    }
+    require("compose");
     Project::copy_of("fixtures/compose")
         .file("kitchen.yml", config)
         .file(
@@ -156,6 +154,7 @@ fn compose_problems(config: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn every_block_of_yaml_is_valid() {
     let mut checked = 0;
     let mut wrong = Vec::new();
@@ -275,11 +274,9 @@ fn every_block_says_what_it_is() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn the_example_of_changes_works_as_it_stands() {
-    if !needs("sandbox") {
-        return;
-    }
     let blocks = split(&text(Path::new("plugins/shell/README.md"))).0;
     let script = blocks.iter().find(|block| block.info == "bash");
     let steps = "converge web, {step: converge web, idempotent: true}, {step: exec web, command: cat /srv/page}";
@@ -299,10 +296,11 @@ fn the_example_of_changes_works_as_it_stands() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_readme_example_finds_its_bug_and_passes_with_the_fix() {
-    if !needs("sandbox") || !needs("user-sandbox") || !needs("python3") {
-        return;
-    }
+    require("sandbox");
+    require("user-sandbox");
+    require("python3");
     let (blocks, prose) = split(&text(Path::new("README.md")));
     let first = |info: &str| blocks.iter().find(|block| block.info == info).expect(info);
     let example = &first("yaml").text;

@@ -3,13 +3,11 @@
 
 use std::path::Path;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
+#[ignore_without("sandbox")]
 #[test]
 fn the_first_command_passes_on_the_embedded_driver() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = Project::copy_of("fixtures/hello-db");
     project
         .kitchen("test --gate")
@@ -43,11 +41,9 @@ fn doctor_says_which_instances_it_leaves_out() {
     all.prints("verifier of 2 instances.").prints_no("--all");
 }
 
+#[ignore_without("sandbox", "user-sandbox")]
 #[test]
 fn the_first_command_passes_for_an_ordinary_user() {
-    if !needs("sandbox") || !needs("user-sandbox") {
-        return;
-    }
     let project = Project::copy_of("fixtures/hello-db").as_ordinary_user();
     project
         .kitchen("test")
@@ -61,10 +57,9 @@ fn the_first_command_passes_for_an_ordinary_user() {
 }
 
 #[test]
+#[ignore = "needs docker-redis"]
 fn the_same_passes_on_docker_with_redis() {
-    if !needs("docker-redis") {
-        return;
-    }
+    require("docker-redis");
     let project = Project::copy_of("fixtures/hello-redis");
     let beside = Project::copy_of("fixtures/hello-db");
     let text = project.read("kitchen.yml");
@@ -79,10 +74,9 @@ fn the_same_passes_on_docker_with_redis() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn members_live_from_one_command_to_the_next() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
     project.kitchen("create").succeeds();
     assert!(
@@ -104,10 +98,9 @@ fn members_live_from_one_command_to_the_next() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn copies_of_one_job_do_not_touch_each_other() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let jobs: Vec<Project> = (0..3)
         .map(|_| Project::copy_of("fixtures/hello-db"))
         .collect();

@@ -4,7 +4,7 @@
 use rand::seq::SliceRandom;
 
 use crate::commands::snapshots::DOCKER;
-use crate::support::{Project, ask_docker, needs};
+use crate::support::{Project, ask_docker, ignore_without, require};
 
 /// Each step adds a line to `/log`, so the last one sees whether any was lost or done twice.
 const CHAIN: &str = r#"
@@ -106,17 +106,17 @@ fn each_change_runs_the_right_steps(mut project: Project) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_change_runs_the_right_steps_on_sandboxes() {
-    if needs("sandbox") {
-        each_change_runs_the_right_steps(chain("sandbox"));
-    }
+    require("sandbox");
+    each_change_runs_the_right_steps(chain("sandbox"));
 }
 
 #[test]
+#[ignore = "needs docker, docker-redis"]
 fn each_change_runs_the_right_steps_on_docker() {
-    if !needs("docker") || !needs("docker-redis") {
-        return;
-    }
+    require("docker");
+    require("docker-redis");
     let image = format!("banquet/reuse:{}", banquet_sdk_testing::unique());
     ask_docker(&["tag", "banquet/busybox:1", &image]);
     let project =
@@ -128,10 +128,9 @@ fn each_change_runs_the_right_steps_on_docker() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn plan_and_reports_say_what_is_reused_and_why_not() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let project = chain("sandbox");
     project
         .kitchen("plan --reuse")
@@ -175,10 +174,9 @@ fn single(top: &str, steps: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_cannot_be_known_to_be_valid_runs_again() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     for (top, second, first) in [
         ("", "converge a", 4),
         ("", "{step: converge a, reuse: false}", 2),
@@ -239,10 +237,9 @@ fn without_snapshots_only_untouched_living_machines_are_reused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_that_a_restore_does_not_bring_back_is_converged_again() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
     assert_eq!([first_run(&project, ""), first_run(&project, "")], [1, 6]);
     project.write(
@@ -260,6 +257,7 @@ fn a_service_that_a_restore_does_not_bring_back_is_converged_again() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn start_does_not_hide_a_service_that_the_converge_forgot() {
     let config = "driver: DRIVER\nprovisioner: {name: shell}\nplatforms: [{name: p}]\n\
         verifier: {name: shell, remote_exec: true, command: test -e /pid}\n\
@@ -268,9 +266,7 @@ fn start_does_not_hide_a_service_that_the_converge_forgot() {
     let install = "echo 'tail -f /dev/null >/dev/null 2>&1 & echo $! >/pid; \
         until grep -q tail /proc/$!/comm; do :; done' >/start\n";
     for (need, driver) in [("sandbox", "sandbox"), ("docker", DOCKER)] {
-        if !needs(need) {
-            continue;
-        }
+        require(need);
         let project = Project::new()
             .file("kitchen.yml", &config.replace("DRIVER", driver))
             .file("bootstrap.sh", install);
@@ -293,10 +289,10 @@ fn start_does_not_hide_a_service_that_the_converge_forgot() {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn what_a_restore_loses_does_not_turn_a_failure_into_a_pass() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     // It returns when its process has its name.
     let daemon = "tail -f /dev/null >/dev/null 2>&1 & until grep -q tail /proc/$!/comm; do :; done";
     for (converge, is_there, warning) in [
@@ -337,11 +333,9 @@ fn what_a_restore_loses_does_not_turn_a_failure_into_a_pass() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn an_instance_outside_of_clusters_is_reused_as_the_file_says() {
-    if !needs("sandbox") {
-        return;
-    }
     let config = "reuse: true\ndriver: sandbox\nprovisioner: {name: shell, command: touch /made}\n\
         verifier: {name: shell, remote_exec: true, command: rm /made}\nplatforms: [{name: p}]\nsuites: [{name: a}]";
     let project = Project::new().file("kitchen.yml", config);
@@ -381,11 +375,9 @@ fn failed_runs_only_the_verify_that_failed() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_build_runs_again_when_its_old_source_comes_back() {
-    if !needs("sandbox") {
-        return;
-    }
     let config = "driver: sandbox\nplatforms: [{name: p}]\nsuites: [{name: a}]\n\
                   verifier: {name: shell, command: grep good out}\n\
                   multisuites: [{name: c, steps: [{step: run, command: sh build *.c, reads: []}, verify a]}]";

@@ -1,8 +1,6 @@
 //! What shells, editors and build servers ask of the command.
 
-use std::process::Command;
-
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without};
 
 const CLUSTERS: &str = "\
 driver: {name: dummy}
@@ -32,14 +30,14 @@ fn offered(project: &Project, words: &str) -> Vec<String> {
     let path = std::env::var("PATH").unwrap_or_default();
     let ask = r#"source completions.bash; eval "COMP_WORDS=($WORDS)"; COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); COMP_TYPE=9
         _clap_complete_kitchen kitchen "${COMP_WORDS[$COMP_CWORD]}"; printf '%s\n' "${COMPREPLY[@]}""#;
-    let output = Command::new("bash")
+    let output = project
+        .other_command("bash")
         .args(["-c", ask])
         .env("WORDS", words)
         .env(
             "PATH",
             format!("{}:{path}", bin.parent().expect("a directory").display()),
         )
-        .current_dir(project.path())
         .output()
         .expect("bash runs");
     let text = String::from_utf8_lossy(&output.stdout);
@@ -192,11 +190,9 @@ fn a_program_reads_a_run_as_lines_of_json() {
     verbose.prints("D      late_gossip of");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn an_editor_is_informed_of_the_keys_of_plugins() {
-    if !needs("sandbox") {
-        return;
-    }
     let schema = Project::new().kitchen("schema").succeeds().out;
     let schema: serde_json::Value = serde_json::from_str(&schema).expect("JSON");
     assert!(

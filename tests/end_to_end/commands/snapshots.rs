@@ -1,7 +1,7 @@
 //! Snapshots, and `start` and `ready` of a suite.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ask_docker, needs, project_id};
+use crate::support::{Project, ask_docker, ignore_without, project_id, require};
 
 pub const DOCKER: &str = "{name: docker, image: 'banquet/busybox:1', pull: never}";
 
@@ -70,28 +70,28 @@ fn disks_come_back(project: &Project, other: &Project) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sandboxes_come_back_also_in_another_project() {
-    if needs("sandbox") && needs("user-sandbox") {
-        let new = || pair("sandbox", "", "");
-        disks_come_back(&new(), &new());
-        disks_come_back(&new().as_ordinary_user(), &new().as_ordinary_user());
-    }
+    require("sandbox");
+    require("user-sandbox");
+    let new = || pair("sandbox", "", "");
+    disks_come_back(&new(), &new());
+    disks_come_back(&new().as_ordinary_user(), &new().as_ordinary_user());
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn containers_come_back_also_in_another_project() {
-    if needs("docker") {
-        let project = pair(DOCKER, "", "");
-        disks_come_back(&project, &pair(DOCKER, "", ""));
-        assert_eq!(images(&project), [""; 0]);
-    }
+    require("docker");
+    let project = pair(DOCKER, "", "");
+    disks_come_back(&project, &pair(DOCKER, "", ""));
+    assert_eq!(images(&project), [""; 0]);
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_second_restore_keeps_the_network_and_the_addresses() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = pair(DOCKER, "", "{step: exec a, command: 'true'}");
     let label = format!("label=org.banquet.project={}", project_id(project.path()));
     let networks = || ask_docker(&["network", "ls", "-q", "--filter", &label]);
@@ -111,10 +111,9 @@ fn a_second_restore_keeps_the_network_and_the_addresses() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_lost_image_leaves_the_machines_alone_and_gc_finds_images_without_a_snapshot() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = pair(DOCKER, "", "snapshot one");
     project.kitchen("test -d never").succeeds();
     ask_docker(&["rmi", &images(&project)[0]]);
@@ -129,10 +128,9 @@ fn a_lost_image_leaves_the_machines_alone_and_gc_finds_images_without_a_snapshot
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_volume_is_refused_and_the_members_go_on() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = pair(DOCKER, "driver: {volume: /data}", "snapshot one");
     project
         .kitchen("test")
@@ -143,10 +141,9 @@ fn a_volume_is_refused_and_the_members_go_on() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn start_runs_once_after_each_later_power_on_and_ready_is_awaited() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let keys = "start: ['echo >>/starts', '(sleep 0.2; touch /run/up) &'], ready: {file: /run/up}";
     let count =
         |n| format!("{{step: exec a, command: 'test -e /run/up && test $(wc -l </starts) = {n}'}}");
@@ -194,11 +191,9 @@ fn what_cannot_work_is_refused_before_anything_runs() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_snapshot_that_does_not_fit_any_more_is_refused() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = pair("sandbox", "", "snapshot one");
     project.kitchen("test").succeeds();
     let config = project.read("kitchen.yml");
@@ -228,11 +223,9 @@ fn a_snapshot_that_does_not_fit_any_more_is_refused() {
     project.kitchen("snapshot load kitchen.yml").exits(3);
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn limits_remove_the_oldest_but_not_under_another_run() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = pair("sandbox\nsnapshots: {keep: 2}", "", "sleep 600s");
     for arguments in [
         "create",
@@ -255,11 +248,9 @@ fn limits_remove_the_oldest_but_not_under_another_run() {
     project.kitchen("snapshot list --json").prints("[]");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn destroy_waits_for_the_lock_of_snapshots_too() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = pair("sandbox", "", "snapshot one");
     project.kitchen("test").succeeds();
     // Only the snapshots have the old name now.
@@ -276,11 +267,9 @@ fn destroy_waits_for_the_lock_of_snapshots_too() {
         .complains("Removed snapshot one");
 }
 
+#[ignore_without("root", "sandbox")]
 #[test]
 fn a_full_disk_keeps_the_snapshot_from_before() {
-    if !needs("root") || !needs("sandbox") {
-        return;
-    }
     let script = r#"mkdir -p .kitchen/snapshots; mount -t tmpfs -o size=1g none .kitchen/snapshots
         "$0" create; "$0" snapshot create one
         # The size of the first snapshot depends on the workstation.
@@ -289,9 +278,9 @@ fn a_full_disk_keeps_the_snapshot_from_before() {
         "$0" snapshot create one 2>&1 | grep -i 'no space'
         "$0" restore one; "$0" exec -c 'test ! -e /large'"#;
     let project = pair("sandbox", "", "");
-    let ran = std::process::Command::new("unshare")
+    let ran = project
+        .other_command("unshare")
         .args(["-m", "sh", "-ec", script, env!("CARGO_BIN_EXE_kitchen")])
-        .current_dir(project.path())
         .output()
         .unwrap();
     assert!(ran.status.success(), "{ran:?}");

@@ -1,7 +1,7 @@
 //! Commands on a real terminal: the prompt of the console, logging in, ctrl-C under the live view.
 #![cfg(unix)]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const TWO: &str = "\
 driver: exec
@@ -11,11 +11,9 @@ platforms: [{name: a}]
 suites: [{name: db}, {name: web}]
 ";
 
+#[ignore_without("terminal")]
 #[test]
 fn the_console_edits_completes_and_remembers_lines() {
-    if !needs("terminal") {
-        return;
-    }
     let project = Project::new().file("kitchen.yml", TWO);
     let ended = project
         .terminal("console")
@@ -50,11 +48,9 @@ fn the_console_edits_completes_and_remembers_lines() {
     assert_eq!(again.code, Some(0), "{}", again.transcript());
 }
 
+#[ignore_without("terminal")]
 #[test]
 fn login_gives_the_terminal_to_the_shell_and_its_exit_code_back() {
-    if !needs("terminal") {
-        return;
-    }
     let project = Project::new().file("kitchen.yml", TWO);
     project
         .kitchen("login web-a")
@@ -75,11 +71,9 @@ fn login_gives_the_terminal_to_the_shell_and_its_exit_code_back() {
     assert_eq!(ended.code, Some(7), "{}", ended.transcript());
 }
 
+#[ignore_without("terminal")]
 #[test]
 fn ctrl_c_leaves_no_line_of_the_live_view_behind() {
-    if !needs("terminal") {
-        return;
-    }
     let project = Project::new().file(
         "kitchen.yml",
         "driver: dummy\ntransport: dummy\nverifier: dummy\n\
@@ -132,10 +126,9 @@ fn moment(out: &str, columns: u16, texts: &[&str]) -> Option<Vec<String>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_live_view_shows_faults_and_heartbeats_on_wide_and_narrow_terminals() {
-    if !needs("terminal") {
-        return;
-    }
+    require("terminal");
     for (columns, figures, member) in [
         (100, " sent, 0 lost, ", "  database  converging  "),
         (40, "  0/", "  database  converging  "),
@@ -166,11 +159,9 @@ fn the_live_view_shows_faults_and_heartbeats_on_wide_and_narrow_terminals() {
     }
 }
 
+#[ignore_without("terminal")]
 #[test]
 fn terminals_that_can_only_print_and_pipes_get_no_sequences() {
-    if !needs("terminal") {
-        return;
-    }
     let project = || Project::new().file("kitchen.yml", TWO);
     let dumb = project().env("TERM", "dumb");
     let shown = dumb.terminal("converge -c").wait().succeeds().out;
@@ -214,15 +205,15 @@ fn log_in(driver: &str) {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn login_opens_a_shell_on_a_container() {
-    if needs("terminal") && needs("docker") {
-        log_in("{name: docker, image: 'banquet/busybox:1', pull: never}");
-    }
+    require("terminal");
+    require("docker");
+    log_in("{name: docker, image: 'banquet/busybox:1', pull: never}");
 }
 
+#[ignore_without("terminal", "sandbox")]
 #[test]
 fn login_opens_a_shell_on_a_sandbox() {
-    if needs("terminal") && needs("sandbox") {
-        log_in("sandbox");
-    }
+    log_in("sandbox");
 }

@@ -1,7 +1,7 @@
 //! `kitchen watch` tests again after a change, and only what the change concerns.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const PASSED: &str = "Watch: passed";
 const FAILED: &str = "Watch: failed";
@@ -15,10 +15,9 @@ fn project() -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn hello_db_is_converged_again_only_for_a_change_of_its_converge() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
     let append = |path, text| project.write(path, &(project.read(path) + text));
     let ran = project
@@ -41,11 +40,10 @@ fn hello_db_is_converged_again_only_for_a_change_of_its_converge() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn it_outlasts_a_vanished_directory_and_a_broken_configuration() {
-    for arguments in ["watch", "watch --poll"]
-        .into_iter()
-        .filter(|_| needs("sandbox"))
-    {
+    require("sandbox");
+    for arguments in ["watch", "watch --poll"] {
         let project = project();
         let config = project.read("kitchen.yml");
         project
@@ -66,11 +64,10 @@ fn it_outlasts_a_vanished_directory_and_a_broken_configuration() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_change_cancels_what_it_has_made_pointless() {
-    for file in ["bootstrap.sh", "checks/a"]
-        .into_iter()
-        .filter(|_| needs("sandbox"))
-    {
+    require("sandbox");
+    for file in ["bootstrap.sh", "checks/a"] {
         let project = project().file(file, "echo under way; sleep 600");
         project
             .start("watch")
@@ -83,11 +80,9 @@ fn a_change_cancels_what_it_has_made_pointless() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_test_that_writes_its_own_input_gets_a_verdict() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = project().file(
         "checks/a",
         "mkdir -p test/integration; date +%N >test/integration/out; sleep 0.5",
@@ -102,10 +97,10 @@ fn a_test_that_writes_its_own_input_gets_a_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keys_test_again_and_open_a_shell() {
-    if !needs("sandbox") || !needs("terminal") {
-        return;
-    }
+    require("sandbox");
+    require("terminal");
     let project = project().file("checks/a", "false");
     let mut running = project.terminal("watch").until(FAILED);
     for key in ["\n", "a", "f"] {

@@ -1,7 +1,7 @@
 //! Each mistake names its file or service, and leaves nothing.
 
 use super::{assert_nothing_is_left, project, with_steps};
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 fn assert_fails(project: &Project, code: i32, texts: &[&str]) {
     let transcript = project.kitchen("test").exits(code).transcript();
@@ -15,10 +15,9 @@ fn assert_fails(project: &Project, code: i32, texts: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn files_that_compose_refuses() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     for (services, cause) in [
         ("{a: {<<: *idle, env_file: missing.env}}", "missing.env"),
         ("{a: {image: '${BANQUET_UNSET:?set it}'}}", "BANQUET_UNSET"),
@@ -36,32 +35,31 @@ fn files_that_compose_refuses() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn step_that_names_no_service() {
-    if needs("compose") {
-        assert_fails(
-            &with_steps("services: {web: *idle}", "kill wbe"),
-            3,
-            &["kill wbe", "`web`"],
-        );
-    }
+    require("compose");
+    assert_fails(
+        &with_steps("services: {web: *idle}", "kill wbe"),
+        3,
+        &["kill wbe", "`web`"],
+    );
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn failing_build() {
-    if needs("compose") {
-        let project = project("services: {app: *idle, web: {build: .}}", "").file(
-            "Dockerfile",
-            "FROM banquet/busybox:1\nRUN echo no compiler; exit 3\n",
-        );
-        assert_fails(&project, 20, &["build the service web", "no compiler"]);
-    }
+    require("compose");
+    let project = project("services: {app: *idle, web: {build: .}}", "").file(
+        "Dockerfile",
+        "FROM banquet/busybox:1\nRUN echo no compiler; exit 3\n",
+    );
+    assert_fails(&project, 20, &["build the service web", "no compiler"]);
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn service_that_never_becomes_healthy() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = |check: &str| {
         format!(
             "services:
@@ -96,20 +94,20 @@ volumes: {{data: }}"
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn missing_source_of_a_bind_mount() {
-    if needs("compose") {
-        let mount = "{type: bind, source: ./missing, target: /m, bind: {create_host_path: false}}";
-        let project = project(
-            &format!("services: {{app: *idle, web: {{<<: *idle, volumes: [{mount}]}}}}"),
-            "",
-        );
-        assert_fails(
-            &project,
-            3,
-            &["the service web of compose.yaml", "/missing"],
-        );
-        assert!(!project.has("missing"));
-    }
+    require("compose");
+    let mount = "{type: bind, source: ./missing, target: /m, bind: {create_host_path: false}}";
+    let project = project(
+        &format!("services: {{app: *idle, web: {{<<: *idle, volumes: [{mount}]}}}}"),
+        "",
+    );
+    assert_fails(
+        &project,
+        3,
+        &["the service web of compose.yaml", "/missing"],
+    );
+    assert!(!project.has("missing"));
 }
 
 #[test]
@@ -131,10 +129,9 @@ fn missing_or_old_compose() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn cluster_is_destroyed_although_its_file_is_broken() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let project = project(
         "services: {db: {<<: *idle, volumes: ['data:/d']}}\nvolumes: {data: }",
         "",
@@ -146,10 +143,9 @@ fn cluster_is_destroyed_although_its_file_is_broken() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn host_port_of_a_service_is_refused() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "services: {web: {<<: *idle, ports: ['18099:80']}}";
     for step in [
         "{step: run, command: 'echo http://localhost:18099/'}",

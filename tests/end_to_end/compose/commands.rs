@@ -3,7 +3,7 @@
 use banquet_test_kit::compose_command;
 
 use super::{assert_nothing_is_left, compose, start_own, with_keys};
-use crate::support::needs;
+use crate::support::require;
 
 const SCRIPT: &str = r#"set -ex
 $COMPOSE up -d
@@ -23,10 +23,9 @@ $COMPOSE down -v
 "#;
 
 #[test]
+#[ignore = "needs compose"]
 fn act_on_the_copy_and_never_on_the_users_project() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let services = "services: {web: {<<: *idle, scale: 2}, db: {<<: *idle, expose: [80], environment: [VERSION], volumes: ['data:/data']}}\nvolumes: {data: }";
     let steps = "{step: run, command: sh test.sh}
@@ -57,10 +56,9 @@ fn act_on_the_copy_and_never_on_the_users_project() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn wait_takes_the_exit_code_of_a_service() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     for (script, expected, result) in [
         ("sleep 3; exit 3", 0, 10),

@@ -1,13 +1,12 @@
 //! Services as suites.
 
 use super::{multisuite, project};
-use crate::support::needs;
+use crate::support::require;
 
 #[test]
+#[ignore = "needs compose"]
 fn second_list_starts_no_process_until_an_input_changes() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "services: {web: {<<: *idle, scale: '${COUNT:-2}'}}";
     let project = project(services, "");
     project.kitchen("list --bare").succeeds();
@@ -32,10 +31,9 @@ fn second_list_starts_no_process_until_an_input_changes() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn platforms_profiles_and_suites_apply() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "
 services:
   web: {<<: *idle, environment: {VERSION: $VERSION, REGION: $REGION}, deploy: {replicas: 2}}
@@ -57,10 +55,9 @@ suites:
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn secrets_of_services_reach_no_log() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services =
         "services: {db: {<<: *base, env_file: db.env, command: sh -c 'env; sleep 3600'}}";
     let steps = multisuite("{step: wait db, log: {matches: never}, timeout: 2s}");

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::compose;
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// Copies the generated file when the kitchen asks for a build or a start, and fails in their place.
 const INTERCEPT: &str = r#"#!/bin/sh
@@ -97,18 +97,19 @@ fn check(text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn every_file_that_compose_accepts_is_accepted() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let own = banquet_test_kit::repository().join("fixtures/compose/compose.yaml");
     assert!(check(&std::fs::read_to_string(own).unwrap()));
 }
 
 #[test]
+#[ignore = "needs compose-corpus, compose"]
 fn every_public_file_that_compose_accepts_is_accepted() {
-    let folder = banquet_test_kit::corpus("compose-corpus").filter(|_| needs("compose"));
-    for entry in folder.iter().flat_map(|it| std::fs::read_dir(it).unwrap()) {
+    let folder = banquet_test_kit::corpus("compose-corpus");
+    require("compose");
+    for entry in std::fs::read_dir(folder).unwrap() {
         let file = entry.unwrap().path();
         if file.extension().is_some_and(|it| it == "yml") {
             println!("{}", file.display());

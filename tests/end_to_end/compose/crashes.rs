@@ -1,7 +1,7 @@
 //! `kill` with a `process` that is the main process of a service.
 
 use super::{assert_nothing_is_left, with_steps};
-use crate::support::{Project, needs, without_route};
+use crate::support::{Project, require, without_route};
 
 const SERVICES: &str = "
 x-web: &web
@@ -35,48 +35,47 @@ fn assert_policy_reacts(project: &Project) {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn policy_restarts_process_1_and_the_child_of_an_init() {
-    if needs("compose") {
-        for keys in ["restart: always", "restart: 'on-failure:5', init: true"] {
-            assert_policy_reacts(&with_web(keys, UNDER_PARTITION));
-        }
+    require("compose");
+    for keys in ["restart: always", "restart: 'on-failure:5', init: true"] {
+        assert_policy_reacts(&with_web(keys, UNDER_PARTITION));
     }
 }
 
 /// The kitchen may not signal the process of another user itself.
 #[test]
+#[ignore = "needs compose"]
 fn helper_crashes_the_main_process() {
-    if needs("compose") && needs("root") {
-        let steps = "{step: kill web, process: sleep}\nwait web";
-        let services =
-            "services: {web: {<<: *idle, user: '1234', cap_drop: [ALL], restart: always}}";
-        let project = without_route(with_steps(services, steps), "");
-        project.kitchen("test").succeeds().prints(RESTARTED);
-        assert_policy_reacts(&without_route(
-            with_web("restart: always", UNDER_PARTITION),
-            "",
-        ));
-    }
+    require("compose");
+    require("root");
+    let steps = "{step: kill web, process: sleep}\nwait web";
+    let services = "services: {web: {<<: *idle, user: '1234', cap_drop: [ALL], restart: always}}";
+    let project = without_route(with_steps(services, steps), "");
+    project.kitchen("test").succeeds().prints(RESTARTED);
+    assert_policy_reacts(&without_route(
+        with_web("restart: always", UNDER_PARTITION),
+        "",
+    ));
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn wrapper_ends_with_its_child() {
-    if needs("compose") {
-        let keys = "restart: on-failure, command: \"sh -c 'sleep 999 & httpd -f; exit 7'\"";
-        let project = with_web(keys, "{step: kill web, process: httpd}\nwait web");
-        project
-            .kitchen("test --gate")
-            .succeeds()
-            .prints("exit code 7")
-            .prints(RESTARTED);
-    }
+    require("compose");
+    let keys = "restart: on-failure, command: \"sh -c 'sleep 999 & httpd -f; exit 7'\"";
+    let project = with_web(keys, "{step: kill web, process: httpd}\nwait web");
+    project
+        .kitchen("test --gate")
+        .succeeds()
+        .prints("exit code 7")
+        .prints(RESTARTED);
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn service_without_a_policy_is_down_until_the_fault_ends() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let steps = "
         {step: kill web, process: true}
         {step: exec client, command: ping -c1 -W1 web, expect_failure: {exit_code: 1}}
@@ -103,58 +102,57 @@ fn service_without_a_policy_is_down_until_the_fault_ends() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn service_that_cannot_recover_fails_the_next_check() {
-    if needs("compose") {
-        let keys = "restart: always, command: \"sh -c 'mkdir /lock && exec httpd -f'\"";
-        let project = with_web(
-            keys,
-            "{step: kill web, process: httpd}\n{step: wait web, timeout: 3s}",
-        );
-        project
-            .kitchen("test --destroy=always")
-            .exits(10)
-            .prints(RESTARTED)
-            .complains("wait web");
-    }
+    require("compose");
+    let keys = "restart: always, command: \"sh -c 'mkdir /lock && exec httpd -f'\"";
+    let project = with_web(
+        keys,
+        "{step: kill web, process: httpd}\n{step: wait web, timeout: 3s}",
+    );
+    project
+        .kitchen("test --destroy=always")
+        .exits(10)
+        .prints(RESTARTED)
+        .complains("wait web");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn policy_hides_no_exit_after_the_recovery() {
-    if needs("compose") {
-        let steps = "
+    require("compose");
+    let steps = "
             {step: kill web, process: httpd}
             wait web
             {step: exec web, command: 'setsid sh -c \"sleep 2; killall httpd\" >/dev/null 2>&1 &'}
             {step: wait web, log: {matches: start 3}}";
-        let project = with_web("restart: always, init: true", steps);
-        project
-            .kitchen("test --destroy=always")
-            .exits(10)
-            .complains("exit code 143");
-    }
+    let project = with_web("restart: always, init: true", steps);
+    project
+        .kitchen("test --destroy=always")
+        .exits(10)
+        .complains("exit code 143");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn policy_restarts_a_service_that_starts_before_its_dependency() {
-    if needs("compose") {
-        let steps = "
+    require("compose");
+    let steps = "
             kill all
             {step: start web, wait: false}
             {step: wait web, log: {matches: gave up}}
             start client
             wait all";
-        with_web(NEEDS_CLIENT, steps)
-            .kitchen("test")
-            .succeeds()
-            .prints_no("member-down");
-    }
+    with_web(NEEDS_CLIENT, steps)
+        .kitchen("test")
+        .succeeds()
+        .prints_no("member-down");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn partition_holds_for_the_first_packets_at_a_new_address() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let keys = "depends_on: [client], command: \"sh -c 'ping -c1 -W1 client; echo $$? >/result; exec httpd -f'\"";
     let round = |sides| {
         format!(
@@ -173,10 +171,11 @@ fn partition_holds_for_the_first_packets_at_a_new_address() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn network_faults_can_change_while_a_service_keeps_restarting() {
-    if needs("compose") {
-        let keys = "restart: always, volumes: ['./flags:/flags'], command: \"sh -c '[ ! -e /flags/exit ] && exec httpd -f'\"";
-        let steps = "
+    require("compose");
+    let keys = "restart: always, volumes: ['./flags:/flags'], command: \"sh -c '[ ! -e /flags/exit ] && exec httpd -f'\"";
+    let steps = "
             {step: exec web, command: touch /flags/exit}
             {step: delay client > web, by: 2s}
             kill web
@@ -186,7 +185,6 @@ fn network_faults_can_change_while_a_service_keeps_restarting() {
             wait web
             {step: exec client, command: ping -c1 -W1 web, expect: 1}
             {step: wait client, command: ping -c1 -W9 web}";
-        let project = with_web(keys, steps).file("flags/empty", "");
-        project.kitchen("test").succeeds().prints("first packets");
-    }
+    let project = with_web(keys, steps).file("flags/empty", "");
+    project.kitchen("test").succeeds().prints("first packets");
 }

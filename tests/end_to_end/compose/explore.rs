@@ -4,7 +4,7 @@ use banquet_test_kit::compose_command;
 use serde_json::{Value, json};
 
 use super::{ANCHORS, assert_nothing_is_left, free_port};
-use crate::support::{Project, needs, without_route};
+use crate::support::{Project, require, without_route};
 
 /// `worker` exits when it loses `web`.
 fn project(port: u16) -> Project {
@@ -21,10 +21,10 @@ fn project(port: u16) -> Project {
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn reproducer_passes_once_the_service_has_a_restart_policy() {
-    if !needs("compose") || !needs("curl") {
-        return;
-    }
+    require("compose");
+    require("curl");
     let port = free_port();
     let project = project(port).script(
         "seed",
@@ -55,10 +55,10 @@ fn reproducer_passes_once_the_service_has_a_restart_policy() {
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn lost_data_is_not_blamed_on_a_finished_job() {
-    if !needs("compose") || !needs("curl") {
-        return;
-    }
+    require("compose");
+    require("curl");
     let port = free_port();
     let config = format!(
         "explore: {{prepare: $COMPOSE exec -T web touch /www/tmp/a, url: 'http://localhost:{port}/tmp/a', rules: {{recovers: 3s}}}}"
@@ -75,10 +75,10 @@ fn lost_data_is_not_blamed_on_a_finished_job() {
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn own_kitchen_file_gets_private_mounts_and_host_ports() {
-    if !needs("compose") || !needs("curl") {
-        return;
-    }
+    require("compose");
+    require("curl");
     let port = free_port();
     let config = format!(
         "compose: compose.yaml\nexplore: {{prepare: $COMPOSE exec -T web touch /www/seeded, url: 'http://localhost:{port}/seeded', budget: 1s}}"
@@ -94,10 +94,9 @@ fn own_kitchen_file_gets_private_mounts_and_host_ports() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn direct_health_check_does_not_wait_for_the_interval() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = format!("{ANCHORS}services:
   web: {{<<: *base, init: true, command: sleep 999, healthcheck: {{test: test ! -e /broken, interval: 8s}}}}");
     let steps = "[stop web, {step: start web, wait: false}, {step: wait web, timeout: 5s}]";
@@ -120,21 +119,20 @@ fn direct_health_check_does_not_wait_for_the_interval() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn without_a_check_it_says_how_little_that_proves() {
-    if needs("compose") {
-        project(free_port())
-            .kitchen("explore --fail-fast")
-            .exits(10)
-            .prints("proves little")
-            .prints("worker exited with code 1");
-    }
+    require("compose");
+    project(free_port())
+        .kitchen("explore --fail-fast")
+        .exits(10)
+        .prints("proves little")
+        .prints("worker exited with code 1");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn stack_that_cannot_start_is_not_a_finding_and_leaves_nothing() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let project = project(listener.local_addr().unwrap().port());
     project

@@ -1,12 +1,14 @@
 //! fixtures/compose.
 
 use super::assert_nothing_is_left;
-use crate::support::{Project, needs, without_route};
+use crate::support::{Project, require, without_route};
 
 const FIXTURE: &str = "fixtures/compose";
 
-fn can_run() -> bool {
-    needs("compose") && needs("docker-redis") && needs("docker-haproxy")
+fn require_tools() {
+    require("compose");
+    require("docker-redis");
+    require("docker-haproxy");
 }
 
 fn assert_passes(project: &Project) {
@@ -18,24 +20,26 @@ fn assert_passes(project: &Project) {
 }
 
 #[test]
+#[ignore = "needs curl, compose, docker-redis, docker-haproxy"]
 fn passes_the_gate() {
-    if can_run() && needs("curl") {
-        assert_passes(&Project::copy_of(FIXTURE));
-    }
+    require_tools();
+    require("curl");
+    assert_passes(&Project::copy_of(FIXTURE));
 }
 
 #[test]
+#[ignore = "needs curl, compose, docker-redis, docker-haproxy"]
 fn passes_the_gate_without_a_route() {
-    if can_run() && needs("curl") && needs("root") {
-        assert_passes(&without_route(Project::copy_of(FIXTURE), ""));
-    }
+    require_tools();
+    require("curl");
+    require("root");
+    assert_passes(&without_route(Project::copy_of(FIXTURE), ""));
 }
 
 #[test]
+#[ignore = "needs compose, docker-redis, docker-haproxy"]
 fn fails_without_a_second_replica() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let project = Project::copy_of(FIXTURE);
     project.write(
         "kitchen.yml",
@@ -49,10 +53,9 @@ fn fails_without_a_second_replica() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-redis, docker-haproxy"]
 fn file_from_init_passes_at_once() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let project = Project::copy_of(FIXTURE);
     std::fs::remove_file(project.path().join("kitchen.yml")).unwrap();
     project

@@ -1,7 +1,7 @@
 //! The test that `init --compose` writes.
 
 use super::{ANCHORS, free_port};
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// Its limits are lowered, so that failures come soon.
 fn generate(services: &str) -> Project {
@@ -15,10 +15,9 @@ fn generate(services: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn port_that_stays_closed_after_a_kill_fails() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let port = free_port();
     let services = format!(
@@ -31,10 +30,9 @@ fn port_that_stays_closed_after_a_kill_fails() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn jobs_and_unused_ports_pass_the_gate() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let services = "services:
   web: {<<: *base, command: httpd -f, expose: [80, 9229]}
@@ -48,10 +46,9 @@ fn jobs_and_unused_ports_pass_the_gate() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn crash_loop_ends_the_wait() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let services = "services: {db: {<<: *base, restart: always, command: [sh, -c, 'mkdir /lock && exec sleep 999']}}";
     generate(services)
@@ -61,10 +58,9 @@ fn crash_loop_ends_the_wait() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn port_on_loopback_fails_the_gate() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services =
         "services: {web: {<<: *base, command: 'httpd -f -p 127.0.0.1:80', expose: [80]}}";
     generate(services)

@@ -1,7 +1,7 @@
 //! Tests that ask `localhost`, with and without `ports: publish`.
 
 use super::{assert_nothing_is_left, free_port, start_own, with_keys};
-use crate::support::{Project, needs, without_route};
+use crate::support::{Project, require, without_route};
 
 const TEST_OF_A_FAULT: &str = "{step: run, command: 'kitchen step main \"kill web\" && ./ask && kitchen step main \"start web\"'}";
 
@@ -20,10 +20,10 @@ fn with_web(keys: &str, port: u16, steps: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn port_follows_the_service_and_refuses_while_it_is_dead() {
-    if !needs("compose") || !needs("curl") {
-        return;
-    }
+    require("compose");
+    require("curl");
 
     let steps = "{step: run, command: './ask && test -n \"$KITCHEN_WEB_PORT_81\"'}
     kill web
@@ -40,10 +40,10 @@ fn port_follows_the_service_and_refuses_while_it_is_dead() {
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn another_program_is_named_and_another_run_is_waited_for() {
-    if !needs("compose") || !needs("curl") {
-        return;
-    }
+    require("compose");
+    require("curl");
 
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -70,10 +70,10 @@ fn another_program_is_named_and_another_run_is_waited_for() {
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn test_that_asks_the_users_project_is_a_weak_pass() {
-    if !needs("compose") || !needs("curl") {
-        return;
-    }
+    require("compose");
+    require("curl");
 
     let port = free_port();
     let project = with_web("", port, TEST_OF_A_FAULT);
@@ -90,10 +90,9 @@ fn test_that_asks_the_users_project_is_a_weak_pass() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn test_that_asks_nobody_is_a_weak_pass() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let project = with_web("", free_port(), TEST_OF_A_FAULT).script("ask", "#!/bin/sh\n");
     project
@@ -103,10 +102,10 @@ fn test_that_asks_nobody_is_a_weak_pass() {
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn engine_publishes_a_port_that_needs_privileges() {
-    if !needs("compose") || !needs("curl") {
-        return;
-    }
+    require("compose");
+    require("curl");
 
     let project = with_web(
         "ports: publish",

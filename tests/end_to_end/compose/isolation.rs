@@ -1,7 +1,7 @@
 //! Copies of a project interfere neither with each other nor with the user's own.
 
 use super::{Cleanup, assert_nothing_is_left, compose, project, unique_name, with_steps};
-use crate::support::{Project, ask_docker, needs};
+use crate::support::{Project, ask_docker, require};
 
 /// Everything in it has a fixed name or port. `name` keeps tests apart.
 fn fixed_names(name: &str, port: u16) -> String {
@@ -20,10 +20,10 @@ networks: {{default: {{name: {name}-net}}}}"
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn ten_copies_run_at_the_same_time() {
-    if !needs("compose") || !needs("curl") {
-        return;
-    }
+    require("compose");
+    require("curl");
     let copy = |number| {
         let steps = format!(
             "{{step: exec web, command: 'test ! -e /data/id && echo copy-{number}. >/data/id'}}
@@ -50,10 +50,9 @@ fn ten_copies_run_at_the_same_time() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn running_project_of_the_user_is_not_touched() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let steps = "{step: exec web, command: 'test ! -e /data/mine'}\nreboot web\n\
                  {step: converge web, environment: {A: b}}";
     let project = with_steps("", steps);
@@ -86,10 +85,9 @@ fn running_project_of_the_user_is_not_touched() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn external_volume_stays_and_own_ones_go() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let project = with_steps("", "{step: exec db, command: touch /kept/file}");
     let name = unique_name(&project);
     let services = format!(
@@ -115,10 +113,9 @@ volumes: {{own: , kept: {{external: true, name: {name}}}}}"
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn second_user_of_a_fixed_subnet_fails_clearly() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "services: {db: {<<: *idle, networks: {lan: {ipv4_address: 198.18.77.10}}}}
 networks: {lan: {ipam: {config: [{subnet: 198.18.77.0/24}]}}}";
     let (first, second) = (project(services, ""), project(services, ""));

@@ -1,13 +1,12 @@
 //! Shared mounts, their warnings, and the removal of volumes.
 
 use super::{assert_nothing_is_left, start_own, with_keys};
-use crate::support::{ask_docker, needs, without_route};
+use crate::support::{ask_docker, require, without_route};
 
 #[test]
+#[ignore = "needs compose"]
 fn only_listed_paths_and_sockets_stay_shared() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let services = "services: {a: {<<: *idle, volumes: ['./app:/app', './missing:/missing', './socket:/socket']}}";
     let steps = "{step: exec a, command: 'test -S /socket && rm /app/code && touch /app/reports/new /missing/new'}";
@@ -30,10 +29,9 @@ fn only_listed_paths_and_sockets_stay_shared() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn shared_data_is_named_and_refused_only_while_in_use() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let services = "services: {db: {<<: *idle, volumes: ['./data:/data']}}";
     let project = with_keys(
@@ -56,10 +54,9 @@ fn shared_data_is_named_and_refused_only_while_in_use() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn volume_on_a_directory_is_copied_unless_it_is_listed() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let services = "services: {db: {<<: *idle, volumes: ['store:/data']}}
 volumes: {store: {driver_opts: {type: none, o: bind, device: '${PWD}/data'}}}";
@@ -80,10 +77,9 @@ volumes: {store: {driver_opts: {type: none, o: bind, device: '${PWD}/data'}}}";
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn anonymous_volume_of_an_upgraded_service_goes_without_the_state() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let steps = "{step: converge db, environment: {A: b}}\n{step: exec db, command: grep /data /proc/self/mountinfo}";
     let project = with_keys("", "services: {db: {<<: *idle, volumes: [/data]}}", steps);

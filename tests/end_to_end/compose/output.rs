@@ -1,13 +1,12 @@
 //! The terminal output for Compose projects.
 
 use super::with_steps;
-use crate::support::needs;
+use crate::support::require;
 
 #[test]
+#[ignore = "needs compose"]
 fn idle_phases_are_only_in_the_logs() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let services = "services: {a: {<<: *idle, ulimits: {core: 0}, memswap_limit: -1}}";
     let project = with_steps(services, "{step: exec a, command: ulimit -Hc | grep -x 0}");
@@ -29,10 +28,9 @@ fn idle_phases_are_only_in_the_logs() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn failure_to_start_is_reported_once() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
 
     let project = with_steps(
         "services: {a: *idle, b: {<<: *idle, image: 'banquet/missing:1'}, c: *idle}",

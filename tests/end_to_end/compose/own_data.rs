@@ -1,7 +1,7 @@
 //! A destructive test leaves each kind of mount of the user's project as it was.
 
 use super::{Cleanup, assert_nothing_is_left, compose, start_own, unique_name, with_keys};
-use crate::support::{Project, ask_docker, needs, without_route};
+use crate::support::{Project, ask_docker, require, without_route};
 
 const SERVICES: &str = "
 services:
@@ -84,18 +84,16 @@ fn assert_unchanged(project: &Project) {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn survives_a_test_and_kills() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     assert_unchanged(&with_keys("mounts: private", SERVICES, STEPS));
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn survives_them_when_a_helper_copies() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     assert_unchanged(&without_route(
         with_keys("mounts: private", SERVICES, STEPS),
         "",

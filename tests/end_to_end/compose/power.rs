@@ -1,7 +1,7 @@
 //! Silent kills, new addresses, `recreate`, and the report of `stop`.
 
 use super::{assert_nothing_is_left, with_steps};
-use crate::support::{Project, ask_docker, needs, without_route};
+use crate::support::{Project, ask_docker, require, without_route};
 
 /// `db` has an address of the engine's choice in `front`, and two fixed ones in `back`. Tests that run
 /// at the same time need different `subnet` numbers.
@@ -30,10 +30,10 @@ networks:
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn silent_kill_leaves_connections_open_in_every_network() {
-    if !needs("compose") || !needs("root") {
-        return;
-    }
+    require("compose");
+    require("root");
     let connect = "{step: wait db, port: 7000}
         {step: exec app, command: 'for to in near FIXED; do setsid sh -c \"sleep 999 | nc $to 7000\" >/dev/null 2>&1 & done'}";
     let count = |step: &str, open: u8| {
@@ -65,10 +65,9 @@ const NOTE_ADDRESSES: &str = "{step: exec app, command: 'for name in near far we
 const OLD_ARE_DEAD: &str = "{step: exec app, command: 'for old in FIXED $(cat /old); do if ping -c1 -W1 $old; then exit 1; fi; done'}";
 
 #[test]
+#[ignore = "needs compose"]
 fn names_follow_a_move_and_nobody_gets_the_old_addresses() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let movement = "{step: 'kill db, web', for: 100ms, new_address: true}";
     let steps = [
         NOTE_ADDRESSES,
@@ -87,10 +86,10 @@ fn names_follow_a_move_and_nobody_gets_the_old_addresses() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn old_address_stays_dead_across_commands_without_a_route() {
-    if !needs("compose") || !needs("root") {
-        return;
-    }
+    require("compose");
+    require("root");
     let project = without_route(in_two_networks(3, NOTE_ADDRESSES), "");
     project.kitchen("test --destroy=never").succeeds();
     let check = OLD_ARE_DEAD.replace("FIXED", "");
@@ -112,10 +111,9 @@ fn old_address_stays_dead_across_commands_without_a_route() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn recreate_keeps_volumes_definition_and_dependencies() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "
 services:
   base: {<<: *idle, tmpfs: /memory}
@@ -150,10 +148,9 @@ volumes: {data: }";
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn stop_tells_a_forced_kill_from_the_exit_code_137() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "
 services:
   deaf: *idle
@@ -175,10 +172,9 @@ services:
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn shared_network_is_refused_before_the_run() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "services: {pod: *idle, side: {<<: *image, network_mode: 'service:pod'}}";
     for step in [
         "{step: kill side, silent: true}",
@@ -194,13 +190,13 @@ fn shared_network_is_refused_before_the_run() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn service_that_ends_after_recreate_fails_the_test() {
-    if needs("compose") {
-        let services = "services: {db: {<<: *base, volumes: [/data], command: \"sh -c 'mkdir /data/lock && sleep 999'\"}}";
-        let project = with_steps(services, "{step: wait db, file: /data/lock}\nrecreate db");
-        project
-            .kitchen("test --destroy=always")
-            .exits(10)
-            .complains("the service db has ended with exit code 1");
-    }
+    require("compose");
+    let services = "services: {db: {<<: *base, volumes: [/data], command: \"sh -c 'mkdir /data/lock && sleep 999'\"}}";
+    let project = with_steps(services, "{step: wait db, file: /data/lock}\nrecreate db");
+    project
+        .kitchen("test --destroy=always")
+        .exits(10)
+        .complains("the service db has ended with exit code 1");
 }

@@ -1,7 +1,7 @@
 //! Services are not machines.
 
 use super::{multisuite, project, with_steps};
-use crate::support::needs;
+use crate::support::require;
 
 /// Exits with 3 when it finds the file /crash, and removes that file first.
 const FRAGILE: &str = "
@@ -16,10 +16,9 @@ const CRASH: &str =
     "{step: exec app, command: '(sleep 1; touch /crash) >/dev/null 2>&1 &'}\nsleep 4s";
 
 #[test]
+#[ignore = "needs compose"]
 fn exit_fails_the_test_despite_a_restart_policy() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     for rest in [
         "",
         "{step: kill app, for: 100ms}",
@@ -33,10 +32,9 @@ fn exit_fails_the_test_despite_a_restart_policy() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn allow_exit_keeps_the_restart_policy_which_does_not_undo_a_kill() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let steps = format!(
         "{CRASH}
          wait app
@@ -60,10 +58,9 @@ fn allow_exit_keeps_the_restart_policy_which_does_not_undo_a_kill() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn output_goes_to_the_log_and_the_report_and_old_lines_do_not_count() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "services: {app: {<<: *base, command: \"sh -c '[ -e /ran ] || echo first start >&2; touch /ran; echo listening; sleep 3600'\"}}";
     let steps = "
         {step: wait app, log: {matches: '^first st.rt'}}
@@ -80,10 +77,10 @@ fn output_goes_to_the_log_and_the_report_and_old_lines_do_not_count() {
 }
 
 #[test]
+#[ignore = "needs compose, nftables"]
 fn one_shot_services_take_no_part_in_faults() {
-    if !needs("compose") || !needs("nftables") {
-        return;
-    }
+    require("compose");
+    require("nftables");
     let services = "
 services:
   seed: {<<: *base, command: echo seeded}
@@ -109,10 +106,11 @@ services:
 }
 
 #[test]
+#[ignore = "needs compose, nftables, curl"]
 fn sidecar_shares_faults_and_restarts_of_its_network() {
-    if !needs("compose") || !needs("nftables") || !needs("curl") {
-        return;
-    }
+    require("compose");
+    require("nftables");
+    require("curl");
     let services = "
 services:
   pod: *idle
@@ -137,10 +135,9 @@ services:
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn image_without_a_shell_runs_simple_commands() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let dockerfile =
         "FROM banquet/busybox:1 AS tools\nFROM scratch\nCOPY --from=tools /bin/busybox /\n";
     let services = "services: {bare: {build: ., command: /busybox sleep 3600}}";
@@ -167,10 +164,9 @@ fn image_without_a_shell_runs_simple_commands() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn heartbeat_uses_the_network_that_it_shares_with_its_target() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "
 services:
   web: {<<: *base, command: httpd -f -p 80 -h /etc, networks: {back: , front: {aliases: [shop]}}}
@@ -188,16 +184,16 @@ networks: {back: , front: }";
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn replica_can_join_later_and_leave() {
-    if needs("compose") {
-        let steps = "
+    require("compose");
+    let steps = "
             {step: exec web-1, command: ping -c1 -W1 web-2, expect_failure: {exit_code: 1}}
             create web-2
             {step: exec web-1, command: ping -c1 -W5 web-2}
             destroy web-1
             {step: exec web-2, command: ping -c1 -W5 web}";
-        with_steps("services: {web: {<<: *idle, scale: 2}}", steps)
-            .kitchen("test")
-            .succeeds();
-    }
+    with_steps("services: {web: {<<: *idle, scale: 2}}", steps)
+        .kitchen("test")
+        .succeeds();
 }

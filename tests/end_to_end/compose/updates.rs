@@ -1,13 +1,13 @@
 //! `converge` of a service.
 
 use super::{assert_nothing_is_left, with_steps};
-use crate::support::{ask_docker, needs};
+use crate::support::{ask_docker, require};
 
 #[test]
+#[ignore = "needs compose, docker-redis"]
 fn one_replica_is_recreated_and_keeps_its_volumes() {
-    if !needs("compose") || !needs("docker-redis") {
-        return;
-    }
+    require("compose");
+    require("docker-redis");
     let services = "
 services:
   db: {<<: *idle, scale: 2, hostname: 'v${VERSION:-1}', volumes: ['data:/named', /anonymous]}
@@ -32,10 +32,9 @@ volumes: {data: }";
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn failed_upgrade_is_rolled_back() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "
 services:
   web:
@@ -57,10 +56,9 @@ services:
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn converge_applies_a_change_of_the_source() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let dockerfile = |text: &str| {
         format!("FROM banquet/busybox:1\nENV BUILD={text}\nCMD [\"sleep\", \"3600\"]\n")
     };
@@ -80,10 +78,9 @@ fn converge_applies_a_change_of_the_source() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn upgrade_without_a_health_check_must_stay_up() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "services: {web: {<<: *base, command: 'sh -c \"sleep ${LIFE:-3600}; exit 4\"'}}";
     let project = with_steps(
         services,

@@ -1,7 +1,7 @@
 //! Naive tests of services must not pass without evidence.
 
 use super::{project, with_steps};
-use crate::support::needs;
+use crate::support::require;
 
 const SERVERS: &str = "
 x-server: &server {<<: *base, command: httpd -f -p 80 -h /etc}
@@ -21,89 +21,87 @@ fn during_heartbeat(max_outage: &str, steps: &str) -> String {
 
 /// The engine gives the lowest free address to the container that starts.
 #[test]
+#[ignore = "needs compose"]
 fn heartbeat_is_not_answered_by_the_heir_of_an_address() {
-    if needs("compose") {
-        let steps = during_heartbeat("5s", "kill api, {step: kill admin, for: 100ms}, sleep 5s");
-        let project = with_steps(SERVERS, &steps);
-        project.kitchen("test").exits(10).prints("another address");
-    }
+    require("compose");
+    let steps = during_heartbeat("5s", "kill api, {step: kill admin, for: 100ms}, sleep 5s");
+    let project = with_steps(SERVERS, &steps);
+    project.kitchen("test").exits(10).prints("another address");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn heartbeat_follows_a_service_to_its_new_address() {
-    if needs("compose") {
-        let steps = during_heartbeat(
-            "90s",
-            "kill api admin, start admin, start api, kill admin, sleep 2s",
-        );
-        with_steps(SERVERS, &steps)
-            .kitchen("test")
-            .succeeds()
-            .prints("another address");
-    }
+    require("compose");
+    let steps = during_heartbeat(
+        "90s",
+        "kill api admin, start admin, start api, kill admin, sleep 2s",
+    );
+    with_steps(SERVERS, &steps)
+        .kitchen("test")
+        .succeeds()
+        .prints("another address");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn wait_does_not_trust_an_old_health_check() {
-    if needs("compose") {
-        let services = "services: {app: {<<: *idle, healthcheck: {test: test ! -e /broken, interval: 500ms, retries: 1000}}}";
-        let steps =
-            "wait app\n{step: exec app, command: touch /broken}\n{step: wait app, timeout: 5s}";
-        let ran = with_steps(services, steps).kitchen("test").exits(10);
-        ran.prints("Finished step 2")
-            .complains("its health check exits with 1");
-    }
+    require("compose");
+    let services = "services: {app: {<<: *idle, healthcheck: {test: test ! -e /broken, interval: 500ms, retries: 1000}}}";
+    let steps = "wait app\n{step: exec app, command: touch /broken}\n{step: wait app, timeout: 5s}";
+    let ran = with_steps(services, steps).kitchen("test").exits(10);
+    ran.prints("Finished step 2")
+        .complains("its health check exits with 1");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn service_that_crashes_soon_after_a_restart_has_not_recovered() {
-    if needs("compose") {
-        let command = "sh -c 'mkdir /lock || { sleep 1; exit 7; }; sleep 3600'";
-        let services = format!("services: {{app: {{<<: *base, command: \"{command}\"}}}}");
-        let steps = "{step: wait app, file: /lock}\n{step: kill app, for: 100ms}";
-        with_steps(&services, steps)
-            .kitchen("test")
-            .exits(10)
-            .complains("exit code 7");
-    }
+    require("compose");
+    let command = "sh -c 'mkdir /lock || { sleep 1; exit 7; }; sleep 3600'";
+    let services = format!("services: {{app: {{<<: *base, command: \"{command}\"}}}}");
+    let steps = "{step: wait app, file: /lock}\n{step: kill app, for: 100ms}";
+    with_steps(&services, steps)
+        .kitchen("test")
+        .exits(10)
+        .complains("exit code 7");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn upgrade_that_changes_nothing_fails_the_gate() {
-    if needs("compose") {
-        let project = with_steps(
-            "services: {app: *idle}",
-            "{step: converge app, image: 'banquet/busybox:1'}\nwait app",
-        );
-        project
-            .kitchen("test --gate")
-            .exits(10)
-            .complains("`converge app` has no effect");
-    }
+    require("compose");
+    let project = with_steps(
+        "services: {app: *idle}",
+        "{step: converge app, image: 'banquet/busybox:1'}\nwait app",
+    );
+    project
+        .kitchen("test --gate")
+        .exits(10)
+        .complains("`converge app` has no effect");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn variable_that_no_file_uses_is_reported() {
-    if needs("compose") {
-        let platforms = "platforms: [{name: a, compose: {environment: {VERISON: 1, TAG: 1}}}]";
-        let project = project(
-            "services: {app: {image: 'app:${VERSION:-1}-$TAG'}}",
-            platforms,
-        );
-        let transcript = project.kitchen("validate --strict").exits(3).transcript();
-        assert!(
-            transcript.contains("does not use the variable `VERISON`"),
-            "{transcript}"
-        );
-        assert!(!transcript.contains("variable `TAG`"), "{transcript}");
-    }
+    require("compose");
+    let platforms = "platforms: [{name: a, compose: {environment: {VERISON: 1, TAG: 1}}}]";
+    let project = project(
+        "services: {app: {image: 'app:${VERSION:-1}-$TAG'}}",
+        platforms,
+    );
+    let transcript = project.kitchen("validate --strict").exits(3).transcript();
+    assert!(
+        transcript.contains("does not use the variable `VERISON`"),
+        "{transcript}"
+    );
+    assert!(!transcript.contains("variable `TAG`"), "{transcript}");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn services_are_measured_beside_a_finished_job_and_a_sidecar() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     let services = "
 services:
   job: {<<: *base, command: 'true'}

@@ -1,6 +1,6 @@
 //! Every mistake is reported with its place and what to do, and never with exit code 0.
 
-use crate::support::{self, Project, Ran};
+use crate::support::{self, Project, Ran, ignore_without};
 
 const BASE: &str = "driver: dummy
 provisioner: dummy
@@ -213,6 +213,7 @@ fn two_runs_at_once_on_one_cluster() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn output_that_is_not_utf8_and_output_without_end() {
     let text = "driver: exec\nverifier: dummy\nplatforms: [{name: host}]\nsuites: [{name: a}]\n\
         provisioner:\n  name: shell\n  command: |\n    printf 'half \\377 a word\\n'\n    \
@@ -234,11 +235,9 @@ fn output_that_is_not_utf8_and_output_without_end() {
 }
 
 #[cfg(unix)]
+#[ignore_without("ordinary-user")]
 #[test]
 fn a_kitchen_directory_that_cannot_be_written() {
-    if !support::needs("ordinary-user") {
-        return;
-    }
     use std::os::unix::fs::PermissionsExt;
     let project = Project::new()
         .file("kitchen.yml", BASE)

@@ -252,8 +252,9 @@ fn files_of_the_project_are_read_as_test_kitchen_reads_them() {
 }
 
 #[test]
+#[ignore = "needs corpus"]
 fn files_that_people_wrote_are_read_as_test_kitchen_reads_them() {
-    let Some(cases) = of_people() else { return };
+    let cases = of_people();
     let outcomes = outcomes(&cases);
     let ruby = std::env::var_os("PATH")
         .is_some_and(|path| std::env::split_paths(&path).any(|dir| dir.join("ruby").is_file()));
@@ -291,14 +292,15 @@ fn files_that_people_wrote_are_read_as_test_kitchen_reads_them() {
     eprintln!("settings {same} of {all}; files by tier: {tiers:?}");
 }
 
-fn of_people() -> Option<Vec<Case>> {
-    let folder = banquet_test_kit::corpus("corpus")?;
-    Some(cases(&folder.join("files"), &folder.join("expected")))
+fn of_people() -> Vec<Case> {
+    let folder = banquet_test_kit::corpus("corpus");
+    cases(&folder.join("files"), &folder.join("expected"))
 }
 
 #[test]
+#[ignore = "needs corpus"]
 fn files_of_kitchen_terraform_are_valid() {
-    let Some(cases) = of_people() else { return };
+    let cases = of_people();
     let names_it = |case: &&Case| {
         let text = std::fs::read_to_string(&case.file).unwrap_or_default();
         text.replace('"', "").contains("name: terraform")
@@ -315,8 +317,9 @@ fn files_of_kitchen_terraform_are_valid() {
 }
 
 #[test]
+#[ignore = "needs corpus"]
 fn most_files_that_people_wrote_find_all_their_plugins() {
-    let Some(cases) = of_people() else { return };
+    let cases = of_people();
     let built = kitchen::registry::builtin();
     let names: [Vec<_>; 4] = [
         built.drivers.keys().collect(),

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 use banquet_sdk::PluginInfo;
 use kitchen::registry;
 
@@ -19,11 +19,12 @@ fn the_example_is_valid_and_warns_of_nothing() {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn the_example_is_planned_without_a_warning() {
     // The plan asks whether this machine can set the network faults.
-    if needs("sandbox") && needs("nftables") {
-        example().kitchen("plan").succeeds().is_quiet();
-    }
+    require("sandbox");
+    require("nftables");
+    example().kitchen("plan").succeeds().is_quiet();
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! What the user's values and commands know: expressions among the braces of other tools, facts of
 //! members in every place that reports them, and the kitchen that commands of the workstation find.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 /// A cluster of `a` and `b` that is machines in name only, and `alone` beside it.
 const DUMMIES: &str = "driver: {name: dummy, journal: journal}
@@ -91,6 +91,7 @@ fn refused(project: &Project, line: usize, reason: &str, help: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_that_is_not_there_is_refused_before_a_machine_is_made() {
     for place in PLACES {
         let steps = format!(
@@ -275,11 +276,9 @@ fn hooks_know_the_peers_from_the_beginning() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn every_fact_has_its_value_in_every_place() {
-    if !needs("sandbox") {
-        return;
-    }
     let text = "driver: sandbox
 provisioner: {name: shell, command: 'true'}
 verifier: {name: shell, command: 'true'}
@@ -315,10 +314,9 @@ multisuites:
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn containers_report_their_host_names() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let text = "driver: {name: docker, image: 'banquet/busybox:1', pull: never}
 provisioner: {name: shell, command: 'true', sudo: false}
 verifier: {name: shell, command: 'true'}

@@ -46,6 +46,7 @@ fn doubted_alone(project: &Project, expected: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_path_of_a_plugin_that_is_missing_is_refused_in_a_cluster_and_doubted_elsewhere() {
     for (settings, step, expected) in [
         (
@@ -430,12 +431,11 @@ suites: [{name: a, verifier: {test_base_path: tests}}]
 /// What plugins in other processes say of their settings, by `paths` and by their schema.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "needs python3"]
 fn settings_of_plugins_in_other_processes_are_looked_at() {
-    use crate::support::needs;
+    use crate::support::require;
 
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     for (written, wrong, expected) in [
         (
             "name: make ",

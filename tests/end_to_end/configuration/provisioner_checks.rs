@@ -1,6 +1,6 @@
 //! `validate` and `plan` report what the Ansible, Puppet and Salt provisioners would refuse or ignore.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 /// A project with one instance, and files that satisfy each of the provisioners.
 fn project(provisioner: &str, platform: &str) -> Project {
@@ -155,10 +155,10 @@ fn a_missing_workstation_tool_stops_a_run_but_not_validate() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_failed_installer_download_names_address_and_reason() {
-    if !needs("sandbox") || !needs("python3") {
-        return;
-    }
+    require("sandbox");
+    require("python3");
     let config = "driver: sandbox
 provisioner:
   name: puppet_apply
@@ -178,11 +178,9 @@ suites: [{name: default}]
         .prints("refused");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn ansible_files_are_linked_into_etc_without_replacing_any() {
-    if !needs("sandbox") {
-        return;
-    }
     let config = "driver: sandbox
 provisioner:
   name: ansible_playbook

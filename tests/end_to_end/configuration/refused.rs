@@ -341,6 +341,7 @@ multisuites:
 ";
 
 #[test]
+#[ignore = "slow"]
 fn the_limit_of_all_steps_ends_a_step_and_says_where_it_is_set() {
     for step in [
         "{step: converge a, sleep: 60}",

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 /// Fails with exit code 1, but passes if a shell reads it unchanged.
 const FAILING: &str = "\u{FEFF}#!/bin/sh -e\r\nset -e\r\nfalse\r\necho unreachable\r\n";
@@ -22,10 +22,9 @@ fn project(top: &str, steps: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn scripts_on_a_member_give_the_results_of_clean_ones() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let test = "test/integration/a/bash/a_test.sh";
     for (step, path, failure) in [
         ("verify a", test, 10),
@@ -49,6 +48,7 @@ fn scripts_on_a_member_give_the_results_of_clean_ones() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn scripts_on_the_workstation_give_the_results_of_clean_ones() {
     for (top, step, failure) in [
         ("", "{step: run, command: ./check.sh}", 10),
@@ -99,12 +99,9 @@ fn reports_in_utf16_are_read() {
     }
 }
 
+#[ignore_without("prove")]
 #[test]
 fn prove_accepts_the_report_of_a_run_that_passed() {
-    let found = Command::new("prove").arg("--version").output().map(drop);
-    if !banquet_sdk_testing::requires("prove", found) {
-        return;
-    }
     let project = project("driver: dummy\nverifier: dummy", "verify a");
     project.kitchen("test").succeeds();
     project.write(
@@ -117,11 +114,9 @@ fn prove_accepts_the_report_of_a_run_that_passed() {
     assert!(output.status.success(), "{output:?}");
 }
 
+#[ignore_without("bash")]
 #[test]
 fn a_failing_script_that_another_program_starts_does_not_pass() {
-    if !needs("bash") {
-        return;
-    }
     let command = "command: 'find t -type f | xargs -n1 bash'";
     for (top, step) in [
         ("", format!("{{step: run, {command}}}")),

@@ -4,7 +4,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, ask_docker, needs};
+use crate::support::{Project, ask_docker, require};
 
 const KITCHEN: &str = "
 driver: {name: docker, dockerfile: Dockerfile}
@@ -40,10 +40,9 @@ fn images(project: &Project) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn members_share_one_build_and_a_superseded_image_goes_with_gc() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = project();
     let created = project.kitchen("create").succeeds();
     let builds = created.transcript().matches("building the image").count();
@@ -83,10 +82,9 @@ fn members_share_one_build_and_a_superseded_image_goes_with_gc() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_kill_in_the_midst_of_a_build_leaves_nothing_that_gc_does_not_find() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = project();
     let building = "FROM banquet/busybox:1\nRUN touch /made\nRUN echo under''way; sleep 600\n";
     project.write("Dockerfile", building);
@@ -109,10 +107,9 @@ fn a_kill_in_the_midst_of_a_build_leaves_nothing_that_gc_does_not_find() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn destroy_removes_what_earlier_states_of_the_files_left_where_that_is_wanted() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = project();
     for greeting in ["one", "two"] {
         project.write("greeting", greeting);

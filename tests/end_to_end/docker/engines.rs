@@ -5,7 +5,7 @@ use std::os::unix::fs::MetadataExt;
 use std::process::Command;
 
 use crate::support::{
-    Podman, Project, RemoteEngine, ask_docker, labelled, needs, project_id, without_route,
+    Podman, Project, RemoteEngine, ask_docker, labelled, project_id, require, without_route,
 };
 
 const FIXTURE: &str = "fixtures/any-engine";
@@ -13,8 +13,10 @@ const DIRECT: &str = "are reached directly";
 const THROUGH_HELPER: &str = "are reached through a helper container";
 const SOCKET: &str = "/var/run/docker.sock";
 
-fn has_docker() -> bool {
-    needs("root") && needs("docker") && needs("nftables")
+fn require_docker() {
+    require("root");
+    require("docker");
+    require("nftables");
 }
 
 fn assert_nothing_is_left(project: &Project) {
@@ -46,34 +48,35 @@ fn assert_right_verdicts_with_docker(project: &Project, path: &str) {
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn local_engine_as_root() {
-    if has_docker() {
-        assert_right_verdicts_with_docker(&Project::copy_of(FIXTURE), DIRECT);
-    }
+    require_docker();
+    assert_right_verdicts_with_docker(&Project::copy_of(FIXTURE), DIRECT);
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn local_engine_as_a_member_of_its_group() {
-    if has_docker() && needs("ordinary-user") {
-        let group = std::fs::metadata(SOCKET).unwrap().gid();
-        let project = Project::copy_of(FIXTURE).as_ordinary_user().in_group(group);
-        assert_right_verdicts_with_docker(&project, DIRECT);
-    }
+    require_docker();
+    require("ordinary-user");
+    let group = std::fs::metadata(SOCKET).unwrap().gid();
+    let project = Project::copy_of(FIXTURE).as_ordinary_user().in_group(group);
+    assert_right_verdicts_with_docker(&project, DIRECT);
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn no_route_to_the_containers() {
-    if has_docker() {
-        let project = without_route(Project::copy_of(FIXTURE), "");
-        assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
-    }
+    require_docker();
+    let project = without_route(Project::copy_of(FIXTURE), "");
+    assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
 }
 
 #[test]
+#[ignore = "needs docker-debian, docker, nftables"]
 fn job_container_with_the_socket() {
-    if !has_docker() || !needs("docker-debian") {
-        return;
-    }
+    require_docker();
+    require("docker-debian");
     let project = Project::copy_of(FIXTURE);
     let script = format!(
         r#"kitchen=$1; shift
@@ -86,28 +89,30 @@ fn job_container_with_the_socket() {
 }
 
 #[test]
+#[ignore = "needs remote-engine, docker, nftables"]
 fn remote_engine_with_tls() {
-    if has_docker() && needs("remote-engine") {
-        let engine = RemoteEngine::tls();
-        let project = Project::copy_of(FIXTURE).with_engine(&engine);
-        assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
-    }
+    require_docker();
+    require("remote-engine");
+    let engine = RemoteEngine::tls();
+    let project = Project::copy_of(FIXTURE).with_engine(&engine);
+    assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
 }
 
 #[test]
+#[ignore = "needs remote-engine, docker, nftables"]
 fn remote_engine_by_ssh() {
-    if has_docker() && needs("remote-engine") {
-        let engine = RemoteEngine::ssh();
-        let project = Project::copy_of(FIXTURE).with_engine(&engine);
-        assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
-    }
+    require_docker();
+    require("remote-engine");
+    let engine = RemoteEngine::ssh();
+    let project = Project::copy_of(FIXTURE).with_engine(&engine);
+    assert_right_verdicts_with_docker(&project, THROUGH_HELPER);
 }
 
 #[test]
+#[ignore = "needs podman, docker, nftables"]
 fn podman_with_and_without_a_route() {
-    if !has_docker() || !needs("podman") {
-        return;
-    }
+    require_docker();
+    require("podman");
     let podman = Podman::start();
     let list = "export DOCKER_HOST=$PODMAN; docker ps -aq; docker images -aq; docker network ls -q";
     let before = podman.shell(list);
@@ -118,15 +123,15 @@ fn podman_with_and_without_a_route() {
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn an_answer_from_another_machine_at_the_address_is_not_a_route() {
-    if has_docker() {
-        // The namespace answers for every address, as another engine with the same subnet would.
-        let decoy = "ip route add local 0.0.0.0/0 dev lo";
-        let project = without_route(Project::copy_of(FIXTURE), decoy);
-        let ran = project.kitchen("doctor").succeeds().prints(THROUGH_HELPER);
-        ran.prints("does not lead to the container");
-        project.kitchen("test --destroy=always").succeeds();
-    }
+    require_docker();
+    // The namespace answers for every address, as another engine with the same subnet would.
+    let decoy = "ip route add local 0.0.0.0/0 dev lo";
+    let project = without_route(Project::copy_of(FIXTURE), decoy);
+    let ran = project.kitchen("doctor").succeeds().prints(THROUGH_HELPER);
+    ran.prints("does not lead to the container");
+    project.kitchen("test --destroy=always").succeeds();
 }
 
 fn pair(driver: &str, steps: &str) -> Project {
@@ -151,17 +156,17 @@ fn helpers(project: &Project) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn a_published_port_without_a_listener_fails_the_wait() {
-    if has_docker() {
-        let steps = "\n  - {step: wait web, port: 5432, timeout: 3s}\n  - converge app";
-        let project = without_route(pair("ports: ['127.0.0.1::5432']", steps), "");
-        let ran = project.kitchen("test --destroy=always").exits(10);
-        assert!(
-            ran.transcript().contains("port 5432"),
-            "{}",
-            ran.transcript()
-        );
-    }
+    require_docker();
+    let steps = "\n  - {step: wait web, port: 5432, timeout: 3s}\n  - converge app";
+    let project = without_route(pair("ports: ['127.0.0.1::5432']", steps), "");
+    let ran = project.kitchen("test --destroy=always").exits(10);
+    assert!(
+        ran.transcript().contains("port 5432"),
+        "{}",
+        ran.transcript()
+    );
 }
 
 const LONG_HEARTBEAT: &str = "
@@ -172,10 +177,9 @@ const LONG_HEARTBEAT: &str = "
     steps: [{step: run, command: 'echo beating$((1+1)); sleep 100'}]";
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn a_killed_helper_is_not_an_outage() {
-    if !has_docker() {
-        return;
-    }
+    require_docker();
     let project = without_route(pair("", LONG_HEARTBEAT), "");
     let running = project.start("test --destroy=always").until("beating2");
     let name = helpers(&project).pop().unwrap();
@@ -188,10 +192,9 @@ fn a_killed_helper_is_not_an_outage() {
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn the_helper_ends_with_a_killed_kitchen_and_gc_removes_its_image() {
-    if !has_docker() {
-        return;
-    }
+    require_docker();
     let project = without_route(pair("", LONG_HEARTBEAT), "");
     let running = project.start("test").until("beating2");
     let name = helpers(&project).pop().unwrap();
@@ -210,10 +213,9 @@ fn the_helper_ends_with_a_killed_kitchen_and_gc_removes_its_image() {
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn a_heartbeat_through_the_helper_measures_an_outage_and_the_recovery() {
-    if !has_docker() {
-        return;
-    }
+    require_docker();
     let driver = "run_command: [httpd, -f, -p, '8080', -h, /etc]";
     let steps = "
   - {step: wait web, port: 8080}
@@ -229,10 +231,9 @@ fn a_heartbeat_through_the_helper_measures_an_outage_and_the_recovery() {
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn a_heartbeat_from_a_member_goes_on_after_its_reboot() {
-    if !has_docker() {
-        return;
-    }
+    require_docker();
     let steps = "
   - converge web
   - during:
@@ -244,10 +245,10 @@ fn a_heartbeat_from_a_member_goes_on_after_its_reboot() {
 }
 
 #[test]
+#[ignore = "needs curl, docker, nftables"]
 fn a_client_of_a_forwarded_port_waits_for_a_paused_member() {
-    if !has_docker() || !needs("curl") {
-        return;
-    }
+    require_docker();
+    require("curl");
     let steps = "
   - converge web app
   - {step: exec web, command: echo up >/tmp/index.html}
@@ -262,10 +263,9 @@ fn a_client_of_a_forwarded_port_waits_for_a_paused_member() {
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn a_published_port_on_another_machine_is_not_an_outage() {
-    if !has_docker() {
-        return;
-    }
+    require_docker();
     let steps = "\n  - converge web app\n  - heartbeat: {tcp: 'localhost:PORT', count: 2}";
     let project = without_route(
         pair("ports: ['127.0.0.1::8080']", &steps.replace("PORT", "1")),
@@ -287,10 +287,10 @@ fn a_published_port_on_another_machine_is_not_an_outage() {
 }
 
 #[test]
+#[ignore = "needs curl, docker, nftables"]
 fn an_instance_without_a_cluster_has_its_ports() {
-    if !has_docker() || !needs("curl") {
-        return;
-    }
+    require_docker();
+    require("curl");
     for (target, code) in [("{{instance.ports.8080}}", 0), ("$KITCHEN_ADDRESS:8080", 3)] {
         let text = format!(
             "driver: {{name: docker, image: 'banquet/busybox:1'}}
@@ -306,10 +306,10 @@ suites: [{{name: web}}]"
 }
 
 #[test]
+#[ignore = "needs python3, docker, nftables"]
 fn large_transfers_pass_through_the_helper_in_both_directions() {
-    if !has_docker() || !needs("python3") {
-        return;
-    }
+    require_docker();
+    require("python3");
     let client = "import socket, sys, threading, random
 host, port = sys.argv[1].split(':')
 data = random.Random(1).randbytes(8 << 20)
@@ -327,10 +327,9 @@ assert stream.makefile('rb').read() == data
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn the_helper_sets_the_same_rules_as_nft() {
-    if !has_docker() {
-        return;
-    }
+    require_docker();
     let steps = "
   - {step: drop web, percent: 12.5}
   - {step: drop app > web, percent: 100}
@@ -400,28 +399,27 @@ fn rules_of_web(project: &Project) -> String {
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn peers_are_written_for_an_image_with_another_user() {
-    if has_docker() {
-        let steps = "\n  - {step: exec app web, command: 'id -u | grep 1500 && grep web /etc/hosts $KITCHEN_PEERS_FILE'}";
-        let ran = pair("run_options: --user 1500", steps).kitchen("test --destroy=always");
-        ran.succeeds().prints("/etc/hosts:").prints("peers.json:");
-    }
+    require_docker();
+    let steps = "\n  - {step: exec app web, command: 'id -u | grep 1500 && grep web /etc/hosts $KITCHEN_PEERS_FILE'}";
+    let ran = pair("run_options: --user 1500", steps).kitchen("test --destroy=always");
+    ran.succeeds().prints("/etc/hosts:").prints("peers.json:");
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn names_resolve_in_a_read_only_container() {
-    if has_docker() {
-        let steps = "\n  - {step: exec app web, command: grep app-linux /etc/hosts}";
-        let ran = pair("run_options: --read-only", steps).kitchen("test --destroy=always");
-        ran.succeeds().prints("the container is read-only");
-    }
+    require_docker();
+    let steps = "\n  - {step: exec app web, command: grep app-linux /etc/hosts}";
+    let ran = pair("run_options: --read-only", steps).kitchen("test --destroy=always");
+    ran.succeeds().prints("the container is read-only");
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn an_image_without_a_shell_gets_its_peers_and_faults() {
-    if !has_docker() {
-        return;
-    }
+    require_docker();
     let dockerfile = "FROM banquet/busybox:1 AS tools\nFROM scratch\n\
                       COPY --from=tools /bin/busybox /httpd\nUSER 1500\n";
     let driver = "dockerfile: Dockerfile, remove_images: true, run_command: [/httpd, -f, -p, '8080', -h, /etc]";

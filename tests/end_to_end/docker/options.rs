@@ -4,7 +4,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, ask_docker, labelled, needs, project_id};
+use crate::support::{Project, ask_docker, labelled, project_id, require};
 
 const BUSYBOX: &str =
     "driver: {name: docker, image: 'banquet/busybox:1'}\nplatforms: [{name: linux}]\n";
@@ -43,10 +43,9 @@ fn network(slot: u32) -> (String, Removal) {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn values_are_expanded_as_by_a_shell() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let suites = r#"
 suites:
 - name: a
@@ -82,10 +81,9 @@ fn validate_refuses_a_command_substitution_and_shows_the_erb() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_container_joins_several_networks_with_fixed_addresses() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let ((front, _front), (back, _back)) = (network(0), network(1));
     let (first, second) = (format!("{}.20", subnet(0)), format!("{}.30", subnet(1)));
     let options = format!("--net {front} --ip {first} --network name={back},ip={second}");
@@ -102,10 +100,9 @@ fn a_container_joins_several_networks_with_fixed_addresses() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn links_and_fixed_addresses_work_in_a_cluster() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let outside = format!("banquet-test-{}-outside", std::process::id());
     let _removal = Removal(vec!["rm".into(), "--force".into(), outside.clone()]);
     ask_docker(&[
@@ -138,10 +135,9 @@ multisuites:
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn dokken_instances_find_each_other_without_a_cluster() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = Project::new().file(
         "kitchen.yml",
         "
@@ -184,6 +180,7 @@ suites: [{name: a, driver: {network: [[private_network, {ip: 192.0.2.20}]]}}]
 ";
 
 #[test]
+#[ignore = "needs docker"]
 fn a_key_of_the_replaced_driver_is_ignored() {
     let local = "driver: {name: docker, image: 'banquet/busybox:1'}";
     let project = Project::new()
@@ -194,9 +191,8 @@ fn a_key_of_the_replaced_driver_is_ignored() {
         .kitchen("diagnose")
         .succeeds()
         .prints("private_network");
-    if needs("docker") {
-        project.kitchen("create").succeeds();
-    }
+    require("docker");
+    project.kitchen("create").succeeds();
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Images, volumes and snapshots on a real Podman.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Podman, Project, needs};
+use crate::support::{Podman, Project, require};
 
 fn project(podman: &Podman, driver: &str, check: &str) -> Project {
     let kitchen = format!(
@@ -14,10 +14,11 @@ fn project(podman: &Podman, driver: &str, check: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs docker, podman"]
 fn dokken_has_chef() {
-    if !needs("docker") || !needs("root") || !needs("podman") {
-        return;
-    }
+    require("docker");
+    require("root");
+    require("podman");
     let podman = Podman::start();
     // Like a real image with Chef, it need not have any command.
     podman.shell(
@@ -33,10 +34,11 @@ fn dokken_has_chef() {
 }
 
 #[test]
+#[ignore = "needs docker, podman"]
 fn gc_removes_lost_snapshots_and_built_images() {
-    if !needs("docker") || !needs("root") || !needs("podman") {
-        return;
-    }
+    require("docker");
+    require("root");
+    require("podman");
     let podman = Podman::start();
     let list = "docker -H $PODMAN images --all --quiet";
     let before = podman.shell(list);

@@ -1,7 +1,7 @@
 //! The ways in which the driver `docker` ends and starts containers.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Podman, Project, ask_docker, labelled, needs, without_route};
+use crate::support::{Podman, Project, ask_docker, labelled, require, without_route};
 
 /// `keys` are those of the driver of `db`. `steps` has one step in each line.
 fn project(keys: &str, steps: &str) -> Project {
@@ -35,10 +35,10 @@ fn with_all_faults() -> Project {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn container_crashes_dies_silently_moves_and_is_recreated() {
-    if !needs("docker") || !needs("root") {
-        return;
-    }
+    require("docker");
+    require("root");
     for project in [with_all_faults(), without_route(with_all_faults(), "")] {
         let ran = project
             .kitchen("test")
@@ -57,10 +57,9 @@ fn container_crashes_dies_silently_moves_and_is_recreated() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn peers_learn_a_new_address_after_a_crash() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = project(
         "",
         "create app\n{step: reboot db, new_address: true}\nsleep 600s",
@@ -76,28 +75,29 @@ fn peers_learn_a_new_address_after_a_crash() {
 }
 
 #[test]
+#[ignore = "needs docker, podman"]
 fn podman_has_the_same_faults() {
-    if needs("docker") && needs("root") && needs("podman") {
-        let podman = Podman::start();
-        let project = with_all_faults()
-            .env("DOCKER_HOST", &podman.host())
-            .behind(podman.prefix());
-        project
-            .kitchen("test")
-            .succeeds()
-            .prints("its restart policy has started it again");
-        assert_eq!(
-            podman.shell("export DOCKER_HOST=$PODMAN; docker ps -aq; docker volume ls -q"),
-            ""
-        );
-    }
+    require("docker");
+    require("root");
+    require("podman");
+    let podman = Podman::start();
+    let project = with_all_faults()
+        .env("DOCKER_HOST", &podman.host())
+        .behind(podman.prefix());
+    project
+        .kitchen("test")
+        .succeeds()
+        .prints("its restart policy has started it again");
+    assert_eq!(
+        podman.shell("export DOCKER_HOST=$PODMAN; docker ps -aq; docker volume ls -q"),
+        ""
+    );
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn stop_gives_background_services_their_grace_period() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let steps = "
         {step: exec db, command: \"setsid sh -c 'trap \\\"sleep 0.2; touch /flushed; exit\\\" TERM; touch /up; while :; do sleep 1; done' >/dev/null 2>&1 &\"}
         {step: wait db, file: /up}
@@ -114,10 +114,9 @@ fn stop_gives_background_services_their_grace_period() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn start_replaces_the_network_of_an_interrupted_silent_kill() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = project(
         "cap_add: NET_ADMIN",
         "create app\n{step: exec db, command: ip link set eth0 down}",
@@ -135,10 +134,9 @@ fn start_replaces_the_network_of_an_interrupted_silent_kill() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn destroy_finds_the_volumes_of_a_recreated_container_without_the_state() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let steps = "recreate db\n{step: exec db, command: grep /_data /proc/self/mountinfo}";
     let project = project("volume: /data", steps);
     let ran = project.kitchen("test --destroy=never").succeeds();

@@ -2,7 +2,7 @@
 //! has the packages in apt's cache.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ask_docker, labelled, needs, project_id};
+use crate::support::{Project, ask_docker, labelled, project_id, require};
 
 /// A project whose built images are removed with it.
 struct Building(Project);
@@ -49,10 +49,9 @@ suites:
 "#;
 
 #[test]
+#[ignore = "needs docker-packages"]
 fn a_test_kitchen_project_gets_a_user_sudo_and_sshd_from_a_cached_image() {
-    if !needs("docker-packages") {
-        return;
-    }
+    require("docker-packages");
     let building = Building::new(PREPARED);
     let project = &building.0;
     project
@@ -91,10 +90,9 @@ fn busybox(keys: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_failed_default_preparation_warns_and_leaves_nothing() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let building = Building::new(&busybox(""));
     let created = building.0.kitchen("create").succeeds();
     let created = created.prints("warning: preparing the image banquet/busybox:1 failed");
@@ -108,10 +106,9 @@ fn a_failed_default_preparation_warns_and_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_failed_explicit_preparation_is_an_error() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let building = Building::new(&busybox("prepare: true"));
     let created = building
         .0
@@ -150,10 +147,9 @@ fn plan_shows_the_default_and_migrate_writes_it() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn docker_cli_builds_from_its_own_keys() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let building = Building::new(
         "
 driver:

@@ -3,12 +3,14 @@
 
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, Ran, RemoteEngine, labelled, needs, send_signal};
+use crate::support::{Project, Ran, RemoteEngine, labelled, require, send_signal};
 
 const BUSYBOX: &str = "banquet/busybox:1";
 
-fn can_run() -> bool {
-    needs("root") && needs("docker") && needs("remote-engine")
+fn require_tools() {
+    require("root");
+    require("docker");
+    require("remote-engine");
 }
 
 /// A cluster whose member `web` serves HTTP after its converge.
@@ -56,10 +58,9 @@ fn wait_until_logged_out(engine: &RemoteEngine) {
 }
 
 #[test]
+#[ignore = "needs docker, remote-engine"]
 fn a_whole_test_over_ssh_needs_one_login() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     // Without forwarding, each connection is a `docker system dial-stdio`.
     for settings in ["", "DisableForwarding yes"] {
         let engine = RemoteEngine::ssh_with(settings);
@@ -73,10 +74,10 @@ fn a_whole_test_over_ssh_needs_one_login() {
 }
 
 #[test]
+#[ignore = "needs docker, remote-engine"]
 fn a_context_names_an_ssh_alias_and_a_socket() {
-    if !can_run() || !needs("terminal") {
-        return;
-    }
+    require_tools();
+    require("terminal");
     let engine = RemoteEngine::ssh();
     engine.shell(
         "printf 'Host lab\nHostName 127.0.0.1\nPort 2222\n' >> ssh_config
@@ -97,10 +98,10 @@ fn a_context_names_an_ssh_alias_and_a_socket() {
 }
 
 #[test]
+#[ignore = "needs testinfra, docker, remote-engine"]
 fn tools_reach_the_container_on_a_remote_engine() {
-    if !can_run() || !needs("testinfra") {
-        return;
-    }
+    require_tools();
+    require("testinfra");
     for engine in [RemoteEngine::ssh(), RemoteEngine::tls()] {
         let text = format!(
             "driver: {{name: docker, image: '{BUSYBOX}'}}\nverifier: testinfra\n\
@@ -121,10 +122,9 @@ fn tools_reach_the_container_on_a_remote_engine() {
 }
 
 #[test]
+#[ignore = "needs docker, remote-engine"]
 fn a_refused_login_shows_the_message_of_ssh() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let engine = RemoteEngine::ssh_with("PubkeyAuthentication no");
     let project = cluster("", ORDINARY_STEPS).with_engine(&engine);
     let ran = project.kitchen("create").exits(20);
@@ -133,10 +133,9 @@ fn a_refused_login_shows_the_message_of_ssh() {
 }
 
 #[test]
+#[ignore = "needs docker, remote-engine"]
 fn a_killed_kitchen_leaves_no_ssh_connection() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let engine = RemoteEngine::ssh();
     let project = cluster("", ENDLESS_STEP).with_engine(&engine);
     project.start("test").until("begun").signal("KILL").wait();
@@ -147,10 +146,9 @@ fn a_killed_kitchen_leaves_no_ssh_connection() {
 }
 
 #[test]
+#[ignore = "needs docker, remote-engine"]
 fn a_closed_or_silent_ssh_connection_is_not_an_expected_failure() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     for signal in ["KILL", "STOP"] {
         let engine = RemoteEngine::ssh();
         engine.shell("echo ServerAliveCountMax 1 >> ssh_config");
@@ -164,10 +162,9 @@ fn a_closed_or_silent_ssh_connection_is_not_an_expected_failure() {
 }
 
 #[test]
+#[ignore = "needs docker, remote-engine"]
 fn tls_works_and_explains_wrong_certificates() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let (engine, stranger) = (RemoteEngine::tls(), RemoteEngine::tls());
     let project = cluster("", ORDINARY_STEPS).with_engine(&engine);
     project.kitchen("test").succeeds().prints("50000");
@@ -180,10 +177,9 @@ fn tls_works_and_explains_wrong_certificates() {
 }
 
 #[test]
+#[ignore = "needs docker, remote-engine"]
 fn an_engine_restart_is_not_an_outage_and_leaves_nothing() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let mut engine = RemoteEngine::private(&[BUSYBOX], "");
     let heartbeat = "  - converge web
   - during: {heartbeat: {http: 'http://{{peers.web.address}}:8080/hostname', every: 50ms}}
@@ -215,10 +211,9 @@ fn an_engine_restart_is_not_an_outage_and_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_first_process_that_exits_is_not_blamed_on_the_engine() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let driver = "run_command: [sh, -c, 'until [ -e /stop ]; do sleep 0.1; done; sleep 1']";
     let steps = "  - {step: exec web, command: touch /stop}
   - {step: wait web, port: 9, timeout: 3s}
@@ -237,10 +232,10 @@ fn with_hidden_files(mount: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_mount_of_files_that_the_engine_lacks_is_refused() {
-    if !needs("root") || !needs("docker") {
-        return;
-    }
+    require("root");
+    require("docker");
     for mount in [
         "volume: './hidden/files:/files:ro'",
         "mount: 'type=bind,src=./hidden/files,dst=/files'",
@@ -259,10 +254,9 @@ fn a_mount_of_files_that_the_engine_lacks_is_refused() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_source_that_is_missing_everywhere_is_still_created() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let steps = "  - {step: exec web, command: 'cp /in/a /out/a && ! touch /in/b'}\n";
     let project = cluster("volume: ['./in:/in:ro', './out:/out']", steps).file("in/a", "text");
     project.kitchen("test").succeeds();
@@ -281,10 +275,9 @@ const SYSTEMD: &str = "banquet/debian-systemd:1";
 const RUN_A_UNIT: &str = "exec -c 'systemd-run --wait --pipe cat /proc/self/cgroup'";
 
 #[test]
+#[ignore = "needs docker-systemd"]
 fn systemd_boots_with_one_key() {
-    if !needs("docker-systemd") {
-        return;
-    }
+    require("docker-systemd");
     let project = systemd_project(SYSTEMD, "systemd: true");
     project.kitchen("create").succeeds();
     let ran = project.kitchen(RUN_A_UNIT);
@@ -292,10 +285,10 @@ fn systemd_boots_with_one_key() {
 }
 
 #[test]
+#[ignore = "needs docker, docker-systemd"]
 fn a_first_process_that_dies_in_the_boot_shows_its_output() {
-    if !needs("docker") || !needs("docker-systemd") {
-        return;
-    }
+    require("docker");
+    require("docker-systemd");
     let ran = systemd_project(BUSYBOX, "systemd: true").kitchen("create");
     assert_says(&ran.exits(20), "systemd is not installed in the image");
     let ran = systemd_project(SYSTEMD, "run_command: /sbin/init, tty: true").kitchen("create");
@@ -306,10 +299,9 @@ fn a_first_process_that_dies_in_the_boot_shows_its_output() {
 /// The engine is real and sees only the cgroup v2 hierarchy. The first process is a stand-in that
 /// creates a cgroup as systemd does, because copying an image with systemd takes half a minute.
 #[test]
+#[ignore = "needs docker, remote-engine"]
 fn the_first_process_can_write_its_cgroup_v2() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let mounts = "umount -l /sys/fs/cgroup && mount -t cgroup2 none /sys/fs/cgroup";
     let engine = RemoteEngine::private(&[BUSYBOX], mounts);
     assert_eq!(engine.shell("docker info -f '{{.CgroupVersion}}'"), "2");

@@ -1,20 +1,18 @@
 //! `kitchen explore` on sandboxes. `compose::explore` has the tests with Compose.
 #![cfg(target_os = "linux")]
 
-use banquet_test_kit::chromium::{self, Chromium};
+use banquet_test_kit::chromium::Chromium;
 use serde_json::{Value, json};
 
-use crate::support::{Project, is_junit, needs, processes};
+use crate::support::{Project, ignore_without, is_junit, processes, require};
 
 fn fixture() -> Project {
     Project::copy_of("fixtures/explore")
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = fixture();
     let ran = project
         .kitchen("explore --fail-fast --budget 5m --format json --junit junit.xml")
@@ -53,10 +51,9 @@ fn fixture_has_a_finding_whose_reproducer_passes_after_the_fix() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn copies_run_side_by_side_and_an_interruption_removes_them() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let project = fixture().env("FIXED", "1");
     let running = project.start("explore -c 2").until("[2/");
     assert!(project.has(".kitchen/web-host-x1.yml"));
@@ -75,10 +72,9 @@ fn copies_run_side_by_side_and_an_interruption_removes_them() {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn parts_are_merged_into_one_report() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let parts = [1, 2].map(|number| {
         let project = fixture();
         project
@@ -102,13 +98,13 @@ fn parts_are_merged_into_one_report() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn check_that_never_reaches_the_cluster_is_refused() {
-    if needs("sandbox") {
-        fixture()
-            .kitchen("explore --check true")
-            .exits(3)
-            .complains("never reaches the cluster");
-    }
+    require("sandbox");
+    fixture()
+        .kitchen("explore --check true")
+        .exits(3)
+        .complains("never reaches the cluster");
 }
 
 #[test]
@@ -150,10 +146,10 @@ fn wrong_input_is_refused_before_anything_starts() {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn cell_of_the_report_opens_its_timeline() {
-    if !needs("sandbox") || !chromium::needed() {
-        return;
-    }
+    require("sandbox");
+    require("chromium");
     let project = fixture().env("API_TOKEN", "correct-horse");
     project.write(
         "check",

@@ -1,6 +1,6 @@
 //! Faults that machines feel: links of sandboxes and containers are cut, members freeze and go off.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 const SANDBOX: &str = "driver: sandbox
 provisioner: {name: shell, command: 'true'}
@@ -33,10 +33,10 @@ fn listen(member: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn a_partition_of_sandboxes_cuts_both_ways_and_heals() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     let steps = [
         listen("a"),
         listen("b"),
@@ -61,10 +61,10 @@ fn a_partition_of_sandboxes_cuts_both_ways_and_heals() {
 /// Each change is computed from the record when its turn comes: of two that are undone at the same
 /// moment neither puts back what the other has removed.
 #[test]
+#[ignore = "needs nftables"]
 fn cuts_that_are_set_and_healed_at_the_same_moment_do_not_undo_each_other() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     let steps = [
         listen("b"),
         listen("c"),
@@ -83,10 +83,10 @@ fn cuts_that_are_set_and_healed_at_the_same_moment_do_not_undo_each_other() {
 
 /// The way of members that no words of the workstation lead into: the same script, on the member.
 #[test]
+#[ignore = "needs nftables"]
 fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_healed() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     let address = "{{peers.b.address}}";
     let cut = banquet_sdk::Links {
         cut: vec![std::net::Ipv4Addr::new(192, 0, 2, 77).into()],
@@ -125,10 +125,10 @@ fn rules_set_on_a_member_itself_cut_it_off_and_leave_nothing_when_they_are_heale
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn power_and_links_of_a_sandbox_survive_each_other() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     let steps = [
         "  - partition a | b\n".into(),
         "  - kill a\n  - start a\n".into(),
@@ -145,10 +145,9 @@ fn power_and_links_of_a_sandbox_survive_each_other() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn containers_are_cut_off_frozen_and_switched() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let driver = "driver: {name: docker, image: 'banquet/busybox:1', pull: never}";
     let listen =
         |member: &str| format!("  - step: exec {member}\n    command: httpd -p 7 -h /etc\n");

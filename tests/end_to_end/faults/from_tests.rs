@@ -4,7 +4,7 @@
 use serde_json::Value;
 
 use super::single_step::{SANDBOXES, in_force};
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 const HEALED: &str = "  - {step: exec a, command: /srv/reach b, name: healed}\n";
 
@@ -84,10 +84,10 @@ fn last_subject(project: &Project) -> Value {
 }
 
 #[test]
+#[ignore = "needs testinfra"]
 fn pytest_sets_faults_that_end_with_the_verify() {
-    if !needs("sandbox") || !needs("testinfra") {
-        return;
-    }
+    require("sandbox");
+    require("testinfra");
     let project = sandboxes("{name: shell, command: pytest --junitxml=out.xml, junit: out.xml}")
         .file("test_failover.py", PYTEST);
     project
@@ -109,10 +109,10 @@ fn pytest_sets_faults_that_end_with_the_verify() {
 }
 
 #[test]
+#[ignore = "needs bats"]
 fn bats_sets_faults_that_end_with_the_verify() {
-    if !needs("sandbox") || !needs("bats") {
-        return;
-    }
+    require("sandbox");
+    require("bats");
     sandboxes("{name: shell, command: bats --tap failover.bats, tap: true}")
         .file("failover.bats", BATS)
         .kitchen("test --gate")
@@ -125,6 +125,7 @@ fn bats_sets_faults_that_end_with_the_verify() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn faults_end_with_a_step_that_fails_times_out_or_is_cut_off() {
     let waiting = "{step: run, command: 'until test -e jammed; do sleep 0.1; done', timeout: 60s}";
     for (options, script) in [
@@ -214,10 +215,11 @@ fn machines_that_a_verify_has_changed_are_not_reused() {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn a_sandbox_of_an_ordinary_user_can_request_steps() {
-    if !needs("sandbox") || !needs("user-sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("user-sandbox");
+    require("nftables");
     let command = r#"kitchen step trio "partition a | b""#;
     sandboxes(&format!("{{name: shell, command: '{command}'}}"))
         .as_ordinary_user()

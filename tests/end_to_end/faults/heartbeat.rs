@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 /// A fixture that uses files of another one.
 fn fixture(name: &str) -> Project {
@@ -15,10 +15,10 @@ fn fixture(name: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs pgrep"]
 fn no_request_is_lost_when_a_member_dies_behind_a_careful_balancer() {
-    if !needs("sandbox") || !needs("pgrep") {
-        return;
-    }
+    require("sandbox");
+    require("pgrep");
     fixture("heartbeat")
         .kitchen("test --gate careful --destroy=always")
         .succeeds()
@@ -26,11 +26,9 @@ fn no_request_is_lost_when_a_member_dies_behind_a_careful_balancer() {
         .prints("Heartbeat: 200 sent, 200 answered, 0 lost");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_careless_balancer_fails_the_test_with_the_outage_and_its_fault() {
-    if !needs("sandbox") {
-        return;
-    }
     let ran = fixture("heartbeat").kitchen("test careless --destroy=always");
     ran.exits(10)
         .prints("Heartbeat: 200 sent")
@@ -39,10 +37,9 @@ fn a_careless_balancer_fails_the_test_with_the_outage_and_its_fault() {
 }
 
 #[test]
+#[ignore = "needs docker-haproxy"]
 fn haproxy_loses_nothing_with_health_checks_and_something_without() {
-    if !needs("docker-haproxy") {
-        return;
-    }
+    require("docker-haproxy");
     let project = fixture("heartbeat-haproxy");
     project
         .kitchen("test --gate careful --destroy=always")
@@ -55,10 +52,9 @@ fn haproxy_loses_nothing_with_health_checks_and_something_without() {
 }
 
 #[test]
+#[ignore = "needs docker-etcd"]
 fn etcd_keeps_its_quorum_when_its_leader_is_cut_off() {
-    if !needs("docker-etcd") {
-        return;
-    }
+    require("docker-etcd");
     fixture("quorum")
         .kitchen("test --gate --destroy=always")
         .succeeds()
@@ -66,10 +62,9 @@ fn etcd_keeps_its_quorum_when_its_leader_is_cut_off() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_upgrade_and_a_downgrade_lose_nothing_and_are_idempotent() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let ran = fixture("upgrade")
         .kitchen("test --gate --destroy=always")
         .succeeds();
@@ -103,10 +98,10 @@ fn sandboxes(steps: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn a_cut_between_two_members_is_an_outage_that_may_last_as_long_as_is_said() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     let steps = |most: &str| {
         format!(
             "  - during:\n      heartbeat: {{from: b, tcp: 'a:7', every: 10ms, timeout: 100ms, max_outage: {most}}}\n    steps:\n    - sleep 200ms\n    - step: partition a | b\n      for: 300ms\n    - sleep 200ms\n"
@@ -123,10 +118,9 @@ fn a_cut_between_two_members_is_an_outage_that_may_last_as_long_as_is_said() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_are_asked_at_fixed_moments_too() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let beat =
         |what: &str| format!("  - heartbeat: {{{what}, every: 20ms, count: 10, timeout: 10s}}\n");
     let steps = [
@@ -147,10 +141,9 @@ fn commands_are_asked_at_fixed_moments_too() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_container_asks_and_sees_an_outage() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let driver = "driver: {name: docker, image: 'banquet/busybox:1', pull: never}";
     let (head, _) = SANDBOX.split_once("  - step: exec a").expect("steps");
     let listen = "  - step: exec a\n    command: httpd -p 7 -h /etc\n  - step: wait a\n    port: 7\n  - converge b\n";
@@ -178,11 +171,9 @@ fn a_container_asks_and_sees_an_outage() {
     assert!(outages >= 3, "{}", ran.transcript());
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_heartbeat_to_a_name_that_does_not_resolve_says_so() {
-    if !needs("sandbox") {
-        return;
-    }
     sandboxes("  - during:\n      heartbeat: {http: 'http://no-such-name.invalid/'}\n    steps: [sleep 600s]\n")
         .kitchen("test --destroy=always")
         .exits(3)

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use banquet_test_kit::find_processes;
 
 use crate::support::{
-    Project, Ran, ask_docker, labelled, needs, processes, project_id, send_signal, without_route,
+    Project, Ran, ask_docker, labelled, processes, project_id, require, send_signal, without_route,
 };
 
 const MEMBERS: &str = "
@@ -155,63 +155,65 @@ fn check_single_steps(cluster: &Cluster) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn single_steps_on_sandboxes() {
-    if needs("sandbox") {
-        check_single_steps(&Cluster::with_driver("sandbox", ""));
-    }
+    require("sandbox");
+    check_single_steps(&Cluster::with_driver("sandbox", ""));
 }
 
 #[test]
+#[ignore = "slow"]
 fn single_steps_on_sandboxes_of_an_ordinary_user() {
-    if needs("root") && needs("user-sandbox") {
-        let mut cluster = Cluster::with_driver("sandbox", "");
-        cluster.project = cluster.project.as_ordinary_user();
-        check_single_steps(&cluster);
-    }
+    require("root");
+    require("user-sandbox");
+    let mut cluster = Cluster::with_driver("sandbox", "");
+    cluster.project = cluster.project.as_ordinary_user();
+    check_single_steps(&cluster);
 }
 
 #[test]
+#[ignore = "needs docker-debian"]
 fn single_steps_on_containers_without_a_route() {
-    if needs("docker-debian") {
-        let mut cluster = Cluster::with_driver(DOCKER, "");
-        cluster.project = without_route(cluster.project, "");
-        check_single_steps(&cluster);
-    }
+    require("docker-debian");
+    let mut cluster = Cluster::with_driver(DOCKER, "");
+    cluster.project = without_route(cluster.project, "");
+    check_single_steps(&cluster);
 }
 
 #[test]
+#[ignore = "needs compose, docker-debian"]
 fn single_steps_on_compose_services() {
-    if needs("compose") && needs("docker-debian") {
-        let config = "compose: compose.yaml\nmultisuites: [{name: main, steps: [converge app db]}]";
-        let project = Project::new()
-            .file("compose.yaml", COMPOSE)
-            .file("kitchen.yml", config);
-        check_single_steps(&Cluster {
-            project,
-            has_containers: true,
-        });
-    }
+    require("compose");
+    require("docker-debian");
+    let config = "compose: compose.yaml\nmultisuites: [{name: main, steps: [converge app db]}]";
+    let project = Project::new()
+        .file("compose.yaml", COMPOSE)
+        .file("kitchen.yml", config);
+    check_single_steps(&Cluster {
+        project,
+        has_containers: true,
+    });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_delay_of_a_member_works_on_any_kernel() {
-    if needs("sandbox") {
-        let steps = format!(
-            "{{step: delay db, by: 2s}}, {}, {}",
-            connect(1, 124),
-            connect(30, 1)
-        );
-        let cluster = Cluster::with_driver("sandbox", &steps);
-        cluster.project.kitchen("test --destroy=always").succeeds();
-        cluster.assert_nothing_is_left();
-    }
+    require("sandbox");
+    let steps = format!(
+        "{{step: delay db, by: 2s}}, {}, {}",
+        connect(1, 124),
+        connect(30, 1)
+    );
+    let cluster = Cluster::with_driver("sandbox", &steps);
+    cluster.project.kitchen("test --destroy=always").succeeds();
+    cluster.assert_nothing_is_left();
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn held_packets_outlast_other_faults_and_arrive_at_heal() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     let steps = format!(
         "{{step: exec db, command: {RECEIVER:?}}}, {DELAY}, {{step: exec app, command: {:?}}}, \
          {{step: drop db, percent: 1, for: 1ms}}, {{step: partition app | db, for: 1ms}}, \
@@ -227,35 +229,35 @@ fn held_packets_outlast_other_faults_and_arrive_at_heal() {
 }
 
 #[test]
+#[ignore = "needs docker-debian"]
 fn the_death_of_a_holder_ends_the_run_with_20() {
     for (driver, requirement) in [("sandbox", "sandbox"), (DOCKER, "docker-debian")] {
-        if needs(requirement) {
-            let cluster = Cluster::with_driver(driver, &format!("{DELAY}, sleep 10m"));
-            let running = cluster
-                .project
-                .start("test --destroy=always")
-                .until("In force: delay");
-            cluster.kill_holder();
-            running.wait().exits(20).complains(DEATH);
-            cluster.assert_nothing_is_left();
-        }
+        require(requirement);
+        let cluster = Cluster::with_driver(driver, &format!("{DELAY}, sleep 10m"));
+        let running = cluster
+            .project
+            .start("test --destroy=always")
+            .until("In force: delay");
+        cluster.kill_holder();
+        running.wait().exits(20).complains(DEATH);
+        cluster.assert_nothing_is_left();
     }
 }
 
 #[test]
+#[ignore = "needs docker-debian"]
 fn heal_ends_the_holder_of_a_killed_kitchen() {
     for (driver, requirement) in [("sandbox", "sandbox"), (DOCKER, "docker-debian")] {
-        if needs(requirement) {
-            let cluster = Cluster::with_driver(driver, &format!("{DELAY}, sleep 10m"));
-            cluster
-                .project
-                .start("test")
-                .until("In force: delay")
-                .signal("KILL")
-                .wait();
-            assert_eq!(cluster.list_holders().len(), 1);
-            cluster.project.kitchen("heal").succeeds();
-            assert!(cluster.list_holders().is_empty());
-        }
+        require(requirement);
+        let cluster = Cluster::with_driver(driver, &format!("{DELAY}, sleep 10m"));
+        cluster
+            .project
+            .start("test")
+            .until("In force: delay")
+            .signal("KILL")
+            .wait();
+        assert_eq!(cluster.list_holders().len(), 1);
+        cluster.project.kitchen("heal").succeeds();
+        assert!(cluster.list_holders().is_empty());
     }
 }

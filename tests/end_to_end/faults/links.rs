@@ -1,7 +1,7 @@
 //! Partitions cut links whatever addresses cross them, and faults can single out a link or a port.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, needs, without_route};
+use crate::support::{Project, require, without_route};
 
 const SANDBOX: &str = "sandbox";
 const DOCKER: &str =
@@ -114,38 +114,41 @@ fn assert_links_and_ports(driver: &str, adapt: fn(Project) -> Project) {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn sandboxes_have_faults_of_links_and_ports() {
-    if needs("sandbox") && needs("nftables") {
-        assert_links_and_ports(SANDBOX, |it| it);
-    }
+    require("sandbox");
+    require("nftables");
+    assert_links_and_ports(SANDBOX, |it| it);
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn sandboxes_of_an_ordinary_user_have_them() {
-    if needs("user-sandbox") && needs("nftables") {
-        assert_links_and_ports(SANDBOX, Project::as_ordinary_user);
-    }
+    require("user-sandbox");
+    require("nftables");
+    assert_links_and_ports(SANDBOX, Project::as_ordinary_user);
 }
 
 #[test]
+#[ignore = "needs docker-links"]
 fn containers_have_them() {
-    if needs("docker-links") {
-        assert_links_and_ports(DOCKER, |it| it);
-    }
+    require("docker-links");
+    assert_links_and_ports(DOCKER, |it| it);
 }
 
 #[test]
+#[ignore = "needs docker-links"]
 fn containers_without_a_route_have_them() {
-    if needs("docker-links") && needs("root") {
-        assert_links_and_ports(DOCKER, |it| without_route(it, ""));
-    }
+    require("docker-links");
+    require("root");
+    assert_links_and_ports(DOCKER, |it| without_route(it, ""));
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn new_ethernet_addresses_on_both_sides_do_not_cross_a_partition() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     let add = |host| {
         format!(
             "ip link add extra link eth0 up type macvlan && ip address add 198.18.0.{host}/24 dev extra"
@@ -166,10 +169,9 @@ fn new_ethernet_addresses_on_both_sides_do_not_cross_a_partition() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn delay_of_one_direction_and_port_spares_the_others() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let steps = [
         step("{step: delay a > b, by: 5m, port: 7000}"),
         connect("a", "b/7000", IS_SILENT),
@@ -187,10 +189,9 @@ fn delay_of_one_direction_and_port_spares_the_others() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fault_on_a_port_that_the_check_does_not_use_fails_a_gate() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let run = |port| {
         let steps = [
             connect("a", "b/7000", ANSWERS),
@@ -206,10 +207,9 @@ fn fault_on_a_port_that_the_check_does_not_use_fails_a_gate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn chaos_and_single_steps_take_a_link_and_a_port() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let chaos = "chaos: {faults: [{fault: reset a | b, port: 7000}], every: 200ms, for: 300ms}";
     let project = create_cluster(SANDBOX, &[step(chaos)]);
     project
@@ -249,10 +249,10 @@ fn other_drivers_and_unknown_sides_are_refused_before_the_run() {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn flushed_rules_are_restored_and_reported() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     let steps = [
         step("partition a > b"),
         exec("b", "nft flush ruleset"),
@@ -266,10 +266,9 @@ fn flushed_rules_are_restored_and_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn faults_that_change_no_packet_fail_a_gate() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     for (fault, warning) in [
         ("reset a | b", "fault-not-met"),
         ("{step: reorder a, percent: 100}", "fault-ineffective"),
@@ -283,10 +282,9 @@ fn faults_that_change_no_packet_fail_a_gate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn delay_that_begins_during_a_converge_is_healed() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let converge = "{step: converge b, provisioner: {name: shell, command: 'touch /began; until [ -e /end ]; do sleep 0.1; done'}}";
     let fault = "{steps: [{step: wait b, file: /began}, {step: delay a > b, by: 5m}, {step: exec b, command: touch /end}]}";
     let steps = [

@@ -1,7 +1,7 @@
 //! Silent kills, new addresses, `recreate` and forced shutdowns on sandboxes.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// `db` accepts connections and keeps them open. A second server fails, because the port is taken.
 const CLUSTER: &str = r#"
@@ -27,11 +27,10 @@ const REQUEST: &str = "{step: exec app, command: 'bash -c \": </dev/tcp/db/7000\
 fn projects(steps: &[&str]) -> Vec<Project> {
     let steps = String::from_iter(steps.iter().flat_map(|it| ["  - ", it, "\n"]));
     let project = || Project::new().file("kitchen.yml", &format!("{CLUSTER}{steps}"));
-    if !needs("sandbox") || !needs("bash") {
-        return Vec::new();
-    }
-    let ordinary = needs("user-sandbox").then(|| project().as_ordinary_user());
-    [project()].into_iter().chain(ordinary).collect()
+    require("sandbox");
+    require("bash");
+    require("user-sandbox");
+    vec![project(), project().as_ordinary_user()]
 }
 
 fn exec(suite: &str, command: &str) -> String {
@@ -39,6 +38,7 @@ fn exec(suite: &str, command: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn connection_stays_half_open_until_the_peer_sends() {
     let client = "setsid bash -c 'exec 3<>/dev/tcp/db/7000 && touch /tmp/open
         { until test -e /tmp/send; do sleep 0.1; done; echo >&3; } &
@@ -61,6 +61,7 @@ fn connection_stays_half_open_until_the_peer_sends() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_and_snapshots_follow_a_new_address() {
     let lacks_old = "! grep -rwFf /tmp/old /etc/hosts $KITCHEN_PEERS_FILE";
     for project in projects(&[
@@ -90,6 +91,7 @@ fn names_and_snapshots_follow_a_new_address() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn recreate_keeps_only_the_volumes() {
     let check = exec(
         "db",
@@ -115,6 +117,7 @@ fn recreate_keeps_only_the_volumes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn next_command_finishes_an_interrupted_recreate() {
     let converge = "{step: converge db, command: 'if rm /data/hang; then echo hang$((1+1)); sleep 600; fi; touch /srv/done'}";
     for project in projects(&[converge, &exec("db", "touch /data/hang"), "recreate db"]) {
@@ -134,6 +137,7 @@ fn next_command_finishes_an_interrupted_recreate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn silent_kill_is_undone_after_a_crash() {
     for project in projects(&[
         REQUEST,
@@ -154,6 +158,7 @@ fn silent_kill_is_undone_after_a_crash() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn start_that_a_crash_has_cut_off_runs_with_the_next_command() {
     for project in projects(&[
         REQUEST,
@@ -174,6 +179,7 @@ fn start_that_a_crash_has_cut_off_runs_with_the_next_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn member_comes_back_under_a_delay_after_a_crash() {
     let hang = exec("app", "echo all' 'set; exec sleep 600");
     for project in projects(&["{step: delay app, by: 10ms}", "kill db", &hang]) {
@@ -187,6 +193,7 @@ fn member_comes_back_under_a_delay_after_a_crash() {
 
 /// After a change, the answers of the other members would not reach the workstation for seconds.
 #[test]
+#[ignore = "slow"]
 fn bridge_keeps_its_ethernet_address_when_members_restart() {
     let read = "own={{peers.db.address}}; bridge=${own%.*}.1
         bash -c \": </dev/tcp/$bridge/1\" || grep \"^$bridge \" /proc/net/arp";
@@ -200,6 +207,7 @@ fn bridge_keeps_its_ethernet_address_when_members_restart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn graceful_names_the_process_that_ignores_sigterm() {
     let stubborn = exec(
         "app",
@@ -215,6 +223,7 @@ fn graceful_names_the_process_that_ignores_sigterm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn volume_must_be_a_directory_of_the_instance() {
     for path in ["data", "/", "/proc/x", "/a/../b", "/host:/data"] {
         let project = Project::new().file(

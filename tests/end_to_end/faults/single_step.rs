@@ -1,7 +1,7 @@
 //! `kitchen step` on a cluster on which no other kitchen works.
 #![cfg(unix)]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// Three sandboxes that accept connections at port 7. `/srv/reach HOST` connects to it.
 pub const SANDBOXES: &str = r#"driver: sandbox
@@ -64,10 +64,10 @@ pub fn in_force(project: &Project) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn a_partition_stays_until_it_is_healed() {
-    if !needs("sandbox") || !needs("nftables") {
-        return;
-    }
+    require("sandbox");
+    require("nftables");
     let project = Project::new().file("kitchen.yml", SANDBOXES);
     let reaches = |host: &str, code| {
         let ran = project.kitchen(&format!("exec a-host -c '/srv/reach {host}'"));

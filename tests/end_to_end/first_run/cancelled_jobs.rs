@@ -5,7 +5,7 @@ use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, Ran, needs, processes};
+use crate::support::{Project, Ran, ignore_without, processes};
 
 const TEST: &str = "test --destroy=always --junit junit.xml";
 /// The kitchen prints the command too, so it does not contain the word that it prints.
@@ -82,11 +82,9 @@ fn assert_cancelled(project: &Project, ran: Ran) {
     assert_eq!(processes(project), 0);
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn jenkins_abort_is_no_failure_of_any_kind_of_step() {
-    if !needs("sandbox") {
-        return;
-    }
     for step in ["run", "exec one", "converge one", "verify one"] {
         let project =
             project(step, &format!("{SLOW} || exit 1")).env("JENKINS_SERVER_COOKIE", "job");
@@ -94,11 +92,9 @@ fn jenkins_abort_is_no_failure_of_any_kind_of_step() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn step_that_may_fail_does_not_hide_the_abort() {
-    if !needs("sandbox") {
-        return;
-    }
     for step in ["run, expect_failure: true", "run, allow_failure: true"] {
         let project = project(step, SLOW).env("JENKINS_SERVER_COOKIE", "job");
         assert_cancelled(
@@ -108,61 +104,54 @@ fn step_that_may_fail_does_not_hide_the_abort() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn cleanup_that_the_abort_has_broken_is_repeated() {
-    if needs("sandbox") {
-        let hook = format!("lifecycle: {{pre_destroy: [\"if rm tested; then {SLOW}; fi\"]}}");
-        let project = project("run", "touch tested").file("kitchen.local.yml", &hook);
-        let project = project.env("JENKINS_SERVER_COOKIE", "job");
-        cancel_children_first(&project, Duration::ZERO).succeeds();
-        assert_eq!(processes(&project), 0);
-    }
+    let hook = format!("lifecycle: {{pre_destroy: [\"if rm tested; then {SLOW}; fi\"]}}");
+    let project = project("run", "touch tested").file("kitchen.local.yml", &hook);
+    let project = project.env("JENKINS_SERVER_COOKIE", "job");
+    cancel_children_first(&project, Duration::ZERO).succeeds();
+    assert_eq!(processes(&project), 0);
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn gitlab_reaches_the_kitchen_seconds_after_its_command() {
-    if needs("sandbox") {
-        let project = project("run", &format!("{SLOW} || exit 1")).env("GITLAB_CI", "true");
-        assert_cancelled(
-            &project,
-            cancel_children_first(&project, Duration::from_secs(2)),
-        );
-    }
+    let project = project("run", &format!("{SLOW} || exit 1")).env("GITLAB_CI", "true");
+    assert_cancelled(
+        &project,
+        cancel_children_first(&project, Duration::from_secs(2)),
+    );
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn command_that_sigterm_ended_shows_an_unknown_server() {
-    if needs("sandbox") {
-        let project = project("run", SLOW);
-        assert_cancelled(
-            &project,
-            cancel_children_first(&project, Duration::from_secs(1)),
-        );
-    }
+    let project = project("run", SLOW);
+    assert_cancelled(
+        &project,
+        cancel_children_first(&project, Duration::from_secs(1)),
+    );
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn terminated_command_is_a_failure_if_no_signal_follows() {
-    if needs("sandbox") {
-        let project = project("run", "kill $$");
-        project.kitchen(TEST).exits(10);
-        assert!(project.read("junit.xml").contains("<failure"));
-    }
+    let project = project("run", "kill $$");
+    project.kitchen(TEST).exits(10);
+    assert!(project.read("junit.xml").contains("<failure"));
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn wait_for_a_signal_does_not_turn_a_failure_into_a_timeout() {
-    if needs("sandbox") {
-        let project = project("verify one, timeout: 5s", "exit 7").env("GITLAB_CI", "true");
-        project.kitchen(TEST).exits(10).complains("exit code 7");
-    }
+    let project = project("verify one, timeout: 5s", "exit 7").env("GITLAB_CI", "true");
+    project.kitchen(TEST).exits(10).complains("exit code 7");
 }
 
+#[ignore_without("sandbox", "bash")]
 #[test]
 fn github_signals_only_the_shell_of_the_documented_step() {
-    if !needs("sandbox") || !needs("bash") {
-        return;
-    }
     let page = std::fs::read_to_string(banquet_test_kit::repository().join("docs/ci.md")).unwrap();
     let mut steps = page
         .lines()
@@ -191,11 +180,9 @@ fn repeated_signal_of_jenkins_does_not_end_the_cleanup() {
     assert!(!project.has("made"));
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn guard_does_not_delay_the_server_and_still_ends_commands() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = project("run", "echo be''gan; exec sleep 300.5607");
     let running = project.start(TEST).until("began");
     sleep(Duration::from_millis(500));

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use crate::support::registry::Registry;
-use crate::support::{Project, ask_docker, needs};
+use crate::support::{Project, ask_docker, require};
 
 fn project(driver: &str, command: &str) -> Project {
     let text = format!(
@@ -77,10 +77,9 @@ fn load_two_variants(name: &str) {
 }
 
 #[test]
+#[ignore = "needs current-engine"]
 fn every_way_to_name_another_processor_gets_it() {
-    if !needs("current-engine") {
-        return;
-    }
+    require("current-engine");
     let name = "banquet/two-variants:test";
     load_two_variants(name);
     let build = "provision_command: [touch /built]";
@@ -108,10 +107,10 @@ fn every_way_to_name_another_processor_gets_it() {
 }
 
 #[test]
+#[ignore = "needs current-engine, docker-systemd"]
 fn hardened_unit_gets_advice_that_works() {
-    if !needs("current-engine") || !needs("docker-systemd") {
-        return;
-    }
+    require("current-engine");
+    require("docker-systemd");
     let test = |keys: &str| {
         let driver = format!("image: 'banquet/debian-systemd:1', systemd: true, {keys}");
         project(&driver, "systemd-run --wait -p DynamicUser=yes true")
@@ -126,10 +125,10 @@ fn hardened_unit_gets_advice_that_works() {
 }
 
 #[test]
+#[ignore = "needs current-engine, registry"]
 fn missing_tag_gets_advice() {
-    if !needs("current-engine") || !needs("registry") {
-        return;
-    }
+    require("current-engine");
+    require("registry");
     let registry = Registry::start();
     let project = project(&format!("image: '{}-missing'", registry.image()), "id");
     let project = project.file("home/.docker/config.json", &registry.client_config());
@@ -140,10 +139,9 @@ fn missing_tag_gets_advice() {
 }
 
 #[test]
+#[ignore = "needs current-engine"]
 fn limit_that_the_engine_drops_is_reported() {
-    if !needs("current-engine") {
-        return;
-    }
+    require("current-engine");
     let is_dropped = ask_docker(&["info", "--format", "{{.MemoryLimit}}"]).trim() == "false";
     let ran = project("image: 'banquet/busybox:1', memory: 64m", "id").kitchen("test");
     let printed = ran.succeeds().transcript();

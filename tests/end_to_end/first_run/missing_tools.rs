@@ -1,6 +1,6 @@
 //! A tool that is not installed exits with 3, so that a build server does not try again.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without};
 
 fn project(settings: &str) -> Project {
     let text = format!("{settings}\nplatforms: [{{name: host}}]\nsuites: [{{name: a}}]\n");
@@ -36,11 +36,9 @@ fn tool_of_a_driver() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn tool_of_a_provisioner_on_the_machine() {
-    if !needs("sandbox") {
-        return;
-    }
     for provisioner in [
         "{name: chef_infra, install_strategy: skip, product_name: cinc, chef_client_path: /nonexistent/chef}",
         "{name: puppet_apply, require_puppet_repo: false, require_puppet_collections: false, puppet_apply_command: /nonexistent/puppet}",
@@ -59,26 +57,24 @@ fn tool_of_a_provisioner_on_the_machine() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn missing_command_in_the_users_script_fails_the_converge() {
-    if needs("sandbox") {
-        project("driver: sandbox\nprovisioner: {name: shell, command: no-such-command}")
-            .kitchen("converge")
-            .exits(11);
-    }
+    project("driver: sandbox\nprovisioner: {name: shell, command: no-such-command}")
+        .kitchen("converge")
+        .exits(11);
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn verifier_that_cannot_be_downloaded_is_no_failed_check() {
-    if needs("sandbox") {
-        let project = project(
-            "driver: sandbox\nprovisioner: dummy\nverifier: {name: goss, goss_link: 'http://127.0.0.1:1/'}",
-        );
-        let ran = project
-            .file("test/integration/a/goss/a.yml", "file: {}")
-            .kitchen("verify");
-        // 3 if this machine has nothing to download with.
-        assert!(matches!(ran.code, Some(3 | 20)), "{}", ran.transcript());
-        ran.complains("fetch Goss");
-    }
+    let project = project(
+        "driver: sandbox\nprovisioner: dummy\nverifier: {name: goss, goss_link: 'http://127.0.0.1:1/'}",
+    );
+    let ran = project
+        .file("test/integration/a/goss/a.yml", "file: {}")
+        .kitchen("verify");
+    // 3 if this machine has nothing to download with.
+    assert!(matches!(ran.code, Some(3 | 20)), "{}", ran.transcript());
+    ran.complains("fetch Goss");
 }

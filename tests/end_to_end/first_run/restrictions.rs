@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const CONFIGURATION: &str = "driver: sandbox\nverifier: {name: shell, remote_exec: true, command: hostname}\n\
     platforms: [{name: host}]\nsuites: [{name: one}]\n";
@@ -27,54 +27,53 @@ fn on_ubuntu(injection: &str) -> Project {
         .behind(["unshare", "--mount", "--net", "sh", "-ec", &script, "sh"])
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn limit_of_zero_gets_its_command() {
-    if needs("sandbox") {
-        let project = without_namespaces().file("kitchen.yml", CONFIGURATION);
-        let ran = project.kitchen("test --destroy=always").exits(3);
-        ran.complains("sudo sysctl -w user.max_user_namespaces=10000")
-            .complains("driver: docker");
-    }
+    let project = without_namespaces().file("kitchen.yml", CONFIGURATION);
+    let ran = project.kitchen("test --destroy=always").exits(3);
+    ran.complains("sudo sysctl -w user.max_user_namespaces=10000")
+        .complains("driver: docker");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn network_fault_does_not_hide_the_restriction() {
-    if needs("sandbox") {
-        let cluster = "suites: [{name: a}, {name: b}]\nmultisuites: [{name: pair, steps: [create a b, partition a | b]}]";
-        let project = without_namespaces().file("kitchen.yml", CONFIGURATION);
-        let project = project.file("kitchen.local.yml", cluster);
-        project.kitchen("test").exits(3).complains("sudo sysctl");
-    }
+    let cluster = "suites: [{name: a}, {name: b}]\nmultisuites: [{name: pair, steps: [create a b, partition a | b]}]";
+    let project = without_namespaces().file("kitchen.yml", CONFIGURATION);
+    let project = project.file("kitchen.local.yml", cluster);
+    project.kitchen("test").exits(3).complains("sudo sysctl");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn init_without_a_working_driver_prints_both_remedies() {
-    if needs("sandbox") {
-        let project = without_namespaces().env("DOCKER_HOST", "unix:///nonexistent");
-        let ran = project.kitchen("init --cluster").succeeds();
-        ran.prints("sudo sysctl")
-            .prints("The driver docker does not work");
-        assert!(project.read("kitchen.yml").contains("name: sandbox"));
-    }
+    let project = without_namespaces().env("DOCKER_HOST", "unix:///nonexistent");
+    let ran = project.kitchen("init --cluster").succeeds();
+    ran.prints("sudo sysctl")
+        .prints("The driver docker does not work");
+    assert!(project.read("kitchen.yml").contains("name: sandbox"));
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn init_falls_back_to_docker() {
-    if needs("sandbox") && needs("docker") {
-        let project = without_namespaces();
-        project
-            .kitchen("init --cluster")
-            .succeeds()
-            .prints("uses the driver docker");
-        assert!(project.read("kitchen.yml").contains("name: docker"));
-    }
+    require("sandbox");
+    require("docker");
+    let project = without_namespaces();
+    project
+        .kitchen("init --cluster")
+        .succeeds()
+        .prints("uses the driver docker");
+    assert!(project.read("kitchen.yml").contains("name: docker"));
 }
 
 #[test]
+#[ignore = "needs strace"]
 fn ubuntu_is_recognised_at_any_refused_call() {
-    if !needs("root") || !needs("user-sandbox") || !needs("strace") {
-        return;
-    }
+    require("root");
+    require("user-sandbox");
+    require("strace");
     for refusal in [
         "-P /proc/self/setgroups -e inject=open,openat:error=EACCES",
         "-e inject=unshare:error=EPERM:when=2+",
@@ -97,20 +96,18 @@ fn ubuntu_is_recognised_at_any_refused_call() {
     }
 }
 
+#[ignore_without("root", "user-sandbox")]
 #[test]
 fn setting_alone_is_no_restriction() {
-    if needs("root") && needs("user-sandbox") {
-        let project = on_ubuntu("");
-        project.kitchen("test").succeeds();
-        project.kitchen("doctor").succeeds();
-    }
+    let project = on_ubuntu("");
+    project.kitchen("test").succeeds();
+    project.kitchen("doctor").succeeds();
 }
 
 #[test]
+#[ignore = "needs apparmor"]
 fn profile_matches_only_its_own_path() {
-    if !needs("apparmor") {
-        return;
-    }
+    require("apparmor");
     let project = Project::new();
     for (path, expression) in [
         ("/opt/my tools/kitchen", "/opt/my tools/kitchen"),
@@ -136,11 +133,9 @@ fn profile_matches_only_its_own_path() {
     }
 }
 
+#[ignore_without("root")]
 #[test]
 fn action_loads_the_profile_or_warns() {
-    if !needs("root") {
-        return;
-    }
     let script =
         std::fs::read_to_string(banquet_test_kit::repository().join("packaging/allow-sandbox"))
             .unwrap();

@@ -7,19 +7,19 @@ use banquet_chaos::OpenStack;
 use serde_json::{Value, json};
 
 use crate::plugins::pages::blocks;
-use crate::support::{Project, needs, project_id};
+use crate::support::{Project, project_id, require};
 
 /// One cloud for the tests that run at the same time.
-fn cloud() -> Option<Arc<OpenStack>> {
+fn cloud() -> Arc<OpenStack> {
+    require("openstack");
     static SHARED: Mutex<Weak<OpenStack>> = Mutex::new(Weak::new());
-    needs("openstack").then(|| {
-        let mut shared = SHARED.lock().unwrap();
-        let cloud = shared
-            .upgrade()
-            .unwrap_or_else(|| Arc::new(OpenStack::shared().unwrap()));
-        *shared = Arc::downgrade(&cloud);
-        cloud
-    })
+
+    let mut shared = SHARED.lock().unwrap();
+    let cloud = shared
+        .upgrade()
+        .unwrap_or_else(|| Arc::new(OpenStack::shared().unwrap()));
+    *shared = Arc::downgrade(&cloud);
+    cloud
 }
 
 fn logged_in(project: Project, cloud: &OpenStack) -> Project {
@@ -58,8 +58,9 @@ fn is_clean(cloud: &OpenStack, project: &Project) {
 }
 
 #[test]
+#[ignore = "needs openstack"]
 fn the_fixture_survives_a_stopped_member() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = logged_in(Project::copy_of("fixtures/openstack-cluster"), &cloud);
     project.kitchen("doctor").succeeds();
     project
@@ -71,8 +72,9 @@ fn the_fixture_survives_a_stopped_member() {
 }
 
 #[test]
+#[ignore = "needs openstack"]
 fn the_example_of_the_page_logs_in_with_an_application_credential() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let user =
         cloud.ask("GET 5000/v3/auth/tokens", &Value::Null).unwrap()["token"]["user"]["id"].take();
     let request = format!(
@@ -103,8 +105,9 @@ fn the_example_of_the_page_logs_in_with_an_application_credential() {
 }
 
 #[test]
+#[ignore = "needs openstack"]
 fn what_a_kill_during_the_request_leaves_is_removed() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = single(&cloud, "");
     project
         .start("create")
@@ -119,8 +122,9 @@ fn what_a_kill_during_the_request_leaves_is_removed() {
 }
 
 #[test]
+#[ignore = "needs openstack"]
 fn gc_removes_what_has_no_state_and_gives_a_borrowed_address_back() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let wanted = json!({"floatingip": {"floating_network_id": network(&cloud, "public"), "description": "lent-to-gc"}});
     let address = cloud.ask("POST 9696/v2.0/floatingips", &wanted).unwrap()["floatingip"]["floating_ip_address"].take();
     let project = single(&cloud, &format!("floating_ip: {address}"));
@@ -135,8 +139,9 @@ fn gc_removes_what_has_no_state_and_gives_a_borrowed_address_back() {
 }
 
 #[test]
+#[ignore = "needs openstack"]
 fn a_package_is_an_image_with_the_disk() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project =
         single(&cloud, "user_data: boot").file("boot", "#!/bin/sh\necho from user data >/kept");
     project.kitchen("create").succeeds();
@@ -150,8 +155,9 @@ fn a_package_is_an_image_with_the_disk() {
 }
 
 #[test]
+#[ignore = "needs openstack"]
 fn each_refusal_says_what_to_do() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let small =
         "openstack_username: small, openstack_tenant: small, openstack_api_key: secret-of-small";
     let cores = format!("{small}, flavor_ref: m1.small");
@@ -195,8 +201,9 @@ fn each_refusal_says_what_to_do() {
 }
 
 #[test]
+#[ignore = "needs openstack"]
 fn a_server_that_never_answers_shows_its_console() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = single(&cloud, "user_data: boot")
         .file("boot", "#!/bin/sh\necho no disk; sleep 600")
         .file("kitchen.local.yml", "transport: {max_wait_until_ready: 3}");
@@ -204,8 +211,9 @@ fn a_server_that_never_answers_shows_its_console() {
 }
 
 #[test]
+#[ignore = "needs openstack"]
 fn what_others_do_to_a_server_is_reported() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = single(&cloud, "");
     project.kitchen("create").succeeds();
     let server = format!("8774/v2.1/servers/{}", noted(&project, "server_id"));

@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, Ran, needs};
+use crate::support::{Project, Ran, require};
 
 const IDS: &str = "other:100000:65536\ntester:200000:65536\n";
 const NO_IDS: &str = "other:100000:65536\n";
@@ -15,13 +15,13 @@ platforms: [{name: a}]
 suites: [{name: web}]
 ";
 
-fn project(ids: &str, driver: &str) -> Option<Project> {
+fn project(ids: &str, driver: &str) -> Project {
     let config = format!("driver: {driver}{INSTANCE}");
-    let is_possible = ["root", "user-sandbox", "uidmap"].into_iter().all(needs);
-    is_possible.then(|| {
-        let project = Project::new().file("kitchen.yml", &config);
-        project.with_subordinate_ids(ids)
-    })
+    require("root");
+    require("user-sandbox");
+    require("uidmap");
+    let project = Project::new().file("kitchen.yml", &config);
+    project.with_subordinate_ids(ids)
 }
 
 fn inside(project: &Project, script: &str) -> Ran {
@@ -51,10 +51,11 @@ touch system/srv/data/tool; chown -R 33:44 system/srv/data; chmod 2755 system/sr
 ";
 
 #[test]
+#[ignore = "needs nginx, curl, uidmap"]
 fn stock_nginx_runs_as_its_own_user() {
-    let Some(project) = project(IDS, "sandbox").filter(|_| needs("nginx") && needs("curl")) else {
-        return;
-    };
+    require("nginx");
+    require("curl");
+    let project = project(IDS, "sandbox");
     project.kitchen("create").succeeds();
     let script = "nginx && curl -sS --fail http://localhost/ && ps -o user= -C nginx";
     inside(&project, script)
@@ -63,10 +64,9 @@ fn stock_nginx_runs_as_its_own_user() {
 }
 
 #[test]
+#[ignore = "needs uidmap"]
 fn files_of_other_users_are_listed_saved_downloaded_and_removed() {
-    let Some(project) = project(IDS, "sandbox") else {
-        return;
-    };
+    let project = project(IDS, "sandbox");
     project.write(
         "kitchen.yml",
         r#"
@@ -106,10 +106,9 @@ multisuites:
 }
 
 #[test]
+#[ignore = "needs uidmap"]
 fn archive_keeps_its_owners_only_inside() {
-    let Some(project) = project(IDS, "{name: sandbox, rootfs: system.tar}") else {
-        return;
-    };
+    let project = project(IDS, "{name: sandbox, rootfs: system.tar}");
     as_root(
         &project,
         &format!("{SMALL_SYSTEM}tar -C system -cf system.tar ."),
@@ -122,10 +121,9 @@ fn archive_keeps_its_owners_only_inside() {
 }
 
 #[test]
+#[ignore = "needs uidmap"]
 fn limits_without_subordinate_ids_are_explained() {
-    let Some(project) = project(NO_IDS, "sandbox") else {
-        return;
-    };
+    let project = project(NO_IDS, "sandbox");
     project.kitchen("doctor").succeeds().prints(ADVICE);
     project.kitchen("create").succeeds();
     for script in ["chown nobody /tmp", "su nobody -s /bin/true"] {
@@ -140,10 +138,9 @@ fn limits_without_subordinate_ids_are_explained() {
 }
 
 #[test]
+#[ignore = "needs uidmap"]
 fn failing_newuidmap_leaves_a_sandbox_with_root_only() {
-    let Some(project) = project(IDS, "sandbox") else {
-        return;
-    };
+    let project = project(IDS, "sandbox");
     let path = format!("{}/bin:/usr/bin:/bin", project.path().display());
     let project = project
         .script("bin/newuidmap", "#!/bin/sh\necho refused >&2; exit 1\n")
@@ -154,10 +151,9 @@ fn failing_newuidmap_leaves_a_sandbox_with_root_only() {
 }
 
 #[test]
+#[ignore = "needs uidmap"]
 fn rootfs_of_root_is_explained() {
-    let Some(project) = project(IDS, "{name: sandbox, rootfs: system}") else {
-        return;
-    };
+    let project = project(IDS, "{name: sandbox, rootfs: system}");
     as_root(&project, SMALL_SYSTEM);
     let problem = "system/etc belongs to root";
     assert_mentions(&project.kitchen("doctor"), problem);

@@ -4,7 +4,7 @@
 use std::io::Write;
 use std::process::{Command, Stdio};
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// A cluster `one` with the member `web`. `driver` and `suite` are further lines of those sections.
 fn project(driver: &str, transport: &str, suite: &str, steps: &[&str]) -> Project {
@@ -43,10 +43,9 @@ fn restart(project: &Project) {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn a_cluster_is_converged_and_verified_over_ssh() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let project = Project::copy_of("fixtures/ssh-cluster");
     project
         .kitchen("test --gate")
@@ -55,10 +54,9 @@ fn a_cluster_is_converged_and_verified_over_ssh() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn a_reboot_in_the_middle_of_a_converge_is_survived() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let suite = "  provisioner:\n    name: shell\n    retry_on_exit_code: [35]\n    \
                  wait_for_retry: 0.01\n    command: >-\n      \
                  test -f ~/rebooted && exit 0; touch ~/rebooted; echo reboots now; exec sleep 600";
@@ -78,10 +76,9 @@ fn a_reboot_in_the_middle_of_a_converge_is_survived() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn a_reboot_that_nobody_asked_for_fails_with_what_to_set_and_the_next_command_runs() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let suite = "  provisioner:\n    name: shell\n    command: echo reboots now; exec sleep 600";
     let project = project(SSHD, "", suite, &["converge web"]);
     let converge = project.start("converge").until("reboots now");
@@ -99,10 +96,9 @@ fn a_reboot_that_nobody_asked_for_fails_with_what_to_set_and_the_next_command_ru
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn sudo_gets_its_password_for_peers_scripts_and_commands() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let driver = "run_command: \"sh -c 'sed -i s/NOPASSWD:// /etc/sudoers.d/kitchen; exec /usr/sbin/sshd -D'\"";
     let suite = "  provisioner:\n    name: shell\n    script: s.sh\n  verifier:\n    name: shell\n    \
                  remote_exec: true\n    command: test \"$(sudo cat /root/who)\" = root";
@@ -134,10 +130,9 @@ fn sudo_gets_its_password_for_peers_scripts_and_commands() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn a_full_disk_is_reported_with_the_directory() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let driver = format!("{SSHD}\n  tmpfs: \"/small:size=64k,mode=777\"");
     let suite = "  provisioner:\n    name: shell\n    script: s.sh\n    root_path: /small\n    data_path: data";
     let project = project(&driver, "", suite, &["converge web"]);
@@ -151,10 +146,9 @@ fn a_full_disk_is_reported_with_the_directory() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn a_test_that_hangs_is_ended_on_the_machine_too() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let suite = "  verifier:\n    name: shell\n    remote_exec: true\n    command: exec sleep 4321";
     let steps = [
         "{step: verify web, timeout: 1s, allow_failure: true}",
@@ -167,10 +161,9 @@ fn a_test_that_hangs_is_ended_on_the_machine_too() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn login_is_a_shell_on_a_terminal() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let suite = "  driver:\n    volumes: [\"<%= Dir.pwd %>/id.pub:/etc/ssh/keys/kitchen:ro\"]\n  \
                  transport:\n    ssh_key: id";
     let project = project(SSHD, "", suite, &["converge web"]);

@@ -1,7 +1,7 @@
 //! Logins that need a real account: passwords, PAM and sudo, in containers with OpenSSH's server.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// A machine that runs `setup` as root and then sshd with `options`. The provisioner runs `script`.
 fn project(setup: &str, options: &str, transport: &str, script: &str) -> Project {
@@ -46,10 +46,9 @@ fn test_with_agent(project: &Project) -> (bool, String) {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn password_precedes_agent_keys_and_the_agent_is_forwarded_through_sudo() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let transport = "password: kitchen, forward_agent: true";
     let project = project("true", "", transport, "ssh-add -l | grep unrelated6");
     let (passed, output) = test_with_agent(&project);
@@ -57,10 +56,9 @@ fn password_precedes_agent_keys_and_the_agent_is_forwarded_through_sudo() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn password_prompt_of_pam_and_requiretty_need_no_settings() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let setup = "echo Defaults requiretty >/etc/sudoers.d/tty";
     let options = "-o PasswordAuthentication=no -o KbdInteractiveAuthentication=yes";
     project(setup, options, "password: kitchen", "test $(id -u) = 0")
@@ -69,10 +67,9 @@ fn password_prompt_of_pam_and_requiretty_need_no_settings() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn account_without_a_password_needs_no_credentials() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     project(
         "passwd -d kitchen",
         "-o PermitEmptyPasswords=yes",
@@ -84,10 +81,9 @@ fn account_without_a_password_needs_no_credentials() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn expired_password_fails_at_once() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let options = "-o PasswordAuthentication=no -o KbdInteractiveAuthentication=yes";
     project("chage -d 0 kitchen", options, "password: kitchen", "true")
         .kitchen("test --destroy=always")

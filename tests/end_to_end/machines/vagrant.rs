@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// What Docker still has of the project, made through Vagrant.
 fn left(project: &Project) -> String {
@@ -38,10 +38,9 @@ const IMAGE: &str =
 const PAIR: &str = "suites: [{name: a}, {name: b}]\nmultisuites:\n- name: pair\n  steps: [converge a, converge b]\n";
 
 #[test]
+#[ignore = "needs vagrant"]
 fn a_cluster_is_brought_up_converged_verified_and_removed() {
-    if !needs("vagrant") {
-        return;
-    }
+    require("vagrant");
     let project = Project::copy_of("fixtures/vagrant-cluster");
     project
         .kitchen("test --gate")
@@ -53,10 +52,9 @@ fn a_cluster_is_brought_up_converged_verified_and_removed() {
 }
 
 #[test]
+#[ignore = "needs vagrant"]
 fn a_kill_at_any_moment_leaves_nothing_that_destroy_does_not_find() {
-    if !needs("vagrant") {
-        return;
-    }
+    require("vagrant");
     for (moment, lost) in [
         ("one vagrant up for", None),
         ("Creating the container", Some(".kitchen/a-linux.yml")),
@@ -82,10 +80,9 @@ fn a_kill_at_any_moment_leaves_nothing_that_destroy_does_not_find() {
 const ONE: &str = "suites: [{name: a}]\n";
 
 #[test]
+#[ignore = "needs vagrant"]
 fn no_vagrant_no_image_and_no_provider_are_reported_with_what_to_do() {
-    if !needs("vagrant") {
-        return;
-    }
+    require("vagrant");
     let missing = project(&format!("  vagrant_binary: /nowhere/vagrant\n{IMAGE}"), ONE);
     missing
         .kitchen("create")
@@ -124,10 +121,9 @@ fn no_vagrant_no_image_and_no_provider_are_reported_with_what_to_do() {
 }
 
 #[test]
+#[ignore = "needs vagrant"]
 fn a_boot_that_times_out_is_that_members_error_alone() {
-    if !needs("vagrant") {
-        return;
-    }
+    require("vagrant");
     // No secure shell ever answers there.
     let deaf =
         "  boot_timeout: 2\n  customize: {image: 'banquet/busybox:1', cmd: [sleep, '600']}\n";
@@ -148,10 +144,9 @@ fn a_boot_that_times_out_is_that_members_error_alone() {
 }
 
 #[test]
+#[ignore = "needs vagrant"]
 fn an_instance_is_an_environment_where_vagrant_itself_works() {
-    if !needs("vagrant") {
-        return;
-    }
+    require("vagrant");
     // With a key of its own, as Vagrant does it unless it is configured otherwise.
     let keyless = IMAGE.replace("insert_key: false", "");
     let project = project(&keyless, ONE);

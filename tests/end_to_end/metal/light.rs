@@ -4,15 +4,16 @@ use std::process::Stdio;
 
 use banquet_test_kit::serve::eventually;
 use banquet_test_kit::stand_ins::lab::{self, Lab};
-use banquet_test_kit::{Project, find_processes, needs};
+use banquet_test_kit::{Project, find_processes, require};
 use serde_json::{Value, json};
 
 use super::{Change, assert_nothing_is_left, config, driver, pair};
 
 const CHECK: &str = "{step: exec a, command: ping -c 1 b}";
 
-fn light(options: &str) -> Option<Lab> {
-    needs("metal").then(|| Lab::start(&format!("--light {options}")))
+fn light(options: &str) -> Lab {
+    require("metal");
+    Lab::start(&format!("--light {options}"))
 }
 
 fn ipmi(lab: &Lab, words: &str) -> String {
@@ -24,8 +25,9 @@ fn ipmi(lab: &Lab, words: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs metal"]
 fn two_runs_at_once_get_different_hosts_and_a_third_gets_none() {
-    let Some(lab) = light("4") else { return };
+    let lab = light("4");
     let four = |it: &mut Value| {
         it["hosts"] = (1..=4)
             .map(|number| lab::host(number, &lab.fingerprint))
@@ -58,8 +60,9 @@ fn two_runs_at_once_get_different_hosts_and_a_third_gets_none() {
 }
 
 #[test]
+#[ignore = "needs metal"]
 fn a_host_that_is_on_is_left_alone_unless_it_may_be_taken_over() {
-    let Some(lab) = light("2") else { return };
+    let lab = light("2");
     ipmi(&lab, "power on");
     let project = pair(&lab, CHECK, |_| {});
     project
@@ -81,8 +84,9 @@ fn a_host_that_is_on_is_left_alone_unless_it_may_be_taken_over() {
 }
 
 #[test]
+#[ignore = "needs metal"]
 fn wrong_logins_and_certificates_name_the_host() {
-    let Some(lab) = light("2") else { return };
+    let lab = light("2");
     for (host, key, value, cause) in [
         (
             0,
@@ -135,6 +139,7 @@ fn wrong_logins_and_certificates_name_the_host() {
 }
 
 #[test]
+#[ignore = "needs metal"]
 fn a_boot_that_does_not_finish_is_cycled_once_and_names_its_stage() {
     let cases: [(&str, Change, &str); 4] = [
         (
@@ -151,7 +156,7 @@ fn a_boot_that_does_not_finish_is_cycled_once_and_names_its_stage() {
         ("2", |it| it["boot"]["append"] = "quiet".into(), "no ssh"),
     ];
     for (options, change, stage) in cases {
-        let Some(lab) = light(options) else { return };
+        let lab = light(options);
         let project = pair(&lab, CHECK, |it| {
             change(it);
             it["boot_timeout"] = 10.into();
@@ -168,8 +173,9 @@ fn a_boot_that_does_not_finish_is_cycled_once_and_names_its_stage() {
 }
 
 #[test]
+#[ignore = "needs metal"]
 fn a_port_that_is_in_use_or_forbidden_is_explained() {
-    let Some(lab) = light("2") else { return };
+    let lab = light("2");
     let script = "$s = IO::Socket::INET->new(LocalPort => 69, Proto => 'udp') or die; $| = 1; print 1; sleep 600";
     let mut command = lab.shell(&format!(
         "exec perl -MIO::Socket::INET -e {}",
@@ -193,8 +199,9 @@ fn a_port_that_is_in_use_or_forbidden_is_explained() {
 }
 
 #[test]
+#[ignore = "needs metal"]
 fn the_host_is_wiped_before_it_returns_to_the_pool() {
-    let Some(lab) = light("2") else { return };
+    let lab = light("2");
     let project = pair(&lab, "kill a", |it| {
         it["wipe_command"] = "echo wiped $(hostname); false".into();
     });
@@ -218,10 +225,9 @@ fn the_host_is_wiped_before_it_returns_to_the_pool() {
 }
 
 #[test]
+#[ignore = "needs metal"]
 fn a_reinstalled_member_keeps_its_new_image_and_is_out_of_service_until_its_converge() {
-    let Some(lab) = light("2 --no-dhcp") else {
-        return;
-    };
+    let lab = light("2 --no-dhcp");
     let initrd = ["initrd", "release2"].map(|it| lab::fixture().join("images").join(it));
     let steps = format!(
         "{{step: reinstall a, boot: {{initrd: {}}}}}, reboot a, \
@@ -235,8 +241,9 @@ fn a_reinstalled_member_keeps_its_new_image_and_is_out_of_service_until_its_conv
 }
 
 #[test]
+#[ignore = "needs metal"]
 fn gc_switches_off_a_host_whose_state_is_lost() {
-    let Some(lab) = light("2") else { return };
+    let lab = light("2");
     let project = pair(&lab, CHECK, |_| {});
     project.kitchen("create").succeeds();
     std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
@@ -249,8 +256,9 @@ fn gc_switches_off_a_host_whose_state_is_lost() {
 
 /// The kills are spread evenly over a test, and every third one loses `.kitchen` too.
 #[test]
+#[ignore = "needs metal"]
 fn thirty_kills_leave_no_lease_and_no_process() {
-    let Some(lab) = light("2") else { return };
+    let lab = light("2");
     let config = config(
         &driver(&lab.fingerprint, |_| {}),
         &format!("reinstall a, kill b, start b, {CHECK}"),

@@ -1,6 +1,6 @@
 //! The process that runs Ansible's commands in a container.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 const CONFIG: &str = r#"
 driver: {name: docker, image: 'banquet/debian-ansible:1', pull: never}
@@ -16,22 +16,23 @@ multisuites:
 
 const USER: &str = "transport: {name: docker, username: kitchen}\n";
 
-fn project(config: &str, tasks: &str) -> Option<Project> {
+fn project(config: &str, tasks: &str) -> Project {
+    require("ansible");
+    require("docker");
+    require("docker-ansible");
     let playbook = format!("- hosts: all\n  gather_facts: false\n  tasks:{tasks}");
-    (needs("ansible") && needs("docker") && needs("docker-ansible")).then(|| {
-        Project::new()
-            .file("kitchen.yml", config)
-            .file("converge.yml", &playbook)
-    })
+
+    Project::new()
+        .file("kitchen.yml", config)
+        .file("converge.yml", &playbook)
 }
 
 fn assert_converges(config: &str, tasks: &str) {
-    if let Some(project) = project(config, tasks) {
-        project.kitchen("converge").succeeds();
-    }
+    project(config, tasks).kitchen("converge").succeeds();
 }
 
 #[test]
+#[ignore = "needs ansible, docker, docker-ansible"]
 fn one_process_carries_files_streams_and_exit_codes() {
     let tasks = r#"
   - {raw: 'echo $PPID $(cat /proc/$PPID/comm) ${LC_CTYPE-unset}', register: first}
@@ -43,9 +44,7 @@ fn one_process_carries_files_streams_and_exit_codes() {
       - first.stdout.split() == [last.stdout, 'kitchen-agent', 'unset']
       - last.stderr == 'é' and last.rc == 137
 "#;
-    let Some(project) = project(CONFIG, tasks) else {
-        return;
-    };
+    let project = project(CONFIG, tasks);
     let bytes: Vec<u8> = (0..=255).cycle().take(9_000_000).collect();
     std::fs::write(project.path().join("blob"), &bytes).unwrap();
     project.kitchen("converge").succeeds();
@@ -53,6 +52,7 @@ fn one_process_carries_files_streams_and_exit_codes() {
 }
 
 #[test]
+#[ignore = "needs ansible, docker, docker-ansible"]
 fn the_next_task_has_a_new_group() {
     assert_converges(
         &[CONFIG, USER].concat(),
@@ -64,6 +64,7 @@ fn the_next_task_has_a_new_group() {
 }
 
 #[test]
+#[ignore = "needs ansible, docker, docker-ansible"]
 fn a_time_limit_ends_the_task_and_spares_earlier_ones() {
     assert_converges(
         CONFIG,
@@ -76,6 +77,7 @@ fn a_time_limit_ends_the_task_and_spares_earlier_ones() {
 }
 
 #[test]
+#[ignore = "needs ansible, docker, docker-ansible"]
 fn a_killed_agent_fails_its_task_and_is_replaced() {
     assert_converges(
         CONFIG,
@@ -88,6 +90,7 @@ fn a_killed_agent_fails_its_task_and_is_replaced() {
 }
 
 #[test]
+#[ignore = "needs ansible, docker, docker-ansible"]
 fn a_member_without_python_runs_raw_tasks() {
     assert_converges(
         &CONFIG.replace("debian-ansible", "busybox"),
@@ -98,6 +101,7 @@ fn a_member_without_python_runs_raw_tasks() {
 }
 
 #[test]
+#[ignore = "needs ansible, docker, docker-ansible"]
 fn a_time_limit_ends_what_sudo_has_started() {
     // After the removal of Python, the transport runs the task itself.
     assert_converges(

@@ -1,6 +1,6 @@
 //! The provisioner and the verifier `ansible`, with the real Ansible and sandboxes.
 
-use crate::support::{Project, needs, processes};
+use crate::support::{Project, processes, require};
 
 const CONFIG: &str = "\
 driver: sandbox
@@ -17,9 +17,11 @@ multisuites:
   steps:
 ";
 
-fn cluster(steps: &str) -> Option<Project> {
-    (needs("ansible") && needs("sandbox") && needs("root"))
-        .then(|| Project::new().file("kitchen.yml", &format!("{CONFIG}{steps}")))
+fn cluster(steps: &str) -> Project {
+    require("ansible");
+    require("sandbox");
+    require("root");
+    Project::new().file("kitchen.yml", &format!("{CONFIG}{steps}"))
 }
 
 fn play(hosts: &str, tasks: &str) -> String {
@@ -27,10 +29,9 @@ fn play(hosts: &str, tasks: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs ansible"]
 fn files_large_output_and_delegation_pass_through_the_transport() {
-    let Some(project) = cluster("  - create db*\n  - converge db1\n  - verify db2\n") else {
-        return;
-    };
+    let project = cluster("  - create db*\n  - converge db1\n  - verify db2\n");
     let bytes: Vec<u8> = (0..=255).cycle().take(200_000).collect();
     std::fs::write(project.path().join("blob"), &bytes).unwrap();
     let converge = "  - copy: {src: blob, dest: '/srv/blob of {{ id }}'}\n    delegate_to: db2\n";
@@ -55,10 +56,9 @@ fn files_large_output_and_delegation_pass_through_the_transport() {
 }
 
 #[test]
+#[ignore = "needs ansible"]
 fn results_and_idempotence_are_per_member() {
-    let Some(project) = cluster("  - {step: converge db*, idempotent: true}\n") else {
-        return;
-    };
+    let project = cluster("  - {step: converge db*, idempotent: true}\n");
     let tasks = "  - block: [fail: {}]
     rescue: [debug: {}]
   - {name: drifts, debug: {}, changed_when: id == 'two'}
@@ -74,10 +74,9 @@ fn results_and_idempotence_are_per_member() {
 }
 
 #[test]
+#[ignore = "needs ansible"]
 fn a_retry_runs_the_playbook_for_all_members() {
-    let Some(project) = cluster("  - {step: converge db*, retries: 1}\n") else {
-        return;
-    };
+    let project = cluster("  - {step: converge db*, retries: 1}\n");
     let tasks = "  - raw: test -e /srv/tried || { touch /srv/tried; false; }
     when: id == 'two'
   - debug: {msg: '{{ id }} ends beside {{ ansible_play_hosts | length }}'}
@@ -89,11 +88,9 @@ fn a_retry_runs_the_playbook_for_all_members() {
 }
 
 #[test]
+#[ignore = "needs ansible"]
 fn a_member_that_another_one_stopped_has_not_failed_as_expected() {
-    let Some(project) = cluster("  - create db*\n  - {step: verify db*, expect_failure: true}\n")
-    else {
-        return;
-    };
+    let project = cluster("  - create db*\n  - {step: verify db*, expect_failure: true}\n");
     let tasks = "  - {name: is first, assert: {that: inventory_hostname == 'db1'}, any_errors_fatal: true}\n";
     let ran = project
         .file("verify.yml", &play("db", tasks))
@@ -102,6 +99,7 @@ fn a_member_that_another_one_stopped_has_not_failed_as_expected() {
 }
 
 #[test]
+#[ignore = "needs ansible"]
 fn playbooks_that_prove_nothing_fail() {
     for (step, playbook, code, message) in [
         (
@@ -124,9 +122,7 @@ fn playbooks_that_prove_nothing_fail() {
         ),
     ] {
         let steps = format!("  - create db*\n  - {{step: {step}, playbook: play.yml}}\n");
-        let Some(project) = cluster(&steps) else {
-            return;
-        };
+        let project = cluster(&steps);
         let ran = project
             .file("play.yml", &playbook)
             .kitchen("test --destroy=always");
@@ -135,6 +131,7 @@ fn playbooks_that_prove_nothing_fail() {
 }
 
 #[test]
+#[ignore = "needs ansible"]
 fn only_a_task_that_can_fail_tests_its_members() {
     let playbooks = [
         ("db", "{set_fact: {a: 1}}", 2),
@@ -153,9 +150,7 @@ fn only_a_task_that_can_fail_tests_its_members() {
     ];
     let steps = (1..=playbooks.len())
         .map(|it| format!("  - {{step: verify db1 db2, playbook: {it}.yml}}\n"));
-    let Some(project) = cluster(&String::from_iter(steps)) else {
-        return;
-    };
+    let project = cluster(&String::from_iter(steps));
     for ((hosts, task, _), number) in playbooks.iter().zip(1..) {
         project.write(
             &format!("{number}.yml"),
@@ -175,10 +170,9 @@ fn only_a_task_that_can_fail_tests_its_members() {
 }
 
 #[test]
+#[ignore = "needs ansible"]
 fn a_time_limit_ends_the_playbook() {
-    let Some(project) = cluster("  - {step: converge db*, timeout: 3s}\n") else {
-        return;
-    };
+    let project = cluster("  - {step: converge db*, timeout: 3s}\n");
     let project = project.file("converge.yml", &play("db", "  - raw: sleep 3000\n"));
     project
         .kitchen("test --destroy=always")

@@ -4,15 +4,18 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
-fn project() -> Option<Project> {
-    (needs("sandbox") && needs("python3")).then(|| Project::copy_of("fixtures/chef-cluster"))
+fn project() -> Project {
+    require("sandbox");
+    require("python3");
+    Project::copy_of("fixtures/chef-cluster")
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_member_finds_its_peer_by_search_and_a_second_converge_updates_nothing() {
-    let Some(project) = project() else { return };
+    let project = project();
     project
         .kitchen("test")
         .succeeds()
@@ -25,10 +28,10 @@ fn a_member_finds_its_peer_by_search_and_a_second_converge_updates_nothing() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_same_passes_for_an_ordinary_user() {
-    if !needs("user-sandbox") || !needs("python3") {
-        return;
-    }
+    require("user-sandbox");
+    require("python3");
     Project::copy_of("fixtures/chef-cluster")
         .as_ordinary_user()
         .kitchen("test --gate")
@@ -37,8 +40,9 @@ fn the_same_passes_for_an_ordinary_user() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_member_is_found_before_it_has_converged_and_no_more_once_it_is_destroyed() {
-    let Some(project) = project() else { return };
+    let project = project();
     let text = project.read("kitchen.yml");
     let steps = text.find("  - converge db\n").expect("the first step");
     // Without db's own run there is no port yet, and after its end nothing is found.
@@ -56,8 +60,9 @@ fn a_member_is_found_before_it_has_converged_and_no_more_once_it_is_destroyed() 
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_converge_that_changes_something_again_is_no_idempotent_one() {
-    let Some(project) = project() else { return };
+    let project = project();
     // Two resources that undo each other.
     project.write(
         "cookbooks/db/recipes/default.rb",
@@ -122,10 +127,10 @@ fn containers(project: &Path) -> String {
 }
 
 #[test]
+#[ignore = "needs docker, docker-ssh"]
 fn dokken_brings_chef_in_a_volume_and_leaves_nothing() {
-    if !needs("docker") || !needs("docker-ssh") {
-        return;
-    }
+    require("docker");
+    require("docker-ssh");
     let project = Project::copy_of("fixtures/chef-cluster");
     let image = ChefImage::build(&project);
     let text = project.read("kitchen.yml");
@@ -158,10 +163,10 @@ fn dokken_brings_chef_in_a_volume_and_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs docker, docker-ssh"]
 fn members_are_converged_over_ssh_by_a_user_with_sudo() {
-    if !needs("docker") || !needs("docker-ssh") {
-        return;
-    }
+    require("docker");
+    require("docker-ssh");
     let project = Project::copy_of("fixtures/chef-cluster");
     let driver = "driver: {name: docker, image: 'banquet/debian-ssh:1', pull: never, run_command: ''}\n\
                   transport: {name: ssh, username: kitchen, password: kitchen, connection_retry_sleep: 0.1}\n";
@@ -186,10 +191,8 @@ fn members_are_converged_over_ssh_by_a_user_with_sudo() {
 
 /// A project that is converged on the workstation itself, by the stand-in in place of the client;
 /// its recipes write below the project.
-fn on_the_workstation(more: &str) -> Option<Project> {
-    if !needs("python3") {
-        return None;
-    }
+fn on_the_workstation(more: &str) -> Project {
+    require("python3");
     let project = Project::copy_of("fixtures/chef-cluster");
     let path = std::env::var("PATH").unwrap_or_default();
     let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/stand-ins");
@@ -213,17 +216,16 @@ fn on_the_workstation(more: &str) -> Option<Project> {
         "own/app/recipes/test.rb",
         "file \"#{node['dir']}/made\" do\n  content 'test'\nend\n",
     );
-    Some(project)
+    project
 }
 
 const POLICY: &str = "name 'shop'\nrun_list 'app'\nnamed_run_list :test, 'app::test'\ncookbook 'app', path: 'own/app'\n";
 
 #[test]
+#[ignore = "needs python3"]
 fn a_policyfile_is_installed_exported_and_converged() {
     let suites = "suites:\n- {name: web}\n- {name: test, named_run_list: test, provisioner: {policy_group: ci}}\n";
-    let Some(project) = on_the_workstation(suites) else {
-        return;
-    };
+    let project = on_the_workstation(suites);
     project.write("Policyfile.rb", POLICY);
     project
         .kitchen("converge web")
@@ -246,11 +248,9 @@ fn a_policyfile_is_installed_exported_and_converged() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_berksfile_is_vendored_and_converged() {
-    let Some(project) = on_the_workstation("suites: [{name: web, run_list: ['recipe[app]']}]\n")
-    else {
-        return;
-    };
+    let project = on_the_workstation("suites: [{name: web, run_list: ['recipe[app]']}]\n");
     project.write(
         "Berksfile",
         "source 'https://supermarket.chef.io'\ncookbook 'app', path: 'own/app'\n",
@@ -297,12 +297,11 @@ fn a_tool_that_is_missing_is_reported_by_doctor_before_a_converge_needs_it() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_reboot_is_converged_again() {
-    let Some(project) = on_the_workstation(
+    let project = on_the_workstation(
         "  wait_for_retry: 0\nsuites: [{name: web, run_list: ['recipe[app]']}]\n",
-    ) else {
-        return;
-    };
+    );
     let marker = project.path().join("made").display().to_string();
     let recipe = format!("reboot 'now' unless ::File.exist?('{marker}')\n");
     let rest = project.read("own/app/recipes/default.rb");

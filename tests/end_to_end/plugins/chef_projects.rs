@@ -1,7 +1,7 @@
 //! Chef and InSpec as projects written for Test Kitchen use them, with stand-ins for both.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 const CLIENT: &str = include_str!("../../../fixtures/chef-cluster/stand-in/chef-client");
 const CHEF_CLI: &str = include_str!("../../../fixtures/stand-ins/chef-cli");
@@ -35,10 +35,9 @@ fn local_project(provisioner: &str, verifier: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn policyfile_zero_converges_the_locked_policy() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let project = local_project("name: policyfile_zero, chef_license: accept", "dummy");
     project
         .kitchen("validate")
@@ -53,10 +52,9 @@ fn policyfile_zero_converges_the_locked_policy() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_provisioners_licence_reaches_inspec() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     for setting in [
         "chef_license: accept-no-persist",
         "client_rb: {chef_license: accept}",
@@ -74,10 +72,9 @@ fn the_provisioners_licence_reaches_inspec() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_licence_that_is_accepted_on_the_workstation_reaches_chef() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let project = local_project("name: chef_infra", "dummy");
     if !std::path::Path::new("/etc/chef/accepted_licenses").exists() {
         let refused = project.kitchen("converge").exits(11);
@@ -88,10 +85,9 @@ fn a_licence_that_is_accepted_on_the_workstation_reaches_chef() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn inspec_uses_the_users_configuration() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let config = r#"{"version": "1.2", "reporter": {"cli": null, "junit2": {"file": "user.xml"}}}"#;
     let project = local_project("name: chef_infra, chef_license: accept", "inspec")
         .file("home/.inspec/config.json", config);
@@ -104,10 +100,10 @@ fn inspec_uses_the_users_configuration() {
 }
 
 #[test]
+#[ignore = "needs docker, docker-ssh"]
 fn a_client_on_the_path_is_found_and_chef_19_is_installed_with_the_key() {
-    if !needs("docker") || !needs("docker-ssh") {
-        return;
-    }
+    require("docker");
+    require("docker-ssh");
     let config = format!(
         "driver: {{name: docker, image: 'banquet/debian-ssh:1', pull: never, run_command: ''}}\n\
          transport: {{name: ssh, username: kitchen, password: kitchen, connection_retry_sleep: 0.1}}\n\
@@ -193,10 +189,9 @@ fn a_tool_is_not_needed_without_tests() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_hook_may_install_a_missing_tool() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let project = local_project(
         "name: chef_infra, chef_license: accept",
         "{name: inspec, inspec: late-inspec}",

@@ -2,7 +2,7 @@
 //! conformance suite, and a cluster works with all of them.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// The suite against a plugin of the project.
 #[track_caller]
@@ -18,31 +18,32 @@ fn examples() -> Project {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_driver_in_python_holds_to_the_contract() {
-    if needs("python3") {
-        check(&examples(), "driver", "process");
-    }
+    require("python3");
+    check(&examples(), "driver", "process");
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_verifier_in_python_holds_to_the_contract() {
-    if needs("python3") {
-        check(&examples(), "verifier", "pyunit");
-    }
+    require("python3");
+    check(&examples(), "verifier", "pyunit");
 }
 
 #[test]
+#[ignore = "needs make"]
 fn the_provisioner_in_shell_holds_to_the_contract() {
-    if needs("sandbox") && needs("make") {
-        check(&examples(), "provisioner", "make");
-    }
+    require("sandbox");
+    require("make");
+    check(&examples(), "provisioner", "make");
 }
 
 #[test]
+#[ignore = "needs python3, make"]
 fn a_cluster_works_with_plugins_in_other_languages() {
-    if !(needs("python3") && needs("make")) {
-        return;
-    }
+    require("python3");
+    require("make");
     let project = examples();
     project
         .kitchen("test --gate")
@@ -57,10 +58,9 @@ fn a_cluster_works_with_plugins_in_other_languages() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn wait_reaches_a_process_at_its_own_address() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let config = "
 driver:
   name: process
@@ -80,10 +80,9 @@ multisuites:
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn python_plugins_pass_on_scalars_and_the_addresses_of_all_peers() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let config = r#"
 driver:
   name: process
@@ -112,10 +111,10 @@ multisuites: [{name: site, steps: [verify web.1]}]
 }
 
 #[test]
+#[ignore = "needs python3, make"]
 fn a_failed_test_in_python_is_a_failed_case() {
-    if !(needs("python3") && needs("make")) {
-        return;
-    }
+    require("python3");
+    require("make");
     let project = examples().file("make/page.in", "another page\n");
     project
         .kitchen("test --destroy=always")
@@ -129,10 +128,10 @@ fn a_failed_test_in_python_is_a_failed_case() {
 }
 
 #[test]
+#[ignore = "needs python3, make"]
 fn a_target_that_cannot_be_made_is_a_failed_converge() {
-    if !(needs("python3") && needs("make")) {
-        return;
-    }
+    require("python3");
+    require("make");
     let project = examples().file("make/Makefile", "all:\n\texit 3\n");
     project
         .kitchen("test --destroy=always")
@@ -141,10 +140,9 @@ fn a_target_that_cannot_be_made_is_a_failed_converge() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn what_a_driver_in_python_left_behind_is_found_without_any_state() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let project = examples();
     let created = project.start("create").until("Finished creating");
     created.signal("KILL").wait();
@@ -164,10 +162,9 @@ fn what_a_driver_in_python_left_behind_is_found_without_any_state() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_new_plugin_works_as_it_is_written() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let project = Project::new();
     for kind in ["driver", "transport", "provisioner", "verifier"] {
         project
@@ -179,6 +176,7 @@ fn a_new_plugin_works_as_it_is_written() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_plugin_in_shell_works_as_it_is_written() {
     let project = Project::new();
     for kind in ["driver", "provisioner", "verifier"] {

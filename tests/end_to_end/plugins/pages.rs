@@ -11,13 +11,14 @@ use std::path::Path;
 use regex::Regex;
 
 use crate::commands::docs::{pages, root, split, text};
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 /// Makes a test of each line `example: [needs] => exit code, output;`, and lists them in `RUN`.
 macro_rules! examples {
-    ($($name:ident: $needs:expr => $code:literal, $output:literal;)*) => {
+    ($($(#[$attribute:meta])* $name:ident: $needs:expr => $code:literal, $output:literal;)*) => {
         const RUN: &[&str] = &[$(stringify!($name)),*];
         $(
+            $(#[$attribute])*
             #[test]
             fn $name() {
                 run(stringify!($name), &$needs, $code, $output);
@@ -27,29 +28,48 @@ macro_rules! examples {
 }
 
 examples! {
+    #[ignore = "needs ansible, docker-ssh"]
     ansible_1: ["ansible", "docker-ssh"] => 0, "hello from the role";
+    #[ignore = "needs ansible, docker-ansible"]
     ansible_2: ["ansible", "docker-ansible"] => 0, "the first member wrote the token of the second once";
+    #[ignore = "needs docker-tests"]
     bats_1: ["docker-tests"] => 0, "ok: the user exists";
+    #[ignore = "needs docker-ssh"]
     busser_1: ["docker-ssh"] => 0, "tested as kitchen";
+    #[ignore = "needs docker"]
     docker_1: ["docker"] => 0, "db runs on the built image";
+    #[ignore = "needs docker"]
     docker_2: ["docker"] => 0, "version 2, 4096 files";
+    #[ignore = "needs docker-systemd"]
     docker_4: ["docker-systemd"] => 0, "the target is active";
+    #[ignore = "needs docker"]
     docker_6: ["docker"] => 0, "app in /srv";
     dummy_1: [] => 11, "up for a day";
     exec_1: [] => 0, "the workstation is clean";
     external_1: [] => 0, "installs from the stable channel";
+    #[ignore = "needs make"]
     make_1: ["sandbox", "make"] => 0, "installs into /usr/local";
     proxy_1: [] => 0, "the host is reset";
     proxy_2: [] => 0, "tester@lab1.example.com";
+    #[ignore = "needs docker-puppet"]
     puppet_1: ["docker-puppet"] => 0, "hello in red";
+    #[ignore = "needs docker, python3"]
     pyunit_1: ["docker", "python3"] => 0, "ok: test_site.Site.test_the_page";
+    #[ignore = "needs docker-salt"]
     salt_1: ["docker-salt"] => 0, "listen 8080";
+    #[ignore_without("sandbox", "root")]
     sandbox_1: ["sandbox", "root"] => 0, "nobody has a default route";
+    #[ignore = "needs docker-tests"]
     serverspec_1: ["docker-tests"] => 0, "1 example, 0 failures";
+    #[ignore_without("sandbox")]
     shell_1: ["sandbox"] => 0, "hello with --port 8080";
+    #[ignore = "needs testinfra"]
     shell_2: ["testinfra"] => 0, "test_the_instance PASSED";
+    #[ignore = "needs docker-ssh"]
     ssh_1: ["docker-ssh"] => 0, "ubuntu on port 22";
+    #[ignore = "needs docker, testinfra"]
     testinfra_1: ["docker", "testinfra"] => 0, "2 passed";
+    #[ignore = "needs vagrant"]
     vagrant_2: ["vagrant"] => 0, "logged in as vagrant";
 }
 
@@ -98,8 +118,8 @@ pub fn blocks(page: &Path, language: &str) -> Vec<String> {
 }
 
 fn run(test: &str, needed: &[&str], code: i32, output: &str) {
-    if !needed.iter().copied().all(needs) {
-        return;
+    for need in needed {
+        require(need);
     }
     let (plugin, number) = test.rsplit_once('_').expect("a plugin and a number");
     let number: usize = number.parse().expect("a number");
@@ -139,10 +159,9 @@ fn every_example_runs_or_has_a_reason() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_messages_on_the_page_about_the_protocol_are_those_of_a_real_run() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let page = Path::new("docs/plugin-protocol.md");
     let config = "driver: dummy\nprovisioner: dummy\nverifier: {name: port, port: 80}\n\
                   transport: {name: dummy, exec: {match: nc -z, exit_code: 1}}\n\

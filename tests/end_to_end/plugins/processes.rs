@@ -91,10 +91,9 @@ fn of_the_page(language: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_smallest_plugin_of_the_page_works() {
-    if !support::needs("python3") {
-        return;
-    }
+    support::require("python3");
     let project = with_script(&of_the_page("python"));
     project.write("kitchen.yml", &CONFIG.replace("port: 80", "port: 1"));
     project.kitchen("verify").exits(10).prints("port 1 is open");

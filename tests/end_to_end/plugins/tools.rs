@@ -4,7 +4,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// Two members; one has the other's address from the tool's own inventory, fact or grain, the
 /// verifier compares, and a second converge changes nothing.
@@ -16,10 +16,10 @@ fn a_cluster_passes(fixture: &str, says: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs docker-ssh, ansible"]
 fn ansible_converges_a_cluster_from_the_workstation() {
-    if !needs("docker-ssh") || !needs("ansible") {
-        return;
-    }
+    require("docker-ssh");
+    require("ansible");
     let says = [
         "TASK [db : greeting]",
         "PLAY RECAP",
@@ -31,10 +31,9 @@ fn ansible_converges_a_cluster_from_the_workstation() {
 }
 
 #[test]
+#[ignore = "needs docker-puppet"]
 fn puppet_converges_a_cluster() {
-    if !needs("docker-puppet") {
-        return;
-    }
+    require("docker-puppet");
     let says = [
         "Notice: /Stage[main]/Web/File[/etc/web.conf]/ensure: ",
         "Step 4 of 4: converge web",
@@ -44,10 +43,9 @@ fn puppet_converges_a_cluster() {
 }
 
 #[test]
+#[ignore = "needs docker-salt"]
 fn salt_converges_a_cluster() {
-    if !needs("docker-salt") {
-        return;
-    }
+    require("docker-salt");
     let says = [
         "changed  file.managed web (/etc/web.conf)",
         "Step 4 of 4: converge web",
@@ -74,10 +72,9 @@ fn twice(name: &str, provisioner: &str) -> Project {
 const ALWAYS: &str = "- hosts: web\n  tasks:\n  - {name: always, command: 'true'}\n";
 
 #[test]
+#[ignore = "needs docker-ansible"]
 fn ansible_runs_on_the_instance_and_a_converge_that_repeats_itself_fails() {
-    if !needs("docker-ansible") {
-        return;
-    }
+    require("docker-ansible");
     let project =
         twice("ansible", "  name: ansible_playbook\n  playbook: site.yml").file("site.yml", ALWAYS);
     project
@@ -88,10 +85,9 @@ fn ansible_runs_on_the_instance_and_a_converge_that_repeats_itself_fails() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn ansible_is_installed_where_it_is_missing() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let provisioner = "  name: ansible_playbook\n  playbook: site.yml\n  \
                        ansible_package_name: ansible-core";
     let project = twice("ssh", provisioner).file(
@@ -103,10 +99,11 @@ fn ansible_is_installed_where_it_is_missing() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh, ansible, sshpass"]
 fn a_play_that_is_interrupted_ends_on_the_instance() {
-    if !needs("docker-ssh") || !needs("ansible") || !needs("sshpass") {
-        return;
-    }
+    require("docker-ssh");
+    require("ansible");
+    require("sshpass");
     let project = Project::copy_of("fixtures/ansible-cluster");
     // By password, for which Ansible wants sshpass.
     let kitchen = project.read("kitchen.yml");

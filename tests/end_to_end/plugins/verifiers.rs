@@ -1,7 +1,7 @@
 //! Verifiers through the command, with the real tools.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 /// Stand-ins for programs that no package registry has.
 const GOSS: &str = include_str!("../../../plugins/goss/tests/stand-in");
@@ -18,11 +18,9 @@ multisuites:
   steps: [verify db, verify web]
 ";
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_step_that_ran_no_test_has_failed_and_says_where_it_looked() {
-    if !needs("sandbox") {
-        return;
-    }
     let steps = "steps: [{step: verify db, name: db answers}, verify web]";
     let text = SANDBOX.replace("steps: [verify db, verify web]", steps);
     let project = Project::new().file("kitchen.yml", &text);
@@ -51,10 +49,10 @@ fn a_step_that_ran_no_test_has_failed_and_says_where_it_looked() {
 }
 
 #[test]
+#[ignore = "needs bats"]
 fn a_label_does_not_lead_a_step_away_from_its_tests() {
-    if !needs("sandbox") || !needs("bats") {
-        return;
-    }
+    require("sandbox");
+    require("bats");
     let text = SANDBOX.replace("verify web]", "{step: verify web, name: web answers}]");
     let fails = "@test \"no\" { false; }\n";
     let holds = "@test \"yes\" { true; }\n";
@@ -87,10 +85,10 @@ fn a_label_does_not_lead_a_step_away_from_its_tests() {
 }
 
 #[test]
+#[ignore = "needs bats"]
 fn busser_runs_the_tests_of_the_multisuite_on_each_member() {
-    if !needs("sandbox") || !needs("bats") {
-        return;
-    }
+    require("sandbox");
+    require("bats");
     let project = Project::new().file("kitchen.yml", SANDBOX).file(
         "test/integration/app/bats/names.bats",
         "@test \"I am $KITCHEN_SUITE_NAME\" { [ \"$(hostname)\" = \"$KITCHEN_SUITE_NAME-host\" ]; }\n\
@@ -108,10 +106,10 @@ fn busser_runs_the_tests_of_the_multisuite_on_each_member() {
 }
 
 #[test]
+#[ignore = "needs docker-tests, testinfra"]
 fn a_cluster_is_checked_over_ssh_by_the_tools_that_people_use() {
-    if !needs("docker-tests") || !needs("testinfra") {
-        return;
-    }
+    require("docker-tests");
+    require("testinfra");
     let project = Project::copy_of("fixtures/verifiers");
     project
         .kitchen("test --gate --destroy=never")
@@ -143,10 +141,9 @@ fn a_cluster_is_checked_over_ssh_by_the_tools_that_people_use() {
 }
 
 #[test]
+#[ignore = "needs docker-tests"]
 fn a_test_that_hangs_is_ended_on_the_machine_by_the_steps_limit() {
-    if !needs("docker-tests") {
-        return;
-    }
+    require("docker-tests");
     let step = "  - {step: verify db, name: hangs, timeout: 8s}\n";
     let kitchen = std::fs::read_to_string("fixtures/verifiers/kitchen.yml").expect("the fixture");
     let (head, _) = kitchen.split_once("  - concurrent:").expect("the steps");
@@ -178,12 +175,13 @@ fn a_test_that_hangs_is_ended_on_the_machine_by_the_steps_limit() {
 }
 
 #[test]
+#[ignore = "needs bats, pgrep, docker-tests"]
 fn a_test_that_hangs_is_ended_on_the_machine_by_the_verifiers_limit() {
     let docker = "driver: {name: docker, image: \"banquet/debian-tests:1\", pull: never}\n";
     for (need, driver) in [("docker-tests", docker), ("sandbox", "driver: sandbox\n")] {
-        if !needs(need) || !needs("bats") || !needs("pgrep") {
-            continue;
-        }
+        require(need);
+        require("bats");
+        require("pgrep");
         let kitchen = format!(
             "{driver}provisioner: dummy\nverifier: {{name: busser, timeout: 4}}\n\
              platforms: [{{name: host}}]\nsuites: [{{name: db}}]\n"
@@ -203,10 +201,10 @@ fn a_test_that_hangs_is_ended_on_the_machine_by_the_verifiers_limit() {
 }
 
 #[test]
+#[ignore = "needs docker-tests, testinfra"]
 fn testinfra_reaches_containers_by_their_engine() {
-    if !needs("docker-tests") || !needs("testinfra") {
-        return;
-    }
+    require("docker-tests");
+    require("testinfra");
     let project = Project::new()
         .file(
             "kitchen.yml",
@@ -229,10 +227,10 @@ fn testinfra_reaches_containers_by_their_engine() {
 }
 
 #[test]
+#[ignore = "needs docker-tests, python3"]
 fn inspec_and_goss_are_run_as_they_would_be_with_stand_ins_in_their_places() {
-    if !needs("docker-tests") || !needs("python3") {
-        return;
-    }
+    require("docker-tests");
+    require("python3");
     let kitchen = std::fs::read_to_string("fixtures/verifiers/kitchen.yml").expect("the fixture");
     let (head, _) = kitchen.split_once("suites:").expect("the suites");
     let project = Project::new()

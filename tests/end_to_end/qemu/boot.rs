@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{APPEND, assert_nothing_is_left, entries, output, single, small_guest, with_config};
-use crate::support::needs;
+use crate::support::require;
 
 const IDENTITY: &str = "hostname; cat /root/.ssh/authorized_keys; md5sum </etc/dropbear/dropbear_ed25519_host_key; \
                         head -c 16 /dev/urandom | md5sum";
@@ -18,10 +18,9 @@ fn clock_error(project: &crate::support::Project, member: &str) -> u64 {
 }
 
 #[test]
+#[ignore = "needs qemu"]
 fn a_second_machine_continues_from_the_cache_with_its_own_identity() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let project = with_config(
         &json!({}),
         "platforms: [{name: vm}]\nsuites: [{name: a}, {name: b}, {name: c}]",
@@ -56,10 +55,10 @@ fn a_second_machine_continues_from_the_cache_with_its_own_identity() {
 }
 
 #[test]
+#[ignore = "needs qemu"]
 fn a_machine_is_listed_packaged_and_found_without_its_state() {
-    if !needs("qemu") || !needs("terminal") {
-        return;
-    }
+    require("qemu");
+    require("terminal");
     let project = single(&json!({"boot_cache": false}));
     project.kitchen("create").succeeds();
     project.kitchen("list --live").succeeds().prints("running");
@@ -86,10 +85,9 @@ fn a_machine_is_listed_packaged_and_found_without_its_state() {
 }
 
 #[test]
+#[ignore = "needs qemu"]
 fn uefi_boots_a_kernel_without_an_image_below_a_very_long_path() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let kernel = small_guest().unwrap().join("vmlinuz");
     let project = single(
         &json!({"image": null, "kernel": kernel, "firmware": "uefi", "memory": 384, "disk": "64M"}),
@@ -106,10 +104,9 @@ fn uefi_boots_a_kernel_without_an_image_below_a_very_long_path() {
 }
 
 #[test]
+#[ignore = "needs qemu"]
 fn aarch64_boots_with_uefi() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let images = small_guest().unwrap().join("arm64");
     let project = single(&json!({
         "architecture": "aarch64",
@@ -128,10 +125,9 @@ fn aarch64_boots_with_uefi() {
 
 /// The stand-in for a KVM that hangs is a QEMU whose kernel waits silently for its root device.
 #[test]
+#[ignore = "needs qemu"]
 fn a_guest_that_hangs_with_kvm_is_emulated() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let script = format!(
         r#"#!/bin/bash
 arguments=("$@")

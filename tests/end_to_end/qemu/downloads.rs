@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use serde_json::json;
 
 use super::{assert_nothing_is_left, entries, single, small_guest, with_config};
-use crate::support::needs;
+use crate::support::require;
 
 /// Serves the small guest for each name with `.qcow2`. Its first answer breaks off in the middle.
 struct Server {
@@ -75,10 +75,9 @@ fn serve(texts: impl Fn(&str, &str) -> Option<String> + Send + 'static) -> Serve
 }
 
 #[test]
+#[ignore = "needs qemu"]
 fn a_broken_download_is_resumed_checked_and_cached() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let server = serve(|_, _| None);
     let url = format!("{}/moved?token=hidden-token", server.url);
     let project = single(&json!({"image": url, "sha256": server.sha256}));
@@ -110,10 +109,9 @@ fn a_broken_download_is_resumed_checked_and_cached() {
 }
 
 #[test]
+#[ignore = "needs qemu"]
 fn a_wrong_checksum_or_a_missing_file_leaves_nothing() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let server = serve(|_, _| None);
     for (path, message) in [
         ("image.qcow2", format!("has the checksum {}", server.sha256)),
@@ -133,10 +131,9 @@ fn a_wrong_checksum_or_a_missing_file_leaves_nothing() {
 
 /// The image has no boot loader, so the BIOS says on the console that it cannot boot it.
 #[test]
+#[ignore = "needs qemu"]
 fn the_name_of_a_platform_finds_its_image_through_the_list_of_checksums() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let server = serve(|path, sum| {
         match path.strip_prefix("/pub/archive/fedora/linux/releases/41/Cloud/x86_64/images/")? {
             "" => Some(r#"<a href="Fedora-Cloud-41-1.4-x86_64-CHECKSUM">…</a>"#.into()),

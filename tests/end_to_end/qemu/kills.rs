@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{assert_nothing_is_left, pair};
-use crate::support::needs;
+use crate::support::require;
 
 const STEPS: &str = "
 {step: partition a | b, for: 100ms}
@@ -15,10 +15,9 @@ kill b";
 /// `BANQUET_QEMU_KILLS` sets the number of kills, which are spread evenly over a test. Every fourth one
 /// begins without cached boots, and every third one loses `.kitchen` too.
 #[test]
+#[ignore = "needs qemu"]
 fn destroy_after_a_kill_leaves_nothing() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let kills: u32 = std::env::var("BANQUET_QEMU_KILLS").map_or(4, |it| it.parse().unwrap());
     let project = pair(&json!({}), STEPS);
     let (cold, warm) = [(); 2]

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::with_config;
-use crate::support::needs;
+use crate::support::require;
 
 const CLUSTER: &str = r#"
 platforms: [{name: vm}]
@@ -41,10 +41,9 @@ multisuites:
 "#;
 
 #[test]
+#[ignore = "needs qemu"]
 fn a_floating_address_moves_in_a_partition_and_faults_hit_one_edge_or_port() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let project = with_config(&json!({"boot_cache": false}), CLUSTER);
     project.kitchen("test --gate").succeeds();
 }

@@ -3,13 +3,12 @@
 use serde_json::json;
 
 use super::{assert_nothing_is_left, output, pair};
-use crate::support::needs;
+use crate::support::require;
 
 #[test]
+#[ignore = "needs qemu"]
 fn a_silent_kill_leaves_a_connection_open_and_a_new_address_keeps_faults_and_snapshots() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let steps = r#"
 {step: exec a, command: 'setsid sh -c "{ echo hello; sleep 9999; } | nc -l -p 7000" >/dev/null 2>&1 &'}
 {step: wait a, command: 'netstat -ltn | grep :7000'}
@@ -37,10 +36,9 @@ restore after
 }
 
 #[test]
+#[ignore = "needs qemu"]
 fn stop_says_whether_the_power_was_cut() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let project = pair(&json!({"boot_cache": false}), "");
     project.kitchen("create").succeeds();
     let run = |step| project.kitchen(&format!("step pair-vm '{{step: {step}, graceful: true}}'"));
@@ -65,10 +63,9 @@ fn stop_says_whether_the_power_was_cut() {
 }
 
 #[test]
+#[ignore = "needs qemu"]
 fn volumes_survive_recreate_and_take_part_in_snapshots_and_disk_faults() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let steps = r#"
 {step: exec a, command: 'test -s /modules/order && touch /system /modules/kept && echo first >"/my data/file"'}
 snapshot first
@@ -95,10 +92,9 @@ restore first
 }
 
 #[test]
+#[ignore = "needs qemu"]
 fn an_interrupted_recreate_keeps_the_volumes_and_is_finished_by_start() {
-    if !needs("qemu") {
-        return;
-    }
+    require("qemu");
     let project = pair(&json!({"boot_cache": false, "volumes": "/data"}), "");
     project.kitchen("create").succeeds();
     output(&project, "a", "touch /system /data/kept");

@@ -2,7 +2,7 @@
 //! when the configuration does not have them any more.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, ask_docker, labelled, needs, processes};
+use crate::support::{Project, ask_docker, ignore_without, labelled, processes, require};
 
 const REST: &str = "
 provisioner: dummy
@@ -28,10 +28,9 @@ fn configure(project: &Project, driver: &str, rest: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_machine_goes_as_it_came_when_its_driver_is_another_one() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     for (command, rest) in [
         ("destroy", REST.to_owned()),
         ("test", REST.to_owned()),
@@ -56,10 +55,9 @@ fn a_machine_goes_as_it_came_when_its_driver_is_another_one() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn containers_and_their_network_go_when_the_driver_is_another_one() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let rest = format!("{REST}{PAIR}");
     let project = project(BUSYBOX, &rest);
     project.kitchen("create").succeeds();
@@ -97,10 +95,9 @@ fn other_commands_leave_a_machine_of_another_driver_alone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_instance_that_was_renamed_is_named_and_removed() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     for remove in ["destroy", "destroy all", "destroy a-host", "gc --yes"] {
         let project = project("driver: sandbox", REST);
         project.kitchen("create").succeeds();
@@ -131,11 +128,9 @@ fn an_instance_that_was_renamed_is_named_and_removed() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_member_that_was_renamed_goes_with_its_cluster() {
-    if !needs("sandbox") {
-        return;
-    }
     for command in ["destroy", "test", "destroy pair-host"] {
         let project = project("driver: sandbox", &format!("{REST}{PAIR}"));
         project.kitchen("create").succeeds();
@@ -150,10 +145,9 @@ fn a_member_that_was_renamed_goes_with_its_cluster() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_that_was_renamed_or_removed_is_removed_with_what_its_members_shared() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let pair = format!("{REST}{PAIR}");
     for remove in ["destroy", "test", "gc --yes"] {
         let project = project("driver: sandbox", &pair);
@@ -232,10 +226,9 @@ fn what_another_file_of_kitchen_yaml_describes_is_left_alone() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_renamed_project_removes_its_containers_and_their_network() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let rest = format!("{REST}{PAIR}");
     let (old, new) = (project(BUSYBOX, &rest), project(BUSYBOX, &rest));
     old.kitchen("create").succeeds();
@@ -246,10 +239,9 @@ fn a_renamed_project_removes_its_containers_and_their_network() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn containers_are_removed_after_the_socket_of_their_engine_has_moved() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = Project::new();
     let socket = project.path().join("socket");
     let host = ask_docker(&[
@@ -269,11 +261,9 @@ fn containers_are_removed_after_the_socket_of_their_engine_has_moved() {
     assert_eq!(labelled(&project), [""; 0]);
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_copy_of_a_project_leaves_the_sandboxes_of_the_original_alone() {
-    if !needs("sandbox") {
-        return;
-    }
     let (original, copy) = (
         project("driver: sandbox", &format!("{REST}{PAIR}")),
         Project::new(),

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use banquet_chaos::{Driver, Kind, Plan};
 
-use crate::support::needs;
+use crate::support::require;
 
 const KITCHEN: &str = env!("CARGO_BIN_EXE_kitchen");
 
@@ -37,77 +37,78 @@ fn play(kitchen: &Path, driver: Driver, counts: &[(Kind, u32)]) {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn sandboxes_survive_kills_signals_full_disks_and_changes() {
-    if needs("sandbox") && needs("nftables") {
-        survives(
-            Driver::Sandbox,
-            &[
-                (Kind::Kill, 4),
-                (Kind::Signal, 4),
-                (Kind::Disk, 3),
-                (Kind::Change, 5),
-                (Kind::Snapshot, 3),
-            ],
-        );
-    }
+    require("sandbox");
+    require("nftables");
+    survives(
+        Driver::Sandbox,
+        &[
+            (Kind::Kill, 4),
+            (Kind::Signal, 4),
+            (Kind::Disk, 3),
+            (Kind::Change, 5),
+            (Kind::Snapshot, 3),
+        ],
+    );
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn containers_survive_kills_signals_and_changes() {
-    if needs("docker") {
-        survives(
-            Driver::Docker,
-            &[
-                (Kind::Kill, 2),
-                (Kind::Signal, 1),
-                (Kind::Change, 2),
-                (Kind::Snapshot, 1),
-            ],
-        );
-    }
+    require("docker");
+    survives(
+        Driver::Docker,
+        &[
+            (Kind::Kill, 2),
+            (Kind::Signal, 1),
+            (Kind::Change, 2),
+            (Kind::Snapshot, 1),
+        ],
+    );
 }
 
 /// `BANQUET_FAULT_ROUNDS` replaces the number of rounds, which have five kills each.
 fn survives_faults(kitchen: &Path, driver: Driver, rounds: u32) {
     // Only root can list the tables of a container.
-    if needs("nftables") && needs("root") {
-        let rounds = std::env::var("BANQUET_FAULT_ROUNDS").map_or(rounds, |it| it.parse().unwrap());
-        play(kitchen, driver, &[(Kind::Fault, rounds)]);
-    }
+    require("nftables");
+    require("root");
+    let rounds = std::env::var("BANQUET_FAULT_ROUNDS").map_or(rounds, |it| it.parse().unwrap());
+    play(kitchen, driver, &[(Kind::Fault, rounds)]);
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn sandboxes_work_again_after_kills_under_faults() {
-    if needs("sandbox") {
-        survives_faults(KITCHEN.as_ref(), Driver::Sandbox, 7);
-    }
+    require("sandbox");
+    survives_faults(KITCHEN.as_ref(), Driver::Sandbox, 7);
 }
 
 #[test]
+#[ignore = "needs docker, nftables"]
 fn containers_work_again_after_kills_under_faults() {
-    if needs("docker") {
-        survives_faults(KITCHEN.as_ref(), Driver::Docker, 4);
-    }
+    require("docker");
+    survives_faults(KITCHEN.as_ref(), Driver::Docker, 4);
 }
 
 #[test]
+#[ignore = "needs compose, nftables"]
 fn services_work_again_after_kills_under_faults() {
-    if needs("compose") {
-        survives_faults(KITCHEN.as_ref(), Driver::Compose, 2);
-    }
+    require("compose");
+    survives_faults(KITCHEN.as_ref(), Driver::Compose, 2);
 }
 
 /// Without a route and CAP_SYS_ADMIN, the kitchen does everything through helper containers.
 #[test]
+#[ignore = "needs docker, nftables"]
 fn helpers_work_again_after_kills_under_faults() {
-    if needs("docker") {
-        let directory = tempfile::tempdir().unwrap();
-        let wrapper = directory.path().join("kitchen");
-        let script = format!(
-            "#!/bin/sh\nexec unshare --net setpriv --bounding-set=-sys_admin '{KITCHEN}' \"$@\"\n"
-        );
-        std::fs::write(&wrapper, script).unwrap();
-        std::fs::set_permissions(&wrapper, PermissionsExt::from_mode(0o755)).unwrap();
-        survives_faults(&wrapper, Driver::Docker, 2);
-    }
+    require("docker");
+    let directory = tempfile::tempdir().unwrap();
+    let wrapper = directory.path().join("kitchen");
+    let script = format!(
+        "#!/bin/sh\nexec unshare --net setpriv --bounding-set=-sys_admin '{KITCHEN}' \"$@\"\n"
+    );
+    std::fs::write(&wrapper, script).unwrap();
+    std::fs::set_permissions(&wrapper, PermissionsExt::from_mode(0o755)).unwrap();
+    survives_faults(&wrapper, Driver::Docker, 2);
 }

@@ -1,7 +1,7 @@
 //! A kill -9 of `kitchen` at any moment leaves nothing that `kitchen destroy` does not find.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, labelled, needs, processes};
+use crate::support::{Project, labelled, processes, require};
 
 const CLUSTER: &str = "
 provisioner: {name: shell, command: 'sleep 600'}
@@ -29,10 +29,9 @@ fn killed(driver: &str, moment: &str, lose_state: bool) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_left_of_a_sandbox() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     for moment in [
         "Creating <a-host>",
         "Creating <c-host>",
@@ -48,10 +47,9 @@ fn nothing_is_left_of_a_sandbox() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn nothing_is_left_of_docker() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let driver = "{name: docker, image: 'banquet/busybox:1', pull: never}";
     for moment in [
         "Creating <a-host>",

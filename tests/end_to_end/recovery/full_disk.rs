@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::support::{Project, is_junit, needs};
+use crate::support::{Project, is_junit, require};
 
 /// A small disk, for as long as this lives.
 struct Disk(PathBuf);
@@ -61,10 +61,11 @@ fn machines(project: &Path) -> usize {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn a_run_whose_disk_fills_says_so_and_its_machines_are_found() {
-    if !needs("root") || !needs("sandbox") || !needs("xmllint") {
-        return;
-    }
+    require("root");
+    require("sandbox");
+    require("xmllint");
     let project = Project::new().file("kitchen.yml", &talkative("sandbox"));
     let disk = Disk::on(&project, ".kitchen", 400);
     project
@@ -112,10 +113,10 @@ fn assert_unfinished(project: &Project) {
 
 /// A driver that forgets in the state file what it has removed.
 #[test]
+#[ignore = "needs docker"]
 fn containers_are_destroyed_without_any_room() {
-    if !needs("root") || !needs("docker") {
-        return;
-    }
+    require("root");
+    require("docker");
     let driver = "{name: docker, image: 'banquet/busybox:1', pull: never}";
     let project = Project::new().file("kitchen.yml", &talkative(driver));
     let disk = Disk::on(&project, ".kitchen", 4000);
@@ -131,10 +132,10 @@ fn containers_are_destroyed_without_any_room() {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn a_record_that_finds_no_room_changes_no_verdict() {
-    if !needs("root") || !needs("xmllint") {
-        return;
-    }
+    require("root");
+    require("xmllint");
     let text = talkative("exec").replace(
         "verifier: dummy",
         "verifier: {name: shell, command: 'true'}",
@@ -157,10 +158,9 @@ fn a_record_that_finds_no_room_changes_no_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_report_that_finds_no_room_fails_the_command() {
-    if !needs("root") {
-        return;
-    }
+    require("root");
     let project = Project::new().file("kitchen.yml", &talkative("exec"));
     let disk = Disk::on(&project, "out", 40);
     project
@@ -193,10 +193,9 @@ fn standard_output_that_finds_no_room_fails_the_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn blocks_that_find_no_room_are_shown_as_they_come() {
-    if !needs("root") {
-        return;
-    }
+    require("root");
     // More than a mebibyte is held back in a temporary file.
     let text = "driver: exec\nverifier: dummy\nplatforms: [{name: x}]\nsuites: [{name: a}, {name: b}]\n\
          provisioner: {name: shell, command: 'seq -f \"line %.0f of a very long tale indeed\" 40000'}\n";

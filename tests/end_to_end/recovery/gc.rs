@@ -4,7 +4,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, ask_docker, labelled, needs, processes};
+use crate::support::{Project, ask_docker, ignore_without, labelled, processes, require};
 
 const CLUSTER: &str = "
 provisioner: {name: shell, command: 'sleep 600'}
@@ -80,11 +80,9 @@ impl Drop for Foreign {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_killed_run_whose_state_is_lost_is_found_in_the_sandbox() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = sandbox(CLUSTER);
     let created = project.start("create").until("Finished creating");
     created.signal("KILL").wait();
@@ -114,11 +112,9 @@ fn a_killed_run_whose_state_is_lost_is_found_in_the_sandbox() {
         .prints("Nothing was left behind");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_killed_run_is_cleared_away_whatever_it_had_made() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = sandbox(CLUSTER);
     let test = project.start("test").until("Converging <b-host>");
     test.signal("KILL").wait();
@@ -144,11 +140,9 @@ fn a_killed_run_is_cleared_away_whatever_it_had_made() {
     assert!(!project.has(".kitchen/clusters/trio-host.yml"));
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn what_is_in_use_stays_and_what_the_configuration_dropped_goes() {
-    if !needs("sandbox") {
-        return;
-    }
     let suites = |names: &str| format!("driver: sandbox\n{INSTANCES}\nsuites: [{names}]\n");
     let project = Project::new().file("kitchen.yml", &suites("{name: new}, {name: old}"));
     project.kitchen("create").succeeds();
@@ -174,11 +168,9 @@ fn what_is_in_use_stays_and_what_the_configuration_dropped_goes() {
     project.kitchen("list").succeeds().prints("<Not Created>");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn what_a_live_lock_holds_stays() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = sandbox(CLUSTER);
     let running = project.start("test").until("Converging <b-host>");
     for member in ["a", "b", "c"] {
@@ -200,10 +192,9 @@ fn what_a_live_lock_holds_stays() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn docker_loses_what_is_ours_and_nothing_else() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let foreign = [
         Foreign::new("org.banquet.project=0123456789abcdef"),
         Foreign::new("somebody=else"),
@@ -230,10 +221,9 @@ fn docker_loses_what_is_ours_and_nothing_else() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_container_that_was_replaced_goes_alone() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = docker(&format!("{INSTANCES}\nsuites: [{{name: web}}]\n"));
     project.kitchen("create").succeeds();
     let first = labelled(&project);

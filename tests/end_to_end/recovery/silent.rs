@@ -60,6 +60,7 @@ fn of_docker() -> (Project, UnixListener, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_engine_of_docker() {
     let (project, _listener, host) = of_docker();
     let state = format!("---\ncontainer_id: abc\ndocker_host: {host}\nlast_action: create\n");
@@ -88,6 +89,7 @@ fn an_engine_of_docker_and_a_signal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_ssh_server() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
@@ -112,6 +114,7 @@ fn an_ssh_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_vagrant() {
     let project = Project::new().script("vagrant", "#!/bin/sh\nexec sleep 600\n");
     let vagrant = project.path().join("vagrant").display().to_string();

@@ -13,7 +13,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::support::{Project, is_junit, needs};
+use crate::support::{Project, is_junit, require};
 
 /// The folder of a release.
 struct Release {
@@ -195,6 +195,7 @@ fn stored_runs_are_reported_in_every_format() {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn junit_reports_of_stored_runs_match_the_schema() {
     for release in releases() {
         let project = release.stored_project();
@@ -259,10 +260,10 @@ fn stored_snapshots_are_listed_and_restored() {
 }
 
 #[test]
+#[ignore = "needs python3, make"]
 fn released_plugins_run_a_cluster() {
-    if !(needs("python3") && needs("make")) {
-        return;
-    }
+    require("python3");
+    require("make");
     for release in releases() {
         let project = release.plugin_project();
         project.kitchen("doctor").succeeds();
@@ -274,10 +275,11 @@ fn released_plugins_run_a_cluster() {
 }
 
 #[test]
+#[ignore = "needs python3, make"]
 fn released_plugins_pass_the_conformance_suite() {
-    if !(needs("python3") && needs("make") && needs("sandbox")) {
-        return;
-    }
+    require("python3");
+    require("make");
+    require("sandbox");
     for release in releases() {
         let project = release.plugin_project();
         for name in ["process", "make", "pyunit"] {

@@ -7,7 +7,7 @@ use banquet_test_kit::serve::Server;
 use serde_json::Value;
 
 use super::json;
-use crate::support::{Project, labelled, needs};
+use crate::support::{Project, labelled, require};
 
 /// `project` with the variables that the projects of `tests/releases/stores` use.
 pub fn with_variables(project: Project) -> Project {
@@ -116,10 +116,9 @@ fn metal_hosts_are_listed_and_their_leases_are_found_without_a_state() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn a_compose_member_is_created_again_from_the_stored_model() {
-    if !needs("compose") {
-        return;
-    }
+    require("compose");
     for project in stored_projects("compose") {
         assert_both_are_converged(&project);
         let read_model = || -> Value {

@@ -10,14 +10,12 @@ use serde_json::json;
 use super::stores::with_variables;
 use crate::serve::shop;
 use crate::serve::sites::{Central, messages};
-use crate::support::{Project, labelled, needs};
+use crate::support::{Project, labelled, require};
 
 /// `.ci/run releases` builds them.
 fn released_programs() -> Vec<PathBuf> {
-    let find = || std::env::var_os("BANQUET_RELEASES").ok_or("BANQUET_RELEASES is not set");
-    let Some(folder) = banquet_sdk_testing::requires_with("released-kitchen", find) else {
-        return Vec::new();
-    };
+    let found = std::env::var_os("BANQUET_RELEASES").ok_or("BANQUET_RELEASES is not set");
+    let folder = banquet_test_kit::require_with("released-kitchen", found);
     let releases = std::fs::read_dir(folder).unwrap();
     let programs: Vec<_> = releases
         .map(|it| it.unwrap().path().join("kitchen"))
@@ -50,23 +48,29 @@ fn take_over(project: Project, released: PathBuf) -> Project {
 }
 
 #[test]
+#[ignore = "needs compose, released-kitchen"]
 fn compose_cluster_is_taken_over() {
-    for released in released_programs().into_iter().filter(|_| needs("compose")) {
+    require("compose");
+    for released in released_programs() {
         let project = take_over(new_project("compose"), released);
         assert_eq!(labelled(&project), Vec::<String>::new());
     }
 }
 
 #[test]
+#[ignore = "needs qemu, released-kitchen"]
 fn qemu_cluster_is_taken_over() {
-    for released in released_programs().into_iter().filter(|_| needs("qemu")) {
+    require("qemu");
+    for released in released_programs() {
         crate::qemu::assert_nothing_is_left(&take_over(new_project("qemu"), released));
     }
 }
 
 #[test]
+#[ignore = "needs qemu, released-kitchen"]
 fn qemu_cluster_keeps_its_faults_and_takes_new_ones() {
-    for released in released_programs().into_iter().filter(|_| needs("qemu")) {
+    require("qemu");
+    for released in released_programs() {
         let project = new_project("qemu").program(released);
         project.kitchen("converge").succeeds();
         run_step(&project, "partition a | b");
@@ -88,8 +92,10 @@ fn qemu_cluster_keeps_its_faults_and_takes_new_ones() {
 }
 
 #[test]
+#[ignore = "needs metal, released-kitchen"]
 fn metal_cluster_is_taken_over() {
-    for released in released_programs().into_iter().filter(|_| needs("metal")) {
+    require("metal");
+    for released in released_programs() {
         let lab = Lab::start("--light 2");
         let _project = take_over(lab.enter(new_project("metal")), released);
         assert_eq!(lab.lease_count(), 0);
@@ -97,6 +103,7 @@ fn metal_cluster_is_taken_over() {
 }
 
 #[test]
+#[ignore = "needs released-kitchen"]
 fn a_release_respects_the_leases_of_this_build() {
     for released in released_programs() {
         let holder = new_project("pool");
@@ -109,6 +116,7 @@ fn a_release_respects_the_leases_of_this_build() {
 }
 
 #[test]
+#[ignore = "needs released-kitchen"]
 fn site_with_the_server_of_e52765d_can_be_watched() {
     let programs = released_programs().into_iter();
     for released in programs.filter(|it| it.ends_with("e52765d/kitchen")) {

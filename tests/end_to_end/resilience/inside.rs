@@ -2,11 +2,12 @@
 
 use super::trio::{SANDBOX, TEST, trio};
 use crate::commands::snapshots::DOCKER;
-use crate::support::needs;
+use crate::support::require;
 
 const SERVICE: &str = "process: 'tail -f', start: 'tail -f /dev/null >/dev/null 2>&1 & echo $! >/pid', ready: {command: 'grep -q tail /proc/$(cat /pid)/comm'}";
 
 #[test]
+#[ignore = "needs docker"]
 fn processes_are_paused_killed_and_started_again_while_the_machine_stays() {
     let steps = "
         reboot a
@@ -24,20 +25,18 @@ fn processes_are_paused_killed_and_started_again_while_the_machine_stays() {
         {step: wait a, command: '! grep -sx dd /proc/*/comm | grep .'}
         {step: kill b, process: 'sh|kitchen|init'}";
     for (need, driver) in [("sandbox", "sandbox"), ("docker", DOCKER)] {
-        if needs(need) {
-            trio(&format!("driver: {driver}"), SERVICE, steps)
-                .kitchen(TEST)
-                .exits(10)
-                .complains("b-p: exit code 1: no process matches `sh|");
-        }
+        require(need);
+        trio(&format!("driver: {driver}"), SERVICE, steps)
+            .kitchen(TEST)
+            .exits(10)
+            .complains("b-p: exit code 1: no process matches `sh|");
     }
 }
 
 #[test]
+#[ignore = "needs docker-stores"]
 fn the_disk_and_the_clock_of_the_host_are_left_alone() {
-    if !needs("docker-stores") {
-        return;
-    }
+    require("docker-stores");
     let steps = "
         {step: fill a, path: /data, free: 100KB}
         {step: exec a, command: '! head -c 200000 /dev/zero >/data/x'}
@@ -109,10 +108,9 @@ fn what_cannot_be_set_is_refused_before_anything_runs() {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn files_come_home_even_from_a_member_that_was_off() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let steps = "
         {step: exec a, command: 'mkdir /srv/log; echo why >/srv/log/db; echo early >/note'}
         {step: fetch a, path: /note}

@@ -2,17 +2,18 @@
 
 use regex::Regex;
 
-use crate::support::{Project, Ran, labelled, needs};
+use crate::support::{Project, Ran, labelled, require};
 
-/// One new copy of the recipe for each of `BANQUET_RECIPE_RUNS`, or none if a requirement is missing.
+/// One new copy of the recipe for each of `BANQUET_RECIPE_RUNS`.
 fn copies(recipe: &str) -> impl Iterator<Item = Project> {
     let runs = std::env::var("BANQUET_RECIPE_RUNS").map_or(1, |text| {
         let runs = text.parse().ok().filter(|&runs: &u32| runs > 0);
         runs.expect("BANQUET_RECIPE_RUNS must be a positive number")
     });
-    let can_run = needs("compose") && needs("docker-known-failures");
+    require("compose");
+    require("docker-known-failures");
     let path = format!("fixtures/known-failures/{recipe}");
-    (0..if can_run { runs } else { 0 }).map(move |_| Project::copy_of(&path).env("FIXED", ""))
+    (0..runs).map(move |_| Project::copy_of(&path).env("FIXED", ""))
 }
 
 fn run_gate(project: &Project) -> Ran {
@@ -60,6 +61,7 @@ fn replace_in(project: &Project, file: &str, old: &str, new: &str) {
 const WRONG_COUNTER: &str = r"(\d+) was read, but the sum was between (\d+) and (\d+)";
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn keepalived_leaves_a_stale_arp_entry() {
     assert_recipe("stale-arp", |project, ran| {
         let log = read_log(project, "split-brain-lb2");
@@ -72,6 +74,7 @@ fn keepalived_leaves_a_stale_arp_entry() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn etcd_follower_deposes_the_leader() {
     assert_recipe("deposed-leader", |_, ran| {
         let ran = ran.complains("There was no election failed");
@@ -82,6 +85,7 @@ fn etcd_follower_deposes_the_leader() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn mariadb_loses_updates() {
     assert_recipe("lost-update", |_, ran| {
         let [read, acknowledged, _] = find_numbers(&ran, WRONG_COUNTER);
@@ -90,6 +94,7 @@ fn mariadb_loses_updates() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn nginx_repeats_a_put() {
     assert_recipe("repeated-put", |project, ran| {
         let [read, _, sent] = find_numbers(&ran, WRONG_COUNTER);
@@ -103,6 +108,7 @@ fn nginx_repeats_a_put() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn redis_py_waits_on_a_half_open_connection() {
     assert_recipe("half-open", |project, ran| {
         ran.complains("The worker takes the next job failed")
@@ -114,6 +120,7 @@ fn redis_py_waits_on_a_half_open_connection() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn redis_py_notices_a_kill_that_is_not_silent() {
     for project in copies("half-open") {
         replace_in(&project, "kitchen.yml", "silent: true, ", "");
@@ -122,6 +129,7 @@ fn redis_py_notices_a_kill_that_is_not_silent() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn nginx_keeps_an_old_address() {
     assert_recipe("old-address", |project, ran| {
         ran.complains("Nginx finds api failed");
@@ -130,6 +138,7 @@ fn nginx_keeps_an_old_address() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn empty_redis_master_wipes_its_replica() {
     assert_recipe("empty-master", |_, ran| {
         ran.complains("acknowledged writes are lost: ");
@@ -137,6 +146,7 @@ fn empty_redis_master_wipes_its_replica() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn patroni_demotes_the_primary_without_etcd() {
     assert_recipe("demoted-primary", |project, ran| {
         ran.complains("were lost, but the limit is 0");
@@ -149,6 +159,7 @@ fn patroni_demotes_the_primary_without_etcd() {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn etcd_lock_does_not_exclude_a_paused_holder() {
     assert_recipe("expired-lock", |_, ran| {
         ran.complains("Both deposits count failed")
@@ -187,11 +198,13 @@ fn assert_keepalived_fails_over(setting: &str) {
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn correct_keepalived_pair_survives_an_isolated_master() {
     assert_keepalived_fails_over("");
 }
 
 #[test]
+#[ignore = "needs compose, docker-known-failures"]
 fn correct_keepalived_pair_survives_an_isolated_master_with_a_virtual_mac() {
     assert_keepalived_fails_over("use_vmac");
 }

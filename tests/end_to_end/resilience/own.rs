@@ -1,7 +1,7 @@
 //! The user's own faults, and `--shrink`.
 
 use super::trio::{SANDBOX, TEST, trio};
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without};
 
 fn with(fault: &str, steps: &str) -> Project {
     trio(
@@ -11,11 +11,9 @@ fn with(fault: &str, steps: &str) -> Project {
     )
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_fault_on_a_member_lasts_until_it_is_healed_and_the_member_is_back() {
-    if !needs("sandbox") {
-        return;
-    }
     let top =
         format!("{SANDBOX}\nfaults: {{jam: {{set: 'touch /{{{{member.suite}}}}', undo: rm /a}}}}");
     trio(
@@ -61,6 +59,7 @@ fn a_fault_that_is_not_set_whole_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_undo_that_fails_or_hangs_fails_the_run_and_stays_on_the_record() {
     for undo in ["exit 1", "sleep 600"] {
         let project = with(

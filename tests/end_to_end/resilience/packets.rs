@@ -2,13 +2,12 @@
 
 use super::trio::{TEST, trio};
 use crate::commands::snapshots::DOCKER;
-use crate::support::needs;
+use crate::support::require;
 
 #[test]
+#[ignore = "needs docker"]
 fn filters_hit_only_their_packets_and_survive_a_reboot() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let pings = |count| {
         format!(
             "awk ''/^Icmp: [0-9]/ {{ exit $column != {count} }} {{ for (i = 1; i < NF; i++) if ($i == \"InEchos\") column = i }}'' /proc/net/snmp"

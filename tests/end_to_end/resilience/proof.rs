@@ -4,7 +4,7 @@ use std::process::Command;
 
 use super::trio::SANDBOX;
 use crate::commands::snapshots::DOCKER;
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 const GATE: &str = "test --destroy=always --gate";
 const WARNING: &str = "warning[fault-ineffective]";
@@ -46,19 +46,18 @@ fn python_under_clock(environment: &str, comparison: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs docker-stores"]
 fn clock_passes_the_gate_if_the_service_follows_it() {
-    if needs("docker-stores") {
-        python_under_clock("FAKETIME_NO_CACHE=1", "-gt")
-            .kitchen(GATE)
-            .succeeds();
-    }
+    require("docker-stores");
+    python_under_clock("FAKETIME_NO_CACHE=1", "-gt")
+        .kitchen(GATE)
+        .succeeds();
 }
 
 #[test]
+#[ignore = "needs docker-stores"]
 fn clock_warns_if_only_a_wrapper_follows_it() {
-    if !needs("docker-stores") {
-        return;
-    }
+    require("docker-stores");
     for (setting, reason) in [
         ("-u LD_PRELOAD", "runs without libfaketime"),
         ("FAKETIME=+0", "takes its time from the variable"),
@@ -79,10 +78,11 @@ fn clock_warns_if_only_a_wrapper_follows_it() {
 }
 
 #[test]
+#[ignore = "needs docker-stores, docker-etcd, docker"]
 fn clock_fails_on_go_and_static_programs() {
-    if !needs("docker-stores") || !needs("docker-etcd") || !needs("docker") {
-        return;
-    }
+    require("docker-stores");
+    require("docker-etcd");
+    require("docker");
     let library = Command::new("docker")
         .args(["run", "--rm", "--network=none", "banquet/debian-stores:1"])
         .args(["sh", "-c", "cat /usr/lib/*/faketime/libfaketime.so.1"])
@@ -123,10 +123,9 @@ fn clock_fails_on_go_and_static_programs() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn stress_must_last_until_its_end() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let (top, stress) = (
         format!("driver: {DOCKER}"),
         "{step: stress a, cpu: 2, memory: 20MB}",
@@ -143,10 +142,9 @@ fn stress_must_last_until_its_end() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn fill_must_take_space_and_keep_it() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let top = "driver: {name: docker, image: 'banquet/busybox:1', pull: never, \
                tmpfs: {/data: size=1m, /endless: size=0, /fixed: 'ro,size=4k'}}";
     let fill = "{step: fill a, path: /data}";
@@ -169,10 +167,9 @@ fn fill_must_take_space_and_keep_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ignored_signal_and_continued_process_are_weak_passes() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let steps = [
         &exec("nohup tail -f /dev/null >/dev/null 2>&1 & echo $! >/pid"),
         "{step: wait a, command: 'grep tail /proc/$(cat /pid)/comm'}",
@@ -194,21 +191,20 @@ fn ignored_signal_and_continued_process_are_weak_passes() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn first_process_ignores_a_signal_without_a_handler() {
-    if needs("docker") {
-        let top = "driver: {name: docker, image: 'banquet/busybox:1', pull: never, run_command: [sleep, '600']}";
-        project(top, &["{step: kill a, process: true, signal: USR1}", CHECK])
-            .kitchen(GATE)
-            .exits(10)
-            .prints("the process ignores SIGUSR1");
-    }
+    require("docker");
+    let top = "driver: {name: docker, image: 'banquet/busybox:1', pull: never, run_command: [sleep, '600']}";
+    project(top, &["{step: kill a, process: true, signal: USR1}", CHECK])
+        .kitchen(GATE)
+        .exits(10)
+        .prints("the process ignores SIGUSR1");
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn dns_is_met_only_by_a_blocked_query() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let top = "driver: {name: docker, image: 'banquet/busybox:1', pull: never, dns: [127.0.0.9], dns_search: [.]}";
     for check in [
         &exec("ping -c 1 a"),
@@ -224,10 +220,9 @@ fn dns_is_met_only_by_a_blocked_query() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workload_says_that_a_kill_kept_unsynced_writes() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let client =
         "echo invoke 1 add k 1; echo ok 1 add k 1; cat; echo invoke 1 read k; echo ok 1 read k 1";
     let run = |before: &str, beside: &str| {

@@ -60,6 +60,7 @@ fn a_long_read_is_one_operation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_that_proves_nothing_neither_passes_nor_fails_as_expected() {
     for (script, check, code, message) in [
         ("echo rubbish".into(), "set", 10, "printed no operation"),

@@ -9,7 +9,7 @@ use banquet_sdk_tools::outside::archive::{Rules, unpack_all};
 use proptest::prelude::*;
 use tar::{EntryType, Header};
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const KINDS: [EntryType; 8] = [
     EntryType::Regular,
@@ -191,29 +191,27 @@ fn project(driver: &str) -> Project {
     Project::new().file("kitchen.yml", &text)
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_sandbox_brings_no_set_user_bits_home() {
-    if needs("sandbox") {
-        let project = project("sandbox");
-        brings_home_nothing_wicked(&project);
-        project.kitchen("destroy").succeeds();
-    }
+    let project = project("sandbox");
+    brings_home_nothing_wicked(&project);
+    project.kitchen("destroy").succeeds();
 }
 
+#[ignore_without("sandbox", "user-sandbox")]
 #[test]
 fn a_sandbox_of_an_ordinary_user_brings_no_set_user_bits_home() {
-    if needs("sandbox") && needs("user-sandbox") {
-        let project = project("sandbox").as_ordinary_user();
-        brings_home_nothing_wicked(&project);
-        project.kitchen("destroy").succeeds();
-    }
+    let project = project("sandbox").as_ordinary_user();
+    brings_home_nothing_wicked(&project);
+    project.kitchen("destroy").succeeds();
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_container_brings_no_set_user_bits_home() {
-    if needs("docker") {
-        let project = project("{name: docker, image: 'banquet/busybox:1', pull: never}");
-        brings_home_nothing_wicked(&project);
-        project.kitchen("destroy").succeeds();
-    }
+    require("docker");
+    let project = project("{name: docker, image: 'banquet/busybox:1', pull: never}");
+    brings_home_nothing_wicked(&project);
+    project.kitchen("destroy").succeeds();
 }

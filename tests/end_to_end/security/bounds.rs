@@ -5,7 +5,7 @@ use std::io::Read;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const CLUSTER: &str = "
 driver: sandbox
@@ -25,16 +25,12 @@ fn with(wicked: &str) -> Project {
     Project::new().file("kitchen.yml", &CLUSTER.replace("WICKED", wicked))
 }
 
+#[ignore_without("sandbox", "user-sandbox")]
 #[test]
 fn a_fifo_in_the_place_of_the_hosts_file_stops_nobody() {
-    if !needs("sandbox") {
-        return;
-    }
     let wicked = || with("rm -f /etc/hosts; mkfifo /etc/hosts");
     passes_a_fifo(&wicked());
-    if needs("user-sandbox") {
-        passes_a_fifo(&wicked().as_ordinary_user());
-    }
+    passes_a_fifo(&wicked().as_ordinary_user());
 }
 
 fn passes_a_fifo(project: &Project) {
@@ -45,11 +41,9 @@ fn passes_a_fifo(project: &Project) {
     project.kitchen("destroy").succeeds();
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_hosts_file_of_two_gigabytes_is_refused_and_not_read() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = with("truncate -s 2G /etc/hosts");
     let running = project.start("create");
     let peak = crate::support::peak_kib(running.id());
@@ -64,10 +58,9 @@ fn a_hosts_file_of_two_gigabytes_is_refused_and_not_read() {
 /// A tool of the machine without end, while its output is fetched: memory stays flat, and the
 /// command ends by SIGTERM.
 #[test]
+#[ignore = "needs docker"]
 fn a_download_without_end_ends_by_sigterm() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     // The machine's own `tar` complains without end.
     let endless = "printf \"#!/bin/sh\\necho begun; while :; do echo complaint >&2; done\\n\" > /bin/tar.new; \
         chmod 755 /bin/tar.new; mv /bin/tar.new /bin/tar";
@@ -88,11 +81,9 @@ fn a_download_without_end_ends_by_sigterm() {
 
 /// Standard output and standard error without end: both are printed as they come, and neither may
 /// keep a signal from its turn.
+#[ignore_without("sandbox")]
 #[test]
 fn exec_of_a_command_that_prints_without_end_ends_by_sigterm() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = Project::new().file(
         "kitchen.yml",
         "driver: sandbox\nprovisioner: dummy\nverifier: dummy\n\
@@ -113,10 +104,9 @@ fn exec_of_a_command_that_prints_without_end_ends_by_sigterm() {
 
 /// A template that waits for ever in Ruby: it holds a fifo open, which closes when it ends.
 #[test]
+#[ignore = "needs ruby"]
 fn a_template_in_ruby_ends_with_the_kitchen() {
-    if !needs("ruby") {
-        return;
-    }
+    require("ruby");
     let template = "<% held = File.open('held', 'w'); held.syswrite('.'); File.read('never') %>";
     let project = Project::new().file("kitchen.yml", template);
     for fifo in ["held", "never"] {
@@ -136,10 +126,9 @@ fn a_template_in_ruby_ends_with_the_kitchen() {
 }
 
 #[test]
+#[ignore = "needs ruby"]
 fn a_template_in_ruby_does_not_fill_the_memory() {
-    if !needs("ruby") {
-        return;
-    }
+    require("ruby");
     let template = "<% File.open('/dev/zero').read(5_000_000_000) %>";
     let project = Project::new().file("kitchen.yml", template);
     project.kitchen("list").exits(3).complains("NoMemoryError");

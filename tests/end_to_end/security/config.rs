@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use crate::support::{Project, Ran, needs};
+use crate::support::{Project, Ran, ignore_without};
 
 const BASE: &str = "driver: dummy
 provisioner: {name: shell, command: COMMAND}
@@ -26,6 +26,7 @@ fn refused(ran: Ran) -> Ran {
     ran
 }
 
+#[ignore_without("ordinary-user")]
 #[test]
 fn a_kitchen_yml_that_is_no_regular_file_is_refused() {
     for what in ["fifo", "/dev/zero", "directory"] {
@@ -40,10 +41,8 @@ fn a_kitchen_yml_that_is_no_regular_file_is_refused() {
             device => std::os::unix::fs::symlink(device, &path).expect("a link"),
         }
         refused(project.kitchen("list")).complains("no regular file");
-        if needs("ordinary-user") {
-            let project = project.as_ordinary_user();
-            refused(project.kitchen("list")).complains("no regular file");
-        }
+        let project = project.as_ordinary_user();
+        refused(project.kitchen("list")).complains("no regular file");
     }
 }
 

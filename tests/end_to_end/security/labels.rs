@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use banquet_sdk::names::{Claim, is_harmful};
 use proptest::prelude::*;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without};
 
 const KITCHEN: &str = "
 driver: sandbox
@@ -64,11 +64,9 @@ fn is_unharmed(project: &Project) {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_forged_label_removes_no_directory_and_makes_no_lock() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = Project::new().file("kitchen.yml", KITCHEN);
     let absolute = victim(&project);
     for label in ["cluster", "instance"] {
@@ -83,11 +81,9 @@ fn a_forged_label_removes_no_directory_and_makes_no_lock() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn a_forged_name_that_is_a_name_makes_no_lock_and_no_directory() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = Project::new().file("kitchen.yml", KITCHEN);
     let _forged = forge(&project, "cluster", "never-configured");
     project.kitchen("gc --yes").prints("never-configured");
@@ -95,11 +91,9 @@ fn a_forged_name_that_is_a_name_makes_no_lock_and_no_directory() {
     assert!(!project.has(".kitchen/clusters/never-configured"));
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn labels_reach_no_terminal_as_they_are() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = Project::new().file("kitchen.yml", KITCHEN);
     for value in ["\u{1b}[2Jx", "x\ny", "x\u{202e}y"] {
         let _forged = forge(&project, "cluster", value);

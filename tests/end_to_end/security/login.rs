@@ -1,9 +1,9 @@
 //! A machine that is logged in to, and the terminal of the person who does it.
 
 use std::io::Write;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const LOCAL: &str = "\
 driver: exec
@@ -18,13 +18,11 @@ fn shown(project: &Project, keys: &str, after: &str) -> String {
     let words = std::iter::once(inner.get_program()).chain(inner.get_args());
     let login = shell_words::join(words.map(|word| word.to_string_lossy()));
     let line = format!("stty cols 100 rows 30; {login}; echo code=$?; {after}");
-    let mut terminal = Command::new("script");
+    let mut terminal = project.other_command("script");
     terminal
         .args(["--quiet", "--return", "--command", &line, "/dev/null"])
-        .current_dir(project.path())
         .env("SHELL", "/bin/sh")
         .env("TERM", "xterm")
-        .env("HOME", project.path().join("home"))
         .stdin(Stdio::piped())
         .stdout(Stdio::piped());
     let mut running = terminal.spawn().unwrap();
@@ -35,13 +33,11 @@ fn shown(project: &Project, keys: &str, after: &str) -> String {
     String::from_utf8_lossy(&ended.unwrap().stdout).into_owned()
 }
 
-fn project(config: &str) -> Option<Project> {
-    if !needs("terminal") {
-        return None;
-    }
+fn project(config: &str) -> Project {
+    require("terminal");
     let project = Project::new().file("kitchen.yml", config);
     project.kitchen("create").succeeds();
-    Some(project)
+    project
 }
 
 /// Pushes keys into its terminal and ends: who reads them next?
@@ -50,34 +46,28 @@ const PUSH: &str = "stty -echo; perl -e 'for my $key (split //, \"push\".\"ed-ke
 const NEXT: &str = "perl -e '$SIG{ALRM} = sub { print \"nothing came\\n\"; exit }; alarm 2; \
                     my $line = <STDIN>; print \"came: $line\"'";
 
+#[ignore_without("terminal")]
 #[test]
 fn keys_cannot_be_pushed_into_the_terminal_of_whom_logs_in() {
-    let Some(project) = project(LOCAL) else {
-        return;
-    };
+    let project = project(LOCAL);
     let said = shown(&project, PUSH, NEXT);
     assert!(said.contains("code=0"), "{said}");
     assert!(said.contains("nothing came"), "{said}");
 }
 
+#[ignore_without("sandbox", "terminal")]
 #[test]
 fn a_sandbox_cannot_push_keys_either() {
-    if !needs("sandbox") {
-        return;
-    }
-    let Some(project) = project(&LOCAL.replace("exec", "sandbox")) else {
-        return;
-    };
+    let project = project(&LOCAL.replace("exec", "sandbox"));
     let said = shown(&project, PUSH, NEXT);
     assert!(said.contains("nothing came"), "{said}");
     project.kitchen("destroy").succeeds();
 }
 
+#[ignore_without("terminal")]
 #[test]
 fn a_login_ended_by_a_signal_leaves_the_terminal_as_it_was() {
-    let Some(project) = project(LOCAL) else {
-        return;
-    };
+    let project = project(LOCAL);
     for (signal, code) in [("TERM", 143), ("HUP", 129), ("INT", 130)] {
         let said = shown(&project, &format!("kill -s {signal} $PPID\n"), "stty -a");
         assert!(said.contains(&format!("code={code}")), "{said}");
@@ -89,11 +79,10 @@ fn a_login_ended_by_a_signal_leaves_the_terminal_as_it_was() {
     }
 }
 
+#[ignore_without("terminal")]
 #[test]
 fn a_new_size_of_the_window_is_passed_on() {
-    let Some(project) = project(LOCAL) else {
-        return;
-    };
+    let project = project(LOCAL);
     // The shell's parent is the kitchen, whose input is the user's terminal.
     let keys = "stty -F $(readlink /proc/$PPID/fd/0) cols 77; \
                 until stty size | grep -q 77; do :; done; stty size; exit 3\n";

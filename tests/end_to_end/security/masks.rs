@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::support::{Project, is_junit, needs};
+use crate::support::{Project, is_junit, require};
 
 /// Values that must appear nowhere, by where the kitchen learns of them.
 const SECRETS: [&str; 11] = [
@@ -117,6 +117,7 @@ fn note_in_the_state(project: &Project) {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn no_secret_leaves_a_run_by_any_way() {
     let project = project();
     let created = project.kitchen("create").succeeds();
@@ -143,9 +144,8 @@ fn no_secret_leaves_a_run_by_any_way() {
         let text = String::from_utf8_lossy(&std::fs::read(path).expect("a file")).into_owned();
         says_nothing(&path.display().to_string(), &text);
     }
-    if needs("xmllint") {
-        is_junit(&project.read("out/junit.xml"));
-    }
+    require("xmllint");
+    is_junit(&project.read("out/junit.xml"));
 }
 
 #[test]

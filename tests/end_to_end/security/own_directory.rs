@@ -3,7 +3,7 @@
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::PathBuf;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without};
 
 const KITCHEN: &str = "
 driver: exec
@@ -122,11 +122,9 @@ fn a_link_in_its_place_is_refused_before_anything_is_put_there() {
     assert_eq!(listed(&project, "waiting").len(), 1);
 }
 
+#[ignore_without("root", "ordinary-user")]
 #[test]
 fn a_directory_of_another_user_is_refused() {
-    if !needs("root") || !needs("ordinary-user") {
-        return;
-    }
     let (project, _) = project();
     let waiting = project.path().join("tmp/kitchen-54321");
     let project = project.as_ordinary_user();

@@ -3,7 +3,7 @@
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without};
 
 const CONFIG: &str = "
 driver: exec
@@ -50,11 +50,9 @@ fn generous(project: &Project, arguments: &str) -> std::process::Output {
     command.output().expect("the command runs")
 }
 
+#[ignore_without("ordinary-user")]
 #[test]
 fn nobody_else_reads_the_kitchens_files_whatever_the_umask() {
-    if !needs("ordinary-user") {
-        return;
-    }
     let project = Project::new()
         .file("kitchen.yml", CONFIG)
         .as_ordinary_user();
@@ -79,11 +77,9 @@ fn nobody_else_reads_the_kitchens_files_whatever_the_umask() {
     assert!(String::from_utf8_lossy(&ran.stdout).contains("0000"));
 }
 
+#[ignore_without("ordinary-user", "root")]
 #[test]
 fn what_an_earlier_version_left_open_is_closed() {
-    if !needs("ordinary-user") {
-        return;
-    }
     let project = Project::new()
         .file("kitchen.yml", CONFIG)
         .as_ordinary_user();
@@ -108,24 +104,22 @@ fn what_an_earlier_version_left_open_is_closed() {
         assert_eq!(mode(&kitchen.join(file)), 0o600, "{file}");
     }
     // Another user cannot reach the lock, so cannot hold it.
-    if needs("root") {
-        let lock = kitchen.join("locks/web-here.lock");
-        let other = std::process::Command::new("setpriv")
-            .args([
-                "--reuid",
-                "54322",
-                "--regid",
-                "54322",
-                "--clear-groups",
-                "flock",
-                "--nonblock",
-            ])
-            .arg(&lock)
-            .arg("true")
-            .output()
-            .expect("setpriv runs");
-        assert!(!other.status.success());
-        assert!(String::from_utf8_lossy(&other.stderr).contains("denied"));
-    }
+    let lock = kitchen.join("locks/web-here.lock");
+    let other = std::process::Command::new("setpriv")
+        .args([
+            "--reuid",
+            "54322",
+            "--regid",
+            "54322",
+            "--clear-groups",
+            "flock",
+            "--nonblock",
+        ])
+        .arg(&lock)
+        .arg("true")
+        .output()
+        .expect("setpriv runs");
+    assert!(!other.status.success());
+    assert!(String::from_utf8_lossy(&other.stderr).contains("denied"));
     assert!(generous(&project, "destroy").status.success());
 }

@@ -4,7 +4,7 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// What a boot writes or mounts.
 const PLACES: [&str; 7] = ["etc", "dev", "proc", "sys", "run", "tmp", "var"];
@@ -65,10 +65,9 @@ fn boots_nowhere_else(place: &str, target: &dyn Fn(&str) -> String, ordinary: bo
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_root_directory_cannot_lead_the_boot_out_of_it() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     for place in PLACES {
         // As the boot saw the workstation, as the workstation sees itself, and by the way up.
         boots_nowhere_else(place, &|outside| format!("/host{outside}"), false);
@@ -82,10 +81,10 @@ fn a_root_directory_cannot_lead_the_boot_out_of_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_root_directory_cannot_lead_the_boot_of_an_ordinary_user_out_of_it() {
-    if !needs("sandbox") || !needs("user-sandbox") {
-        return;
-    }
+    require("sandbox");
+    require("user-sandbox");
     for place in PLACES {
         boots_nowhere_else(place, &|outside| format!("/host{outside}"), true);
     }
@@ -121,14 +120,11 @@ fn plants_a_link(plant: &str, ordinary: bool) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_cannot_lead_its_next_boot_out_of_its_root() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
+    require("user-sandbox");
     for ordinary in [false, true] {
-        if ordinary && !needs("user-sandbox") {
-            continue;
-        }
         plants_a_link("mv /tmp /was && ln -s OUTSIDE /tmp", ordinary);
         if ordinary {
             plants_a_link("mv /var /was && ln -s OUTSIDE /var", ordinary);

@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::UnixListener;
 
-use crate::support::{Project, Ran, needs};
+use crate::support::{Project, Ran, ignore_without, require};
 
 /// System calls by name, and their numbers on x86-64 and on 64-bit ARM.
 const DENIED: [(&str, u32, u32); 26] = [
@@ -50,15 +50,14 @@ suites: [{name: web}]
 
 /// The same attack on a sandbox of whoever runs the tests, root as a rule, and of an ordinary user.
 fn on_each(attack: impl Fn(&Project, bool)) {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
+    require("user-sandbox");
     for ordinary in [false, true] {
         let project = Project::new().file("kitchen.yml", ONE);
-        let project = match ordinary {
-            true if !needs("user-sandbox") => continue,
-            true => project.as_ordinary_user(),
-            false => project,
+        let project = if ordinary {
+            project.as_ordinary_user()
+        } else {
+            project
         };
         project.kitchen("create").succeeds();
         attack(&project, ordinary);
@@ -70,6 +69,7 @@ fn inside(project: &Project, script: &str) -> Ran {
     project.kitchen(&format!("exec web-a -c {}", shell_words::quote(script)))
 }
 
+#[ignore_without("sandbox", "user-sandbox")]
 #[test]
 fn each_denied_system_call_is_refused() {
     let arm = std::env::consts::ARCH == "aarch64";
@@ -102,6 +102,7 @@ fn each_denied_system_call_is_refused() {
     });
 }
 
+#[ignore_without("sandbox", "user-sandbox")]
 #[test]
 fn each_given_up_capability_is_gone() {
     on_each(|project, _| {
@@ -117,6 +118,7 @@ fn each_given_up_capability_is_gone() {
     });
 }
 
+#[ignore_without("sandbox", "user-sandbox")]
 #[test]
 fn the_workstation_cannot_be_changed_from_a_sandbox() {
     let attacks = [
@@ -156,10 +158,9 @@ fn the_workstation_cannot_be_changed_from_a_sandbox() {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn what_tests_need_goes_on() {
-    if !needs("nftables") {
-        return;
-    }
+    require("nftables");
     on_each(|project, ordinary| {
         let works = |script: &str| drop(inside(project, script).succeeds());
         works("mount -t tmpfs none /mnt && touch /mnt/x && umount /mnt");
@@ -188,10 +189,9 @@ impl Drop for Service {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sockets_of_the_workstation_in_shared_directories_lead_nowhere() {
-    if !needs("root") {
-        return;
-    }
+    require("root");
     on_each(|project, _| {
         for shared in ["/opt", "/usr/local"] {
             let name = format!("kitchen-test-{}", std::process::id());

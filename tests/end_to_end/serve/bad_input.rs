@@ -190,6 +190,7 @@ fn a_broken_project_does_not_affect_another_and_shows_no_secret() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_that_never_reads_holds_up_nobody() {
     let project = shop("{step: run, command: seq -f %01000.0f 20000}");
     let server = Server::start(&project, "");

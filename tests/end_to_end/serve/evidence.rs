@@ -4,7 +4,7 @@ use std::io::Write;
 use std::net::TcpStream;
 
 use banquet_test_kit::serve::Server;
-use banquet_test_kit::{Project, needs};
+use banquet_test_kit::{Project, ignore_without};
 use serde_json::json;
 
 use super::hosting::run_path;
@@ -45,6 +45,7 @@ multisuites:
 }
 
 #[test]
+#[ignore = "slow"]
 fn gate_applies_to_every_command_with_checks() {
     let config = local_config(
         "{step: wait db, command: 'false; test -d /', timeout: 3s}, converge db, verify db",
@@ -108,11 +109,9 @@ fn weak_pass_stays_visible_after_its_record_is_removed() {
     );
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn collected_files_are_masked_text_behind_the_token() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = with_files();
     let server = Server::start(&project, "");
     let run = server.queue("test");

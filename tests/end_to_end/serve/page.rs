@@ -1,8 +1,8 @@
 //! The page in headless Chromium.
 
-use banquet_test_kit::chromium::{self, Chromium};
+use banquet_test_kit::chromium::Chromium;
 use banquet_test_kit::serve::Server;
-use banquet_test_kit::{Project, needs};
+use banquet_test_kit::{Project, require};
 use base64::Engine;
 use serde_json::json;
 
@@ -46,10 +46,10 @@ fn resize(page: &mut Chromium, width: u32) {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn a_person_starts_hello_db_watches_a_fault_approves_and_opens_the_report() {
-    if !chromium::needed() || !needs("sandbox") {
-        return;
-    }
+    require("chromium");
+    require("sandbox");
     let project = Project::copy_of("fixtures/hello-db");
     let steps = "  - during: {heartbeat: {http: 'http://{{peers.web2.address}}:8080/', every: 100ms}}\n    \
                  steps: [partition db web2 | web1, approve heal the network?, heal]\n";
@@ -93,10 +93,9 @@ fn a_person_starts_hello_db_watches_a_fault_approves_and_opens_the_report() {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn markup_in_names_and_output_stays_text_and_a_run_can_be_cancelled() {
-    if !chromium::needed() {
-        return;
-    }
+    require("chromium");
     let attack = "<img src=x onerror=alert(1)><script>alert(1)</script>";
     let project = shop(&format!(
         "{{step: run, command: 'echo \"{attack}\"; sleep 600', name: '{attack}'}}"
@@ -124,10 +123,10 @@ fn markup_in_names_and_output_stays_text_and_a_run_can_be_cancelled() {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn page_explains_a_failure_on_a_phone() {
-    if !chromium::needed() || !needs("sandbox") {
-        return;
-    }
+    require("chromium");
+    require("sandbox");
     let project = super::evidence::with_files();
     let server = Server::start(&project, "");
     server.await_end(&server.queue("test"));
@@ -167,10 +166,9 @@ fn page_explains_a_failure_on_a_phone() {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn run_at_a_site_is_started_once_and_followed_across_an_outage() {
-    if !chromium::needed() {
-        return;
-    }
+    require("chromium");
     let project = shop(
         "approve go on?, {step: run, command: 'echo tick$((1)); until test -e go; do sleep 0.1; done; echo tick$((2))'}",
     );

@@ -1,15 +1,16 @@
 //! Every pushed head gets a true status, and its checkout leaves nothing.
 
 use banquet_test_kit::serve::eventually;
-use banquet_test_kit::{Project, needs};
+use banquet_test_kit::{Project, require};
 use serde_json::{Value, json};
 
 use super::evidence::{WEAK, local_config};
 use super::hosting::{Forge, Hosting, SECRET, push, run_path};
 use super::{run_in, shop_config};
 
-fn github() -> Option<Hosting> {
-    needs("git").then(|| Hosting::start("github"))
+fn github() -> Hosting {
+    require("git");
+    Hosting::start("github")
 }
 
 fn says(value: &Value, text: &str) -> bool {
@@ -25,8 +26,9 @@ fn approve(hosting: &Hosting, run: &str) {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn commit_is_tested_after_an_outage_of_git_and_a_restart() {
-    let Some(mut hosting) = github() else { return };
+    let mut hosting = github();
     hosting.forge.script().is_git_down = true;
     let commit = hosting.commit("good");
     let run = hosting.deliver(&commit);
@@ -40,8 +42,9 @@ fn commit_is_tested_after_an_outage_of_git_and_a_restart() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn refused_status_is_shown_and_sent_again() {
-    let Some(hosting) = github() else { return };
+    let hosting = github();
     hosting.forge.script().refusals = vec!["401 Unauthorized"; 1000];
     let run = hosting.deliver(&hosting.commit("good"));
     eventually("the error", || {
@@ -57,8 +60,9 @@ fn refused_status_is_shown_and_sent_again() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn newer_push_replaces_a_waiting_one_which_can_be_repeated() {
-    let Some(hosting) = github() else { return };
+    let hosting = github();
     let first = hosting.deliver(&hosting.commit_config(&shop_config("approve go on?")));
     hosting.server.await_event(&first, "approval_requested");
     let skipped = hosting.commit_config(&local_config(WEAK));
@@ -89,9 +93,10 @@ fn newer_push_replaces_a_waiting_one_which_can_be_repeated() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn interrupted_head_is_tested_after_a_restart() {
     for signal in ["TERM", "KILL"] {
-        let Some(mut hosting) = github() else { return };
+        let mut hosting = github();
         let commit = hosting.commit_config(&shop_config("approve go on?"));
         let first = hosting.deliver(&commit);
         hosting.server.await_event(&first, "approval_requested");
@@ -105,8 +110,9 @@ fn interrupted_head_is_tested_after_a_restart() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn large_delivery_is_tested() {
-    let Some(hosting) = github() else { return };
+    let hosting = github();
     let files = format!(
         "{{\"added\": {:?},",
         vec!["vendor/example.com/library/file.go"; 100_000]
@@ -123,8 +129,9 @@ fn large_delivery_is_tested() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn token_reaches_submodules_of_its_host_and_no_other_host() {
-    let Some(hosting) = github() else { return };
+    let hosting = github();
     let other = Forge::start(hosting.sources.path().into());
     other.script().is_public = true;
     hosting.commit("good");
@@ -153,10 +160,10 @@ fn token_reaches_submodules_of_its_host_and_no_other_host() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn read_only_checkout_is_removed_and_its_files_stay() {
-    if !needs("git") || !needs("ordinary-user") {
-        return;
-    }
+    require("git");
+    require("ordinary-user");
     let hosting = Hosting::start_with("github", Project::as_ordinary_user);
     let steps = "{step: run, command: 'mkdir -p a/b && touch a/b/c && chmod 0 a/b && chmod 500 a'}, \
                  {workload: {command: echo invoke 1 add k 1}, check: {command: grep add}}";
@@ -171,10 +178,10 @@ fn read_only_checkout_is_removed_and_its_files_stay() {
 }
 
 #[test]
+#[ignore = "needs docker, git"]
 fn checkout_leaves_no_image() {
-    let Some(hosting) = github().filter(|_| needs("docker")) else {
-        return;
-    };
+    require("docker");
+    let hosting = github();
     let mark = format!("pushed{}", hosting.server.id());
     hosting.sources.write(
         "shop/ci/Dockerfile",

@@ -1,16 +1,15 @@
 //! Webhooks, with a local git repository and a scripted server in place of GitHub and GitLab.
 
 use banquet_sdk_tools::encoding::url_component;
-use banquet_test_kit::needs;
+use banquet_test_kit::require;
 use serde_json::json;
 
 use super::hosting::{Hosting, SECRET, push};
 
 #[test]
+#[ignore = "needs git"]
 fn a_push_to_github_tests_exactly_its_commit_and_reports_the_status() {
-    if !needs("git") {
-        return;
-    }
+    require("git");
     let hosting = Hosting::start("github");
     let (good, bad) = (hosting.commit("good"), hosting.commit("bad"));
     let as_form = format!("payload={}", url_component(&push(&bad)));
@@ -52,10 +51,9 @@ fn a_push_to_github_tests_exactly_its_commit_and_reports_the_status() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn forged_repeated_and_foreign_deliveries_start_nothing() {
-    if !needs("git") {
-        return;
-    }
+    require("git");
     let mut hosting = Hosting::start("github");
     let body = push(&hosting.commit("good"));
     hosting.github("push", "1", "guess", &body).json(401);
@@ -97,10 +95,9 @@ fn forged_repeated_and_foreign_deliveries_start_nothing() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn a_push_to_gitlab_needs_its_token_and_reports_the_status() {
-    if !needs("git") {
-        return;
-    }
+    require("git");
     let hosting = Hosting::start("gitlab");
     let commit = hosting.commit("bad");
     let deliver = |token| {

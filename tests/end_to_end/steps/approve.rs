@@ -1,6 +1,6 @@
 //! The step `approve` without the server.
 
-use banquet_test_kit::{Project, needs};
+use banquet_test_kit::{Project, ignore_without};
 use serde_json::Value;
 
 use crate::serve::shop;
@@ -41,11 +41,9 @@ fn the_option_approves_in_advance_and_the_record_says_so() {
     assert!(approval["ended"].is_string() && project.has("shipped"));
 }
 
+#[ignore_without("terminal")]
 #[test]
 fn a_key_on_the_terminal_answers_unless_it_was_typed_ahead() {
-    if !needs("terminal") {
-        return;
-    }
     let project = asking().env("USER", "ada");
     let question = "Approve shop-host: ship it? [y/n]";
     let running = project.terminal("test").types("y\n").until(question);
@@ -64,11 +62,9 @@ fn a_key_on_the_terminal_answers_unless_it_was_typed_ahead() {
     assert!(project.has("shipped"));
 }
 
+#[ignore_without("terminal")]
 #[test]
 fn an_unanswered_question_fails_at_its_timeout() {
-    if !needs("terminal") {
-        return;
-    }
     let project = shop("{step: approve, timeout: 1s}, {step: run, command: touch shipped}");
     project
         .terminal("test")

@@ -27,6 +27,7 @@ fn what_runs_beside_steps_ends_with_them_and_either_failure_counts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn concurrency_raises_how_many_members_are_created_at_once() {
     let each = |line: &str| String::from_iter((1..=20).map(|n| format!("{line}{n}\n")));
     let file = format!(

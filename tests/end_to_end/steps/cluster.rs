@@ -1,6 +1,6 @@
 //! What the steps of a cluster can do, on the embedded driver and on dummies.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without};
 
 const DUMMIES: &str = "driver: {name: dummy, journal: journal}
 transport: dummy
@@ -91,11 +91,9 @@ fn clusters_run_at_the_same_time_when_asked() {
         .succeeds();
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn all_conditions_are_waited_for() {
-    if !needs("sandbox") {
-        return;
-    }
     let serve = "perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(LocalPort => 80, Listen => 9, ReuseAddr => 1) or die; while (my $c = $s->accept) { while (<$c>) { last if /^\\r?$/ } print $c qq(HTTP/1.0 200 OK\\r\\n\\r\\nready\\n) }'";
     let steps = format!(
         "  - step: exec a\n    command: |\n      (sleep 0.3; echo line one > /tmp/log; sleep 0.1; echo now ready >> /tmp/log; touch /tmp/file) >/dev/null 2>&1 &\n      nohup {serve} > /dev/null 2>&1 &\n\
@@ -111,11 +109,9 @@ fn all_conditions_are_waited_for() {
         .succeeds();
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn members_know_each_other_by_every_way() {
-    if !needs("sandbox") {
-        return;
-    }
     let steps = "  - step: exec a
     command: |
       set -e
@@ -173,11 +169,9 @@ suites: [{name: db}, {name: web}]
 multisuites: [{name: app, steps: [converge db, converge web, verify db]}]
 "#;
 
+#[ignore_without("sandbox")]
 #[test]
 fn hooks_verifiers_and_commands_by_hand_know_the_peers() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = Project::new().file("kitchen.yml", TWO_SANDBOXES);
     project.kitchen("converge").succeeds();
     project.kitchen("verify").succeeds();
@@ -186,11 +180,9 @@ fn hooks_verifiers_and_commands_by_hand_know_the_peers() {
         .prints("KITCHEN_PEERS_FILE=/etc/kitchen/peers.json");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn the_log_of_a_member_stays_until_something_is_done_to_it() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = Project::new().file("kitchen.yml", TWO_SANDBOXES);
     project.kitchen("converge").succeeds();
     project.kitchen("verify").succeeds();

@@ -1,7 +1,7 @@
 //! `extends`: several scenarios on the same suites, each on its own machines.
 #![cfg(unix)]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const SCENARIOS: &str = "platforms: [{name: host}]
 suites: [{name: web}, {name: db}]
@@ -13,11 +13,9 @@ multisuites:
   steps: [kill db, verify web]
 ";
 
+#[ignore_without("sandbox")]
 #[test]
 fn both_scenarios_run_at_the_same_time_on_separate_machines() {
-    if !needs("sandbox") {
-        return;
-    }
     let project = Project::new().file(
         "kitchen.yml",
         r#"driver: sandbox
@@ -66,10 +64,10 @@ fn copies_are_listed_and_selected_by_their_names() {
 }
 
 #[test]
+#[ignore = "needs bats"]
 fn an_inherited_verify_runs_the_tests_of_its_own_multisuite() {
-    if !needs("sandbox") || !needs("bats") {
-        return;
-    }
+    require("sandbox");
+    require("bats");
     let head = "driver: sandbox\nprovisioner: dummy\nverifier: bats\n";
     let test = |name: &str| format!("@test \"{name}\" {{\n  true\n}}\n");
     Project::new()

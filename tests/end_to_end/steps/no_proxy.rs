@@ -1,7 +1,7 @@
 //! Requests to members bypass a proxy. Nothing listens on the proxy of these tests.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 const PROXY: &str = "http://127.0.0.1:9";
 
@@ -13,10 +13,11 @@ fn project(config: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs python3, curl"]
 fn members_are_reached_from_members_and_from_the_workstation() {
-    if !["sandbox", "python3", "curl"].into_iter().all(needs) {
-        return;
-    }
+    require("sandbox");
+    require("python3");
+    require("curl");
     let config = r#"
 driver: sandbox
 provisioner: {name: shell, command: "cd /etc; setsid python3 -m http.server 8080 >/dev/null 2>&1 &"}
@@ -50,10 +51,9 @@ multisuites:
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn containers_know_the_members_from_their_first_process_on() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let config = r#"
 driver: {name: docker, image: 'banquet/busybox:1'}
 provisioner: {name: shell, command: 'true'}

@@ -2,7 +2,7 @@
 //! member without a route: its address leads nowhere, and only its `dial` reaches its ports.
 #![cfg(target_os = "linux")]
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const DUMMIES: &str =
     "driver: {name: dummy, address: 127.0.0.9}\ntransport: {name: dummy, ports: [8080]}\n";
@@ -19,10 +19,9 @@ fn project(head: &str, web: &str, steps: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs curl"]
 fn commands_of_the_workstation_get_a_forwarded_port() {
-    if !needs("curl") {
-        return;
-    }
+    require("curl");
     let head = format!(
         "{DUMMIES}faults:\n  told: {{local: true, set: './get {{{{member.ports.8080}}}}', \
          undo: './get {{{{member.ports.8080}}}} && touch undone'}}\n"
@@ -53,11 +52,9 @@ fn commands_of_the_workstation_get_a_forwarded_port() {
     assert!(project.has("undone"));
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn members_and_routed_commands_get_the_address_of_the_peer() {
-    if !needs("sandbox") {
-        return;
-    }
     let steps = r#"
   - step: run
     command: test {{peers.web.ports.80}} = {{peers.web.address}}:80 -a $KITCHEN_WEB_PORT_80 = {{peers.web.address}}:80

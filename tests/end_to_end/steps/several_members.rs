@@ -1,6 +1,6 @@
 //! Steps that name several suites, a pattern or a role.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without};
 
 const CONFIG: &str = "\
 driver: exec
@@ -37,11 +37,9 @@ fn the_name_of_a_step_finds_the_tests_of_all_members() {
     assert_eq!(sorted_lines(&project, "names"), ["smoke", "smoke"]);
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn members_come_and_go_together_and_patterns_mean_those_that_exist() {
-    if !needs("sandbox") {
-        return;
-    }
     let steps = "  steps:
   - converge db
   - {step: exec *, command: 'test {{instance.suite}} = db'}

@@ -15,6 +15,7 @@ fn opening(from: Timestamp, options: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_turn_begins_only_when_the_window_is_open() {
     let from = Timestamp::from_second(Timestamp::now().as_second() + 5).unwrap();
     let ran = opening(from, "").kitchen("test --format json").succeeds();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const REFUSAL: &str = "it has format 2, and the newest format that this kitchen knows is 1";
 
@@ -131,11 +131,9 @@ fn every_kind_of_step_that_a_release_passed_is_skipped_by_resume() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn sandbox_of_the_first_release_must_be_destroyed_and_created() {
-    if !needs("sandbox") {
-        return;
-    }
     let config = "driver: sandbox\nplatforms: [{name: p}]\nsuites: [{name: a}]\n";
     let project = Project::new().file("kitchen.yml", config);
     project.kitchen("create").succeeds();
@@ -149,10 +147,9 @@ fn sandbox_of_the_first_release_must_be_destroyed_and_created() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn newer_plugin_cache_is_named_and_not_overwritten() {
-    if !needs("python3") {
-        return;
-    }
+    require("python3");
     let project = Project::new();
     project.kitchen("plugin new verifier port").succeeds();
     let config = "verifier: port\nplatforms: [{name: p}]\nsuites: [{name: a}]\n";

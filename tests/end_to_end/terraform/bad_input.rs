@@ -1,5 +1,7 @@
 //! Mistakes and failures: the exit code, the message, and a `destroy` that still works.
 
+use banquet_test_kit::require;
+
 use super::*;
 
 #[test]
@@ -22,10 +24,9 @@ fn a_missing_tool_is_named_and_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn tofu_is_used_if_there_is_no_terraform() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     let path = project.path().join("home/bin");
     std::fs::create_dir(&path).unwrap();
     for name in ["tofu", "sh", "mkdir", "rm", "sleep", "grep"] {
@@ -42,10 +43,9 @@ fn tofu_is_used_if_there_is_no_terraform() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_syntax_error_has_the_file_and_the_line() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project.write("module/bad.tf", "\n\nlocals {\n");
     project
         .kitchen("test")
@@ -61,10 +61,9 @@ fn a_syntax_error_has_the_file_and_the_line() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_missing_variable_does_not_prevent_destroy() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project.write("module/more.tf", "variable \"region\" {}\n");
     project
         .kitchen("converge")
@@ -76,10 +75,9 @@ fn a_missing_variable_does_not_prevent_destroy() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_misspelt_variable_does_not_prevent_destroy() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project.kitchen("converge").succeeds();
     project.write("kitchen.yml", &configuration("variables: {txet: x}", ""));
     project.kitchen("converge").exits(3).complains("\"txet\"");
@@ -88,10 +86,9 @@ fn a_misspelt_variable_does_not_prevent_destroy() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_module_without_members_cannot_be_provisioned() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project.write(
         "kitchen.yml",
         &configuration("", "").replace("provisioner: terraform", "provisioner: dummy"),
@@ -105,10 +102,9 @@ fn a_module_without_members_cannot_be_provisioned() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn another_directory_needs_a_destroy_first() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project.kitchen("converge").succeeds();
     project.write("other/main.tf", "");
     project.write(
@@ -124,10 +120,10 @@ fn another_directory_needs_a_destroy_first() {
 }
 
 #[test]
+#[ignore = "needs python3, opentofu"]
 fn a_locked_state_is_a_failure_of_the_infrastructure() {
-    let Some(project) = project("", "").filter(|_| needs("python3")) else {
-        return;
-    };
+    require("python3");
+    let project = project("", "");
     project.kitchen("converge").succeeds();
     let script = "import fcntl, sys; state = open(sys.argv[1], 'r+'); fcntl.lockf(state, fcntl.LOCK_EX); \
                   open('locked', 'w'); sys.stdin.read()";
@@ -155,10 +151,9 @@ fn a_locked_state_is_a_failure_of_the_infrastructure() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn the_state_outlives_an_apply_and_a_destroy_that_fail_halfway() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     let project = project
         .file("module/second.tf", SECOND)
         .file("module/second", "echo no quota; exit 1");

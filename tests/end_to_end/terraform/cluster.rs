@@ -1,6 +1,6 @@
 //! `fixtures/terraform-cluster`: containers of the docker provider as members.
 
-use banquet_test_kit::ask_docker;
+use banquet_test_kit::{ask_docker, require};
 
 use super::*;
 
@@ -12,9 +12,10 @@ struct Cluster {
 
 impl Cluster {
     /// `steps` replace those of the fixture.
-    fn new(test: &str, steps: Option<&str>) -> Option<Self> {
-        let project = (needs("providers") && needs("docker-links"))
-            .then(|| Project::copy_of("fixtures/terraform-cluster"))?;
+    fn new(test: &str, steps: Option<&str>) -> Self {
+        require("providers");
+        require("docker-links");
+        let project = Project::copy_of("fixtures/terraform-cluster");
         let name = format!("{test}{}", std::process::id());
         let mut text = project
             .read("kitchen.yml")
@@ -26,7 +27,7 @@ impl Cluster {
             );
         }
         let project = offline(project.file("kitchen.yml", &text));
-        Some(Self { project, name })
+        Self { project, name }
     }
 
     fn edit(&self, file: &str, old: &str, new: &str) {
@@ -50,10 +51,9 @@ impl Cluster {
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn one_apply_creates_three_members_that_pass_a_partition_test() {
-    let Some(cluster) = Cluster::new("gate", None) else {
-        return;
-    };
+    let cluster = Cluster::new("gate", None);
     let ran = cluster
         .project
         .kitchen("test --gate")
@@ -69,10 +69,9 @@ fn one_apply_creates_three_members_that_pass_a_partition_test() {
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn explore_runs_experiments_and_cleans_up_after_an_interrupt() {
-    let Some(cluster) = Cluster::new("explore", None) else {
-        return;
-    };
+    let cluster = Cluster::new("explore", None);
     let running = cluster
         .project
         .start("explore --only node1")
@@ -89,6 +88,7 @@ fn explore_runs_experiments_and_cleans_up_after_an_interrupt() {
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn members_come_and_go_while_another_one_is_off() {
     let steps = r"
   - converge node1 node2
@@ -102,9 +102,7 @@ fn members_come_and_go_while_another_one_is_off() {
   - wait node1 node2 node3
   - {step: exec node3, command: curl -fsS node1:8080/copy node2:8080/copy}
 ";
-    let Some(cluster) = Cluster::new("scale", Some(steps)) else {
-        return;
-    };
+    let cluster = Cluster::new("scale", Some(steps));
     cluster
         .project
         .kitchen("test")
@@ -114,6 +112,7 @@ fn members_come_and_go_while_another_one_is_off() {
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn members_follow_an_upgrade_that_replaces_their_machines() {
     let steps = r"
   - converge node1 node2 node3
@@ -125,9 +124,7 @@ fn members_follow_an_upgrade_that_replaces_their_machines() {
   - create node2
   - {step: exec node1 node2, command: 'grep -x 2 /release'}
 ";
-    let Some(cluster) = Cluster::new("upgrade", Some(steps)) else {
-        return;
-    };
+    let cluster = Cluster::new("upgrade", Some(steps));
     cluster.project.write(
         "machines/release.tf",
         "variable \"release\" { default = \"1\" }\n",
@@ -145,10 +142,9 @@ fn members_follow_an_upgrade_that_replaces_their_machines() {
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn hooks_of_all_members_see_their_machines_until_the_destroy() {
-    let Some(cluster) = Cluster::new("hooks", Some(" [converge node1 node2 node3]")) else {
-        return;
-    };
+    let cluster = Cluster::new("hooks", Some(" [converge node1 node2 node3]"));
     let hooks = "lifecycle:\n  pre_destroy:\n  - local: test $KITCHEN_SUITE_NAME != node3 || { sleep 3; test ! -e refuse; }\n  \
                  - {remote: 'true', skippable: true}\nplatforms:";
     cluster.edit("kitchen.yml", "platforms:", hooks);
@@ -162,11 +158,9 @@ fn hooks_of_all_members_see_their_machines_until_the_destroy() {
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn a_module_that_ignores_the_suites_cannot_lose_a_member() {
-    let Some(cluster) = Cluster::new("fixed", Some(" [converge node1 node2, destroy node1]"))
-    else {
-        return;
-    };
+    let cluster = Cluster::new("fixed", Some(" [converge node1 node2, destroy node1]"));
     cluster.edit(
         "machines/main.tf",
         "= var.kitchen_suites",
@@ -181,10 +175,9 @@ fn a_module_that_ignores_the_suites_cannot_lose_a_member() {
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn a_failed_apply_is_not_repeated_for_each_member() {
-    let Some(cluster) = Cluster::new("failed", None) else {
-        return;
-    };
+    let cluster = Cluster::new("failed", None);
     cluster.edit("machines/main.tf", "CAP_NET_ADMIN", "CAP_UNKNOWN");
     let ran = cluster
         .project
@@ -198,10 +191,9 @@ fn a_failed_apply_is_not_repeated_for_each_member() {
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn gc_spares_a_cluster_and_destroy_finds_it_without_its_files() {
-    let Some(cluster) = Cluster::new("lost", None) else {
-        return;
-    };
+    let cluster = Cluster::new("lost", None);
     cluster.project.kitchen("create").succeeds();
     cluster.project.kitchen("gc --yes").succeeds();
     assert_eq!(cluster.containers(), 3);
@@ -213,9 +205,7 @@ fn gc_spares_a_cluster_and_destroy_finds_it_without_its_files() {
 /// Kills the kitchen once in each phase, `delay` milliseconds after the line that begins it.
 fn kill_in_each_phase(test: &str, delay: u64) {
     let steps = " [converge node1 node2 node3, destroy node2, create node2, converge node2]";
-    let Some(cluster) = Cluster::new(test, Some(steps)) else {
-        return;
-    };
+    let cluster = Cluster::new(test, Some(steps));
     for line in [
         "Creating <node3",
         "Plan: 4 to add",
@@ -241,16 +231,19 @@ fn kill_in_each_phase(test: &str, delay: u64) {
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn ten_kills_at_the_start_of_phases_leave_nothing() {
     kill_in_each_phase("first", 0);
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn ten_kills_during_requests_leave_nothing() {
     kill_in_each_phase("second", 120);
 }
 
 #[test]
+#[ignore = "needs providers, docker-links"]
 fn ten_kills_within_phases_leave_nothing() {
     kill_in_each_phase("third", 700);
 }

@@ -1,19 +1,17 @@
 //! The kitchen or the tool is stopped during an apply.
 
-use banquet_test_kit::{Running, send_signal};
+use banquet_test_kit::{Running, require, send_signal};
 
 use super::*;
 
 /// Notes the process id of the tool, and waits.
 const HANG: &str = "ps -o ppid= -p $PPID > tool.new; mv tool.new tool; sleep 600";
 
-fn hanging_project(driver: &str) -> Option<Project> {
-    Some(
-        project(driver, "")
-            .filter(|_| needs("ps"))?
-            .file("module/second.tf", SECOND)
-            .file("module/second", HANG),
-    )
+fn hanging_project(driver: &str) -> Project {
+    require("ps");
+    project(driver, "")
+        .file("module/second.tf", SECOND)
+        .file("module/second", HANG)
 }
 
 /// Starts a converge, and returns it with the tool's process once `first` exists and `second` hangs.
@@ -24,10 +22,9 @@ fn start_converge(project: &Project) -> (Running, u32) {
 }
 
 #[test]
+#[ignore = "needs ps, opentofu"]
 fn the_tool_saves_its_state_after_a_kill_of_the_kitchen() {
-    let Some(project) = hanging_project("") else {
-        return;
-    };
+    let project = hanging_project("");
     start_converge(&project).0.signal("KILL").wait();
     project
         .kitchen("destroy")
@@ -37,10 +34,9 @@ fn the_tool_saves_its_state_after_a_kill_of_the_kitchen() {
 }
 
 #[test]
+#[ignore = "needs ps, opentofu"]
 fn the_kitchen_waits_for_the_tool_after_an_interrupt() {
-    let Some(project) = hanging_project("") else {
-        return;
-    };
+    let project = hanging_project("");
     let (running, tool) = start_converge(&project);
     running
         .signal("INT")
@@ -53,10 +49,9 @@ fn the_kitchen_waits_for_the_tool_after_an_interrupt() {
 }
 
 #[test]
+#[ignore = "needs ps, opentofu"]
 fn a_time_limit_interrupts_the_tool() {
-    let Some(project) = hanging_project("command_timeout: 5") else {
-        return;
-    };
+    let project = hanging_project("command_timeout: 5");
     project
         .kitchen("converge")
         .exits(21)
@@ -67,10 +62,9 @@ fn a_time_limit_interrupts_the_tool() {
 }
 
 #[test]
+#[ignore = "needs ps, opentofu"]
 fn destroy_names_the_resources_of_a_killed_tool() {
-    let Some(project) = hanging_project("") else {
-        return;
-    };
+    let project = hanging_project("");
     let (running, tool) = start_converge(&project);
     send_signal("KILL", &[tool]);
     running.wait().exits(20).complains("killed by signal 9");
@@ -97,10 +91,9 @@ while :; do sleep 0.1; done
 "#;
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_tool_that_does_not_stop_gets_one_interrupt_and_is_then_killed() {
-    let Some(project) = project("client: ./deaf, interrupt_timeout: 2", "") else {
-        return;
-    };
+    let project = project("client: ./deaf, interrupt_timeout: 2", "");
     let project = project.script("deaf", DEAF);
     start_converge(&project).0.signal("KILL").wait();
     project
@@ -111,11 +104,10 @@ fn a_tool_that_does_not_stop_gets_one_interrupt_and_is_then_killed() {
 }
 
 #[test]
+#[ignore = "needs ps, opentofu"]
 fn a_tool_that_a_build_server_has_signalled_gets_no_second_signal() {
-    let Some(project) = project("client: ./deaf, interrupt_timeout: 2", "").filter(|_| needs("ps"))
-    else {
-        return;
-    };
+    require("ps");
+    let project = project("client: ./deaf, interrupt_timeout: 2", "");
     let project = project.script("deaf", DEAF);
     let (running, tool) = start_converge(&project);
     let group = format!("kill -s TERM -- -$(ps -o pgid= -p {tool} | tr -d ' ')");

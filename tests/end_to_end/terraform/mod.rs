@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use banquet_test_kit::opentofu::{client, offline};
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// The resource `first` is the file `module/made/WORKSPACE-first`, with the variable `text` in it.
 const MODULE: &str = r#"
@@ -51,11 +51,11 @@ fn configuration(driver: &str, rest: &str) -> String {
     )
 }
 
-/// None if the tool is missing.
-fn project(driver: &str, rest: &str) -> Option<Project> {
-    let project = needs("opentofu").then(Project::new)?;
+fn project(driver: &str, rest: &str) -> Project {
+    require("opentofu");
+    let project = Project::new();
     let project = project.file("kitchen.yml", &configuration(driver, rest));
-    Some(offline(project.file("module/main.tf", MODULE)))
+    offline(project.file("module/main.tf", MODULE))
 }
 
 fn list(project: &Project, directory: &str) -> Vec<String> {

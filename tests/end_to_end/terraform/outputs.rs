@@ -1,5 +1,7 @@
 //! Steps on a module without machines: `idempotent`, upgrades, and outputs in expressions.
 
+use banquet_test_kit::require;
+
 use super::*;
 
 const OUTPUTS: &str = r#"
@@ -11,15 +13,16 @@ output "phrase" {
 }
 "#;
 
-fn cluster(steps: &str) -> Option<Project> {
+fn cluster(steps: &str) -> Project {
     let project = project(
         "",
         &format!("multisuites:\n- name: steps\n  steps:\n{steps}"),
-    )?;
-    Some(project.file("module/outputs.tf", OUTPUTS))
+    );
+    project.file("module/outputs.tf", OUTPUTS)
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_converge_with_other_variables_is_an_upgrade() {
     let steps = r#"
   - converge app
@@ -28,20 +31,17 @@ fn a_converge_with_other_variables_is_an_upgrade() {
   - {step: converge app, variables: {text: "after {{outputs.text}}"}}
   - {step: run, command: 'grep -x "after default" module/made/* && test "{{peers.app.outputs.text}}" = "after default"'}
 "#;
-    let Some(project) = cluster(steps) else {
-        return;
-    };
+    let project = cluster(steps);
     project.kitchen("test --gate").succeeds();
     assert_nothing_remains(&project);
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn idempotent_names_the_changes_and_applies_none() {
     let steps =
         "  - converge app\n  - {step: converge app, idempotent: true, variables: {text: other}}\n";
-    let Some(project) = cluster(steps) else {
-        return;
-    };
+    let project = cluster(steps);
     project
         .kitchen("test")
         .exits(11)
@@ -53,10 +53,9 @@ fn idempotent_names_the_changes_and_applies_none() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn the_provisioner_can_require_an_empty_plan() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     let text =
         configuration("", "").replace(": terraform\n", ": {name: terraform, idempotent: true}\n");
     project.write("kitchen.yml", &text);
@@ -72,6 +71,7 @@ fn the_provisioner_can_require_an_empty_plan() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn lists_and_maps_have_parts_and_print_as_json() {
     let steps = r#"
   - converge app
@@ -79,9 +79,7 @@ fn lists_and_maps_have_parts_and_print_as_json() {
     command: echo 'is {{outputs.hosts}} {{outputs.hosts.[1]}} {{outputs.database.port}}{{#each outputs.hosts}} {{this}}:{{outputs.text}}{{/each}}'
   - {step: run, command: 'echo {{outputs.hots}}'}
 "#;
-    let Some(project) = cluster(steps) else {
-        return;
-    };
+    let project = cluster(steps);
     project
         .kitchen("test")
         .exits(3)
@@ -91,12 +89,11 @@ fn lists_and_maps_have_parts_and_print_as_json() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn sensitive_outputs_are_masked_in_this_and_later_commands() {
     let verifier =
         "verifier: {name: shell, command: 'echo say {{outputs.phrase.words}} | tee said'}";
-    let Some(project) = project("", verifier) else {
-        return;
-    };
+    let project = project("", verifier);
     project.write("module/outputs.tf", OUTPUTS);
     for command in ["verify -l debug", "verify", "diagnose", "list --json"] {
         project.kitchen(command).succeeds().prints_no("sesame");
@@ -110,14 +107,13 @@ fn sensitive_outputs_are_masked_in_this_and_later_commands() {
 }
 
 #[test]
+#[ignore = "needs ps, opentofu"]
 fn secrets_in_the_modules_own_terms_are_masked_and_no_arguments() {
-    let Some(project) = project(
+    require("ps");
+    let project = project(
         "variable_files: [s.tfvars], variables: {licence: sesame-1}",
         "",
-    )
-    .filter(|_| needs("ps")) else {
-        return;
-    };
+    );
     let module = r#"
 variable "licence" { sensitive = true }
 variable "db_password" {}
@@ -141,20 +137,18 @@ resource "terraform_data" "talker" {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn the_tool_in_a_test_sees_the_instances_workspace() {
     let verifier =
         "verifier: {name: shell, command: 'tofu -chdir=module output -raw text | grep -x mine'}";
-    let Some(project) = project("client: tofu, variables: {text: mine}", verifier) else {
-        return;
-    };
+    let project = project("client: tofu, variables: {text: mine}", verifier);
     project.kitchen("test").succeeds();
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_module_without_a_machine_runs_no_command() {
-    let Some(project) = cluster("  - converge app\n  - {step: exec app, command: 'true'}\n") else {
-        return;
-    };
+    let project = cluster("  - converge app\n  - {step: exec app, command: 'true'}\n");
     project
         .kitchen("test")
         .exits(3)

@@ -1,12 +1,14 @@
 //! The verifier, with the real tool and a stand-in for InSpec that notes what it was given.
 
+use banquet_test_kit::require;
 use serde_json::{Value, json};
 
 use super::*;
 
-fn verified_project(keys: &str) -> Option<Project> {
+fn verified_project(keys: &str) -> Project {
+    require("python3");
     let verifier = format!("verifier: {{name: terraform, inspec: ./stand-in, {keys}}}");
-    let project = project("variables: {text: hello}", &verifier).filter(|_| needs("python3"))?;
+    let project = project("variables: {text: hello}", &verifier);
     let project = project.file(
         "module/hosts.tf",
         "output \"hosts\" { value = [\"one\", \"two\"] }\n",
@@ -16,18 +18,17 @@ fn verified_project(keys: &str) -> Option<Project> {
         include_str!("../../../plugins/inspec/tests/stand-in"),
     );
     let profiles = ["test/integration/app", "bad"].into_iter();
-    Some(profiles.fold(project, |project, it| {
+    profiles.fold(project, |project, it| {
         project.file(&format!("{it}/controls/a.rb"), "")
-    }))
+    })
 }
 
 #[test]
+#[ignore = "needs python3, opentofu"]
 fn outputs_are_inputs_and_hosts() {
     let systems = "systems: [{name: web, backend: ssh, hosts_output: hosts, user: tester, password: hunter22, \
                    attrs_outputs: {greeting: text}, controls: [only]}]";
-    let Some(project) = verified_project(systems) else {
-        return;
-    };
+    let project = verified_project(systems);
     project
         .kitchen("verify")
         .succeeds()
@@ -44,12 +45,11 @@ fn outputs_are_inputs_and_hosts() {
 }
 
 #[test]
+#[ignore = "needs python3, opentofu"]
 fn fail_fast_skips_the_later_systems() {
     let systems =
         "systems: [{name: a, backend: local, profile_locations: [bad]}, {name: b, backend: local}]";
-    let Some(project) = verified_project(systems) else {
-        return;
-    };
+    let project = verified_project(systems);
     project.kitchen("verify").exits(10).prints_no("verifying b");
     let slow = project
         .read("kitchen.yml")
@@ -62,11 +62,11 @@ fn fail_fast_skips_the_later_systems() {
 }
 
 #[test]
+#[ignore = "needs serverspec, opentofu"]
 fn awspec_runs_rspec_on_the_workstation() {
     let verifier = "verifier: {name: awspec, patterns: [test/basic.rb], additional_awspec_command: touch prepared}";
-    let Some(project) = project("", verifier).filter(|_| needs("serverspec")) else {
-        return;
-    };
+    require("serverspec");
+    let project = project("", verifier);
     let test = "describe('module') { it('is applied') { expect(Dir['module/made/*', 'prepared'].size).to eq 2 } }";
     project.write("test/basic.rb", test);
     project
@@ -76,11 +76,9 @@ fn awspec_runs_rspec_on_the_workstation() {
 }
 
 #[test]
+#[ignore = "needs python3, opentofu"]
 fn a_missing_output_is_a_mistake_in_the_files() {
-    let Some(project) = verified_project("systems: [{name: a, backend: ssh, hosts_output: host}]")
-    else {
-        return;
-    };
+    let project = verified_project("systems: [{name: a, backend: ssh, hosts_output: host}]");
     project
         .kitchen("verify")
         .exits(3)

@@ -1,16 +1,15 @@
 //! The life cycle of kitchen-terraform, and whose workspaces the kitchen touches.
 
-use banquet_test_kit::opentofu;
+use banquet_test_kit::{opentofu, require};
 
 use super::*;
 
 const FIRST: &str = "module/made/kitchen-terraform-app-local-first";
 
 #[test]
+#[ignore = "needs opentofu"]
 fn create_makes_the_workspace_and_converge_applies() {
-    let Some(project) = project("variables: {text: one}", "") else {
-        return;
-    };
+    let project = project("variables: {text: one}", "");
     project.kitchen("create").succeeds();
     assert_eq!(list(&project, "module/terraform.tfstate.d"), [WORKSPACE]);
     assert!(resources(&project).is_empty() && !project.has("module/.terraform"));
@@ -27,10 +26,9 @@ fn create_makes_the_workspace_and_converge_applies() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn the_transport_of_version_7_names_the_module_and_the_client() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     let text = "driver: terraform\nprovisioner: terraform\nplatforms: [{name: local}]\nsuites: [{name: app}]\n\
                 transport: {name: terraform, root_module_directory: module, client: ./my tool}\n";
     let project = project.file("kitchen.yml", text).script(
@@ -42,12 +40,11 @@ fn the_transport_of_version_7_names_the_module_and_the_client() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn values_of_variables_stay_text_and_keep_their_types() {
     let driver = r#"variable_files: ["a b.tfvars"], variables: {text: "a\"b $(touch x) `id` ${y}", size: 2,
         escaped: '[\"a\", \"b\"]', tags: {k: [1]}, file: overridden}"#;
-    let Some(project) = project(driver, "") else {
-        return;
-    };
+    let project = project(driver, "");
     let module = r#"
 variable "size" { type = number }
 variable "escaped" { type = list(string) }
@@ -68,10 +65,9 @@ output "all" { value = "${var.size + 1} ${var.escaped[1]} ${var.tags.k[0]} ${var
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_backend_gets_its_settings_and_not_the_users_state() {
-    let Some(project) = project("backend_configurations: {workspace_dir: ../states}", "") else {
-        return;
-    };
+    let project = project("backend_configurations: {workspace_dir: ../states}", "");
     by_hand(&project, "apply -auto-approve");
     let own_state = project.read("module/terraform.tfstate");
     project.write(
@@ -94,10 +90,9 @@ fn a_backend_gets_its_settings_and_not_the_users_state() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_foreign_workspace_with_the_same_name_stays() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     by_hand(&project, &format!("workspace new {WORKSPACE}"));
     by_hand(&project, "apply -auto-approve -var text=foreign");
     let project = project.env("TF_WORKSPACE", WORKSPACE);
@@ -119,10 +114,9 @@ fn a_foreign_workspace_with_the_same_name_stays() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_foreign_workspace_of_a_backend_stays() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project.write(
         "module/backend.tf",
         "terraform {\n  backend \"local\" { workspace_dir = \"../states\" }\n}\n",
@@ -143,10 +137,9 @@ fn a_foreign_workspace_of_a_backend_stays() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn resources_of_an_apply_by_hand_are_not_forgotten() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project.kitchen("create").succeeds();
     by_hand(&project, &format!("workspace select {WORKSPACE}"));
     by_hand(&project, "apply -auto-approve");
@@ -155,10 +148,9 @@ fn resources_of_an_apply_by_hand_are_not_forgotten() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn an_instance_of_the_gem_is_destroyed() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     by_hand(&project, &format!("workspace new {WORKSPACE}"));
     by_hand(&project, "apply -auto-approve");
     project.write(
@@ -170,10 +162,9 @@ fn an_instance_of_the_gem_is_destroyed() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn a_copy_of_the_project_does_not_destroy_the_original() {
-    let Some(original) = project("", "") else {
-        return;
-    };
+    let original = project("", "");
     original.kitchen("converge").succeeds();
     let copy = offline(Project::new());
     let mut command = Command::new("cp");
@@ -192,10 +183,9 @@ fn a_copy_of_the_project_does_not_destroy_the_original() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn destroy_needs_no_configuration_of_the_instance() {
-    let Some(project) = project("variables: {needed: x}", "") else {
-        return;
-    };
+    let project = project("variables: {needed: x}", "");
     project.write("module/more.tf", "variable \"needed\" {}\n");
     project.kitchen("converge").succeeds();
     project.write(
@@ -207,10 +197,9 @@ fn destroy_needs_no_configuration_of_the_instance() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn destroy_follows_a_renamed_variable_and_a_new_child_module() {
-    let Some(project) = project("variables: {old: x}", "") else {
-        return;
-    };
+    let project = project("variables: {old: x}", "");
     project.write("module/more.tf", "variable \"old\" {}\n");
     project.kitchen("converge").succeeds();
     project.write(
@@ -227,10 +216,9 @@ fn destroy_follows_a_renamed_variable_and_a_new_child_module() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn destroy_finds_an_instance_without_its_files() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project.kitchen("converge").succeeds();
     std::fs::remove_dir_all(project.path().join(".kitchen")).unwrap();
     project.kitchen("destroy").succeeds();
@@ -238,10 +226,9 @@ fn destroy_finds_an_instance_without_its_files() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn destroy_warns_of_a_lost_state() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project
         .kitchen("test")
         .succeeds()
@@ -255,10 +242,9 @@ fn destroy_warns_of_a_lost_state() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn login_opens_a_shell_in_the_workspace() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     let shell = project.path().join("shell").display().to_string();
     let project = project
         .script("shell", "#!/bin/sh\nexec tofu state list\n")
@@ -275,10 +261,9 @@ fn login_opens_a_shell_in_the_workspace() {
 }
 
 #[test]
+#[ignore = "needs opentofu"]
 fn gc_removes_a_workspace_whose_state_is_lost() {
-    let Some(project) = project("", "") else {
-        return;
-    };
+    let project = project("", "");
     project.kitchen("converge").succeeds();
     project.kitchen("gc --yes").succeeds();
     assert!(project.has(FIRST));
@@ -296,10 +281,11 @@ const PACK_PROVIDERS: &str = r#"cd "$1" && for program in */hashicorp/local/*/*/
 done"#;
 
 #[test]
+#[ignore = "needs providers, python3, opentofu"]
 fn instances_run_side_by_side_with_one_cache() {
-    let Some(project) = project("", "").filter(|_| needs("providers") && needs("python3")) else {
-        return;
-    };
+    require("providers");
+    require("python3");
+    let project = project("", "");
     let mirror = project.path().join("packed");
     let mut pack = Command::new("sh");
     pack.args(["-ec", PACK_PROVIDERS, "sh"])

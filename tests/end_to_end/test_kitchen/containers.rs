@@ -1,7 +1,7 @@
 //! Commands, uploads and images of the Docker driver.
 
 use super::Building;
-use crate::support::{Project, ask_docker, needs};
+use crate::support::{Project, ask_docker, require};
 
 /// One instance with kitchen-docker's login, and the given top-level keys.
 fn with_login(keys: &str) -> Building {
@@ -14,10 +14,9 @@ fn with_login(keys: &str) -> Building {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn a_failing_command_is_not_hidden_by_the_shell_that_runs_it() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let building = with_login("");
     let project = &building.0;
     for transport in ["{}", "ssh"] {
@@ -33,10 +32,9 @@ fn a_failing_command_is_not_hidden_by_the_shell_that_runs_it() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn differences_that_stay_are_named_where_they_matter() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let building = with_login("transport: {username: root}\nprovisioner: {script: a.sh}");
     let project = &building.0;
     project.write("Dockerfile", "FROM banquet/debian-ssh:1\nWORKDIR /srv\n");
@@ -53,10 +51,10 @@ fn differences_that_stay_are_named_where_they_matter() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh, python3"]
 fn inspec_goes_through_the_engine_only_as_root_or_with_a_warning() {
-    if !needs("docker-ssh") || !needs("python3") {
-        return;
-    }
+    require("docker-ssh");
+    require("python3");
     let building = with_login("verifier: {name: inspec, sudo: <%= File.read('sudo') %>}");
     let project = &building.0;
     let control = "describe command(\"true\") do\n  its(:exit_status) { should eq 0 }\nend\n";
@@ -81,10 +79,9 @@ fn inspec_goes_through_the_engine_only_as_root_or_with_a_warning() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn without_tar_uploads_belong_to_the_user() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let building = with_login(
         "lifecycle: {post_create: [{remote: sudo rm /usr/bin/tar}]}\n\
          provisioner: {root_path: work, command: 'stat -c owner=%U:%G work/data/a'}",
@@ -95,10 +92,9 @@ fn without_tar_uploads_belong_to_the_user() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn the_first_process_is_no_shell_even_without_sshd() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let building =
         with_login("provisioner: {command: 'grep -x kitchen-wait /proc/1/comm && pgrep -x sshd'}");
     let project = &building.0;
@@ -107,10 +103,9 @@ fn the_first_process_is_no_shell_even_without_sshd() {
 }
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn busser_names_a_missing_tool_before_the_converge() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let building = with_login("provisioner: {command: echo converged}");
     let project = &building.0;
     project.write("test/integration/a/bats/a.bats", "@test a {\n true\n}\n");
@@ -125,10 +120,9 @@ fn busser_names_a_missing_tool_before_the_converge() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_failed_preparation_is_a_weak_pass_also_in_a_later_run() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let building = Building::new(Project::new().file(
         "kitchen.yml",
         "driver: {name: docker, image: 'banquet/busybox:1'}\nplatforms: [{name: centos-7}]\n\
@@ -166,10 +160,9 @@ RUN userdel -r kitchen; rm /usr/bin/apt-get /etc/os-release && mkdir /etc/yum.re
 "#;
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn centos_7_installs_from_the_vault_with_and_without_a_cluster() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let maker = with_login("");
     let image = build(&maker.0, CENTOS);
     let cluster = "multisuites: [{name: m, steps: [converge web, verify web]}]";
@@ -201,10 +194,9 @@ exit 100
 "#;
 
 #[test]
+#[ignore = "needs docker-ssh"]
 fn a_preparation_tries_the_archive_if_the_mirrors_lack_the_release() {
-    if !needs("docker-ssh") {
-        return;
-    }
+    require("docker-ssh");
     let maker = with_login("");
     maker.0.write_script("apt-get", DROPPED_APT);
     let image = build(&maker.0, DROPPED);
@@ -220,10 +212,9 @@ fn a_preparation_tries_the_archive_if_the_mirrors_lack_the_release() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_file_with_multisuites_keeps_a_dollar_that_has_no_value() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let project = Project::new().env("KNOWN", "yes").file(
         "kitchen.yml",
         r#"

@@ -1,6 +1,6 @@
 //! The inventory and the commands of `ansible_playbook`.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 fn project(keys: &str, plays: &str) -> Project {
     let kitchen = format!(
@@ -17,10 +17,9 @@ fn play(hosts: &str, task: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs docker-ansible"]
 fn a_play_for_an_added_host_runs_but_none_for_a_peer() {
-    if !needs("docker-ansible") {
-        return;
-    }
+    require("docker-ansible");
     let plays = play("all", "add_host: {name: guest, ansible_connection: local}")
         + &play("db", "fail: {msg: a peer was converged}")
         + &play("guest", "fail: {msg: the guest is broken}");
@@ -35,10 +34,9 @@ fn a_play_for_an_added_host_runs_but_none_for_a_peer() {
 }
 
 #[test]
+#[ignore = "needs docker-ansible"]
 fn a_suite_is_a_group_only_if_nothing_else_would_run() {
-    if !needs("docker-ansible") {
-        return;
-    }
+    require("docker-ansible");
     let for_suite = play("web", "debug: {msg: play of the suite}");
     let mixed = play("all", "debug: {}") + &for_suite;
     let with_variables = project("hosts: app", &mixed).file("group_vars/web.yml", "a: 1");
@@ -57,10 +55,9 @@ fn a_suite_is_a_group_only_if_nothing_else_would_run() {
 }
 
 #[test]
+#[ignore = "needs docker-ansible"]
 fn the_idempotency_test_measures_with_any_callback() {
-    if !needs("docker-ansible") {
-        return;
-    }
+    require("docker-ansible");
     let keys = "hosts: all, idempotency_test: true, idempotency_skip_tags: [once], \
                 env_vars: {ANSIBLE_STDOUT_CALLBACK: oneline}";
     for (task, code) in [
@@ -74,20 +71,18 @@ fn the_idempotency_test_measures_with_any_callback() {
 }
 
 #[test]
+#[ignore = "needs docker-ansible"]
 fn a_command_that_names_an_uploaded_file_starts_beside_it() {
-    if !needs("docker-ansible") {
-        return;
-    }
+    require("docker-ansible");
     let keys = "hosts: all, ansible_playbook_command: ansible-playbook -i hosts site.yml";
     let project = project(keys, &play("all", "debug: {msg: found}"));
     project.kitchen("converge web").succeeds().prints("found");
 }
 
 #[test]
+#[ignore = "needs docker-ansible"]
 fn a_command_gets_the_configuration_of_the_project_or_of_its_own_directory() {
-    if !needs("docker-ansible") {
-        return;
-    }
+    require("docker-ansible");
     let show = "ansible-config dump --only-changed";
     let elsewhere = format!("cd /srv && printf \"[defaults]\\\\nforks=9\" >ansible.cfg && {show}");
     for (command, forks) in [(show, 7), (&elsewhere, 9)] {

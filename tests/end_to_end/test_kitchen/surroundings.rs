@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Building;
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 /// One value of the probe.
 struct Fact<'a> {
@@ -85,9 +85,8 @@ fn key_and_value(line: &str) -> (&str, &str) {
 }
 
 fn compare(suite: &str, image: &str) {
-    if !needs(image) || !needs("python3") {
-        return;
-    }
+    require(image);
+    require("python3");
     let building = Building::new(Project::copy_of("fixtures/surroundings"));
     let (project, mut wrong) = (&building.0, Vec::new());
     for (transport, recorded) in [("default", "ssh"), ("ssh", "ssh"), ("docker", "docker")] {
@@ -126,40 +125,47 @@ fn compare(suite: &str, image: &str) {
 }
 
 #[test]
+#[ignore = "needs docker-packages, python3"]
 fn hooks_and_the_remote_verifier() {
     compare("hooks", "docker-packages");
 }
 
 #[test]
+#[ignore = "needs docker-ssh, python3"]
 fn shell_provisioner() {
     compare("command", "docker-ssh");
     compare("script", "docker-ssh");
 }
 
 #[test]
+#[ignore = "needs docker-ansible, python3"]
 fn ansible() {
     compare("ansible", "docker-ansible");
     compare("ansible-command", "docker-ansible");
 }
 
 #[test]
+#[ignore = "needs docker-puppet, python3"]
 fn puppet() {
     compare("puppet", "docker-puppet");
     compare("puppet-command", "docker-puppet");
 }
 
 #[test]
+#[ignore = "needs docker-salt, python3"]
 fn salt() {
     compare("salt", "docker-salt");
 }
 
 #[test]
+#[ignore = "needs docker-ssh, python3"]
 fn inspec() {
     compare("inspec", "docker-ssh");
     compare("inspec-user", "docker-ssh");
 }
 
 #[test]
+#[ignore = "needs docker-tests, python3"]
 fn serverspec() {
     compare("serverspec", "docker-tests");
     compare("serverspec-command", "docker-tests");

@@ -1,18 +1,18 @@
 //! `.ci/changed` with the project's real suites.
 
-use banquet_test_kit::{Directory, needs, repository};
+use banquet_test_kit::{Directory, repository, require};
 
 use super::{copy_of, run};
 
 const COMMIT: &str = "git add -A; git -c user.name=test -c user.email=test@localhost \
                       -c commit.gpgsign=false commit -qm change";
 
-fn new_repository() -> Option<Directory> {
-    needs("git").then(|| {
-        let directory = copy_of(&[".ci/changed", "tests/runner", "tests/suites"]);
-        run(&directory, &format!("git init -qb main; {COMMIT}"), 0);
-        directory
-    })
+fn new_repository() -> Directory {
+    require("git");
+
+    let directory = copy_of(&[".ci/changed", ".config", "tests/scripts", "tests/suites"]);
+    run(&directory, &format!("git init -qb main; {COMMIT}"), 0);
+    directory
 }
 
 fn affected_suites(directory: &Directory, base: &str) -> Vec<String> {
@@ -22,10 +22,9 @@ fn affected_suites(directory: &Directory, base: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn a_file_selects_the_suites_that_use_it() {
-    let Some(directory) = new_repository() else {
-        return;
-    };
+    let directory = new_repository();
     let select = |file: &str| {
         run(&directory, "git clean -qfd", 0);
         directory.write(file, "");
@@ -59,10 +58,9 @@ fn a_file_selects_the_suites_that_use_it() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn commits_since_the_base_and_both_names_of_a_moved_file_count() {
-    let Some(directory) = new_repository() else {
-        return;
-    };
+    let directory = new_repository();
     directory.write("plugins/qemu/src/lib.rs", "text");
     run(&directory, COMMIT, 0);
     assert_eq!(affected_suites(&directory, ""), [""; 0]);

@@ -2,7 +2,7 @@
 //! in no shell is it anything else.
 #![cfg(unix)]
 
-use crate::support::{Project, is_junit, needs};
+use crate::support::{Project, is_junit, require};
 
 /// Prints what would do harm where it is taken for markup, for a command or for a sequence of the
 /// terminal, behind a line of ten megabytes.
@@ -47,10 +47,9 @@ fn has_control(text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn hostile_output_and_hostile_names_harm_no_form() {
-    if !needs("xmllint") {
-        return;
-    }
+    require("xmllint");
     let project = project();
     let ran = project
         .kitchen("test -c 2 --junit out.xml --html out.html")
@@ -121,10 +120,9 @@ fn hostile_names_are_listed_as_they_are() {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn a_run_that_was_killed_is_unfinished_in_every_form() {
-    if !needs("xmllint") {
-        return;
-    }
+    require("xmllint");
     let project = project();
     // Said, and on its way: a line of its own record is never awaited by a sleep.
     project.write("bad.sh", "#!/bin/sh\necho '</script> said'\nsleep 600\n");

@@ -2,17 +2,15 @@
 
 use std::process::Command;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, ignore_without, require};
 
 const TEST: &str = "test --destroy=always";
 const GATE: &str = "test --destroy=always --gate";
 
-/// Returns the project, or skips the test if the machine lacks a requirement.
+/// Returns the project, or fails the test if the machine lacks a requirement.
 macro_rules! case {
     ($name:literal $(, $need:literal)*) => {{
-        if !(true $(&& needs($need))*) {
-            return;
-        }
+        $(require($need);)*
         Project::copy_of(concat!("tests/data/verdict/", $name))
     }};
 }
@@ -26,6 +24,7 @@ fn assert_weak_pass(project: &Project, code: &str, gate_exit: i32) {
     assert!(transcript.contains(&warning), "{transcript}");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn destroy_ignores_a_broken_step() {
     let project = case!("destroy-with-a-broken-step", "sandbox").env("R", "1");
@@ -39,6 +38,7 @@ fn destroy_ignores_a_broken_step() {
     project.env("R", "1").kitchen("list").prints("Not Created");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn environment_keeps_its_spelling() {
     let project = case!("environment-keeps-its-spelling", "sandbox");
@@ -46,6 +46,7 @@ fn environment_keeps_its_spelling() {
     ran.prints("1.10 0755 NO 12:30");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn expected_failure_of_rolling_must_reach_every_member() {
     let project = case!("expected-failure-of-rolling", "sandbox");
@@ -53,6 +54,7 @@ fn expected_failure_of_rolling_must_reach_every_member() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn expected_failure_must_have_the_stated_reason() {
     let project = case!("expected-failure-with-a-reason", "sandbox");
     assert_weak_pass(&project, "ignored-expect", 3);
@@ -74,18 +76,21 @@ fn expected_failure_must_have_the_stated_reason() {
 }
 
 #[test]
+#[ignore = "needs python3, curl"]
 fn wait_that_passes_after_the_fault_is_weak() {
     let project = case!("fault-ends-before-the-check", "sandbox", "python3", "curl");
     assert_weak_pass(&project, "passed-after-fault", 10);
 }
 
 #[test]
+#[ignore = "needs python3, curl"]
 fn fault_in_during_ends_with_its_block() {
     let project = case!("fault-outlives-its-block", "sandbox", "python3", "curl");
     let ran = project.kitchen(TEST).exits(10);
     ran.complains("a firewall keeps b out");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn gate_stops_commands_at_their_first_error() {
     let project = case!("first-line-and-pipe-fail", "sandbox");
@@ -94,12 +99,14 @@ fn gate_stops_commands_at_their_first_error() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn late_answers_are_an_outage() {
     let project = case!("freeze-is-an-outage", "sandbox", "python3");
     let ran = project.kitchen(TEST).exits(10);
     ran.complains("an outage may last 300ms");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn from_on_new_machines_is_weak() {
     let project = case!("from-on-new-machines", "sandbox");
@@ -114,17 +121,20 @@ fn plan_does_not_promise_that_heal_resumes_a_member() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn timeout_ends_a_heartbeat_normally() {
     let project = case!("heartbeat-ends-at-its-timeout", "sandbox", "python3");
     project.kitchen(GATE).succeeds().prints(" 0 lost");
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn heartbeat_from_the_workstation_misses_network_faults() {
     let project = case!("heartbeat-outside-the-fault", "sandbox", "python3");
     assert_weak_pass(&project, "fault-out-of-reach", 10);
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn idempotent_fails_if_any_attempt_changed_something() {
     let project = case!("idempotent-with-retries", "sandbox");
@@ -132,6 +142,7 @@ fn idempotent_fails_if_any_attempt_changed_something() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn last_output_is_that_of_the_failed_step() {
     let project = case!("last-output-of-the-failed-step", "docker");
     let transcript = project.kitchen(TEST).exits(11).transcript();
@@ -144,6 +155,7 @@ fn last_output_is_that_of_the_failed_step() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn service_that_never_returns_fails_a_heartbeat_with_a_count() {
     let project = case!("last-request-in-an-endless-outage", "sandbox", "python3");
     project
@@ -153,6 +165,7 @@ fn service_that_never_returns_fails_a_heartbeat_with_a_count() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn log_line_from_before_the_reboot_is_weak() {
     let project = case!("log-line-from-before-the-reboot", "sandbox");
     let text = project.read("kitchen.yml").replace("1s}", "4s}");
@@ -164,12 +177,14 @@ fn test_without_a_driver_is_weak() {
     assert_weak_pass(&case!("no-driver"), "no-driver", 3);
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn history_needs_a_read_after_the_last_converge() {
     let project = case!("no-read-after-the-upgrade", "sandbox");
     project.kitchen(TEST).exits(10).complains("converge a");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn service_that_does_not_recover_is_a_failed_test() {
     let project = case!("no-recovery-is-a-failed-test", "sandbox");
@@ -177,12 +192,14 @@ fn service_that_does_not_recover_is_a_failed_test() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn port_on_loopback_only_is_weak() {
     let project = case!("port-open-on-loopback-only", "sandbox", "python3");
     assert_weak_pass(&project, "loopback-only", 10);
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn reuse_does_not_follow_links_out_of_rootfs() {
     let project = case!("reuse-follows-links-out-of-rootfs", "sandbox", "docker");
     let unpack = "mkdir root outside; id=$(docker create banquet/busybox:1 true); \
@@ -199,6 +216,7 @@ fn reuse_does_not_follow_links_out_of_rootfs() {
 }
 
 #[test]
+#[ignore = "needs python3, curl"]
 fn reuse_confirms_a_failed_step_on_new_machines() {
     let project = case!(
         "reuse-hides-a-missing-restart",
@@ -218,6 +236,7 @@ fn set_value_that_was_read_must_not_vanish() {
     ran.complains("lost");
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn snapshot_of_another_run_is_weak() {
     let project = case!("snapshot-of-an-earlier-run", "sandbox");
@@ -227,6 +246,7 @@ fn snapshot_of_another_run_is_weak() {
     assert_weak_pass(&project, "stale-snapshot", 3);
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn script_of_a_step_replaces_an_inherited_command() {
     let project = case!("step-script-beats-inherited-command", "sandbox");
@@ -241,6 +261,7 @@ fn tests_that_never_run_are_weak() {
 }
 
 #[test]
+#[ignore = "needs python3, curl"]
 fn verify_runs_the_waits_and_leaves_out_checks_of_faults() {
     let project = case!("verify-without-the-fault", "sandbox", "python3", "curl");
     project.kitchen("converge").succeeds();
@@ -248,6 +269,7 @@ fn verify_runs_the_waits_and_leaves_out_checks_of_faults() {
 }
 
 #[test]
+#[ignore = "needs python3, curl"]
 fn wait_reaches_a_peer_through_the_cluster_network() {
     let project = case!("wait-url-of-a-peer", "sandbox", "root", "python3", "curl");
     // An empty network namespace has no default route by which a request could leave.

@@ -1,6 +1,6 @@
 //! Ways in which a run once passed although it had not tested what its file says.
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 use crate::verdicts::verdict::workstation;
 
 fn step(text: &str) -> Project {
@@ -8,6 +8,7 @@ fn step(text: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn code_with_a_mistake_is_not_the_failure_that_was_expected() {
     for (text, code) in [
         ("step: run, command: 'if true'", 10),
@@ -65,51 +66,45 @@ fn only_a_working_test_fails_as_expected(verifier: &str, file: &str, fails: &str
 }
 
 #[test]
+#[ignore = "needs bats"]
 fn a_broken_test_of_bats_is_not_the_failure_that_was_expected() {
-    if needs("bats") {
-        let broken = [
-            "load helpr\n@test a { true; }\n",
-            "@test a { nonesuch-tool; }\n",
-        ];
-        only_a_working_test_fails_as_expected(
-            "bats",
-            "bats/a.bats",
-            "@test a { false; }\n",
-            &broken,
-        );
-    }
+    require("bats");
+    let broken = [
+        "load helpr\n@test a { true; }\n",
+        "@test a { nonesuch-tool; }\n",
+    ];
+    only_a_working_test_fails_as_expected("bats", "bats/a.bats", "@test a { false; }\n", &broken);
 }
 
 #[test]
+#[ignore = "needs testinfra"]
 fn a_broken_test_of_testinfra_is_not_the_failure_that_was_expected() {
-    if needs("testinfra") {
-        let broken = [
-            "import nonesuch\n",
-            "def test_a(host): assert host.fiel('/')\n",
-        ];
-        let fails = "def test_a(host): assert host.file('/nonesuch').exists\n";
-        only_a_working_test_fails_as_expected("testinfra", "testinfra/test_a.py", fails, &broken);
-    }
+    require("testinfra");
+    let broken = [
+        "import nonesuch\n",
+        "def test_a(host): assert host.fiel('/')\n",
+    ];
+    let fails = "def test_a(host): assert host.file('/nonesuch').exists\n";
+    only_a_working_test_fails_as_expected("testinfra", "testinfra/test_a.py", fails, &broken);
 }
 
 #[test]
+#[ignore = "needs serverspec"]
 fn a_broken_test_of_serverspec_is_not_the_failure_that_was_expected() {
-    if needs("serverspec") {
-        let broken = [
-            "require 'nonesuch'\n",
-            "describe(1) { it { shuold eq 1 } }\n",
-            "describe(1) { it { exit 0 } }\n",
-        ];
-        let fails = "describe(1) { it { should eq 2 } }\n";
-        only_a_working_test_fails_as_expected("serverspec", "serverspec/a_spec.rb", fails, &broken);
-    }
+    require("serverspec");
+    let broken = [
+        "require 'nonesuch'\n",
+        "describe(1) { it { shuold eq 1 } }\n",
+        "describe(1) { it { exit 0 } }\n",
+    ];
+    let fails = "describe(1) { it { should eq 2 } }\n";
+    only_a_working_test_fails_as_expected("serverspec", "serverspec/a_spec.rb", fails, &broken);
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_partition_outlasts_restarts_of_both_sides() {
-    if !needs("docker") {
-        return;
-    }
+    require("docker");
     let ping = "step: exec a, command: ping -c1 -W1 b";
     let text = format!(
         "driver: {{name: docker, image: 'banquet/busybox:1', pull: never}}\n\

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::support::{Project, Ran, needs};
+use crate::support::{Project, Ran, ignore_without, require};
 use crate::verdicts::verdict::{dummies, workstation};
 
 /// Nothing is checked while the partition is in force.
@@ -80,10 +80,9 @@ multisuites:
 ";
 
 #[test]
+#[ignore = "slow"]
 fn mutate_reports_the_changes_that_no_check_notices() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let project = Project::new().file("kitchen.yml", CARELESS);
     let ran = project.kitchen("test --mutate").exits(10);
     ran.prints("noticed 2 of 4 changes")
@@ -103,11 +102,9 @@ fn mutate_reports_the_changes_that_no_check_notices() {
     assert!(!names.any(|path| path.extension().is_some_and(|it| it == "yml")));
 }
 
+#[ignore_without("sandbox")]
 #[test]
 fn mutate_skips_exempt_suites_and_needs_a_passing_test() {
-    if !needs("sandbox") {
-        return;
-    }
     let exempt = CARELESS.replace("{name: db}", "{name: db, mutate: false}");
     let project = Project::new().file("kitchen.yml", &exempt);
     let ran = project.kitchen("test --mutate").succeeds();
@@ -119,10 +116,9 @@ fn mutate_skips_exempt_suites_and_needs_a_passing_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutate_reports_a_check_that_never_failed_and_fails_only_a_gate() {
-    if !needs("sandbox") {
-        return;
-    }
+    require("sandbox");
     let steps = "  - {step: exec web, command: cat /installed}
   - {step: verify web, verifier: shell, command: 'true'}
 ";
@@ -147,11 +143,9 @@ fn gate(steps: &str) -> Ran {
     workstation("verifier: dummy", steps).kitchen("test --gate")
 }
 
+#[ignore_without("bash")]
 #[test]
 fn gate_notices_a_failure_on_the_left_of_a_pipe() {
-    if !needs("bash") {
-        return;
-    }
     gate("  - {step: run, command: 'false | cat'}\n")
         .exits(10)
         .complains("`pipefail`");

@@ -83,6 +83,7 @@ pub(super) fn merge(shards: &[&Project], format: &str) -> banquet_test_kit::Ran 
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn shards_make_one_report_and_a_missing_one_fails_it() {
     let first = shard(&[
         "test --partition 1/2",

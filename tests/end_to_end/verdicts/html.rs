@@ -3,8 +3,8 @@
 
 use std::path::PathBuf;
 
-use crate::support::Project;
-use banquet_test_kit::chromium::{Chromium, needed};
+use crate::support::{Project, require};
+use banquet_test_kit::chromium::Chromium;
 use banquet_test_kit::stand_ins::large_record::large;
 use serde_json::json;
 
@@ -45,10 +45,9 @@ fn report() -> (Project, PathBuf) {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn the_page_shows_the_failure_filters_the_log_and_obeys_keys() {
-    if !needed() {
-        return;
-    }
+    require("chromium");
     let (_project, path) = report();
     let mut page = Chromium::open(&path, true);
     let failures = page.eval("document.getElementById('failures').innerText");
@@ -114,10 +113,9 @@ fn the_page_shows_the_failure_filters_the_log_and_obeys_keys() {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn output_of_machines_is_text() {
-    if !needed() {
-        return;
-    }
+    require("chromium");
     let (_project, path) = report();
     let mut page = Chromium::open(&path, true);
     page.eval(LOOK);
@@ -130,10 +128,9 @@ fn output_of_machines_is_text() {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn without_scripts_all_of_it_can_be_read() {
-    if !needed() {
-        return;
-    }
+    require("chromium");
     let (_project, path) = report();
     let mut page = Chromium::open(&path, false);
     // The log below the edge of the screen is laid out only when it is come near to, and
@@ -208,10 +205,9 @@ multisuites:
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn heartbeats_are_plotted_with_their_outage_and_the_fault_before_it() {
-    if !needed() {
-        return;
-    }
+    require("chromium");
     let (_project, path) = with_faults();
     let mut page = Chromium::open(&path, true);
     let edges = "((element) => { const box = element.getBoundingClientRect();
@@ -245,10 +241,9 @@ fn heartbeats_are_plotted_with_their_outage_and_the_fault_before_it() {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn keys_alone_lead_from_a_bar_to_its_step() {
-    if !needed() {
-        return;
-    }
+    require("chromium");
     let (_project, path) = with_faults();
     let mut page = Chromium::open(&path, true);
     page.eval("document.querySelector('.scroll').focus()");
@@ -269,10 +264,9 @@ fn keys_alone_lead_from_a_bar_to_its_step() {
 }
 
 #[test]
+#[ignore = "needs chromium"]
 fn a_hundred_members_and_a_hundred_thousand_lines_are_quick_to_look_at() {
-    if !needed() {
-        return;
-    }
+    require("chromium");
     let project = Project::new().file(".kitchen/runs/large/events.ndjson", &large());
     project.kitchen("report -f html -o report.html").succeeds();
     let path = project.path().join("report.html");

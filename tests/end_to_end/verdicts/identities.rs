@@ -130,6 +130,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 16, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn a_case_is_called_the_same_whatever_fails_and_whatever_is_inserted(
         steps in steps(), new in step(), place in 0_usize..12, fails in prop::sample::select(vec!["0", "1", "a"]),
     ) {

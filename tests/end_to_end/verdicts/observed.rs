@@ -8,17 +8,15 @@ use std::time::Duration;
 use banquet_test_kit::repository;
 
 use super::stalls::find_all_processes;
-use crate::support::{Project, Ran, needs, send_signal};
+use crate::support::{Project, Ran, require, send_signal};
 
 const TEST: &str = "test --destroy=always";
 const GATE: &str = "test --destroy=always --gate";
 
-/// Returns the project, or skips the test if the machine lacks a requirement.
+/// Returns the project, or fails the test if the machine lacks a requirement.
 macro_rules! case {
     ($name:literal, $($need:literal),+) => {{
-        if !($(needs($need))&&+) {
-            return;
-        }
+        $(require($need);)*
         let project = Project::copy_of(concat!("tests/data/observe/", $name));
         project.copy_from(&repository().join("tests/data/observe/server"));
         project
@@ -54,12 +52,14 @@ fn assert_stall_is_not_blamed(project: &Project, freezes_members: bool) {
 }
 
 #[test]
+#[ignore = "needs ansible"]
 fn task_that_only_prints_is_no_test() {
     let project = case!("ansible-debug-is-the-only-test", "sandbox", "ansible");
     assert_weak_pass(&project, "member-not-tested", 10);
 }
 
 #[test]
+#[ignore = "needs ansible"]
 fn each_verified_member_needs_a_test() {
     let project = case!("ansible-member-without-a-test", "sandbox", "ansible");
     project.kitchen(GATE).exits(10);
@@ -67,6 +67,7 @@ fn each_verified_member_needs_a_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn dead_canary_is_noticed() {
     let project = case!("canary-is-dead-at-the-end", "sandbox");
     assert_shows(
@@ -76,6 +77,7 @@ fn dead_canary_is_noticed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn chaos_must_try_each_fault() {
     let project = case!("chaos-leaves-out-a-listed-fault", "sandbox");
     let ran = project.kitchen(GATE);
@@ -84,6 +86,7 @@ fn chaos_must_try_each_fault() {
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn allowed_exits_are_reported() {
     let project = case!("compose-crashes-go-unreported", "compose");
     project.kitchen("init --compose").succeeds();
@@ -98,6 +101,7 @@ fn allowed_exits_are_reported() {
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn partition_is_met_through_another_member() {
     let project = case!(
         "compose-partition-seen-through-the-front-door",
@@ -108,12 +112,14 @@ fn partition_is_met_through_another_member() {
 }
 
 #[test]
+#[ignore = "needs compose, curl"]
 fn port_follows_its_service() {
     let project = case!("compose-port-leads-to-another-service", "compose", "curl");
     project.kitchen(TEST).succeeds().prints("answered by shop");
 }
 
 #[test]
+#[ignore = "needs compose"]
 fn upgraded_service_must_stay_up() {
     let project = case!("compose-upgrade-that-dies-at-once", "compose");
     let ran = project.kitchen(GATE);
@@ -122,6 +128,7 @@ fn upgraded_service_must_stay_up() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn crash_of_a_container_fails_the_test() {
     let project = case!("crash-of-a-container-is-infrastructure", "docker");
     let ran = project.kitchen(GATE).exits(10);
@@ -130,6 +137,7 @@ fn crash_of_a_container_fails_the_test() {
 }
 
 #[test]
+#[ignore = "needs curl, python3"]
 fn failure_names_the_dead_member() {
     let project = case!(
         "failure-does-not-name-the-dead-member",
@@ -145,18 +153,21 @@ fn failure_names_the_dead_member() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn prolonged_fault_is_not_blamed_on_the_service() {
     let project = case!("fault-lasts-longer-than-its-for", "sandbox");
     assert_stall_is_not_blamed(&project, false);
 }
 
 #[test]
+#[ignore = "slow"]
 fn frozen_machine_is_not_blamed_on_the_service() {
     let project = case!("stalled-machine-loses-requests", "sandbox");
     assert_stall_is_not_blamed(&project.file("data/slow", ""), true);
 }
 
 #[test]
+#[ignore = "slow"]
 fn failure_by_pipefail_says_so() {
     let project = case!("grep-q-fails-only-in-a-gate", "sandbox", "bash");
     project.kitchen(TEST).succeeds();
@@ -164,12 +175,14 @@ fn failure_by_pipefail_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_second_answer_is_no_recovery() {
     let project = case!("half-of-the-requests-lost", "sandbox");
     assert_weak_pass(&project, "unsteady-service", 10);
 }
 
 #[test]
+#[ignore = "slow"]
 fn hanging_service_gave_no_answer() {
     let project = case!("hanging-service-had-no-time-to-look", "sandbox");
     assert_shows(
@@ -179,6 +192,7 @@ fn hanging_service_gave_no_answer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutation_reaches_the_check_behind_a_wait() {
     let project = case!("mutate-stops-at-the-first-wait", "sandbox");
     assert_shows(
@@ -188,12 +202,14 @@ fn mutation_reaches_the_check_behind_a_wait() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ignored_negation_is_weak() {
     let project = case!("negated-line-is-ignored", "sandbox");
     assert_weak_pass(&project, "ignored-negation", 3);
 }
 
 #[test]
+#[ignore = "slow"]
 fn writes_must_come_back() {
     let project = case!("no-write-after-the-upgrade", "sandbox");
     project.kitchen(GATE).succeeds();
@@ -205,12 +221,14 @@ fn writes_must_come_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_requests_are_too_few() {
     let project = case!("outage-between-two-default-requests", "sandbox");
     assert_shows(&project.kitchen(GATE).exits(10), "warning[");
 }
 
 #[test]
+#[ignore = "needs nftables, python3"]
 fn local_verifier_does_not_meet_a_partition() {
     let project = case!(
         "plugin-verifier-on-the-workstation",
@@ -222,24 +240,28 @@ fn local_verifier_does_not_meet_a_partition() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn heartbeat_follows_a_container() {
     let project = case!("swapped-address-fails-a-healthy-service", "docker");
     project.kitchen(GATE).succeeds();
 }
 
 #[test]
+#[ignore = "slow"]
 fn bare_connection_does_not_meet_a_pause() {
     let project = case!("tcp-heartbeat-beside-a-pause", "sandbox");
     assert_weak_pass(&project, "fault-not-met", 10);
 }
 
 #[test]
+#[ignore = "slow"]
 fn url_in_a_pattern_is_no_host() {
     let project = case!("url-in-a-pattern-fails-the-gate", "sandbox");
     project.kitchen(GATE).succeeds();
 }
 
 #[test]
+#[ignore = "slow"]
 fn word_in_a_command_is_no_evidence() {
     let project = case!("word-in-a-command-counts-as-evidence", "sandbox");
     assert_weak_pass(&project, "fault-not-met", 10);

@@ -74,6 +74,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn one_check_that_must_fail_turns_the_run_red_and_is_named(nodes in nodes(), pick in any::<prop::sample::Index>()) {
         let (green, checks) = cluster(&nodes, None);
         green.kitchen("test").succeeds();

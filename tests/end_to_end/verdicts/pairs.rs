@@ -4,15 +4,14 @@
 
 use banquet_test_kit::repository;
 
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 fn assert_both_verdicts(group: &str, name: &str) {
-    if !["sandbox", "compose", "curl", "nftables", "python3"]
-        .into_iter()
-        .all(needs)
-    {
-        return;
-    }
+    require("sandbox");
+    require("compose");
+    require("curl");
+    require("nftables");
+    require("python3");
     let run = |is_broken| {
         let project = Project::copy_of(&format!(
             "tests/data/pairs/{group}/{}",
@@ -36,6 +35,7 @@ macro_rules! pairs {
     ($group:ident: $($name:ident)+) => {
         mod $group {
             $(#[test]
+            #[ignore = "needs compose, curl, nftables, python3"]
             fn $name() {
                 super::assert_both_verdicts(stringify!($group), stringify!($name));
             })+

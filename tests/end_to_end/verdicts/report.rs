@@ -197,6 +197,7 @@ multisuites:
 ";
 
 #[test]
+#[ignore = "slow"]
 fn on_a_build_server_clusters_are_reported_as_blocks_and_failures_last() {
     let project = Project::new().file("kitchen.yml", FOUR).env("CI", "true");
     let ran = project.kitchen("test -c 4").exits(11);

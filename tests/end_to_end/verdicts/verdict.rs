@@ -72,6 +72,7 @@ fn no_test_is_never_a_passed_case() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_steps_own_no_is_the_failure_that_it_expects() {
     let meant = [
         "step: run, command: 'false'",

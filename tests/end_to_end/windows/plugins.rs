@@ -6,13 +6,12 @@ use banquet_test_kit::stand_ins::windows::StandIn;
 
 use super::{on, running};
 use crate::plugins::pages::blocks;
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 #[test]
+#[ignore = "needs winrm"]
 fn a_script_gets_its_arguments_data_and_files() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     let project = on(
         &machine,
         r#"
@@ -39,10 +38,9 @@ verifier: {name: shell, remote_exec: true, junit: '$env:TEMP\r.xml', command: "'
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn a_script_that_throws_or_does_not_parse_fails() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     for script in [
         "throw 'no'",
         "if (",
@@ -56,10 +54,9 @@ fn a_script_that_throws_or_does_not_parse_fails() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn a_converge_survives_its_reboot_only_if_it_may_run_again() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     let once = r"if (!(Test-Path C:\rebooted)) { New-Item C:\rebooted; shutdown; Start-Sleep 600 }";
     let plugins = "provisioner: {name: shell, retry_on_exit_code: [35], wait_for_retry: 0}\n\
                    transport: {connection_retries: 50}";
@@ -74,10 +71,9 @@ fn a_converge_survives_its_reboot_only_if_it_may_run_again() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn chef_is_installed_once_and_sees_only_the_present_files() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     // Stand-ins for the installer and the client.
     let installer = r##"function Install-Project($project, $channel, $version) {
         "installing $project $channel $version"
@@ -109,10 +105,9 @@ fn chef_is_installed_once_and_sees_only_the_present_files() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn pester_reports_cases_also_after_a_failure() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     let page = Path::new("plugins/pester/README.md");
     let project = Project::new()
         .file("kitchen.yml", &blocks(page, "yaml")[0])
@@ -145,10 +140,10 @@ fn pester_reports_cases_also_after_a_failure() {
 }
 
 #[test]
+#[ignore = "needs testinfra, winrm"]
 fn testinfra_logs_in_by_itself() {
-    let Some(machine) = StandIn::start("").filter(|_| needs("testinfra")) else {
-        return;
-    };
+    require("testinfra");
+    let machine = StandIn::start("");
     let test = "def test_name(host):\n    \
                 assert host.check_output('echo $COMPUTERNAME') == 'STAND-IN'\n";
     on(&machine, "verifier: {name: testinfra}")
@@ -183,10 +178,9 @@ fn what_needs_a_posix_shell_is_refused_before_a_machine_is_made() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn every_script_parses_and_needs_no_powershell_7() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     let script = r#"$ErrorActionPreference = 'Stop'
         foreach ($file in Get-ChildItem -Recurse -Filter *.ps1 "$args/crates", "$args/plugins") {
             $tokens = $errors = $null

@@ -3,7 +3,7 @@
 use banquet_test_kit::stand_ins::windows::StandIn;
 
 use super::on;
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 fn steps(machine: &StandIn, steps: &str) -> Project {
     on(
@@ -23,10 +23,10 @@ fn fixture(machine: &StandIn, more: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs docker, winrm"]
 fn the_fixture_passes_with_a_heartbeat_and_a_partition() {
-    let Some(machine) = StandIn::start("").filter(|_| needs("docker")) else {
-        return;
-    };
+    require("docker");
+    let machine = StandIn::start("");
     let project = fixture(
         &machine,
         r#"
@@ -50,10 +50,10 @@ fn the_fixture_passes_with_a_heartbeat_and_a_partition() {
 }
 
 #[test]
+#[ignore = "needs docker, winrm"]
 fn a_fault_that_would_have_no_effect_is_refused() {
-    let Some(machine) = StandIn::start("").filter(|_| needs("docker")) else {
-        return;
-    };
+    require("docker");
+    let machine = StandIn::start("");
     fixture(&machine, "  - {step: drop client, percent: 5}")
         .kitchen("test")
         .exits(3)
@@ -66,10 +66,9 @@ fn a_fault_that_would_have_no_effect_is_refused() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn a_shell_that_the_machine_reaped_is_replaced() {
-    let Some(machine) = StandIn::start("--idle-seconds 3") else {
-        return;
-    };
+    let machine = StandIn::start("--idle-seconds 3");
     steps(
         &machine,
         r"sleep 4s, {step: wait a, log: {file: 'C:\users', matches: jörg}}",
@@ -87,10 +86,9 @@ fn a_shell_that_the_machine_reaped_is_replaced() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn a_mistake_in_powershell_is_no_expected_failure() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     for (command, code) in [("throw 1", 0), ("if (", 10), ("Get-Nothing", 10)] {
         steps(
             &machine,
@@ -102,10 +100,10 @@ fn a_mistake_in_powershell_is_no_expected_failure() {
 }
 
 #[test]
+#[ignore = "needs opentofu, winrm"]
 fn a_module_gives_the_login_of_a_windows_member() {
-    let Some(machine) = StandIn::start("").filter(|_| needs("opentofu")) else {
-        return;
-    };
+    require("opentofu");
+    let machine = StandIn::start("");
     let settings = machine.settings();
     let login = serde_json::json!({
         "address": "127.0.0.1", "port": settings["port"], "password": settings["password"],

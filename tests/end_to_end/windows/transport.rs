@@ -12,7 +12,7 @@ use banquet_winrm::Winrm;
 use serde_json::{Value, json};
 
 use super::{on, running};
-use crate::support::{Project, needs};
+use crate::support::{Project, require};
 
 async fn conforms(transport: impl Transport + 'static, settings: Value) {
     let port = TcpListener::bind("127.0.0.1:0")
@@ -32,10 +32,9 @@ async fn conforms(transport: impl Transport + 'static, settings: Value) {
 }
 
 #[tokio::test]
+#[ignore = "needs winrm"]
 async fn winrm_conforms_with_the_small_envelopes_of_old_servers() {
-    let Some(machine) = StandIn::start("--max-envelope-kb 150") else {
-        return;
-    };
+    let machine = StandIn::start("--max-envelope-kb 150");
     conforms(Winrm, machine.settings()).await;
 }
 
@@ -57,18 +56,18 @@ fn over_ssh(machine: &StandIn, shell: &str) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs winrm"]
 async fn ssh_conforms() {
-    let Some(machine) = StandIn::start("").filter(|_| needs("root")) else {
-        return;
-    };
+    require("root");
+    let machine = StandIn::start("");
     conforms(banquet_ssh::Ssh::default(), over_ssh(&machine, "sh")).await;
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn powershell_as_the_login_shell_keeps_the_exit_code() {
-    let Some(machine) = StandIn::start("").filter(|_| needs("root")) else {
-        return;
-    };
+    require("root");
+    let machine = StandIn::start("");
     let config = json!({"transport": over_ssh(&machine, "powershell"), "provisioner": {"name": "shell", "command": "exit 35"}});
     on(&machine, &config.to_string())
         .kitchen("converge")
@@ -77,11 +76,10 @@ fn powershell_as_the_login_shell_keeps_the_exit_code() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn pywinrm_and_pypsrp_accept_the_stand_in() {
     for (scheme, options) in [("http", ""), ("https", "--https")] {
-        let Some(machine) = StandIn::start(options) else {
-            return;
-        };
+        let machine = StandIn::start(options);
         assert!(
             python()
                 .args(["peers.py", scheme])
@@ -94,6 +92,7 @@ fn pywinrm_and_pypsrp_accept_the_stand_in() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn each_way_to_log_in_works_and_leaves_no_shell() {
     for (options, keys) in [
         ("", r"username: 'LAB\jörg'"),
@@ -107,9 +106,7 @@ fn each_way_to_log_in_works_and_leaves_no_shell() {
             "winrm_transport: ssl, password: null, client_cert: C/cert.pem, client_key: C/key.pem",
         ),
     ] {
-        let Some(machine) = StandIn::start(&format!("--max-shells 1 {options}")) else {
-            return;
-        };
+        let machine = StandIn::start(&format!("--max-shells 1 {options}"));
         let project = running(
             &machine,
             &keys.replace("C/", machine.path("").to_str().unwrap()),
@@ -126,10 +123,9 @@ fn each_way_to_log_in_works_and_leaves_no_shell() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn client_certificate_fails_at_once_with_a_default_listener() {
-    let Some(machine) = StandIn::start("--https") else {
-        return;
-    };
+    let machine = StandIn::start("--https");
     let keys = format!(
         "winrm_transport: ssl, password: null, client_cert: {}, client_key: {}",
         machine.path("cert.pem").display(),
@@ -143,6 +139,7 @@ fn client_certificate_fails_at_once_with_a_default_listener() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn each_refusal_says_what_to_do() {
     for (options, keys, code, said) in [
         (
@@ -175,9 +172,7 @@ fn each_refusal_says_what_to_do() {
             "elevated_password",
         ),
     ] {
-        let Some(machine) = StandIn::start(options) else {
-            return;
-        };
+        let machine = StandIn::start(options);
         running(&machine, keys, "1")
             .kitchen("converge")
             .exits(code)
@@ -186,10 +181,9 @@ fn each_refusal_says_what_to_do() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn the_page_of_a_web_server_or_a_proxy_is_quoted() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     for status in [200, 407] {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let keys = format!(
@@ -213,10 +207,9 @@ fn the_page_of_a_web_server_or_a_proxy_is_quoted() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn a_quiet_command_outlasts_the_operation_timeout() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     running(&machine, "operation_timeout: 1", "Start-Sleep 3; exit 9")
         .kitchen("converge")
         .exits(11)
@@ -224,10 +217,9 @@ fn a_quiet_command_outlasts_the_operation_timeout() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn an_elevated_command_runs_as_a_task_that_is_removed() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     let project = on(
         &machine,
         "transport: {elevated: true, elevated_username: System}\nprovisioner: {name: shell}",
@@ -242,11 +234,10 @@ fn an_elevated_command_runs_as_a_task_that_is_removed() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn destroy_ends_the_command_of_a_killed_run() {
     for keys in ["", "elevated: true"] {
-        let Some(machine) = StandIn::start("--max-shells 1") else {
-            return;
-        };
+        let machine = StandIn::start("--max-shells 1");
         let project = running(
             &machine,
             keys,
@@ -269,10 +260,9 @@ fn destroy_ends_the_command_of_a_killed_run() {
 }
 
 #[tokio::test]
+#[ignore = "needs winrm"]
 async fn many_files_need_few_requests_and_are_sent_once() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     let project = Project::new().file("tree/0", "");
     let mut content = vec![0; 1_024_000];
     rand::fill(&mut content[..]);
@@ -316,10 +306,9 @@ async fn many_files_need_few_requests_and_are_sent_once() {
 }
 
 #[test]
+#[ignore = "needs winrm"]
 fn login_gives_the_password_on_standard_input() {
-    let Some(machine) = StandIn::start("") else {
-        return;
-    };
+    let machine = StandIn::start("");
     let project = on(&machine, "{}").script(
         "bin/xfreerdp3",
         "#!/bin/sh\necho \"$@\" >arguments; cat >input",

@@ -1,16 +1,14 @@
 //! PowerShell on the workstation, which the transport `exec` uses on Windows.
 
 use banquet_sdk::Exec;
-use banquet_sdk_testing::requires;
 use banquet_sdk_tools::powershell::{self, Local};
 use banquet_sdk_tools::process::Collect;
 use banquet_sdk_tools::tool;
 
 #[tokio::test]
+#[ignore = "needs winrm"]
 async fn a_command_gets_its_directory_and_variables_and_returns_its_exit_code() {
-    if !requires("winrm", tool::needs("pwsh", "").map(drop)) {
-        return;
-    }
+    banquet_test_kit::require_with("winrm", tool::needs("pwsh", "").map(drop));
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("file"), "content").unwrap();
     let mut exec = Exec::new("Get-Content file\n$env:WORD\nexit 7");
@@ -24,10 +22,9 @@ async fn a_command_gets_its_directory_and_variables_and_returns_its_exit_code() 
 }
 
 #[tokio::test]
+#[ignore = "needs winrm"]
 async fn a_background_process_outlives_its_command_and_does_not_block_it() {
-    if !requires("winrm", tool::needs("pwsh", "").map(drop)) {
-        return;
-    }
+    banquet_test_kit::require_with("winrm", tool::needs("pwsh", "").map(drop));
     let directory = tempfile::tempdir().unwrap();
     let exec = Exec::new("[Diagnostics.Process]::Start('sleep', '600').Id");
     let (local, output) = (Local(directory.path().into()), Collect::default());

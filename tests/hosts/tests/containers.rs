@@ -1,12 +1,10 @@
 //! Real containers, with an engine at a TCP address.
 
-use banquet_sdk_testing::requires_with;
-
 use crate::support::{LIMIT, Project, Watcher, assert_has};
 
 /// The address of the engine, such as `tcp://127.0.0.1:2375`.
-fn engine() -> Option<String> {
-    requires_with("hosts", || std::env::var("BANQUET_HOSTS_DOCKER"))
+fn engine() -> String {
+    std::env::var("BANQUET_HOSTS_DOCKER").expect("BANQUET_HOSTS_DOCKER, which `.ci/run hosts` sets")
 }
 
 /// A cluster `pair-p` of two BusyBox containers, in which `web` serves the directory `site`.
@@ -25,8 +23,9 @@ fn pair(engine: &str, steps: &str) -> Project {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_docker_cluster_is_converged_partitioned_and_verified() {
-    let Some(engine) = engine() else { return };
+    let engine = engine();
     let ask = "timeout 2 wget -qO- http://web:8080/pages/hello";
     let steps = format!(
         "{{step: wait web, http: ':8080/pages/hello'}}\n\
@@ -40,8 +39,9 @@ fn a_docker_cluster_is_converged_partitioned_and_verified() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn downloaded_files_keep_their_contents_whatever_their_names() {
-    let Some(engine) = engine() else { return };
+    let engine = engine();
     let steps = "{step: exec app, command: 'mkdir /out; cd /out; for name in Log log 12:00 nul log\\\\x; do printf \"%s\\n\" $name >$name; done'}\n\
                  {step: fetch app, path: /out}";
     let project = pair(&engine, steps);
@@ -56,8 +56,9 @@ fn downloaded_files_keep_their_contents_whatever_their_names() {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn destroy_after_a_kill_removes_the_containers() {
-    let Some(engine) = engine() else { return };
+    let engine = engine();
     let watcher = Watcher::new();
     let project = pair(&engine, &watcher.step("wait-for-holder"));
     let mut kitchen = project.start_test();
@@ -95,8 +96,9 @@ fn has_container(engine: &str, id: &str) -> bool {
 }
 
 #[test]
+#[ignore = "needs docker"]
 fn a_converge_over_ssh_uploads_files_with_sensible_modes() {
-    let Some(engine) = engine() else { return };
+    let engine = engine();
     let config = "driver: {name: docker, image: 'banquet/debian-ssh:1', pull: never, run_command: ''}\n\
                   transport: {name: ssh, username: kitchen, password: kitchen}\n\
                   provisioner: {name: shell, script: converge.sh, data_path: data}\n\
@@ -122,8 +124,9 @@ fn a_converge_over_ssh_uploads_files_with_sensible_modes() {
 
 #[test]
 #[cfg(windows)]
+#[ignore = "needs docker"]
 fn the_engine_is_reached_through_a_named_pipe() {
-    let Some(engine) = engine() else { return };
+    let engine = engine();
     let pipe = format!(r"\\.\pipe\banquet-test-{}", std::process::id());
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.spawn(relay_pipe(pipe.clone(), engine));

@@ -40,6 +40,7 @@ fn ctrl_c_ends_the_commands_and_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_timeout_ends_the_whole_tree() {
     let watcher = Watcher::new();
     let step = watcher

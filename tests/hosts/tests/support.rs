@@ -68,6 +68,7 @@ impl Project {
     /// The command, whose output goes to the file `output`.
     fn command(&self, program: &Path, arguments: &[&str], output: &str) -> Command {
         let mut command = Command::new(program);
+        banquet_test_kit::isolate(&mut command, &self.path().join("home"));
         let inherited = std::env::var_os("PATH").unwrap();
         let path = [self.path().join("bin"), programs()].into_iter();
         let path = std::env::join_paths(path.chain(std::env::split_paths(&inherited)));

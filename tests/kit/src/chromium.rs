@@ -22,11 +22,6 @@ pub fn is_there() -> Result<(), String> {
         .map_err(|error| format!("chromium: {error}"))
 }
 
-/// Whether there is one; where not the test is skipped, or fails if it is required.
-pub fn needed() -> bool {
-    banquet_sdk_testing::requires("chromium", is_there())
-}
-
 /// A browser with one page.
 pub struct Chromium {
     child: Child,

@@ -47,9 +47,9 @@ pub(crate) fn create_home(home: &Path) {
 }
 
 /// Gives `command` this home directory, and none of the variables that change what the kitchen does.
-pub(crate) fn isolate(command: &mut Command, home: &Path) {
+pub fn isolate(command: &mut Command, home: &Path) {
     for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("KITCHEN_") {
+        if is_setting_of_user(&name.to_string_lossy()) {
             command.env_remove(name);
         }
     }
@@ -57,4 +57,10 @@ pub(crate) fn isolate(command: &mut Command, home: &Path) {
         command.env_remove(name);
     }
     command.env("HOME", home);
+}
+
+fn is_setting_of_user(name: &str) -> bool {
+    let prefixes = ["KITCHEN_", "XDG_", "SSH_"];
+    prefixes.iter().any(|prefix| name.starts_with(prefix))
+        || name.to_lowercase().ends_with("_proxy")
 }

@@ -3,7 +3,7 @@
 //! - [`Project`] runs the `kitchen` command in a temporary [`Directory`].
 //! - [`Fixture`], [`Machine`] and [`Container`] call a plugin directly.
 //! - [`serve`] starts `kitchen serve`, and sends it requests.
-//! - [`needs`] skips a test if this machine lacks a program or an image.
+//! - [`require`] and [`ignore_without`] name the requirements of a test.
 //! - [`stand_ins`] has servers and data that replace real ones.
 //! - [`network_faults`] tests the effects of a back end of network faults.
 //! - [`monitoring`] tests the monitor of a driver.
@@ -11,6 +11,9 @@
 //! - [`releases`] has the files that releases stored.
 //! - [`measure`] and [`memory`] measure time and memory.
 
+// A crate of macros cannot export functions.
+#[path = "../../macros/src/basics.rs"]
+mod basics;
 pub mod chromium;
 mod command;
 mod directory;
@@ -27,10 +30,13 @@ mod requirements;
 pub mod serve;
 pub mod stand_ins;
 
+pub use banquet_test_macros::ignore_without;
 pub use command::{Project, Ran, Running, kitchen_path};
 pub use directory::{Directory, repository};
+pub use environment::isolate;
 pub use plugin::{Container, Fixture, Lines, Machine, answer, identity, merged, run};
 pub use process::{ask_docker, check_command, find_processes, send_signal};
 pub use requirements::{
-    check_images, compose_command, corpus, has_containerd_store, needs, small_guest,
+    check_images, compose_command, corpus, has_containerd_store, is_available, require,
+    require_with, small_guest,
 };

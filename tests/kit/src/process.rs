@@ -22,7 +22,7 @@ pub fn ask_docker(arguments: &[&str]) -> String {
 }
 
 /// Runs a command in the environment that a [`Project`](crate::Project) gives to the kitchen. The error has
-/// the command line and the reason, for the message of a skipped test.
+/// the command line and the reason.
 pub fn check_command(program: &str, arguments: &[&str]) -> Result<(), String> {
     let line = format!("{program} {}", arguments.join(" "));
     let home = Directory::default();

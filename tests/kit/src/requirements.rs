@@ -1,36 +1,50 @@
 //! The requirements that tests can name, and how each one is checked.
 
+use std::fmt::Display;
 use std::path::PathBuf;
 
+use crate::basics;
 use crate::directory::repository;
-use crate::environment::ORDINARY;
-use crate::process::{check_command, is_root};
+use crate::process::check_command;
 use crate::stand_ins::remote_engine;
 
 const NATS_RECIPE: &str = "fixtures/known-failures/unsynced-writes";
 
-/// Whether this machine meets a requirement. If not, the test is reported as skipped with the
-/// reason, or fails if `BANQUET_REQUIRE` names the requirement.
-pub fn needs(need: &str) -> bool {
+/// Fails the test unless this machine meets the requirement. A test that calls it must also have the
+/// attribute `ignore` or [`ignore_without`](crate::ignore_without).
+#[track_caller]
+pub fn require(need: &str) {
+    require_with(need, check_requirement(need));
+}
+
+/// Like [`require`], for a requirement that the test has checked itself.
+#[track_caller]
+pub fn require_with<T>(need: &str, found: Result<T, impl Display>) -> T {
+    // `tests/run` sets it to the `needs` of the suite.
+    if let Ok(allowed) = std::env::var("BANQUET_ALLOW") {
+        assert!(
+            basics::NAMES.contains(&need) || allowed.split(',').any(|name| name == need),
+            "this test needs {need}: mark it with `#[ignore]`, and put it into a suite with that need"
+        );
+    }
+    match found {
+        Ok(value) => value,
+        Err(reason) => panic!("this test needs {need}: {reason}"),
+    }
+}
+
+/// Whether a benchmark can run. If not, it prints the reason, or panics if `BANQUET_REQUIRE` names `need`.
+pub fn is_available(need: &str) -> bool {
     banquet_sdk_testing::requires_with(need, || check_requirement(need)).is_some()
 }
 
 fn check_requirement(need: &str) -> Result<(), String> {
     match need {
-        "sandbox" => check_sandbox(),
-        "user-sandbox" if is_root() => check_user_namespaces(&format!(
-            "setpriv --reuid {ORDINARY} --regid {ORDINARY} --clear-groups"
-        )),
-        "user-sandbox" => check_sandbox(),
-        // Only root mounts what all processes see.
-        "root" if is_root() => check_command("unshare", &["-m", "true"]),
-        "root" => Err("the tests are not run by root".into()),
+        basic if basics::NAMES.contains(&basic) => basics::check(basic).map_err(|error| error.to_string()),
+        "chromium" => crate::chromium::is_there(),
         "xmllint" => check_command("xmllint", &["--version"]),
-        "terminal" => check_command("script", &["--version"]),
         "rake" => check_command("rake", &["--version"]),
         "ruby" => check_command("ruby", &["--version"]),
-        "ordinary-user" => check_command("setpriv", &["--version"])
-            .and_then(|()| check_command("perl", &["-e", "1"])),
         "uidmap" => check_command(
             "sh",
             &["-c", "command -v newuidmap && command -v newgidmap"],
@@ -48,15 +62,6 @@ fn check_requirement(need: &str) -> Result<(), String> {
         "pgrep" => check_command("pgrep", &["--version"]),
         "ps" => check_command("ps", &["-o", "pid="]),
         "strace" => check_command("strace", &["-f", "-c", "-o", "/dev/null", "true"]),
-        // A library of glibc that counts allocations.
-        "memusage" => check_command(
-            "sh",
-            &[
-                "-c",
-                "LD_PRELOAD=libmemusage.so /bin/true 2>&1 | grep -q 'total calls'",
-            ],
-        ),
-        "bash" => check_command("bash", &["--version"]),
         "jq" => check_command("jq", &["--version"]),
         "curl" => check_command("curl", &["--version"]),
         "git" => check_command("git", &["--version"]),
@@ -97,23 +102,6 @@ fn check_requirement(need: &str) -> Result<(), String> {
     }
 }
 
-/// Does not ask the driver, because a fault in the driver must fail its tests instead of skipping them.
-fn check_sandbox() -> Result<(), String> {
-    check_user_namespaces("")?;
-    if is_root() {
-        check_command("unshare", &["--net", "--mount", "true"])?;
-    }
-    Ok(())
-}
-
-/// Creates the namespaces of a sandbox, behind the command `prefix`.
-fn check_user_namespaces(prefix: &str) -> Result<(), String> {
-    let line = format!("{prefix} unshare --map-root-user --net --pid --fork --mount-proc true");
-    let words: Vec<&str> = line.split_whitespace().collect();
-    check_command(words[0], &words[1..])
-        .map_err(|reason| format!("{reason}. `kitchen -C fixtures/hello-db doctor` has the remedy"))
-}
-
 /// Whether Docker has these images of `fixtures/images`.
 pub fn check_images(names: &[&str]) -> Result<(), String> {
     names.iter().try_for_each(|name| {
@@ -124,14 +112,12 @@ pub fn check_images(names: &[&str]) -> Result<(), String> {
 
 /// The folder of public files for the requirement `corpus` or `compose-corpus`, which `BANQUET_CORPUS` or
 /// `BANQUET_COMPOSE_CORPUS` names. The files are not part of the project.
-pub fn corpus(need: &str) -> Option<PathBuf> {
+pub fn corpus(need: &str) -> PathBuf {
     let variable = format!("BANQUET_{}", need.to_uppercase().replace('-', "_"));
-    banquet_sdk_testing::requires_with(need, || {
-        let folder = std::env::var_os(&variable).ok_or(format!("{variable} is not set"))?;
-        let folder = repository().join(folder);
-        assert!(folder.is_dir(), "{variable} does not name a folder");
-        Ok::<_, String>(folder)
-    })
+    let found = std::env::var_os(&variable).ok_or(format!("{variable} is not set"));
+    let folder = repository().join(require_with(need, found));
+    assert!(folder.is_dir(), "{variable} does not name a folder");
+    folder
 }
 
 /// The directory with the images that `fixtures/qemu-cluster/guest/build` has built.

@@ -13,6 +13,7 @@ use banquet_sdk::{
     Links, LoginCommand, Output, PluginInfo, PortStream, Power, Relay, RelayPlace, Result, State,
     Status, Transport, async_trait,
 };
+use banquet_test_kit::ignore_without;
 use tokio::io::AsyncWriteExt;
 
 use crate::support::{Project, open_session};
@@ -266,15 +267,9 @@ async fn wait_follows_its_member_and_its_peer() {
 }
 
 #[cfg(unix)]
+#[ignore_without("bash")]
 #[tokio::test]
 async fn workload_follows_a_member_through_its_forwarded_port() {
-    let has_bash = || {
-        let output = std::process::Command::new("bash").arg("--version").output();
-        output.map(drop).map_err(|error| error.to_string())
-    };
-    if banquet_sdk_testing::requires_with("bash", has_bash).is_none() {
-        return;
-    }
     let workload =
         "{workload: {command: 'bash client {{peers.web.ports.80}}', grace: 2m}, check: set}";
     let first_answer =

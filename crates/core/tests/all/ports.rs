@@ -8,6 +8,7 @@ use banquet_dummy::driver::Dummy;
 use banquet_sdk::{
     Capabilities, Context, Driver, Error, PluginInfo, Result, State, Status, async_trait,
 };
+use banquet_test_kit::ignore_without;
 
 use crate::support::{Project, open_session};
 
@@ -107,15 +108,9 @@ async fn failure_with_an_unreachable_address_is_not_a_verdict() {
     }
 }
 
+#[ignore_without("bash")]
 #[tokio::test]
 async fn broken_engine_is_not_an_outage_of_the_service() {
-    let has_bash = || match std::process::Command::new("bash").arg("--version").output() {
-        Ok(_) => Ok(()),
-        Err(error) => Err(error.to_string()),
-    };
-    if banquet_sdk_testing::requires_with("bash", has_bash).is_none() {
-        return;
-    }
     let step = "{step: run, command: 'bash connect {{peers.web.ports.80}}', expect_failure: true}";
     let script = |root: &Path| {
         std::fs::write(root.join("connect"), "read line < /dev/tcp/${1/://}").unwrap();

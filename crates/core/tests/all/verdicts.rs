@@ -375,6 +375,7 @@ fn verdict_agrees_with_the_simulated_service() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn partial_losses_pass_only_if_they_are_allowed() {
     let expected = [Verdict::Weak, Verdict::Red];
     check_property(&cases_with_partial_loss(), 100, &expected, |case| {
@@ -383,6 +384,7 @@ fn partial_losses_pass_only_if_they_are_allowed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stall_neither_causes_nor_hides_a_failure() {
     let values = (cases(), 1..4000_u64, 1000..5000_u64);
     let expected = [Verdict::Green, Verdict::Red, Verdict::Undecided];
@@ -407,6 +409,7 @@ fn stall_neither_causes_nor_hides_a_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn late_crash_of_a_member_that_nobody_asks_is_never_a_clean_pass() {
     let endings =
         prop::sample::select(&[Ending::Exit(1), Ending::OutOfMemory, Ending::Outside][..]);

@@ -4,8 +4,6 @@ use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use banquet_sdk_testing::requires;
-
 use super::super::{Environment, Refused, evaluate, ruby};
 use super::environment;
 
@@ -41,24 +39,23 @@ enum Made {
 }
 
 #[test]
+#[ignore = "needs ruby"]
 fn templates_are_rendered_as_ruby_renders_them() {
     let found = ruby::find(&Environment::current()).ok_or("there is no `ruby` on the PATH");
-    if !requires("ruby", found.as_ref().map(drop)) {
-        return;
-    }
+    let program = banquet_test_kit::require_with("ruby", found);
     let directory = tempfile::tempdir().unwrap();
     let environment = Environment {
         directory: directory.path().into(),
         ..environment()
     };
-    let (version, theirs) = rubys(&found.unwrap(), &environment);
-    if !["3.1.", "3.2.", "3.3."]
+    let (version, theirs) = rubys(&program, &environment);
+    let is_known = ["3.1.", "3.2.", "3.3."]
         .iter()
-        .any(|known| version.starts_with(known))
-    {
-        eprintln!("skipped: Ruby {version} words and prints some things otherwise than 3.1");
-        return;
-    }
+        .any(|known| version.starts_with(known));
+    assert!(
+        is_known,
+        "this test needs Ruby 3.1 to 3.3: {version} has other messages"
+    );
     let mut differ = Vec::new();
     for (template, theirs) in TEMPLATES.split(BETWEEN).zip(theirs) {
         let ours = ours(template, &environment);

@@ -3,6 +3,7 @@
 use super::{check, text};
 
 #[test]
+#[ignore = "slow"]
 fn endless_templates_end() {
     for template in [
         "<% loop { } %>",
@@ -160,11 +161,10 @@ mod ruby {
     }
 
     #[test]
+    #[ignore = "needs ruby"]
     fn renders_in_earnest_where_it_is_installed() {
-        let find = || crate::ruby::find(&Environment::current()).ok_or("it is not on the PATH");
-        let Some(ruby) = banquet_sdk_testing::requires_with("ruby", find) else {
-            return;
-        };
+        let found = crate::ruby::find(&Environment::current()).ok_or("it is not on the PATH");
+        let ruby = banquet_test_kit::require_with("ruby", found);
         let script = format!("exec {} \"$@\"", ruby.display());
         let template = "<% require 'kitchen-sync' %><% def f(x) = x + 1 %>a: <%= f(1) %> <%= ENV['A'] %>\r\n<% puts 'hi' %>é";
         assert_eq!(

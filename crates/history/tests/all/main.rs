@@ -220,6 +220,7 @@ proptest! {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_thousand_operations_of_ten_processes_are_decided() {
     let mut seed = 1_u64;
     let mut below = |most: u64| {

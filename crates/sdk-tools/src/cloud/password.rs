@@ -102,15 +102,14 @@ mod tests {
         printf 'pa$$wörd' | openssl pkeyutl -encrypt -inkey PEM | openssl base64";
 
     #[tokio::test]
+    #[ignore = "needs ssh-keygen"]
     async fn the_password_is_awaited_and_decrypted() {
         let tools = crate::process::shell(&[], "command -v ssh-keygen && command -v openssl");
         let found = crate::process::capture(tools)
             .await
             .map(drop)
             .map_err(|it| it.message);
-        if !banquet_sdk_testing::requires("ssh-keygen", found) {
-            return;
-        }
+        banquet_test_kit::require_with("ssh-keygen", found);
         let directory = tempfile::tempdir().unwrap();
         let mut command = crate::process::shell(&[], ENCRYPT);
         command.current_dir(&directory);

@@ -2,8 +2,8 @@
 
 use std::process::Command;
 
-use banquet_test_kit::needs;
 use banquet_test_kit::network_faults::{Namespaces, Network, check, scenarios};
+use banquet_test_kit::require;
 
 use super::rules::derive_rules;
 use super::script::render_script;
@@ -21,29 +21,33 @@ fn create_network(prelude: &'static str) -> impl Network {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn nft_loses_and_filters_packets() {
-    if needs("root") && needs("nftables") {
-        // The fallback would hide a table that nft refuses.
-        let mut network = create_network("iptables() { return 1; }");
-        check(&mut network, &scenarios::losses());
-        check(&mut network, &scenarios::filters());
-        check(&mut network, &scenarios::loopback());
-    }
+    require("root");
+    require("nftables");
+    // The fallback would hide a table that nft refuses.
+    let mut network = create_network("iptables() { return 1; }");
+    check(&mut network, &scenarios::losses());
+    check(&mut network, &scenarios::filters());
+    check(&mut network, &scenarios::loopback());
 }
 
 #[test]
+#[ignore = "needs iptables"]
 fn iptables_loses_packets_if_nft_fails() {
-    if needs("root") && needs("iptables") {
-        check(
-            &mut create_network("nft() { return 1; }"),
-            &scenarios::losses(),
-        );
-    }
+    require("root");
+    require("iptables");
+    check(
+        &mut create_network("nft() { return 1; }"),
+        &scenarios::losses(),
+    );
 }
 
 #[test]
+#[ignore = "needs nftables, netem"]
 fn netem_disturbs_packets() {
-    if needs("root") && needs("nftables") && needs("netem") {
-        check(&mut create_network(""), &scenarios::queues());
-    }
+    require("root");
+    require("nftables");
+    require("netem");
+    check(&mut create_network(""), &scenarios::queues());
 }

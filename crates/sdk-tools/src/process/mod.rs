@@ -226,6 +226,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "slow"]
     async fn a_noisy_process_left_behind_holds_nothing() {
         let text = Collect::default();
         let script = "yes >&2 & echo $!";
@@ -252,14 +253,9 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[tokio::test]
+    #[ignore = "needs pgrep"]
     async fn dropping_kills_the_group_and_sessions_below_it() {
-        let found = capture(sh("command -v pgrep"))
-            .await
-            .map(drop)
-            .map_err(|it| it.message);
-        if !banquet_sdk_testing::requires("pgrep", found) {
-            return;
-        }
+        banquet_test_kit::require("pgrep");
         let directory = tempfile::tempdir().unwrap();
         let pids = directory.path().join("pids");
         let script = format!(

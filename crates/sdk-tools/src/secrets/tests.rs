@@ -324,6 +324,7 @@ mod any {
         #![proptest_config(ProptestConfig::with_cases(400))]
 
         #[test]
+        #[ignore = "slow"]
         fn no_secret_comes_through(
             value in "[!-~é]{6,24}",
             how in 0_usize..10,

@@ -11,18 +11,11 @@ use std::time::Duration;
 
 use banquet_ansible::Ansible;
 use banquet_sdk::{Changes, ErrorKind, Provisioner, State};
-use banquet_sdk_testing::{self as conformance, ProvisionerSubject, requires};
+use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
+use banquet_test_kit::require;
 use serde_json::{Value, json};
 
 use bench::Bench;
-
-fn needs_ansible() -> bool {
-    let found = match Command::new("ansible-playbook").arg("--version").output() {
-        Ok(_) => Ok(()),
-        Err(error) => Err(format!("ansible-playbook: {error}")),
-    };
-    requires("ansible", found)
-}
 
 const FILE: &str = "
 - hosts: all
@@ -33,10 +26,9 @@ const FILE: &str = "
 ";
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn both_conform() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     for plugin in [Ansible::playbook(), Ansible::push()] {
         let bench = Bench::new()
             .file("ok.yml", FILE)
@@ -66,10 +58,9 @@ async fn both_conform() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn peers_groups_and_variables_are_known_on_both_sides() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "
@@ -97,10 +88,9 @@ async fn peers_groups_and_variables_are_known_on_both_sides() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn names_stay_text_and_variables_of_the_user_are_templates() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "
@@ -125,10 +115,9 @@ async fn names_stay_text_and_variables_of_the_user_are_templates() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn every_fact_of_a_member_is_in_the_variable_and_in_the_inventory() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "
@@ -167,10 +156,9 @@ async fn every_fact_of_a_member_is_in_the_variable_and_in_the_inventory() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn a_syntax_error_is_reported_in_ansibles_words() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "- hosts: all\n  tasks:\n  - copy: {a: b\n    x\n",
@@ -192,10 +180,9 @@ async fn a_syntax_error_is_reported_in_ansibles_words() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn a_project_that_is_a_role_and_its_requirements_are_found() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new()
         .file(
             "own/tasks/main.yml",
@@ -248,10 +235,9 @@ async fn a_project_that_is_a_role_and_its_requirements_are_found() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn groups_keep_the_users_names() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new()
         .file(
             "site.yml",
@@ -274,10 +260,9 @@ async fn groups_keep_the_users_names() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn a_playbook_without_a_play_for_the_instance_fails() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new()
         .file("site.yml", &FILE.replace("all", "web-servers"))
         .file(
@@ -306,10 +291,9 @@ async fn a_playbook_without_a_play_for_the_instance_fails() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn a_directory_of_roles_may_have_any_name() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new()
         .file(
             "shared/page/tasks/main.yml",
@@ -327,10 +311,9 @@ async fn a_directory_of_roles_may_have_any_name() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn variables_of_the_user_replace_those_of_the_kitchen() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let names = [
         "ANSIBLE_ROLES_PATH",
         "ANSIBLE_CONFIG",
@@ -365,10 +348,9 @@ async fn variables_of_the_user_replace_those_of_the_kitchen() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn a_vault_is_opened_and_its_password_does_not_stay() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new()
         .file("ansible-vault-password", "hush")
         .file("secret.yml", "color: crimson\n")
@@ -402,10 +384,9 @@ async fn a_vault_is_opened_and_its_password_does_not_stay() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn a_second_run_that_changes_something_fails_where_it_is_asked_for() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "- hosts: all\n  gather_facts: false\n  tasks: [{name: again, command: 'true'}]\n",
@@ -424,10 +405,9 @@ async fn a_second_run_that_changes_something_fails_where_it_is_asked_for() {
 }
 
 #[tokio::test]
+#[ignore = "needs ansible"]
 async fn a_play_that_is_given_up_ends() {
-    if !needs_ansible() {
-        return;
-    }
+    require("ansible");
     let bench = Bench::new().file(
         "site.yml",
         "- hosts: all\n  gather_facts: false\n  tasks:\n  - shell: echo $$ > ROOT/pid.new; \

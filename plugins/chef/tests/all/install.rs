@@ -4,8 +4,9 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
-use crate::bench::{Bench, python, stand_in};
+use crate::bench::{Bench, stand_in};
 use banquet_sdk::Result;
+use banquet_test_kit::require;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
@@ -92,10 +93,9 @@ async fn converge(bench: &Bench, name: &str, more: Value) -> Result<()> {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_script_installs_once_or_always_or_a_version() {
-    if !python() {
-        return;
-    }
+    require("python3");
     let bench = Bench::new();
     let server = Server::with(&[("/install.sh", script(&bench))]).await;
     let url = format!("{}/install.sh", server.url);
@@ -146,9 +146,13 @@ async fn a_script_that_is_not_there_is_named() {
     let bench = Bench::new();
     let server = Server::with(&[]).await;
     let url = format!("{}/install.sh?license_id=private", server.url);
-    let error = converge(&bench, "chef_infra", json!({ "install_sh_url": url }))
-        .await
-        .unwrap_err();
+    let error = converge(
+        &bench,
+        "chef_infra",
+        json!({ "install_sh_url": url, "no_proxy": "127.0.0.1" }),
+    )
+    .await
+    .unwrap_err();
     assert_eq!(error.exit_code, Some(40));
     assert!(
         error.message.starts_with("install chef: exit code 40"),
@@ -162,10 +166,9 @@ async fn a_script_that_is_not_there_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_package_must_have_its_checksum() {
-    if !python() {
-        return;
-    }
+    require("python3");
     let bench = Bench::new();
     let server = Server::with(&[
         ("/chef-18.sh", script(&bench)),
@@ -204,10 +207,9 @@ async fn an_installation_that_fails_is_reported_with_its_last_words() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn a_package_without_a_file_name_is_known_by_the_answer_or_its_content() {
-    if !python() {
-        return;
-    }
+    require("python3");
     for (path, first_line) in [("/download", ""), ("/latest", "#!/bin/sh\n")] {
         let bench = Bench::new();
         let server = Server::with(&[(path, format!("{first_line}{}", script(&bench)))]).await;

@@ -3,9 +3,10 @@
 use std::os::unix::fs::PermissionsExt;
 
 use banquet_sdk::{Provisioner, State};
+use banquet_test_kit::require;
 use serde_json::{Value, json};
 
-use crate::bench::{Bench, chef, python, stand_in};
+use crate::bench::{Bench, chef, stand_in};
 
 const RECIPE: &str = "cookbooks/app/recipes/default.rb";
 
@@ -19,10 +20,9 @@ fn copy_client(bench: &Bench, path: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn an_empty_data_bag_exists_until_it_is_removed() {
-    if !python() {
-        return;
-    }
+    require("python3");
     let bench = Bench::new().file(RECIPE, "data_bag('empty')\n");
     let bag = bench.root().join("data_bags/empty");
     std::fs::create_dir_all(&bag).unwrap();
@@ -35,10 +35,9 @@ async fn an_empty_data_bag_exists_until_it_is_removed() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn only_dokken_forgets_a_removed_attribute() {
-    if !python() {
-        return;
-    }
+    require("python3");
     let recipe = "file \"#{node['dir']}/flag\" do\n  content \"#{node['flag']}\"\nend\n";
     for (name, more, expected) in [
         ("dokken", json!({}), ""),
@@ -54,10 +53,9 @@ async fn only_dokken_forgets_a_removed_attribute() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn dokken_uses_the_log_level() {
-    if !python() {
-        return;
-    }
+    require("python3");
     let bench = Bench::new().file(RECIPE, "Chef::Log.info('mark')\n");
     bench.converge("dokken", json!({})).await.unwrap();
     assert!(!bench.said().contains("INFO: mark"));
@@ -67,10 +65,9 @@ async fn dokken_uses_the_log_level() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn the_keys_and_the_gem_of_kitchen_cinc_select_cinc() {
-    if !python() {
-        return;
-    }
+    require("python3");
     let bench = Bench::new();
     copy_client(&bench, "cinc/bin/cinc-client");
     std::fs::remove_dir_all(bench.root().join("opt")).unwrap();
@@ -87,10 +84,9 @@ async fn the_keys_and_the_gem_of_kitchen_cinc_select_cinc() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn the_client_can_be_a_pattern_or_a_command() {
-    if !python() {
-        return;
-    }
+    require("python3");
     let bench = Bench::new();
     copy_client(&bench, "h b/19.10.0/20260202000000/bin/chef-client");
     let older = "h b/19.9.0/20260101000000/bin/chef-client";
@@ -106,10 +102,9 @@ async fn the_client_can_be_a_pattern_or_a_command() {
 }
 
 #[tokio::test]
+#[ignore = "needs python3"]
 async fn nodes_lets_a_later_instance_find_an_earlier_one() {
-    if !python() {
-        return;
-    }
+    require("python3");
     let find = "db = search(:node, 'role:store').first\nraise 'alone' if db.nil?\n\
                 file \"#{node['dir']}/db\" do\n  content \"#{db['ipaddress']}\"\nend\n";
     let bench = Bench::new()

@@ -13,17 +13,15 @@ fn subject() -> Subject {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn driver_conforms() {
-    if !support::docker().await {
-        return;
-    }
+    support::require_docker().await;
     conformance::driver(&subject()).await;
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn transport_conforms() {
-    if !support::docker().await {
-        return;
-    }
+    support::require_docker().await;
     conformance::connection(&subject()).await;
 }

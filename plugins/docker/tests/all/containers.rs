@@ -7,12 +7,9 @@ use banquet_sdk::{Driver, Error, ErrorKind, Exec, ExitStatus, Power, State, Stat
 use bollard::query_parameters::{ListNetworksOptionsBuilder, RemoveContainerOptionsBuilder};
 use serde_json::json;
 
-/// Goes on only where there is an engine.
 macro_rules! project {
     () => {{
-        if !support::docker().await {
-            return;
-        }
+        support::require_docker().await;
         Project::new()
     }};
 }
@@ -40,6 +37,7 @@ async fn create_all(machines: &mut [Machine<'_>]) {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn members_of_a_cluster_resolve_each_others_names_on_one_network() {
     let project = project!();
     let mut members = [
@@ -77,6 +75,7 @@ async fn members_of_a_cluster_resolve_each_others_names_on_one_network() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn options_for_dockers_command_line_hold() {
     let project = project!();
     let mut machine = project.machine(
@@ -108,10 +107,9 @@ async fn options_for_dockers_command_line_hold() {
 
 /// The recipe of the README: what is uploaded at once is still there, and the bus answers.
 #[tokio::test]
+#[ignore = "needs docker-systemd"]
 async fn systemd_is_up_when_its_machine_is_made() {
-    let Some(image) = support::debian("systemd").await else {
-        return;
-    };
+    let image = support::debian("systemd").await;
     let project = Project::new();
     // With cgroup v2, the capability alone does not let systemd write to its cgroup.
     let is_v2 =
@@ -144,6 +142,7 @@ async fn systemd_is_up_when_its_machine_is_made() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_container_that_others_killed_or_removed_is_back_with_the_command_that_is_reported() {
     let project = project!();
     let mut machine = project.machine("web", json!({}));
@@ -168,6 +167,7 @@ async fn a_container_that_others_killed_or_removed_is_back_with_the_command_that
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_later_member_joins_the_network_that_is_there() {
     let project = project!();
     let mut first = [project.member(Some("web"), "db", json!({}))];
@@ -185,6 +185,7 @@ async fn a_later_member_joins_the_network_that_is_there() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_container_of_a_lost_state_is_adopted_in_its_run() {
     let project = project!();
     let mut machine = project.machine("web", json!({}));
@@ -198,6 +199,7 @@ async fn a_container_of_a_lost_state_is_adopted_in_its_run() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_name_in_use_by_another_is_an_error_and_the_other_stays() {
     let project = project!();
     let other = Project::new();
@@ -217,6 +219,7 @@ async fn a_name_in_use_by_another_is_an_error_and_the_other_stays() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_missing_image_says_how_to_get_one() {
     let project = project!();
     let image = format!("localhost:1/missing-{}:1", project.name);
@@ -243,6 +246,7 @@ async fn a_missing_image_says_how_to_get_one() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn the_sections_settings_reach_the_container() {
     let project = project!();
     let mut machine = project.machine(
@@ -274,6 +278,7 @@ async fn the_sections_settings_reach_the_container() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn files_reach_directories_in_memory() {
     let project = project!();
     let mut machine = project.machine("web", json!({"tmpfs": "/fast"}));
@@ -293,6 +298,7 @@ async fn files_reach_directories_in_memory() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn files_reach_images_without_tar() {
     let project = project!();
     let mut machine = project.machine(
@@ -315,6 +321,7 @@ async fn files_reach_images_without_tar() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn commands_run_as_the_user_and_in_the_directory_that_the_transport_names() {
     let project = project!();
     let mut machine = project.machine("web", json!({}));
@@ -335,6 +342,7 @@ async fn commands_run_as_the_user_and_in_the_directory_that_the_transport_names(
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_dropped_command_takes_what_it_started_but_spares_daemons() {
     let project = project!();
     let mut machine = project.machine("web", json!({}));
@@ -361,6 +369,7 @@ async fn a_dropped_command_takes_what_it_started_but_spares_daemons() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_started_container_is_reached_at_its_new_address() {
     let project = project!();
     let mut machine = project.machine("web", json!({}));
@@ -386,6 +395,7 @@ async fn a_started_container_is_reached_at_its_new_address() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_container_that_ends_at_once_is_reported_with_its_last_words() {
     let project = project!();
     let command = "sh -c 'echo no such luck; exit 3'";
@@ -407,6 +417,7 @@ async fn a_container_that_ends_at_once_is_reported_with_its_last_words() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_container_is_saved_as_an_image() {
     let project = project!();
     let mut machine = project.machine("web", json!({}));

@@ -10,12 +10,9 @@ use bollard::models::ContainerConfig;
 use bollard::query_parameters::{CommitContainerOptions, RemoveImageOptions};
 use serde_json::{Value, json};
 
-/// Goes on only where there is an engine.
 macro_rules! project {
     ($dockerfile:expr) => {{
-        if !support::docker().await {
-            return;
-        }
+        support::require_docker().await;
         let project = Project::new();
         write(
             &project,
@@ -76,6 +73,7 @@ async fn create_all(machines: &mut [Machine<'_>]) {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn an_image_is_built_once_for_many_and_removed_on_demand() {
     let project =
         project!("FROM BASE\nARG WHO\nCOPY greeting /greeting\nRUN echo \"$WHO\" >> /greeting\n");
@@ -113,6 +111,7 @@ async fn an_image_is_built_once_for_many_and_removed_on_demand() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn two_kitchens_at_once_build_one_image() {
     let project = project!(RANDOM);
     let mut one = project.machine("a", dockerfile());
@@ -132,6 +131,7 @@ async fn two_kitchens_at_once_build_one_image() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn an_image_that_was_removed_meanwhile_is_built_again() {
     let project = project!(RANDOM);
     let section = json!({"dockerfile": "Dockerfile", "remove_images": true});
@@ -144,6 +144,7 @@ async fn an_image_that_was_removed_meanwhile_is_built_again() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn what_is_not_copied_makes_no_other_image() {
     let project = project!(COPIES);
     write(&project, "greeting", "hello");
@@ -164,6 +165,7 @@ async fn what_is_not_copied_makes_no_other_image() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_superseded_image_is_found_once_nothing_uses_it() {
     let project = project!(COPIES);
     write(&project, "greeting", "hello");
@@ -208,6 +210,7 @@ async fn a_superseded_image_is_found_once_nothing_uses_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn an_image_goes_as_it_was_asked_for_when_it_was_built() {
     let project = project!(RANDOM);
     let section = json!({"dockerfile": "Dockerfile", "remove_images": true});
@@ -234,6 +237,7 @@ impl Output for Watch {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn what_a_killed_build_leaves_behind_is_found_and_removed() {
     let project = project!("FROM BASE\nRUN touch /made\nRUN echo under''way; sleep 3600\n");
     let mut machine = project.machine("a", dockerfile());
@@ -279,6 +283,7 @@ impl Output for Remover {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn an_image_that_goes_while_a_container_is_to_be_made_is_built_again() {
     let project = project!(RANDOM);
     let mut machine = project.machine("a", dockerfile());
@@ -293,6 +298,7 @@ async fn an_image_that_goes_while_a_container_is_to_be_made_is_built_again() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn the_stages_of_an_image_go_with_it() {
     let project = project!(
         "FROM BASE AS made\nRUN cat /proc/sys/kernel/random/uuid > /id\nFROM BASE\nCOPY --from=made /id /id\n"
@@ -314,6 +320,7 @@ async fn the_stages_of_an_image_go_with_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn what_others_make_from_an_image_is_theirs() {
     let project = project!(RANDOM);
     let section = json!({"dockerfile": "Dockerfile", "remove_images": true});

@@ -6,10 +6,10 @@ use banquet_docker::Docker;
 use banquet_sdk::monitor::{Effort, Ending, Endpoint, Protocol, Reading};
 use banquet_sdk::{Power, Status};
 use banquet_test_kit::monitoring::{Monitored, Scenarios, list_flows};
-use banquet_test_kit::{check_command, needs};
+use banquet_test_kit::{check_command, require};
 use serde_json::{Value, json};
 
-use crate::support::{Project, docker, engine};
+use crate::support::{Project, engine, require_docker};
 
 /// A main process that runs what is written to the pipe `/order`.
 const OBEDIENT: &str = "sh -c 'trap : HUP; mkfifo /order; eval \"$(cat /order)\"'";
@@ -37,10 +37,9 @@ async fn read_until(member: &mut Monitored<'_, Docker>, is_done: fn(&Reading) ->
 }
 
 #[tokio::test]
+#[ignore = "needs docker-debian"]
 async fn packets_and_listeners_are_measured() {
-    if !needs("docker-debian") {
-        return;
-    }
+    require("docker-debian");
     let project = Project::new();
     let create = |suite| {
         let section = json!({"image": "banquet/debian:1"});
@@ -59,11 +58,11 @@ async fn packets_and_listeners_are_measured() {
     pair.destroy().await;
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn low_effort_finds_listeners_without_a_helper() {
-    if !cfg!(target_os = "linux") || !docker().await {
-        return;
-    }
+    require_docker().await;
     let project = Project::new();
     let mut member = create(&project, json!({})).await;
     member.machine.says("httpd -p 127.0.0.1:8080").await;
@@ -80,13 +79,14 @@ async fn low_effort_finds_listeners_without_a_helper() {
 const CONFINED: &str = "BANQUET_TEST_CONFINED";
 
 #[test]
+#[ignore = "needs docker-debian"]
 fn measuring_needs_neither_root_nor_a_route() {
-    if !needs("docker-debian") || !needs("sandbox") {
-        return;
-    }
+    require("docker-debian");
+    require("sandbox");
     let output = std::process::Command::new("unshare")
         .args(["--map-root-user", "--net"])
         .arg(std::env::current_exe().unwrap())
+        .arg("--include-ignored")
         .args(["monitor::packets_and", "monitor::low_effort"])
         .env(CONFINED, "1")
         .output()
@@ -96,10 +96,9 @@ fn measuring_needs_neither_root_nor_a_route() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_crash_differs_from_a_kill_and_a_removal() {
-    if !docker().await {
-        return;
-    }
+    require_docker().await;
     let project = Project::new();
     let mut member = create(&project, json!({"run_command": OBEDIENT, "memory": "16m"})).await;
     let id = member.machine.container();
@@ -134,10 +133,9 @@ async fn a_crash_differs_from_a_kill_and_a_removal() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn a_restart_policy_does_not_hide_the_exit_code() {
-    if !docker().await {
-        return;
-    }
+    require_docker().await;
     let project = Project::new();
     let mut member = create(&project, json!({"run_command": OBEDIENT})).await;
     let id = member.machine.container();
@@ -154,10 +152,9 @@ async fn a_restart_policy_does_not_hide_the_exit_code() {
 }
 
 #[tokio::test]
+#[ignore = "needs docker"]
 async fn the_network_of_another_container_is_left_alone() {
-    if !docker().await {
-        return;
-    }
+    require_docker().await;
     let project = Project::new();
     let mut owner = create(&project, json!({})).await.machine;
     let section = json!({"network_mode": format!("container:{}", owner.container())});

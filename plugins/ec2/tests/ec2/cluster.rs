@@ -6,8 +6,9 @@ use serde_json::json;
 use crate::support::{Project, cloud};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn members_share_a_group_that_lets_them_talk_until_the_last_one_went() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let values = json!({"security_group_cidr_ip": ["203.0.113.0/24", "2001:db8::/32"]});
     let mut db = project.member(Some("pair-debian-12"), "db", values.clone());
@@ -62,8 +63,9 @@ async fn members_share_a_group_that_lets_them_talk_until_the_last_one_went() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_member_that_is_made_in_a_later_run_joins_the_others_group() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut db = project.member(Some("pair"), "db", json!({}));
     let mut web = project.member(Some("pair"), "web", json!({}));
@@ -78,8 +80,9 @@ async fn a_member_that_is_made_in_a_later_run_joins_the_others_group() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn groups_and_keys_of_the_users_own_are_used_and_stay() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let client = cloud.client();
     let name = format!("own-{}", project.name);

@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 use crate::support::{DEBIAN, cloud, driver, over_ssh};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn the_driver_holds_to_the_contract() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let subject = Subject::new(driver(), Ssh::default())
         .driver_settings(cloud.settings(json!({"image_id": DEBIAN})))
         .transport_settings(Value::Object(over_ssh().values));

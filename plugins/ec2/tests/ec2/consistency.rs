@@ -7,8 +7,9 @@ use serde_json::json;
 use crate::support::{Project, cloud};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_launch_waits_for_the_temporary_group_and_key_pair() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({"instance_type": "finds.late"}));
     web.create().await.unwrap();
@@ -18,8 +19,9 @@ async fn a_launch_waits_for_the_temporary_group_and_key_pair() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_temporary_group_that_never_appears_is_not_blamed_on_the_configuration() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({"instance_type": "finds.nothing", "retryable_tries": 5}));
     let error = web.create().await.unwrap_err();

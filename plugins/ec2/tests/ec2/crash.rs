@@ -27,8 +27,9 @@ async fn cut_off(web: &mut Machine<'_>) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn destroy_finds_the_machine_that_nobody_heard_of() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({"instance_type": "never.answers"}));
     cut_off(&mut web).await;
@@ -39,8 +40,9 @@ async fn destroy_finds_the_machine_that_nobody_heard_of() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn destroy_waits_for_a_machine_that_cannot_be_removed_yet() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({"instance_type": "known.late"}));
     cut_off(&mut web).await;
@@ -49,8 +51,9 @@ async fn destroy_waits_for_a_machine_that_cannot_be_removed_yet() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn so_it_does_without_the_state() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({"instance_type": "never.answers"}));
     cut_off(&mut web).await;
@@ -60,8 +63,9 @@ async fn so_it_does_without_the_state() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn create_takes_it_and_makes_no_second_one() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({"instance_type": "never.answers"}));
     let id = cut_off(&mut web).await;
@@ -74,8 +78,9 @@ async fn create_takes_it_and_makes_no_second_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_machine_without_our_tags_is_never_touched() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let others = Project::new(cloud);
     let mut theirs = others.machine(json!({}));

@@ -71,8 +71,9 @@ async fn refused(machine: &mut Machine<'_>) -> Error {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn each_refusal_says_what_why_and_what_to_do() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let (config, machine) = (ErrorKind::Config, ErrorKind::Machine);
     let full = cloud.fact("full");
@@ -166,8 +167,9 @@ async fn each_refusal_says_what_why_and_what_to_do() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_platform_that_nobody_knows_needs_an_image() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({}));
     web.cx.identity.platform = "solaris-11".into();
@@ -177,8 +179,9 @@ async fn a_platform_that_nobody_knows_needs_an_image() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn too_many_requests_are_made_again_later_and_at_last_given_up() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({"instance_type": "throttled.twice"}));
     web.create().await.unwrap();
@@ -190,8 +193,9 @@ async fn too_many_requests_are_made_again_later_and_at_last_given_up() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_machine_that_dies_while_it_starts_reports_why() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({"instance_type": "dies.early"}));
     let error = web.create().await.unwrap_err();
@@ -210,8 +214,9 @@ async fn a_machine_that_dies_while_it_starts_reports_why() {
 }
 
 #[tokio::test]
+#[ignore = "needs moto"]
 async fn nobody_at_the_other_end() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = free.local_addr().unwrap().port();
@@ -230,8 +235,9 @@ async fn nobody_at_the_other_end() {
 }
 
 #[tokio::test]
+#[ignore = "needs moto"]
 async fn all_is_well() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let web = project.machine(json!({}));
     assert_eq!(project.driver.doctor(&web.cx).await.unwrap(), []);

@@ -5,7 +5,7 @@ use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 
 use aws_sdk_ec2::types::{Filter, Instance};
-use banquet_sdk_testing::{requires, unique};
+use banquet_sdk_testing::unique;
 
 use crate::support::{Cloud, cloud};
 
@@ -19,8 +19,8 @@ struct Kitchen {
     path: String,
 }
 
-fn kitchen(more: &str) -> Option<Kitchen> {
-    let cloud = cloud()?;
+fn kitchen(more: &str) -> Kitchen {
+    let cloud = cloud();
     let here = Path::new(DRIVER).parent().expect("a directory");
     let path = std::env::var("PATH").unwrap_or_default();
     let path = format!("{}:{path}", here.display());
@@ -37,9 +37,7 @@ fn kitchen(more: &str) -> Option<Kitchen> {
             Err(format!("another kitchen is on the PATH: {text}"))
         }
     });
-    if !requires("kitchen", found) {
-        return None;
-    }
+    banquet_test_kit::require_with("kitchen", found);
     let root = tempfile::tempdir().unwrap();
     let fixtures = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../fixtures");
     for name in ["ec2-cluster", "ssh-cluster"] {
@@ -55,12 +53,12 @@ fn kitchen(more: &str) -> Option<Kitchen> {
          consistency_wait: 2\n{more}\ntransport:\n  connection_retry_sleep: 0.1\n"
     );
     std::fs::write(root.path().join("ec2-cluster/kitchen.local.yml"), local).unwrap();
-    Some(Kitchen {
+    Kitchen {
         cloud,
         root,
         tag,
         path,
-    })
+    }
 }
 
 impl Kitchen {
@@ -140,8 +138,9 @@ impl Kitchen {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kitchen, moto"]
 async fn a_cluster_is_created_converged_rebooted_verified_and_destroyed() {
-    let Some(kitchen) = kitchen("") else { return };
+    let kitchen = kitchen("");
     let result = kitchen.run("test --gate");
     assert!(
         result.contains("asking for a spot machine of type t3.micro"),
@@ -154,10 +153,9 @@ async fn a_cluster_is_created_converged_rebooted_verified_and_destroyed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kitchen, moto"]
 async fn destroy_finds_what_a_killed_kitchen_never_heard_of() {
-    let Some(kitchen) = kitchen("  instance_type: never.answers") else {
-        return;
-    };
+    let kitchen = kitchen("  instance_type: never.answers");
     let project = kitchen.killed_in_create().await;
     kitchen.run("destroy");
     assert_eq!(kitchen.machines().await.len(), 0);
@@ -165,10 +163,9 @@ async fn destroy_finds_what_a_killed_kitchen_never_heard_of() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kitchen, moto"]
 async fn gc_finds_what_is_left_where_all_else_is_lost() {
-    let Some(kitchen) = kitchen("  instance_type: never.answers") else {
-        return;
-    };
+    let kitchen = kitchen("  instance_type: never.answers");
     let project = kitchen.killed_in_create().await;
     std::fs::remove_dir_all(kitchen.project().join(".kitchen")).unwrap();
     let listed = kitchen.run("gc");
@@ -185,8 +182,9 @@ async fn gc_finds_what_is_left_where_all_else_is_lost() {
 }
 
 #[tokio::test]
+#[ignore = "needs kitchen, moto"]
 async fn a_snapshot_is_an_image_that_outlives_its_machines() {
-    let Some(kitchen) = kitchen("") else { return };
+    let kitchen = kitchen("");
     for arguments in [
         "create",
         "exec -c echo>kept",

@@ -6,8 +6,9 @@ use serde_json::json;
 use crate::support::{DEBIAN, Project, cloud};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_platforms_name_finds_its_owners_newest_image_and_the_user_may_log_in() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({"tags": {"team": "a"}}));
     web.create().await.unwrap();
@@ -34,8 +35,9 @@ async fn a_platforms_name_finds_its_owners_newest_image_and_the_user_may_log_in(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn current_images_of_fedora_and_freebsd_are_found() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     for (platform, image) in [
         ("fedora-39", "ami-000000000fedora39"),
@@ -58,8 +60,9 @@ fn no_files(directory: &std::path::Path) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn the_transports_own_user_stays_and_user_data_runs() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     std::fs::write(
         project.root.path().join("boot.sh"),
@@ -92,8 +95,9 @@ async fn the_transports_own_user_stays_and_user_data_runs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_spot_machine_is_one_and_there_is_a_way_out_where_there_is_none() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut spot = project.member(
         None,
@@ -124,8 +128,9 @@ async fn a_spot_machine_is_one_and_there_is_a_way_out_where_there_is_none() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_full_subnet_is_passed_over() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let (full, roomy) = (cloud.fact("full"), cloud.fact("roomy"));
     let by_id = json!({"subnet_id": [full, roomy]});
@@ -142,8 +147,9 @@ async fn a_full_subnet_is_passed_over() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs moto"]
 async fn a_machine_that_was_switched_off_is_switched_on_by_create() {
-    let Some(cloud) = cloud() else { return };
+    let cloud = cloud();
     let project = Project::new(cloud);
     let mut web = project.machine(json!({}));
     web.create().await.unwrap();

@@ -13,7 +13,7 @@ use banquet_sdk::{
     Context, Driver, Exec, Identity, Line, Output, Peers, Result, Section, State, Status,
     Transport, async_trait,
 };
-use banquet_sdk_testing::{Recorder, requires, settings, unique};
+use banquet_sdk_testing::{Recorder, settings, unique};
 use banquet_sdk_tools::process::Collect;
 use banquet_ssh::Ssh;
 use serde_json::{Value, json};
@@ -28,13 +28,11 @@ pub struct Cloud {
     facts: Value,
 }
 
-/// The cloud of this process; none where what it needs is missing.
-pub fn cloud() -> Option<&'static Cloud> {
+/// The cloud of this process.
+pub fn cloud() -> &'static Cloud {
     static CLOUD: OnceLock<Result<Cloud, String>> = OnceLock::new();
     let found = CLOUD.get_or_init(Cloud::start);
-    let found = found.as_ref().map_err(Clone::clone);
-    let here = found.as_ref().map(|_| ()).map_err(Clone::clone);
-    requires("moto", here).then(|| found.expect("a cloud"))
+    banquet_test_kit::require_with("moto", found.as_ref())
 }
 
 impl Cloud {

@@ -41,6 +41,7 @@ async fn driver_conforms() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn transport_conforms() {
     support::transport_conforms(subject()).await;
 }

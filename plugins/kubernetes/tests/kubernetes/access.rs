@@ -5,8 +5,9 @@ use serde_json::json;
 use crate::support::{Project, block, kitchen, shared, until};
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_missing_or_wrong_kubeconfig_is_explained() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let mut project = Project::new(kubernetes);
     project.user("expired", &json!({"token": "an.old.token"}));
     project.write("broken", "users:\n- user: {token: secret-of-the-user\n");
@@ -36,8 +37,9 @@ fn a_missing_or_wrong_kubeconfig_is_explained() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_credential_plugin_logs_in() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes).with("kubeconfig: cloud");
     project.apply(&block("plugins/kubernetes/README.md", "apiVersion: v1"));
     let version = "client.authentication.k8s.io/v1";
@@ -57,8 +59,9 @@ fn a_credential_plugin_logs_in() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn destroy_goes_where_create_went() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes).with("");
     project.sh("kitchen create");
     let elsewhere = "kubectl config set-cluster other --server https://127.0.0.1:1; \
@@ -70,8 +73,9 @@ fn destroy_goes_where_create_went() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn login_opens_a_terminal() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes).with("");
     project.sh("kitchen create; mkfifo keys");
     let typing = "script -qec 'kitchen login' /dev/null 0<>keys & \
@@ -81,8 +85,9 @@ fn login_opens_a_terminal() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_server_that_answers_429_is_asked_again() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes).with("kubeconfig: limited, answer_timeout: 4");
     let name = project.namespace.clone();
     project.apply(&block("plugins/kubernetes/README.md", "apiVersion: v1"));
@@ -122,8 +127,9 @@ fn a_server_that_answers_429_is_asked_again() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn the_job_of_the_page_gates_a_release() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes)
         .with("")
         .steps("converge db, verify db, {step: exec web, command: ping -c 1 db}");

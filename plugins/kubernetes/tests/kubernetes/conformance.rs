@@ -14,15 +14,17 @@ fn subject(project: &Project) -> Subject {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kubernetes, kitchen"]
 async fn the_driver_holds_to_the_contract() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes);
     banquet_sdk_testing::driver(&subject(&project)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kubernetes, kitchen"]
 async fn the_transport_holds_to_the_contract() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes);
     let subject = subject(&project).listen(7777, "nc -ll -p 7777 -e cat");
     banquet_sdk_testing::connection(&subject).await;

@@ -5,8 +5,9 @@ use crate::support::{Project, block, repository, shared};
 const DEBIAN: &str = "image: 'banquet/debian-pod:1'";
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn the_fixture_passes_across_two_nodes() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes);
     let fixtures = repository().join("fixtures");
     project.sh(&format!(
@@ -21,8 +22,9 @@ fn the_fixture_passes_across_two_nodes() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn the_example_of_the_page_passes() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes).with(&format!("{DEBIAN}, namespace: null"));
     project.write(
         "kitchen.yml",
@@ -35,8 +37,9 @@ fn the_example_of_the_page_passes() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_member_without_power_is_silent_and_comes_back_with_its_disk() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let serves = "{step: wait web, command: nc -z -w 2 db 80}";
     let steps = format!(
         "{serves}, kill db, {{step: exec web, command: 'nc -zv -w 1 db 80 2>&1 | grep timed'}}, \
@@ -51,8 +54,9 @@ fn a_member_without_power_is_silent_and_comes_back_with_its_disk() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_pause_freezes_the_processes_and_a_stop_lets_them_end() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let inside = |command| {
         format!(
             "{{step: run, command: 'kubectl exec $(kubectl get pods -o name | grep /db-) -- {command}'}}"
@@ -71,8 +75,9 @@ fn a_pause_freezes_the_processes_and_a_stop_lets_them_end() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_command_that_a_stop_ends_is_no_failed_test() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let steps = "{concurrent: [{step: exec db, command: 'touch /up; sleep 999'}, \
         {steps: [{step: wait db, file: /up}, stop db]}]}";
     let stubborn = "run_command: 'trap \"sleep 3\" TERM; sleep 999 & wait'";
@@ -81,8 +86,9 @@ fn a_command_that_a_stop_ends_is_no_failed_test() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn with_a_claim_a_power_cut_deletes_the_pod_and_keeps_the_data() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes);
     let (name, disk) = (project.namespace.clone(), project.path("disk"));
     for number in 1..=2 {
@@ -105,8 +111,9 @@ fn with_a_claim_a_power_cut_deletes_the_pod_and_keeps_the_data() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn systemd_boots() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let steps = "{step: exec db, command: 'systemd-run -u nap sleep 999'}, pause db, resume db, \
         {step: exec db, command: systemctl is-active nap}";
     let driver = format!("{DEBIAN}, run_command: /sbin/init, cap_add: SYS_ADMIN");
@@ -117,8 +124,9 @@ fn systemd_boots() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn what_a_pod_cannot_do_is_refused_before_it_is_created() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let mut project = Project::new(kubernetes);
     for (driver, step, reason) in [
         ("", "partition db | web", "cap_add: NET_ADMIN"),
@@ -141,8 +149,9 @@ fn what_a_pod_cannot_do_is_refused_before_it_is_created() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_command_that_dies_with_its_pod_is_no_expected_failure() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let step = "{step: exec db, command: 'touch /tmp/began; sleep 999', expect_failure: true}";
     let evict = r#"echo "{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"$pod\"}}" |
         kubectl create --raw /api/v1/namespaces/$namespace/pods/$pod/eviction -f -"#;

@@ -2,11 +2,12 @@
 
 use banquet_chaos::{Driver, Kind, Plan};
 
-use crate::support::{Project, can_run, kitchen, shared};
+use crate::support::{Project, kitchen, require_tools, shared};
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn gc_finds_the_pod_of_a_lost_state_and_spares_look_alikes() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes).with("");
     project.sh("kitchen create");
     let labels = project.sh("kubectl get pods -o 'jsonpath={.items[0].metadata.labels}'");
@@ -23,8 +24,9 @@ fn gc_finds_the_pod_of_a_lost_state_and_spares_look_alikes() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_cluster_can_have_a_namespace_of_its_own() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes).with("create_namespace: true");
     let project = project.steps("converge db, {step: exec web, command: ping -c 1 db}");
     let namespace =
@@ -45,10 +47,9 @@ fn a_cluster_can_have_a_namespace_of_its_own() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn kills_leave_nothing() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let directory = tempfile::tempdir().unwrap();
     let plan = Plan {
         kitchen: kitchen(),

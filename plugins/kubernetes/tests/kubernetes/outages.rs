@@ -2,13 +2,12 @@
 
 use banquet_chaos::Kubernetes;
 
-use crate::support::{Project, can_run, kitchen, until};
+use crate::support::{Project, kitchen, require_tools, until};
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn the_api_server_restarts_and_a_node_dies() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let variables = [("IMAGES", "busybox"), ("GRACE", "40s")];
     let mut kubernetes = Kubernetes::start(&kitchen(), &variables).unwrap();
     a_run_outlives_a_restart(&mut kubernetes);

@@ -11,8 +11,9 @@ fn fails(project: &Project, texts: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn the_api_server_refuses_wrong_settings() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let long = format!("labels: {{team: {}}}", "x".repeat(64));
     let cases = [
         (
@@ -35,8 +36,9 @@ fn the_api_server_refuses_wrong_settings() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn the_namespace_refuses_the_pod() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let held = "kubectl create configmap held; kubectl patch configmap held -p '{\"metadata\": {\"finalizers\": [\"a.b/c\"]}}'; \
         kubectl delete namespace $namespace --wait=false; \
         while kubectl create configmap late --dry-run=server; do :; done";
@@ -59,8 +61,9 @@ fn the_namespace_refuses_the_pod() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_problem_that_is_final_is_not_waited_for() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let own = |keys| format!("pod_template: {{spec: {{containers: [{{name: default, {keys}}}]}}}}");
     let secret = own("envFrom: [{secretRef: {name: absent}}]");
     // systemd's wait shows the end of a container that has already been seen running.
@@ -88,8 +91,9 @@ fn a_problem_that_is_final_is_not_waited_for() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_problem_that_can_pass_is_waited_for() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let cases = [
         (
             "node_selector: {disk: none}",
@@ -114,8 +118,9 @@ fn a_problem_that_can_pass_is_waited_for() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_harmless_warning_does_not_end_a_slow_start() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     // The nodes of the tests warn of each pod that they have no name server.
     let slow =
         format!("initContainers: [{{name: slow, image: '{BUSYBOX}', command: [sleep, '16']}}]");
@@ -126,8 +131,9 @@ fn a_harmless_warning_does_not_end_a_slow_start() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_container_that_runs_out_of_memory_is_named() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let hog = "command: [sh, -c, 'until [ -e /tmp/go ]; do sleep 0.1; done; exec tail /dev/zero']";
     let driver = format!(
         "resources: {{limits: {{memory: 32Mi}}}}, pod_template: {{spec: {{containers: [{{name: default, {hog}}}]}}}}"
@@ -140,8 +146,9 @@ fn a_container_that_runs_out_of_memory_is_named() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn a_second_create_uses_the_corrected_settings() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes).with("image: 'No Name'");
     project
         .start("kitchen create")

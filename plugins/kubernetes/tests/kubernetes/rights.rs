@@ -16,7 +16,7 @@ fn manifests() -> Vec<Value> {
 
 /// A project whose user has these manifests' rights.
 fn project(manifests: &[Value]) -> Project {
-    let project = Project::new(shared().unwrap()).with(DRIVER);
+    let project = Project::new(shared()).with(DRIVER);
     project.apply(&json!({"apiVersion": "v1", "kind": "List", "items": manifests}).to_string());
     project.user(
         "limited",
@@ -55,10 +55,8 @@ fn works(project: Project, resource: &str) -> bool {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn the_role_is_enough() {
-    if shared().is_none() {
-        return;
-    }
     each(["pods", "pods/log", "events"], |resource| {
         let project = project(&manifests());
         project.sh("kitchen doctor");
@@ -67,10 +65,8 @@ fn the_role_is_enough() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn each_right_is_needed_and_doctor_names_it() {
-    if shared().is_none() {
-        return;
-    }
     let all = manifests();
     let rules = all[1]["rules"].as_array().unwrap().iter().enumerate();
     let rights = rules.flat_map(|(at, rule)| {

@@ -3,11 +3,12 @@
 use banquet_chaos::Kubernetes;
 
 use crate::deployment::{Deployment, Replica};
-use crate::support::{Project, can_run, kitchen, shared, until};
+use crate::support::{Project, kitchen, require_tools, shared, until};
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn the_deployment_tests_pods_and_keeps_its_runs_after_a_restart() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = Project::new(kubernetes)
         .with("")
         .steps("create db, {step: exec web, command: ping -c 1 db}");
@@ -74,8 +75,9 @@ impl Backlog {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn no_queued_run_is_lost_when_the_active_pod_is_deleted() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = blocking_project(kubernetes, "{name: kubernetes, image: 'banquet/busybox:1'}");
     let deployment = Deployment::with_standby(&project);
     for options in ["", "--force --grace-period 0"] {
@@ -98,8 +100,9 @@ fn no_queued_run_is_lost_when_the_active_pod_is_deleted() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn standby_waits_for_the_runs_of_a_frozen_server() {
-    let Some(kubernetes) = shared() else { return };
+    let kubernetes = shared();
     let project = blocking_project(kubernetes, "dummy");
     let deployment = Deployment::with_standby(&project);
     let backlog = Backlog::start(&project, &deployment);
@@ -113,10 +116,9 @@ fn standby_waits_for_the_runs_of_a_frozen_server() {
 }
 
 #[test]
+#[ignore = "needs kubernetes, kitchen"]
 fn queue_survives_the_loss_of_the_api_server_and_of_a_node() {
-    if !can_run() {
-        return;
-    }
+    require_tools();
     let mut kubernetes = Kubernetes::start(&kitchen(), &[]).unwrap();
     let project = blocking_project(&kubernetes, "dummy");
     let deployment = Deployment::with_standby(&project);

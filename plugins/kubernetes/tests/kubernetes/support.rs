@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use banquet_chaos::Kubernetes;
-use banquet_sdk_testing::{requires, unique};
+use banquet_sdk_testing::unique;
 use banquet_test_kit::Directory;
 pub use banquet_test_kit::repository;
 
@@ -17,19 +17,21 @@ pub fn kitchen() -> PathBuf {
     Path::new(env!("CARGO_BIN_EXE_kitchen-driver-kubernetes")).with_file_name("kitchen")
 }
 
-pub fn can_run() -> bool {
+pub fn require_tools() {
     let built = kitchen()
         .metadata()
         .map(drop)
         .map_err(|_| "run `cargo build` first");
-    requires("kubernetes", Kubernetes::is_installed()) && requires("kitchen", built)
+    banquet_test_kit::require_with("kubernetes", Kubernetes::is_installed());
+    banquet_test_kit::require_with("kitchen", built);
 }
 
 /// The Kubernetes that all tests share which do not break it.
-pub fn shared() -> Option<&'static Kubernetes> {
+pub fn shared() -> &'static Kubernetes {
     static SHARED: OnceLock<Result<Kubernetes, String>> = OnceLock::new();
-    let started = can_run().then(|| SHARED.get_or_init(|| Kubernetes::shared(&kitchen())));
-    started.map(|it| it.as_ref().unwrap())
+    require_tools();
+    let started = SHARED.get_or_init(|| Kubernetes::shared(&kitchen()));
+    started.as_ref().unwrap()
 }
 
 /// The first block of a page that begins with this line.

@@ -3,15 +3,15 @@
 use std::time::{Duration, Instant};
 
 use banquet_sdk::{Driver, Power};
+use banquet_test_kit::ignore_without;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::support::{Machine, create_all, destroy_all, gone, peers, project};
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn members_reach_each_other_by_name_and_nothing_else_does() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let driver = &project.driver;
     let mut members = ["db", "web1", "web2"].map(|suite| project.machine(Some("shop"), suite));
     for member in &mut members {
@@ -107,11 +107,11 @@ async fn members_reach_each_other_by_name_and_nothing_else_does() {
     );
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn two_clusters_of_one_name_do_not_touch() {
-    let (Some(first), Some(second)) = (project().await, project().await) else {
-        return;
-    };
+    let first = project().await;
+    let second = project().await;
     let mut ours = [first.machine(Some("shop"), "db")];
     let mut theirs = [second.machine(Some("shop"), "db")];
     create_all(&first.driver, &mut ours).await;
@@ -125,11 +125,10 @@ async fn two_clusters_of_one_name_do_not_touch() {
     gone(&second).await;
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn a_destroyed_member_leaves_the_others_and_can_come_back() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let driver = &project.driver;
     let mut members = ["db", "web"].map(|suite| project.machine(Some("shop"), suite));
     create_all(driver, &mut members).await;
@@ -154,15 +153,12 @@ async fn a_destroyed_member_leaves_the_others_and_can_come_back() {
 }
 
 #[tokio::test]
+#[ignore = "needs route"]
 async fn a_way_out_for_those_who_want_one() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     // The workstation's own address in its network: reached by those alone whose settings name it.
     let route = std::net::UdpSocket::bind("0.0.0.0:0").unwrap();
-    if !banquet_sdk_testing::requires("route", route.connect("198.51.100.1:9")) {
-        return;
-    }
+    banquet_test_kit::require_with("route", route.connect("198.51.100.1:9"));
     let own = route.local_addr().unwrap().ip();
     let server = tokio::net::TcpListener::bind((own, 0)).await.unwrap();
     let port = server.local_addr().unwrap().port();
@@ -275,14 +271,12 @@ impl Drop for Beyond {
 }
 
 #[tokio::test]
+#[ignore = "needs ip"]
 async fn the_world_is_reached_but_not_the_workstation_at_the_same_cable() {
     let ip = std::process::Command::new("ip").arg("-V").output();
-    if !rustix::process::geteuid().is_root() || !banquet_sdk_testing::requires("ip", ip.map(drop)) {
-        return;
-    }
-    let Some(project) = project().await else {
-        return;
-    };
+    banquet_test_kit::require_with("ip", ip);
+    banquet_test_kit::require("root");
+    let project = project().await;
     let beyond = Beyond::new();
     let mut server = beyond.serve();
     let here = std::net::TcpListener::bind((Beyond::HERE, 7071)).unwrap();

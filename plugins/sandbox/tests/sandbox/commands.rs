@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 
 use banquet_sdk::{Connection, Driver, Exec, Transport};
 use banquet_sdk_tools::process::Collect;
+use banquet_test_kit::ignore_without;
 
 use crate::support::{gone, project};
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn output_and_exit_codes_come_as_they_are() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut machine = project.machine(None, "web");
     project
         .driver
@@ -49,11 +49,10 @@ async fn output_and_exit_codes_come_as_they_are() {
         .unwrap();
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn what_a_command_leaves_behind_lives_on_and_does_not_hold_it() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut machine = project.machine(None, "web");
     project
         .driver
@@ -81,11 +80,10 @@ async fn what_a_command_leaves_behind_lives_on_and_does_not_hold_it() {
     gone(&project).await;
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn a_dropped_command_ends_with_all_its_children() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut machine = project.machine(None, "web");
     project
         .driver
@@ -127,11 +125,10 @@ impl Quiet for Box<dyn Connection> {
     }
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn files_travel_both_ways_with_their_modes() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut machine = project.machine(None, "web");
     project
         .driver
@@ -182,11 +179,10 @@ async fn files_travel_both_ways_with_their_modes() {
         .unwrap();
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn a_login_is_a_shell_on_the_instance() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut machine = project.machine(None, "web");
     project
         .driver

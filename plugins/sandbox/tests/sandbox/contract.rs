@@ -2,6 +2,7 @@
 
 use banquet_sandbox::{SandboxDriver, SandboxTransport};
 use banquet_sdk_testing::{self as conformance, Subject};
+use banquet_test_kit::ignore_without;
 
 use crate::support::{self, project};
 
@@ -15,16 +16,16 @@ fn subject() -> Subject {
     .listen(7007, server)
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn the_driver_keeps_the_contract() {
-    if project().await.is_some() {
-        conformance::driver(&subject()).await;
-    }
+    project().await;
+    conformance::driver(&subject()).await;
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn the_transport_keeps_the_contract() {
-    if project().await.is_some() {
-        conformance::connection(&subject()).await;
-    }
+    project().await;
+    conformance::connection(&subject()).await;
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use banquet_sdk::{Driver, Result, State, StateStore};
+use banquet_test_kit::ignore_without;
 use serde_json::{Map, Value};
 
 use crate::support::{Machine, Project, create_all, destroy_all, gone, project};
@@ -50,11 +51,10 @@ async fn make() {
     std::future::pending::<()>().await;
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn nothing_is_left_after_a_kill_at_any_moment() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let place = &project.root;
     for millis in [0, 1, 2, 3, 4, 5, 7, 9, 12, 15, 20, 25, 30, 40, 60] {
         let mut kitchen = Command::new(std::env::current_exe().unwrap())
@@ -82,11 +82,10 @@ async fn nothing_is_left_after_a_kill_at_any_moment() {
     }
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn a_lost_or_half_written_state_is_no_leak() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let driver = &project.driver;
     let mut machine = project.machine(None, "web");
     driver
@@ -121,11 +120,10 @@ async fn a_lost_or_half_written_state_is_no_leak() {
     gone(&project).await;
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn a_creation_that_is_dropped_at_any_moment_is_no_leak() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let driver = &project.driver;
     for micros in [
         0, 500, 1000, 2000, 4000, 6000, 8000, 12000, 16000, 24000, 32000,

@@ -3,14 +3,14 @@
 use std::path::Path;
 
 use banquet_sdk::{Driver, Power, Status};
+use banquet_test_kit::ignore_without;
 
 use crate::support::{Machine, gone, project};
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn an_instance_is_a_machine_of_its_own() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut machine = project.machine(None, "web");
     let driver = &project.driver;
     driver
@@ -47,11 +47,10 @@ async fn an_instance_is_a_machine_of_its_own() {
         .unwrap();
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn root_in_an_instance_cannot_touch_the_workstation() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut machine = project.machine(None, "web");
     project
         .driver
@@ -74,11 +73,10 @@ async fn root_in_an_instance_cannot_touch_the_workstation() {
         .unwrap();
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn power_and_the_layer_that_survives_it() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut machine = project.machine(None, "web");
     let driver = project.driver.clone();
     let Machine { cx, state, .. } = &mut machine;
@@ -120,11 +118,10 @@ async fn power_and_the_layer_that_survives_it() {
     gone(&project).await;
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn a_directory_or_an_archive_as_root() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let root = project.root.join("image,with:signs");
     for name in ["bin", "etc", "data"] {
         std::fs::create_dir_all(root.join(name)).unwrap();

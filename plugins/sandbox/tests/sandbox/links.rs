@@ -19,9 +19,7 @@ async fn reaches(project: &Project, from: &Machine, to: &Machine) -> bool {
 }
 
 async fn cut_and_heal(project: &Project, driver: &dyn Driver) {
-    if !banquet_test_kit::needs("nftables") {
-        return;
-    }
+    banquet_test_kit::require("nftables");
     let mut members: Vec<Machine> = ["a", "b", "c"]
         .map(|suite| project.machine(Some("links"), suite))
         .into();
@@ -61,18 +59,18 @@ async fn cut_and_heal(project: &Project, driver: &dyn Driver) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs nftables"]
 async fn links_are_cut_from_the_workstation_and_healed() {
-    if let Some(project) = project().await {
-        cut_and_heal(&project, &project.driver).await;
-    }
+    let project = project().await;
+    cut_and_heal(&project, &project.driver).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs nftables"]
 async fn links_are_cut_over_the_transport_and_healed() {
-    if let Some(project) = project().await {
-        let driver = Elsewhere(SandboxDriver::new(helper()));
-        cut_and_heal(&project, &driver).await;
-    }
+    let project = project().await;
+    let driver = Elsewhere(SandboxDriver::new(helper()));
+    cut_and_heal(&project, &driver).await;
 }
 
 /// A driver into whose machines' networks no words of the workstation lead.

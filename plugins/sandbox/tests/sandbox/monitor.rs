@@ -7,7 +7,7 @@ use banquet_sandbox::SandboxDriver;
 use banquet_sdk::monitor::{Effort, Endpoint, Protocol};
 use banquet_sdk::{Driver, Power};
 use banquet_test_kit::monitoring::{Monitored, Scenarios, list_flows};
-use banquet_test_kit::{Machine, needs};
+use banquet_test_kit::{Machine, ignore_without, require};
 
 use super::support::{Project, project};
 
@@ -35,21 +35,19 @@ async fn run_locally(member: &Monitored<'_, SandboxDriver>, words: &[&str]) -> S
     String::from_utf8(output.stdout).unwrap()
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn packets_and_listeners_are_measured() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut pair = create_pair(&project).await;
     pair.check_counters().await;
     pair.destroy().await;
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn the_workstation_is_counted_whether_the_member_is_on_or_off() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut pair = create_pair(&project).await;
     let send = "IO::Socket::INET->new(PeerAddr => qq($_:99), Proto => 'udp')->send(1) for @ARGV";
     let [client, server] = [&pair.client, &pair.server].map(|it| it.address().to_string());
@@ -70,11 +68,10 @@ async fn the_workstation_is_counted_whether_the_member_is_on_or_off() {
     pair.destroy().await;
 }
 
+#[ignore_without("sandbox")]
 #[tokio::test]
 async fn a_killed_member_loses_its_link_without_another_reading() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     let mut pair = create_pair(&project).await;
     let count_links = async || {
         let links = run_locally(&pair.client, &["cat", "/proc/self/net/dev"]).await;
@@ -92,10 +89,10 @@ async fn a_killed_member_loses_its_link_without_another_reading() {
 }
 
 #[tokio::test]
+#[ignore = "needs nftables"]
 async fn counters_coexist_with_faults_and_the_users_firewall() {
-    let Some(project) = project().await.filter(|_| needs("nftables")) else {
-        return;
-    };
+    require("nftables");
+    let project = project().await;
     let mut pair = create_pair(&project).await;
     pair.check_fault().await;
     let (member, remote) = (&mut pair.client, pair.server.address());

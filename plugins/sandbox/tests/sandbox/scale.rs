@@ -6,10 +6,9 @@ use std::time::Instant;
 use crate::support::{Machine, create_all, destroy_all, project};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn clusters_of_3_and_of_50() {
-    let Some(project) = project().await else {
-        return;
-    };
+    let project = project().await;
     for count in [3, 50] {
         let cluster = format!("c{count}");
         let mut members: Vec<Machine> = (0..count)

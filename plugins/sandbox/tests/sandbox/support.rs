@@ -10,7 +10,7 @@ use banquet_sdk::{
     Connection, Context, Driver, Exec, Identity, MemoryStore, Peer, Peers, State, Transport,
 };
 use banquet_sdk_testing::settings;
-use banquet_test_kit::{Directory, answer, find_processes, identity, needs, run};
+use banquet_test_kit::{Directory, answer, find_processes, identity, require, run};
 
 /// Where the helper is, if not where cargo put it: an ordinary user may not look there.
 pub const HELPER: &str = "BANQUET_TEST_HELPER";
@@ -21,13 +21,13 @@ pub fn helper() -> PathBuf {
         .into()
 }
 
-/// A project, or none where the kernel forbids namespaces to this user and nobody requires them.
-pub async fn project() -> Option<Project> {
-    let project = needs("sandbox").then(Project::new)?;
+pub async fn project() -> Project {
+    require("sandbox");
+    let project = Project::new();
     let machine = project.machine(None, "doctor");
     let findings = project.driver.doctor(&machine.cx).await.unwrap();
     assert!(findings.is_empty(), "{findings:?}");
-    Some(project)
+    project
 }
 
 pub struct Project {

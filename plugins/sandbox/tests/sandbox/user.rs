@@ -6,11 +6,12 @@ use crate::support;
 
 /// All of the above once more, without any privilege.
 #[test]
+#[ignore = "needs nftables"]
 fn an_ordinary_user_has_all_of_it() {
     use std::os::unix::process::CommandExt;
-    if !rustix::process::geteuid().is_root() || !banquet_test_kit::needs("user-sandbox") {
-        return;
-    }
+    banquet_test_kit::require("root");
+    banquet_test_kit::require("user-sandbox");
+    banquet_test_kit::require("nftables");
     const USER: u32 = 64_123;
     let place = tempfile::tempdir().unwrap();
     let open = std::fs::Permissions::from_mode(0o755);
@@ -28,8 +29,9 @@ fn an_ordinary_user_has_all_of_it() {
     std::os::unix::fs::chown(&own, Some(USER), Some(USER)).unwrap();
     let ran = std::process::Command::new(&tests)
         .env(support::HELPER, &helper)
-        // Only root may write the log.
-        .env_remove("BANQUET_SKIP_LOG")
+        .args(["--include-ignored", "--skip=crash::make"])
+        // These need root.
+        .args(["--skip=user::", "--skip=the_world_is_reached"])
         .env("TMPDIR", &own)
         .current_dir(&own)
         .uid(USER)

@@ -7,6 +7,7 @@ use crate::bench::Bench;
 use banquet_sdk::{Changes, ErrorKind, Provisioner};
 use banquet_sdk_testing::{self as conformance, ProvisionerSubject};
 use banquet_shell::provisioner::Shell;
+use banquet_test_kit::ignore_without;
 use serde_json::json;
 
 #[tokio::test]
@@ -190,18 +191,9 @@ async fn sudo_command_and_prefix_stand_before_the_script() {
     }
 }
 
+#[ignore_without("root")]
 #[tokio::test]
 async fn root_needs_no_sudo() {
-    let id = banquet_sdk_tools::process::shell(&[], "id -u");
-    let user = banquet_sdk_tools::process::capture(id).await.unwrap();
-    let root = if user.trim() == "0" {
-        Ok(())
-    } else {
-        Err("an ordinary user")
-    };
-    if !conformance::requires("root", root) {
-        return;
-    }
     let bench = Bench::new()
         .file("s", "echo ran")
         .file("bin/sudo", "#!/bin/sh\nexit 99");

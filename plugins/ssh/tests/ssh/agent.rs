@@ -55,8 +55,9 @@ impl Agent {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn every_command_can_sign_with_a_forwarded_agent() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
     agent.add("id", &sshd);
     let sign = format!("ssh-add -T {}", sshd.path("id.pub").display());
@@ -71,8 +72,9 @@ async fn every_command_can_sign_with_a_forwarded_agent() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn forward_agent_overrides_the_client_configuration() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
     agent.add("id", &sshd);
     let socket = sshd.path("agent").display().to_string();
@@ -94,8 +96,9 @@ async fn forward_agent_overrides_the_client_configuration() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn forwarding_without_an_agent_warns() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     std::fs::write(sshd.path("client"), "IdentityAgent none\n").unwrap();
     let settings = json!({"forward_agent": true, "ssh_config_file": "client"});
     let notes = sshd.notes_of_login(settings).await;

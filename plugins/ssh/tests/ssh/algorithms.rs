@@ -5,11 +5,12 @@ use serde_json::json;
 use crate::server::{Sshd, ssh_keygen};
 
 /// The warning of a login to a server with `restriction`; empty if there is none.
-async fn warning(restriction: &str) -> Option<String> {
-    Some(Sshd::with(restriction)?.notes_of_login(json!({})).await)
+async fn warning(restriction: &str) -> String {
+    Sshd::with(restriction).notes_of_login(json!({})).await
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn current_algorithms_give_no_warning() {
     for restriction in [
         "KexAlgorithms ecdh-sha2-nistp256",
@@ -20,14 +21,13 @@ async fn current_algorithms_give_no_warning() {
         // A cipher with its own authentication does not use the MAC.
         "MACs hmac-sha1",
     ] {
-        let Some(warning) = warning(restriction).await else {
-            return;
-        };
+        let warning = warning(restriction).await;
         assert_eq!(warning, "", "{restriction}");
     }
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn old_algorithms_work_with_a_warning() {
     for restriction in [
         "KexAlgorithms diffie-hellman-group14-sha1",
@@ -37,9 +37,7 @@ async fn old_algorithms_work_with_a_warning() {
         "Ciphers aes128-ctr\nMACs hmac-sha1",
         "Ciphers aes128-ctr\nMACs hmac-sha1-etm@openssh.com",
     ] {
-        let Some(warning) = warning(restriction).await else {
-            return;
-        };
+        let warning = warning(restriction).await;
         let (_, name) = restriction.rsplit_once(' ').unwrap();
         assert!(
             warning.ends_with(&format!("weak algorithms: {name}")),
@@ -49,8 +47,9 @@ async fn old_algorithms_work_with_a_warning() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn every_type_of_host_key_works() {
-    let Some(keys) = Sshd::start() else { return };
+    let keys = Sshd::start();
     let directory = keys.directory.path();
     ssh_keygen(directory, "-t rsa -b 2048 -N '' -f rsa");
     ssh_keygen(directory, "-t ecdsa -b 384 -N '' -f ecdsa");
@@ -66,17 +65,18 @@ async fn every_type_of_host_key_works() {
             "HostKey {directory}/rsa\nHostKey {directory}/ecdsa\n\
              HostCertificate {directory}/ecdsa-cert.pub\nHostKeyAlgorithms {algorithm}"
         );
-        let warning = warning(&config).await.unwrap();
+        let warning = warning(&config).await;
         assert_eq!(warning.is_empty(), algorithm != "ssh-rsa", "{warning}");
     }
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn rsa_key_signs_with_the_hash_that_the_server_accepts() {
-    let Some(keys) = Sshd::start() else { return };
+    let keys = Sshd::start();
     ssh_keygen(keys.directory.path(), "-t rsa -b 2048 -N '' -f rsa");
     for algorithm in ["rsa-sha2-256", "ssh-rsa"] {
-        let sshd = Sshd::with(&format!("PubkeyAcceptedAlgorithms {algorithm}")).unwrap();
+        let sshd = Sshd::with(&format!("PubkeyAcceptedAlgorithms {algorithm}"));
         std::fs::copy(keys.path("rsa.pub"), sshd.path("authorized")).unwrap();
         let warning = sshd
             .notes_of_login(json!({"ssh_key": keys.path("rsa")}))

@@ -8,8 +8,9 @@ use crate::agent::Agent;
 use crate::server::{Sshd, answer, context, keygen, ssh_keygen, user};
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn keys_in_pem_formats_work() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     for (name, options) in [
         ("rsa", "-t rsa -b 2048 -m PEM"),
         ("sec1", "-t ecdsa -m PEM"),
@@ -23,12 +24,11 @@ async fn keys_in_pem_formats_work() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn certificates_work_beside_the_key_in_the_agent_and_by_name() {
-    let Some(authority) = Sshd::start() else {
-        return;
-    };
+    let authority = Sshd::start();
     let trusted = format!("TrustedUserCAKeys {}", authority.path("id.pub").display());
-    let sshd = Sshd::with(&trusted).unwrap();
+    let sshd = Sshd::with(&trusted);
     let agent = Agent::start(&sshd);
     for (name, options) in [("ed25519", "-t ed25519"), ("rsa", "-t rsa -b 2048")] {
         let (directory, signer) = (sshd.directory.path(), authority.path("id"));
@@ -53,8 +53,9 @@ async fn certificates_work_beside_the_key_in_the_agent_and_by_name() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn public_key_file_selects_a_key_of_the_agent() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
     let settings = json!({"ssh_key": "id.pub", "ssh_config_file": agent.config(&sshd)});
     let error = sshd.connect(settings.clone()).await.err().unwrap();
@@ -64,10 +65,9 @@ async fn public_key_file_selects_a_key_of_the_agent() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn login_continues_after_max_auth_tries() {
-    let Some(sshd) = Sshd::with("MaxAuthTries 2") else {
-        return;
-    };
+    let sshd = Sshd::with("MaxAuthTries 2");
     let agent = Agent::start(&sshd);
     for name in ["a", "b", "c", "d"] {
         keygen(&sshd.path(name), "ed25519", "");
@@ -86,8 +86,9 @@ async fn login_continues_after_max_auth_tries() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn configured_credentials_come_before_the_keys_of_the_agent() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
     keygen(&sshd.path("wrong"), "ed25519", "");
     ssh_keygen(
@@ -103,10 +104,9 @@ async fn configured_credentials_come_before_the_keys_of_the_agent() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn server_may_require_two_keys() {
-    let Some(sshd) = Sshd::with("AuthenticationMethods publickey,publickey") else {
-        return;
-    };
+    let sshd = Sshd::with("AuthenticationMethods publickey,publickey");
     let error = sshd.connect(json!({})).await.err().unwrap();
     assert!(
         error.message.contains("is accepted, but not enough"),
@@ -120,9 +120,10 @@ async fn server_may_require_two_keys() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn jump_host_of_the_client_configuration_uses_its_own_key() {
-    let Some(jump) = Sshd::start() else { return };
-    let sshd = Sshd::start().unwrap();
+    let jump = Sshd::start();
+    let sshd = Sshd::start();
     let text = format!(
         "Host web\nProxyJump jump\nHost jump\nPort {}\nIdentityFile {}\n\
          Host *\nHostName 127.0.0.1\nUser {}\nIdentityAgent none\n",
@@ -136,10 +137,9 @@ async fn jump_host_of_the_client_configuration_uses_its_own_key() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn client_configuration_sets_variables_and_the_source_address() {
-    let Some(sshd) = Sshd::with("AcceptEnv GREETING CARGO_PKG_NAME") else {
-        return;
-    };
+    let sshd = Sshd::with("AcceptEnv GREETING CARGO_PKG_NAME");
     let text = "SetEnv GREETING=\"a b\"\nSendEnv CARGO_PKG_N*\nBindAddress 127.0.0.7\n";
     std::fs::write(sshd.path("client"), text).unwrap();
     let connection = sshd
@@ -156,8 +156,9 @@ async fn client_configuration_sets_variables_and_the_source_address() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn unsupported_ways_to_log_in_are_warnings() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     ssh_keygen(sshd.directory.path(), "-t ed25519 -a 1 -N secret -f locked");
     let dsa = "-----BEGIN DSA PRIVATE KEY-----\n-----END DSA PRIVATE KEY-----\n";
     std::fs::write(sshd.path("dsa"), dsa).unwrap();

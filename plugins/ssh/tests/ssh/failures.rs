@@ -22,8 +22,9 @@ impl Output for Messages {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn a_wrong_key_is_named_with_what_the_server_takes() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     keygen(&sshd.path("wrong"), "ed25519", "");
     let over = json!({"ssh_key": sshd.path("wrong")});
     let error = sshd.connect(over).await.err().unwrap();
@@ -35,8 +36,9 @@ async fn a_wrong_key_is_named_with_what_the_server_takes() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn a_wrong_password_is_refused_and_not_shown() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let over = json!({"ssh_key": null, "password": "wrong-one", "ssh_key_passphrase": "x"});
     let error = sshd.connect(over).await.err().unwrap();
     assert!(error.message.contains("the password"), "{error}");
@@ -44,8 +46,9 @@ async fn a_wrong_password_is_refused_and_not_shown() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn a_missing_key_file_is_the_configurations_fault_at_once() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let over = json!({"ssh_key": "nowhere", "max_wait_until_ready": 600});
     let error = sshd.connect(over).await.err().unwrap();
     assert_eq!(error.key.as_deref(), Some("/ssh_key"));
@@ -53,8 +56,9 @@ async fn a_missing_key_file_is_the_configurations_fault_at_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn a_changed_host_key_is_refused_at_once() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let known = sshd.path("known");
     let over = json!({
         "verify_host_key": "accept_new", "known_hosts": known, "max_wait_until_ready": 600,
@@ -78,8 +82,9 @@ async fn a_changed_host_key_is_refused_at_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn an_unknown_host_is_refused_where_keys_must_be_known() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let known = sshd.path("known");
     let over = json!({"verify_host_key": "always", "known_hosts": known});
     let error = sshd.connect(over.clone()).await.err().unwrap();
@@ -144,8 +149,9 @@ async fn no_host_name_is_the_configurations_fault() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn a_connection_cut_within_a_command_is_an_error_and_the_next_command_runs() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
     let connection = sshd.connect(json!({"port": cut.port})).await.unwrap();
     let (lines, mut line) = mpsc::unbounded_channel();
@@ -164,8 +170,9 @@ async fn a_connection_cut_within_a_command_is_an_error_and_the_next_command_runs
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn a_machine_that_falls_silent_is_noticed_by_keepalive() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
     let over = json!({"port": cut.port, "keepalive_interval": 0.2, "keepalive_maxcount": 2});
     let connection = sshd.connect(over).await.unwrap();
@@ -186,8 +193,9 @@ async fn a_machine_that_falls_silent_is_noticed_by_keepalive() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn a_connection_cut_within_an_upload_is_an_error_and_the_next_upload_is_whole() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
     let connection = sshd.connect(json!({"port": cut.port})).await.unwrap();
     let file = sshd.path("large");
@@ -205,8 +213,9 @@ async fn a_connection_cut_within_an_upload_is_an_error_and_the_next_upload_is_wh
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn a_kept_connection_that_died_is_made_again() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
     let ssh = Ssh::default();
     let cx = context(
@@ -227,8 +236,9 @@ async fn a_kept_connection_that_died_is_made_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn a_machine_that_boots_is_waited_for() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let cut = Cut::before(sshd.port).await;
     cut.refuse(3);
     let over = json!({"port": cut.port, "max_wait_until_ready": 60});
@@ -256,6 +266,7 @@ async fn a_cancelled_wait_ends_at_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn a_login_shell_that_runs_nothing_is_named_at_once() {
     for (shell, said) in [
         (
@@ -266,9 +277,7 @@ async fn a_login_shell_that_runs_nothing_is_named_at_once() {
         ("/bin/true", "(exit code 0)"),
         ("rbash -c \"$SSH_ORIGINAL_COMMAND\"", "exec: restricted"),
     ] {
-        let Some(sshd) = Sshd::with(&format!("ForceCommand {shell}")) else {
-            return;
-        };
+        let sshd = Sshd::with(&format!("ForceCommand {shell}"));
         let over = json!({"max_wait_until_ready": 600});
         let error = sshd.connect(over).await.err().unwrap();
         assert!(error.message.contains("the user's shell runs nothing"));

@@ -5,7 +5,6 @@ use std::os::unix::fs::MetadataExt;
 use std::time::Duration;
 
 use banquet_sdk::{Context, Exec, State, Transport};
-use banquet_sdk_testing::requires;
 use banquet_ssh::Ssh;
 
 use crate::server::{Sshd, answer, context, user};
@@ -21,8 +20,9 @@ fn cx(sshd: &Sshd) -> Context {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn only_what_changed_is_sent_again_also_by_the_next_kitchen() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let tree = sshd.path("tree");
     fs::create_dir(&tree).unwrap();
     for i in 0..300 {
@@ -57,8 +57,9 @@ async fn only_what_changed_is_sent_again_also_by_the_next_kitchen() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn what_is_gone_over_there_is_sent_again() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let file = sshd.path("file");
     fs::write(&file, "content").unwrap();
     let remote = sshd.path("remote");
@@ -77,15 +78,14 @@ async fn what_is_gone_over_there_is_sent_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn a_command_runs_as_another_user() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let root = match user().as_str() {
         "root" => Ok(()),
         other => Err(format!("the tests run as {other}")),
     };
-    if !requires("root", root) {
-        return;
-    }
+    banquet_test_kit::require_with("root", root);
     let connection = Ssh::default()
         .connect(&cx(&sshd), &State::in_memory())
         .await
@@ -100,10 +100,9 @@ async fn a_command_runs_as_another_user() {
 /// Commands of which nobody hears any more keep their sessions until they have ended: others wait
 /// for them.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn commands_that_were_given_up_leave_sessions_for_others() {
-    let Some(sshd) = Sshd::with("MaxSessions 3") else {
-        return;
-    };
+    let sshd = Sshd::with("MaxSessions 3");
     let settings = sshd.settings_with(serde_json::json!({"max_ssh_sessions": 2}));
     let cx = context(settings, sshd.directory.path());
     let connection = Ssh::default()
@@ -124,10 +123,9 @@ async fn commands_that_were_given_up_leave_sessions_for_others() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn more_commands_than_sessions_wait_for_each_other() {
-    let Some(sshd) = Sshd::with("MaxSessions 3") else {
-        return;
-    };
+    let sshd = Sshd::with("MaxSessions 3");
     let settings = sshd.settings_with(serde_json::json!({"max_ssh_sessions": 2}));
     let cx = context(settings, sshd.directory.path());
     let connection = Ssh::default()

@@ -16,8 +16,9 @@ use crate::agent::Agent;
 use crate::server::{Sshd, answer, connect, context, keygen, user};
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn a_key_of_every_kind_gets_in() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     for kind in ["ed25519", "rsa", "ecdsa"] {
         keygen(&sshd.path(kind), kind, "");
         sshd.authorize(kind);
@@ -30,16 +31,18 @@ async fn a_key_of_every_kind_gets_in() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn the_second_of_two_keys_gets_in() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     keygen(&sshd.path("wrong"), "ed25519", "");
     let keys = json!({"ssh_key": [sshd.path("wrong"), sshd.path("id")]});
     sshd.connect(keys).await.unwrap();
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn a_key_with_a_passphrase_needs_it_or_an_agent() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     keygen(&sshd.path("locked"), "ed25519", "open sesame");
     sshd.authorize("locked");
     let locked = json!({"ssh_key": sshd.path("locked")});
@@ -69,8 +72,9 @@ async fn a_key_with_a_passphrase_needs_it_or_an_agent() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn an_agent_gets_in_without_any_file() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let agent = Agent::start(&sshd);
     for kind in ["ed25519", "rsa"] {
         keygen(&sshd.path(kind), kind, "");
@@ -82,8 +86,9 @@ async fn an_agent_gets_in_without_any_file() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn the_users_file_says_where_and_as_whom() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let text = format!(
         "Host nick\n  HostName 127.0.0.1\n  Port {}\n  User {}\n  IdentityFile {}\n",
         sshd.port,
@@ -100,8 +105,9 @@ async fn the_users_file_says_where_and_as_whom() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn compression_is_agreed_on() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     for value in [json!(true), json!("zlib"), json!("none")] {
         let connection = sshd.connect(json!({"compression": value})).await.unwrap();
         let much = answer(connection.as_ref(), "yes | head -n 100000").await;
@@ -110,8 +116,9 @@ async fn compression_is_agreed_on() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn a_state_wins_over_the_settings() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let values = sshd.settings_with(json!({"username": "nobody-of-this-name", "port": 1}));
     let mut state = State::in_memory();
     state.set("username", user());
@@ -121,8 +128,9 @@ async fn a_state_wins_over_the_settings() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn login_is_a_command_line_that_gets_in() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let cx = context(sshd.settings(), sshd.directory.path());
     let login = Ssh::default()
         .login(&cx, &State::in_memory())
@@ -243,19 +251,16 @@ async fn a_password_gets_in_by_itself_and_at_a_prompt() {
 }
 
 #[tokio::test]
+#[ignore = "needs csh, tcsh, fish, sshd"]
 async fn any_login_shell_will_do() {
     for shell in ["csh", "tcsh", "fish"] {
         let found = std::process::Command::new(shell)
             .args(["-c", "exit 0"])
             .output();
         let found = found.map(drop).map_err(|error| error.to_string());
-        if !banquet_sdk_testing::requires(shell, found) {
-            continue;
-        }
+        banquet_test_kit::require_with(shell, found);
         let command = format!("ForceCommand {shell} -c \"$SSH_ORIGINAL_COMMAND\"");
-        let Some(sshd) = Sshd::with(&command) else {
-            return;
-        };
+        let sshd = Sshd::with(&command);
         let connection = sshd.connect(json!({})).await.unwrap();
         let text = "it's 100%! \\n $HOME ~ {a,b} `x` ü\nsecond";
         let exec = Exec::new("printf '%s|%s|' \"$0\" \"$#\"\nprintf %s \"$V\"; cat")
@@ -275,8 +280,9 @@ async fn any_login_shell_will_do() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn a_command_has_a_terminal_where_it_is_asked_for() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let asked = "[ -t 0 ] && [ -t 1 ] && echo yes || echo no; echo said >&2; cat; exit 3";
     for (request_pty, out, err) in [(false, "no\n", "said\n"), (true, "yes\nsaid\n", "")] {
         let connection = sshd
@@ -298,8 +304,9 @@ async fn a_command_has_a_terminal_where_it_is_asked_for() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn long_variables_and_control_characters_pass_a_terminal() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let connection = sshd.connect(json!({"request_pty": true})).await.unwrap();
     let value = "a\u{7f}\u{15}\u{4}\r".repeat(2000);
     let exec = Exec::new("echo ${#LONG}").var("LONG", &value);

@@ -19,6 +19,7 @@ async fn fails(sshd: &Sshd, settings: Value, text: &str) -> Error {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn incompatible_server_fails_at_once() {
     for (config, text) in [
         (
@@ -32,9 +33,7 @@ async fn incompatible_server_fails_at_once() {
         ("Ciphers aes128-ctr\nMACs hmac-md5", "no MAC in common"),
         ("MaxSessions 0", "opens no more sessions"),
     ] {
-        let Some(sshd) = Sshd::with(config) else {
-            return;
-        };
+        let sshd = Sshd::with(config);
         assert!(
             !was_retried(&fails(&sshd, json!({}), text).await),
             "{config}"
@@ -43,17 +42,17 @@ async fn incompatible_server_fails_at_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn gateway_that_forbids_forwarding_fails_at_once() {
-    let Some(sshd) = Sshd::with("AllowTcpForwarding no") else {
-        return;
-    };
+    let sshd = Sshd::with("AllowTcpForwarding no");
     let settings = json!({"proxy_jump": format!("{}@127.0.0.1:{}", user(), sshd.port)});
     assert!(!was_retried(&fails(&sshd, settings, "forbid").await));
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn only_a_missing_proxy_command_is_permanent() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let missing = json!({"ssh_proxy_command": "no-such-program %h"});
     assert!(!was_retried(
         &fails(&sshd, missing, "no-such-program").await
@@ -63,8 +62,9 @@ async fn only_a_missing_proxy_command_is_permanent() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn other_protocol_is_permanent_and_a_busy_server_is_not() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     for (greeting, is_temporary) in [
         ("HTTP/1.1 400 Bad Request", false),
         ("Exceeded MaxStartups", true),
@@ -85,8 +85,9 @@ async fn other_protocol_is_permanent_and_a_busy_server_is_not() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn unresolvable_name_fails_after_connection_retries() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     // The resolver rejects an empty label without asking a server.
     let settings = json!({"hostname": "no..name", "max_wait_until_ready": 600});
     let error = fails(&sshd, settings, "no..name").await;
@@ -94,10 +95,9 @@ async fn unresolvable_name_fails_after_connection_retries() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn password_is_retried_while_the_server_takes_only_keys() {
-    let Some(sshd) = Sshd::with("AuthenticationMethods publickey") else {
-        return;
-    };
+    let sshd = Sshd::with("AuthenticationMethods publickey");
     std::fs::write(
         sshd.path("client"),
         "IdentityAgent none\nIdentityFile missing\n",
@@ -114,10 +114,11 @@ async fn password_is_retried_while_the_server_takes_only_keys() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn boot_banner_extends_the_wait_for_a_refused_login() {
-    let Some(files) = Sshd::start() else { return };
+    let files = Sshd::start();
     std::fs::write(files.path("banner"), "System is booting up.\n").unwrap();
-    let sshd = Sshd::with(&format!("Banner {}", files.path("banner").display())).unwrap();
+    let sshd = Sshd::with(&format!("Banner {}", files.path("banner").display()));
     let error = fails(&sshd, json!({"ssh_key": files.path("id")}), "booting up").await;
     assert!(
         error.hints.concat().contains("max_wait_until_ready"),
@@ -137,8 +138,9 @@ impl Output for KeyInstaller {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn key_that_is_installed_late_is_waited_for() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     keygen(&sshd.path("late"), "ed25519", "");
     let settings =
         sshd.settings_with(json!({"ssh_key": "late", "max_wait_until_authenticated": 600}));

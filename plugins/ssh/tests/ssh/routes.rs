@@ -8,9 +8,10 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use crate::server::{Cut, Sshd, answer, connect, context, user};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn through_a_gateway() {
-    let Some(gateway) = Sshd::start() else { return };
-    let Some(sshd) = Sshd::start() else { return };
+    let gateway = Sshd::start();
+    let sshd = Sshd::start();
     sshd.trust(&gateway);
     let cut = Cut::before(gateway.port).await;
     let over = json!({
@@ -37,10 +38,11 @@ async fn through_a_gateway() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn through_a_chain_of_jumps_of_the_users_file() {
-    let Some(outer) = Sshd::start() else { return };
-    let Some(inner) = Sshd::start() else { return };
-    let Some(sshd) = Sshd::start() else { return };
+    let outer = Sshd::start();
+    let inner = Sshd::start();
+    let sshd = Sshd::start();
     let text = format!(
         "Host web\n HostName 127.0.0.1\n Port {web}\n IdentityFile {web_key}\n ProxyJump inner\n\
          Host inner\n HostName 127.0.0.1\n Port {inner}\n IdentityFile {inner_key}\n ProxyJump outer\n\
@@ -81,8 +83,9 @@ async fn through_a_chain_of_jumps_of_the_users_file() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn through_a_command() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let relay = "import socket,sys,os,threading\n\
         s=socket.create_connection((sys.argv[1],int(sys.argv[2])))\n\
         def up():\n while True:\n  b=os.read(0,65536)\n  if not b: break\n  s.sendall(b)\n\
@@ -103,8 +106,9 @@ async fn through_a_command() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn through_an_http_proxy() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     let proxy = tokio::spawn(async move {
@@ -147,9 +151,10 @@ async fn through_an_http_proxy() {
 }
 
 #[tokio::test]
+#[ignore = "needs sshd"]
 async fn login_goes_through_the_gateway() {
-    let Some(gateway) = Sshd::start() else { return };
-    let Some(sshd) = Sshd::start() else { return };
+    let gateway = Sshd::start();
+    let sshd = Sshd::start();
     sshd.trust(&gateway);
     let values = sshd.settings_with(json!({
         "ssh_gateway": "127.0.0.1", "ssh_gateway_port": gateway.port,

@@ -26,12 +26,12 @@ impl Deref for Sshd {
 }
 
 impl Sshd {
-    pub fn start() -> Option<Self> {
-        sshd::Sshd::start().map(Self)
+    pub fn start() -> Self {
+        Self(sshd::Sshd::start())
     }
 
-    pub fn with(more: &str) -> Option<Self> {
-        sshd::Sshd::with(more).map(Self)
+    pub fn with(more: &str) -> Self {
+        Self(sshd::Sshd::with(more))
     }
 
     pub async fn connect(&self, over: Value) -> Result<Box<dyn Connection>> {

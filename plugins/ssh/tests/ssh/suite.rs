@@ -44,8 +44,9 @@ s.TCPServer.allow_reuse_address = True\n\
 s.TCPServer(('127.0.0.1', PORT), H).serve_forever()\n";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs sshd"]
 async fn a_connection_holds_to_the_contract() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = free.local_addr().unwrap().port();
     drop(free);

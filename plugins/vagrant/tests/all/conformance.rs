@@ -2,16 +2,16 @@
 
 use banquet_sdk_testing::{self as conformance, Subject};
 use banquet_ssh::Ssh;
+use banquet_test_kit::require;
 use banquet_vagrant::Vagrant;
 use serde_json::json;
 
 use crate::support;
 
 #[tokio::test]
+#[ignore = "needs vagrant"]
 async fn driver_conforms() {
-    if !support::vagrant() {
-        return;
-    }
+    require("vagrant");
     let subject = Subject::new(Vagrant, Ssh::default())
         .driver_settings(support::section())
         .transport_settings(json!({"connection_retry_sleep": 0.1}));

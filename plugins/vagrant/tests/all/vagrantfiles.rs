@@ -4,7 +4,9 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::support::{self, Project, StandIn};
+use banquet_test_kit::require;
+
+use crate::support::{Project, StandIn};
 use serde_json::{Value, json};
 
 /// Every setting that is not the provider's own.
@@ -37,10 +39,9 @@ end
 "#;
 
 #[tokio::test]
+#[ignore = "needs vagrant"]
 async fn vagrant_renders_a_template_in_erb_once_for_each_create() {
-    if !support::vagrant() {
-        return;
-    }
+    require("vagrant");
     let (project, stand_in) = (Project::new(), StandIn::new());
     std::fs::write(project.root.path().join("Vagrantfile.erb"), ERB).unwrap();
     let mut section = stand_in.section();
@@ -85,10 +86,9 @@ fn validate(root: &Path) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs vagrant"]
 async fn vagrant_finds_no_fault_with_them() {
-    if !support::vagrant() {
-        return;
-    }
+    require("vagrant");
     let (project, stand_in) = (Project::new(), StandIn::new());
     std::fs::create_dir(project.root.path().join("x")).unwrap();
     std::fs::write(project.root.path().join("ca.pem"), "").unwrap();

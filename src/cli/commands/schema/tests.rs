@@ -235,10 +235,10 @@ fn the_schema_refuses_only_unknown_keys_in_the_files_of_the_project() {
 }
 
 #[test]
+#[ignore = "needs corpus"]
 fn the_schema_refuses_of_what_people_wrote_the_keys_that_nothing_reads_and_no_others() {
-    if let Some(corpus) = banquet_test_kit::corpus("corpus") {
-        assert_only_unknown_keys_are_refused(&corpus.join("files"));
-    }
+    let corpus = banquet_test_kit::corpus("corpus");
+    assert_only_unknown_keys_are_refused(&corpus.join("files"));
 }
 
 fn assert_only_unknown_keys_are_refused(folder: &std::path::Path) {

@@ -3,22 +3,26 @@
 use std::io::BufRead;
 
 use banquet_test_kit::serve::Server;
-use banquet_test_kit::{Project, needs};
+use banquet_test_kit::{Project, require};
 use serde_json::json;
 
 use super::{Central, Mode, Wire, await_site, messages};
 use crate::serve::{shop, with_fault};
 
 #[test]
+#[ignore = "needs curl, jq, openssl"]
 fn fixture_passes_its_gate() {
-    if ["sandbox", "curl", "jq", "openssl"].into_iter().all(needs) {
-        Project::copy_of("fixtures/sites")
-            .kitchen("test --gate")
-            .succeeds();
-    }
+    require("sandbox");
+    require("curl");
+    require("jq");
+    require("openssl");
+    Project::copy_of("fixtures/sites")
+        .kitchen("test --gate")
+        .succeeds();
 }
 
 #[test]
+#[ignore = "slow"]
 fn follower_and_page_catch_up_after_an_outage() {
     let project = shop("approve go on?, {step: run, command: seq 3000}");
     let site = Server::start(&project, "");
@@ -68,6 +72,7 @@ fn follower_and_page_catch_up_after_an_outage() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn request_whose_answer_is_lost_takes_effect_once() {
     let project = with_fault();
     let config = project

@@ -228,6 +228,13 @@ impl Project {
         self.build_command(arguments)
     }
 
+    /// Another program, in the project's directory and with its home directory.
+    pub fn other_command(&self, program: &str) -> Command {
+        let mut command = Command::new(program);
+        isolate(command.current_dir(self.path()), &self.path().join("home"));
+        command
+    }
+
     fn destroy_command(&self) -> Command {
         self.build_command(&format!("destroy all --snapshots {}", self.cleanup_options))
     }

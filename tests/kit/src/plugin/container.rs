@@ -12,7 +12,7 @@ use banquet_sdk::{
 use serde_json::{Value, json};
 
 use super::{Fixture, run};
-use crate::needs;
+use crate::require;
 
 /// A running container, which is removed when this is dropped. `D` and `T` are the driver and the
 /// transport of the Docker plugin. The test names them, so that the kit does not depend on it.
@@ -24,11 +24,9 @@ pub struct Container<D, T> {
 }
 
 impl<D: Driver + Default, T: Transport + Default> Container<D, T> {
-    /// Starts `banquet/debian-NAME:1`. None, and the test is skipped, if that image is missing.
-    pub async fn of(name: &str) -> Option<Self> {
-        if !needs(&format!("docker-{name}")) {
-            return None;
-        }
+    /// Starts `banquet/debian-NAME:1`, which must exist.
+    pub async fn of(name: &str) -> Self {
+        require(&format!("docker-{name}"));
         let mut container = Self {
             fixture: Fixture::unique("debian-12"),
             state: State::in_memory(),
@@ -39,7 +37,7 @@ impl<D: Driver + Default, T: Transport + Default> Container<D, T> {
         let cx = container.cx(json!({"image": image, "pull": "never"}));
         let created = D::default().create(&cx, &mut container.state).await;
         created.unwrap();
-        Some(container)
+        container
     }
 
     #[must_use]

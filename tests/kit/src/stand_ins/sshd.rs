@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use banquet_sdk::{Context, Identity};
-use banquet_sdk_testing::{requires, settings, unique};
+use banquet_sdk_testing::{settings, unique};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -32,17 +32,13 @@ impl Drop for Sshd {
 }
 
 impl Sshd {
-    /// None where there is no sshd, which is reported.
-    pub fn start() -> Option<Self> {
+    pub fn start() -> Self {
         Self::with("")
     }
 
     /// With further lines of sshd_config.
-    pub fn with(more: &str) -> Option<Self> {
-        requires("sshd", missing()).then(|| Self::run(more))
-    }
-
-    fn run(more: &str) -> Self {
+    pub fn with(more: &str) -> Self {
+        crate::require_with("sshd", check_programs());
         let directory = TempDir::new().unwrap();
         let at = |name: &str| directory.path().join(name);
         keygen(&at("host"), "ed25519", "");
@@ -132,7 +128,7 @@ fn is_listening(process: &mut Child) -> bool {
     listens
 }
 
-fn missing() -> Result<(), String> {
+pub fn check_programs() -> Result<(), String> {
     if !Path::new(SSHD).exists() {
         return Err(format!("{SSHD} is not there (package openssh-server)"));
     }

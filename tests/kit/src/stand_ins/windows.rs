@@ -22,8 +22,13 @@ pub fn python() -> Command {
 }
 
 impl StandIn {
-    /// With options of `serve.py`. None if it cannot run here, which is reported.
-    pub fn start(options: &str) -> Option<Self> {
+    /// With options of `serve.py`.
+    pub fn start(options: &str) -> Self {
+        crate::require_with("winrm", Self::try_start(options))
+    }
+
+    /// For the benchmarks, which go on without the stand-in.
+    pub fn try_start(options: &str) -> Result<Self, &'static str> {
         let starting = || {
             let mut process = python()
                 .arg("serve.py")
@@ -41,9 +46,7 @@ impl StandIn {
                 variables: serde_json::from_str(&line).ok()?,
             })
         };
-        banquet_sdk_testing::requires_with("winrm", || {
-            starting().ok_or("see fixtures/windows-cluster/README.md")
-        })
+        starting().ok_or("see fixtures/windows-cluster/README.md")
     }
 
     /// A path on drive C:.

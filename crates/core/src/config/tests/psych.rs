@@ -3,7 +3,6 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use banquet_sdk_testing::requires;
 use serde_json::Value as Json;
 
 use super::read;
@@ -46,11 +45,10 @@ end
 "#;
 
 #[test]
+#[ignore = "needs ruby"]
 fn snippets_are_read_as_psych_reads_them() {
     let ruby = banquet_erb::ruby().ok_or("there is no `ruby` on the PATH");
-    if !requires("ruby", ruby.as_ref().map(drop)) {
-        return;
-    }
+    banquet_test_kit::require_with("ruby", ruby.as_ref().map(drop));
     let mut child = Command::new(ruby.unwrap())
         .args(["-ryaml", "-rjson", "-e", PROGRAM])
         .stdin(Stdio::piped())

@@ -46,8 +46,11 @@ fn dependencies(folder: &Path) -> Vec<(bool, String)> {
         if let Some(name) = line.strip_prefix("banquet-").filter(|_| is_one) {
             let name = name.split(['.', ' ', '=']).next().unwrap_or_default();
             // `banquet-test-kit` is in `tests/kit`.
-            let name = name.trim_start_matches("test-");
-            let place = ["crates", "plugins", "tests"].into_iter().find(|place| {
+            let (name, places) = match name.strip_prefix("test-") {
+                Some(folder) => (folder, &["tests"][..]),
+                None => (name, &["crates", "plugins", "tests"][..]),
+            };
+            let place = places.iter().find(|place| {
                 let folder = root().join(place).join(name);
                 folder.is_dir()
             });
@@ -88,7 +91,7 @@ fn crates_depend_on_what_is_below_them() {
 #[test]
 fn test_kit_is_only_for_tests_and_uses_only_the_sdk() {
     for (for_tests, used) in dependencies(&root().join("tests/kit")) {
-        let is_allowed = for_tests || used.starts_with("crates/sdk");
+        let is_allowed = for_tests || used.starts_with("crates/sdk") || used == "tests/macros";
         assert!(is_allowed, "tests/kit may not use {used}");
     }
     let mut uses = dependencies(&root());

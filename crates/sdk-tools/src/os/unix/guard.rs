@@ -100,10 +100,9 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "needs pgrep"]
     fn descendants_in_other_groups_are_killed_without_proc() {
-        if !banquet_sdk_testing::requires("pgrep", crate::tool::needs("pgrep", "").map(drop)) {
-            return;
-        }
+        banquet_test_kit::require_with("pgrep", crate::tool::needs("pgrep", "").map(drop));
         let mut command = Command::new("perl")
             .args([
                 "-e",

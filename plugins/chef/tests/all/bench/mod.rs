@@ -7,7 +7,7 @@ use std::sync::Arc;
 use banquet_chef::Chef;
 use banquet_exec::transport;
 use banquet_sdk::{Connection, Context, Converged, Peer, Peers, Provisioner, Result, State};
-use banquet_test_kit::{Fixture, merged, needs, repository};
+use banquet_test_kit::{Fixture, merged, repository};
 use serde_json::{Value, json};
 
 pub struct Bench(Fixture);
@@ -28,11 +28,6 @@ pub fn chef(name: &str) -> Chef {
 /// The stand-in of the client.
 pub fn stand_in() -> PathBuf {
     repository().join("fixtures/chef-cluster/stand-in/chef-client")
-}
-
-/// Whether the stand-in can run; a test is skipped where not.
-pub fn python() -> bool {
-    needs("python3")
 }
 
 impl Bench {

@@ -483,13 +483,12 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs ruby"]
     fn a_dockerfile_may_be_a_template() {
         let ruby = banquet_erb::ruby()
             .map(drop)
             .ok_or("there is no `ruby` on the PATH");
-        if !banquet_sdk_testing::requires("ruby", ruby) {
-            return;
-        }
+        banquet_test_kit::require_with("ruby", ruby);
         let text = "FROM <%= @image %>\nRUN useradd <%= @username %>\n\
                     RUN echo '<%= File.read(@public_key).strip %>' <%= @env[0] %>\n";
         let root = project(&[("Dockerfile", text), ("wrong", "FROM a\n<%= nil + 1 %>\n")]);

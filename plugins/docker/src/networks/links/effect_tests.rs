@@ -9,7 +9,7 @@ use std::sync::Mutex;
 use banquet_sdk::{Result, State, async_trait};
 use banquet_sdk_tools::links::holders::{Holder, Launcher, apply};
 use banquet_test_kit::network_faults::{Namespaces, Network, check, scenarios};
-use banquet_test_kit::{check_command, needs};
+use banquet_test_kit::{check_command, require};
 use bollard::container::LogOutput;
 use futures::StreamExt;
 use tokio::process::{Child, Command};
@@ -107,26 +107,30 @@ fn create_network() -> impl Network {
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn nftables_loses_and_filters_packets() {
-    if needs("root") && needs("nftables") {
-        let mut network = create_network();
-        check(&mut network, &scenarios::losses());
-        check(&mut network, &scenarios::filters());
-        check(&mut network, &scenarios::loopback());
-        check(&mut network, &scenarios::ports());
-    }
+    require("root");
+    require("nftables");
+    let mut network = create_network();
+    check(&mut network, &scenarios::losses());
+    check(&mut network, &scenarios::filters());
+    check(&mut network, &scenarios::loopback());
+    check(&mut network, &scenarios::ports());
 }
 
 #[test]
+#[ignore = "needs nftables"]
 fn holders_disturb_packets() {
-    if needs("root") && needs("nftables") {
-        check(&mut create_network(), &scenarios::incoming_disturbances());
-    }
+    require("root");
+    require("nftables");
+    check(&mut create_network(), &scenarios::incoming_disturbances());
 }
 
 #[test]
+#[ignore = "needs nftables, netem"]
 fn netem_disturbs_packets() {
-    if needs("root") && needs("nftables") && needs("netem") {
-        check(&mut create_network(), &scenarios::queues());
-    }
+    require("root");
+    require("nftables");
+    require("netem");
+    check(&mut create_network(), &scenarios::queues());
 }

@@ -3,7 +3,6 @@
 use std::ops::Deref;
 
 use banquet_docker::{Docker, DockerTransport};
-use banquet_sdk_testing::requires;
 use banquet_test_kit::Fixture;
 pub use banquet_test_kit::run;
 use serde_json::{Value, json};
@@ -13,15 +12,15 @@ pub type Machine<'a> = banquet_test_kit::Machine<'a, Docker>;
 /// Made by `fixtures/images/build busybox`.
 pub const IMAGE: &str = "banquet/busybox:1";
 
-/// Whether an engine with the image is there; else the test is skipped, saying why.
-pub async fn docker() -> bool {
-    requires("docker", engine_with_image("busybox").await)
+pub async fn require_docker() {
+    banquet_test_kit::require_with("docker", engine_with_image("busybox").await);
 }
 
-/// The image `banquet/debian-NAME:1`; none, and the test is skipped, where it is not there.
-pub async fn debian(name: &str) -> Option<String> {
+/// The image `banquet/debian-NAME:1`, which must exist.
+pub async fn debian(name: &str) -> String {
     let found = engine_with_image(&format!("debian-{name}")).await;
-    requires(&format!("docker-{name}"), found).then(|| format!("banquet/debian-{name}:1"))
+    banquet_test_kit::require_with(&format!("docker-{name}"), found);
+    format!("banquet/debian-{name}:1")
 }
 
 async fn engine_with_image(name: &str) -> Result<(), String> {

@@ -243,6 +243,7 @@ impl Bench {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn a_host_is_switched_and_keeps_its_boot_mode_with_every_vendor() {
     use Habit::*;
     let habits = [

@@ -4,8 +4,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use banquet_sdk::{Driver, Error, Peers, Result};
-use banquet_sdk_testing::{requires, requires_with};
-use banquet_test_kit::{Directory, Fixture, check_command};
+use banquet_test_kit::{Directory, Fixture};
 use banquet_vagrant::Vagrant;
 use serde_json::{Value, json};
 
@@ -13,15 +12,6 @@ pub type Machine = banquet_test_kit::Machine<'static, Vagrant>;
 
 /// An image that Vagrant can log in to.
 pub const IMAGE: &str = "banquet/debian-vagrant:1";
-
-/// Whether the real Vagrant, Docker and the image are here.
-pub fn vagrant() -> bool {
-    requires_with("vagrant", || check_command("vagrant", &["--version"])).is_some()
-        && requires(
-            "docker",
-            check_command("docker", &["image", "inspect", IMAGE]),
-        )
-}
 
 /// A driver's section for containers.
 pub fn section() -> Value {
