@@ -55,12 +55,10 @@ impl Entry {
     }
 }
 
-/// Declares the modules of a folder of steps, and lists them in `ENTRIES`. Each line is `step`,
-/// `fault` or `block`, followed by `MODULE::TYPE;`.
+/// Lists the steps of a folder in `ENTRIES`. Each line is `step`, `fault` or `block`, followed by
+/// `MODULE::TYPE;`.
 macro_rules! steps {
     ($($(#[$attribute:meta])* $kind:ident $module:ident::$type:ident;)*) => {
-        $($(#[$attribute])* pub(crate) mod $module;)*
-
         pub(crate) const ENTRIES: &[$crate::step::entry::Entry] = &[$($(#[$attribute])* {
             use $crate::step::entry::Entry;
             use $crate::step::{Form, key_names};

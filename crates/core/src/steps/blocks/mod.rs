@@ -1,5 +1,11 @@
 //! Steps that order other steps or faults. If a map has the keys of several, the first line here wins.
 
+pub(crate) mod chaos;
+pub(crate) mod concurrent;
+pub(crate) mod during;
+pub(crate) mod rolling;
+pub(crate) mod sequence;
+
 use crate::step::entry::steps;
 
 steps! {

@@ -1,9 +1,17 @@
 //! Steps whose result is evidence for the verdict.
 
 mod command;
+pub(crate) mod exec;
+#[cfg(test)]
+pub(crate) mod exists;
 mod forbidden;
+pub(crate) mod heartbeat;
 mod http;
+pub(crate) mod probe;
 pub(crate) mod reports;
+pub(crate) mod run;
+pub(crate) mod wait;
+pub(crate) mod workload;
 
 use crate::step::entry::steps;
 

@@ -1,10 +1,18 @@
 //! Steps that break or switch members, and `heal`. `step` turns any fault into a step.
 
+pub(crate) mod clock;
+pub(crate) mod custom;
+pub(crate) mod disk;
+pub(crate) mod fill;
+pub(crate) mod heal;
+#[cfg(test)]
+pub(crate) mod hide;
 pub(crate) mod network;
 pub(crate) mod power;
 pub(crate) mod process;
 mod script;
 pub(crate) mod step;
+pub(crate) mod stress;
 
 use crate::step::entry::steps;
 

@@ -1,6 +1,17 @@
 //! Steps that build, prepare, save and remove machines, and the pauses between them.
 
+pub(crate) mod approve;
+pub(crate) mod converge;
+pub(crate) mod create;
+pub(crate) mod destroy;
+pub(crate) mod fetch;
+pub(crate) mod reinstall;
+pub(crate) mod restore;
+pub(crate) mod setup;
+pub(crate) mod sleep;
+pub(crate) mod snapshot;
 mod verifier;
+pub(crate) mod verify;
 
 use crate::step::entry::steps;
 

@@ -1,6 +1,13 @@
 //! Faults that switch a whole machine.
 
+pub(crate) mod kill;
 pub(crate) mod options;
+pub(crate) mod pause;
+pub(crate) mod reboot;
+pub(crate) mod recreate;
+pub(crate) mod resume;
+pub(crate) mod start;
+pub(crate) mod stop;
 
 use crate::step::entry::steps;
 
