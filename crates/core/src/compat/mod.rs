@@ -15,11 +15,13 @@ mod power;
 mod stored;
 #[cfg(test)]
 mod tests;
+mod wording;
 
 pub(crate) use carrier::CARRIER;
 pub(crate) use failures::{FailureKind, GATE_REFUSAL, STALLED, exit_code_of, has_run};
 pub use kinds::ACTIONS;
 pub(crate) use phases::*;
+pub(crate) use wording::restore_former_wording;
 
 pub use crate::steps::blocks::chaos::schedule::{Strike, schedule};
 pub use crate::steps::blocks::chaos::shrink::Suspect;

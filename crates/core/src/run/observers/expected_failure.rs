@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use super::probe::pattern;
+use crate::compat::restore_former_wording;
 use crate::event::{Cause, Failure};
 use crate::matrix::FailureReason;
 use crate::run::mutex::locked;
@@ -57,10 +58,13 @@ impl Captured {
                 None => format!("it has no exit code to compare with {wanted}"),
             }));
         }
+        let holds = |test: &dyn Fn(&str) -> bool| {
+            test(&output.text) || test(&restore_former_wording(&output.text))
+        };
         if let Some(wanted) = reason
             .contains
             .as_ref()
-            .filter(|it| !output.text.contains(*it))
+            .filter(|wanted| !holds(&|text| text.contains(*wanted)))
         {
             return Ok(Some(format!("its output does not contain {wanted:?}")));
         }
@@ -69,10 +73,8 @@ impl Captured {
         };
         let regex = pattern(wanted)
             .map_err(|error| Failure::new(Cause::Config, format!("{wanted:?}: {error}")))?;
-        Ok(
-            (!regex.is_match(&output.text))
-                .then(|| format!("its output does not match {wanted:?}")),
-        )
+        Ok((!holds(&|text| regex.is_match(text)))
+            .then(|| format!("its output does not match {wanted:?}")))
     }
 }
 
