@@ -24,6 +24,9 @@ pub struct Report {
     /// The exit code is that of the joined verdict, and a missing shard fails it
     #[arg(long, value_name = "PATH", num_args = 1.., conflicts_with = "run")]
     pub merge: Vec<PathBuf>,
+    /// Merge shards even if their kitchen files differ
+    #[arg(long, requires = "merge")]
+    pub allow_different_files: bool,
     /// Format of the report
     #[arg(short, long, value_enum, default_value = "terminal")]
     pub format: Format,
@@ -55,10 +58,11 @@ pub fn report(report: &Report) -> Result<Exit, CliError> {
 }
 
 fn merge(report: &Report) -> Result<Exit, CliError> {
-    let merge = Merge::read(&report.merge, &provenance::current_build()).map_err(|message| {
+    let build = provenance::current_build();
+    let merge = Merge::read(&report.merge, &build, !report.allow_different_files).map_err(|message| {
         CliError::usage(
             message,
-            ["Run each shard in the same build, with the same files and options."],
+            ["Run each shard in the same build, with the same files and options.", "If only the kitchen files differ, and on purpose, add `--allow-different-files`."],
         )
     })?;
     let failed = |error| CliError::failed(Exit::Infrastructure, "join the records", error);

@@ -189,6 +189,10 @@ fn refuse_difference(
     })
 }
 
+fn shared_digest(tested: &Provenance) -> Option<&String> {
+    tested.shared_digest.as_ref().or(tested.digest.as_ref())
+}
+
 fn find_difference(one: &Provenance, other: &Provenance) -> Option<String> {
     let command = |it: &Provenance| {
         let partial = it
@@ -215,7 +219,7 @@ fn find_difference(one: &Provenance, other: &Provenance) -> Option<String> {
             "kitchen files with the digests",
             &one.digest,
             &other.digest,
-            true,
+            shared_digest(one) != shared_digest(other),
         ),
         (
             "the builds",

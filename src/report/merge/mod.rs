@@ -43,7 +43,11 @@ pub struct Merge {
 
 impl Merge {
     /// Reads the records at `paths`. Fails if they do not belong together, or to the `current` build.
-    pub fn read(paths: &[PathBuf], current: &Provenance) -> Result<Self, String> {
+    pub fn read(
+        paths: &[PathBuf],
+        current: &Provenance,
+        compares_files: bool,
+    ) -> Result<Self, String> {
         let unreadable = |path: &Path, error: io::Error| {
             let name = path.display().to_string();
             let reason = format!("no record can be read at {name}: {error}");
@@ -59,7 +63,23 @@ impl Merge {
                 Err(error) => missing.push(unreadable(path, error)),
             }
         }
-        let Choice { records, warnings } = Choice::make(&found, current)?;
+        if !compares_files {
+            for tested in found
+                .iter_mut()
+                .flatten()
+                .filter_map(|record| record.tested.as_mut())
+            {
+                tested.digest = None;
+                tested.shared_digest = None;
+            }
+        }
+        let Choice {
+            records,
+            mut warnings,
+        } = Choice::make(&found, current)?;
+        if !compares_files {
+            warnings.insert("The kitchen files of the shards were not compared.".into());
+        }
         for record in records {
             match read_input(record) {
                 Ok(input) => inputs.push(input),

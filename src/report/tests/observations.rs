@@ -76,7 +76,8 @@ fn live_page(run: &mut LiveRun) -> String {
 fn stored_merged_and_live_pages_show_each_kind_as_text() {
     let (directory, record) = with_timeline(&all_kinds("<x>"));
     let merged = directory.path().join(record::EVENTS);
-    let merge = merge::Merge::read(std::slice::from_ref(&record), &Default::default()).unwrap();
+    let merge =
+        merge::Merge::read(std::slice::from_ref(&record), &Default::default(), true).unwrap();
     merge.write(&merged).unwrap();
     let live = live_page(&mut LiveRun::open(&record).unwrap());
     for page in [report(&record), report(&merged), live] {

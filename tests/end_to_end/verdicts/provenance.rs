@@ -92,6 +92,33 @@ fn shard_with_other_kitchen_files_is_refused() {
 }
 
 #[test]
+fn local_files_may_differ_in_the_settings_of_an_agent() {
+    let run = |command, local| {
+        let project = shard(&[]).file("kitchen.local.yml", local);
+        project.kitchen(command).succeeds();
+        project
+    };
+    let plain = shard(&[FIRST]);
+    for local in [
+        "# nothing",
+        "report: {keep_runs: 5}",
+        "driver: {socket: /run/other}\ntransport: {username: ci}",
+    ] {
+        merge(&[&plain, &run(SECOND, local)], "json").succeeds();
+    }
+    let changed = run(SECOND, "driver: {image: other, memory: 1g}");
+    merge(
+        &[&run(FIRST, "driver: {memory: 2g, image: other}"), &changed],
+        "json",
+    )
+    .succeeds();
+    merge(&[&plain, &changed], "json")
+        .exits(2)
+        .complains("--allow-different-files");
+    merge(&[&plain, &changed], "json --allow-different-files").succeeds();
+}
+
+#[test]
 fn shard_of_another_build_is_refused() {
     let job = |command, id, attempt| {
         let project = shard(&[])

@@ -18,6 +18,10 @@ pub struct Provenance {
     pub commit: Option<String>,
     /// A hash of the project's kitchen files, before their templates were rendered.
     pub digest: Option<String>,
+    /// Like `digest`, but without the settings of `kitchen.local.yml` that only adapt the project to an agent.
+    /// Absent if it equals `digest`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shared_digest: Option<String>,
     /// The id that all jobs of a build share, also when one is repeated.
     pub build: Option<String>,
     /// The workflow or job of the build server, within which ids of builds can be compared.

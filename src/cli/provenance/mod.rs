@@ -1,5 +1,7 @@
 //! Finds out what a run tests: the commit, the kitchen files and the build.
 
+mod agent_settings;
+
 use std::path::Path;
 use std::time::Duration;
 
@@ -7,6 +9,7 @@ use banquet_core::config::Config;
 use banquet_core::record::Provenance;
 use banquet_sdk_tools::{process, text};
 
+use self::agent_settings::find_other_changes;
 use super::runtime::runtime;
 use super::terminal::mask;
 
@@ -45,7 +48,12 @@ const LONGEST_VALUE: usize = 150;
 pub fn observe(root: &Path, configuration: Option<&Config>, command: &str) -> Provenance {
     let mut tested = current_build();
     tested.command = command.into();
-    tested.digest = configuration.map(digest);
+    if let Some(configuration) = configuration {
+        let whole = digest(configuration, LocalFile::AsWritten);
+        let shared = digest(configuration, LocalFile::WithoutAgentSettings);
+        tested.shared_digest = (shared != whole).then_some(shared);
+        tested.digest = Some(whole);
+    }
     // A job in a container often has no git, or one that distrusts the directory.
     let announced = || BUILD_SERVERS.iter().find_map(|it| variable(it[2]));
     tested.commit = checked_out_commit(root).or_else(announced);
@@ -92,8 +100,31 @@ fn checked_out_commit(root: &Path) -> Option<String> {
     ))
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum LocalFile {
+    AsWritten,
+    WithoutAgentSettings,
+}
+
+/// The settings of the file `path` that can change a result, as masked JSON. `None` if it has no such setting.
+fn describe_shared_settings(configuration: &Config, path: &Path) -> Option<String> {
+    let read_tree = |path: &Path| {
+        let found = configuration
+            .raw
+            .iter()
+            .find(|(source, _)| *source.path == path);
+        found.map(|(_, tree)| tree.to_json()).unwrap_or_default()
+    };
+    let settings = find_other_changes(read_tree(path), read_tree(&configuration.files.project));
+    if settings.is_empty() {
+        return None;
+    }
+    let text = serde_json::Value::Object(settings).to_string();
+    Some(mask::secrets().mask(&text).into_owned())
+}
+
 /// Agents differ in their paths, line ends, variables and global file, so none of these counts.
-fn digest(configuration: &Config) -> String {
+fn digest(configuration: &Config, local_file: LocalFile) -> String {
     let (mut hasher, root) = (blake3::Hasher::new(), configuration.root.to_string_lossy());
     let sources = configuration.sources.iter();
     for source in sources.filter(|it| Some(&*it.path) != configuration.files.global.as_ref()) {
@@ -105,7 +136,12 @@ fn digest(configuration: &Config) -> String {
         let written = written.flatten().unwrap_or_else(|| source.text.clone());
         // Only an agent's own file has its path. In another, `/app` may also be a path on a member.
         let is_local = Some(&*source.path) == configuration.files.local.as_ref();
-        let written = if is_local {
+        let written = if is_local && local_file == LocalFile::WithoutAgentSettings {
+            let Some(settings) = describe_shared_settings(configuration, &source.path) else {
+                continue;
+            };
+            settings.replace(&*root, ".")
+        } else if is_local {
             written.replace(&*root, ".")
         } else {
             written
